@@ -1,7 +1,8 @@
 #include "etcd/api/admission.h"
 
-#include "etcd/api/services/handlers.h"
+#include "etcd/api/generated.h"
 #include "etcd/api/token_user.h"
+#include "etcd/rpc.pb.h"
 
 namespace quorate::etcd {
 namespace {
@@ -31,7 +32,16 @@ void on_state(Request& request, const service::Answer& answer) {
   }
 }
 
-void call_handler(Request& request, const service::Answer& /*verdict*/) { method_of(request.call).handler(request); }
+/// False if the MemberListRequest cannot be decoded.
+bool is_linearizable_member_list(ByteView request) {
+  google::protobuf::Arena arena;
+  auto& message = make<etcdserverpb::MemberListRequest>(arena);
+  return parse(message, request) && message.linearizable();
+}
+
+void call_handler(Request& request, const service::Answer& /*verdict*/) {
+  request.api.methods.of(request.call).handler(request);
+}
 
 /// Calls the handler in the step in which the Authorizer allows the client to see `subject`.
 void authorize(Request& request, service::Authorizer::Subject subject) {
@@ -50,7 +60,7 @@ void authorize(Request& request, service::Authorizer::Subject subject) {
 /// Identifies the client by its token, or else by its certificate. A gateway's certificate does not count, because many
 /// clients share it (CVE-2018-16886).
 Admission identify(const ApiContext& api, const rpc::Call& call, Group& group) {
-  const Rights rights = method_of(call).rights;
+  const Rights rights = api.methods.of(call).rights;
   Admission out{.client = call.deadline()};
   if (rights == Rights::login) {
     out.wait = Admission::Wait::newest;
@@ -107,7 +117,7 @@ void admit(Request& request, Admission::Wait waited) {
     return;
   }
   request.client = std::move(admission.client);
-  switch (const Method& method = method_of(request.call); method.rights) {
+  switch (const Method& method = request.api.methods.of(request.call); method.rights) {
     case Rights::status: authorize(request, Subject::status); break;
     case Rights::members:
       authorize(request,

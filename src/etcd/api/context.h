@@ -30,6 +30,7 @@ namespace quorate::etcd {
 
 class Passwords;     // etcd/api/credentials.h
 class SignedTokens;  // etcd/api/credentials.h
+class Methods;
 class Requests;
 class Responder;
 struct Services;
@@ -82,9 +83,10 @@ struct ApiContext {
   const ApiConfig& config;
   const env::Clock& clock;
   env::Loop& loop;
+  const Methods& methods;
   Responder& responder;
   Requests& requests;
-  Services* services = nullptr;  ///< the table of methods calls these services
+  Services* services = nullptr;  ///< used only by the table of methods, in server/
 };
 
 }  // namespace quorate::etcd

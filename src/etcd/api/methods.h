@@ -1,9 +1,8 @@
 #pragma once
-// The table of etcd's methods (methods.cc). Each row has the path, the rights and the handler of one method.
+// The properties of a gRPC method, the lookup of methods by path, and their statistics. server/method_table.cc lists
+// the methods.
 //
-// Invariants:
-//   1. A method that is not in the table does not exist for clients.
-//   2. No other code tests for a particular method. It reads a field of the method's row instead.
+// Owned by the Api, on the loop.
 
 #include <array>
 #include <cstdint>
@@ -58,8 +57,6 @@ struct Method {
   MethodTraits traits = {};
 };
 
-[[nodiscard]] const Method& method_of(const rpc::Call& call);
-
 /// Number of calls and results of a method, for metrics. `handled` is indexed by gRPC code.
 struct MethodStats {
   std::string_view service;  ///< "etcdserverpb.KV"
@@ -75,17 +72,20 @@ struct MethodStats {
 
 class Methods {
  public:
-  Methods();
+  /// `table` must outlive this object.
+  explicit Methods(std::span<const Method> table);
   Methods(const Methods&) = delete;
   Methods& operator=(const Methods&) = delete;
 
   [[nodiscard]] const rpc::Method* find(std::string_view path) const;
   [[nodiscard]] bool serves(std::string_view service) const;
 
+  [[nodiscard]] const Method& of(const rpc::Call& call) const { return table_[call.method().id]; }
   [[nodiscard]] MethodStats& stats_of(const rpc::Call& call) { return stats_[call.method().id]; }
   [[nodiscard]] std::span<const MethodStats> stats() const { return stats_; }
 
  private:
+  const std::span<const Method> table_;
   std::vector<rpc::Method> methods_;  ///< Method::id is the row's index
   std::vector<MethodStats> stats_;    ///< indexed like methods_
   std::unordered_map<std::string_view, const rpc::Method*> by_path_;

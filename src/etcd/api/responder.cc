@@ -33,7 +33,7 @@ RpcStatus Responder::status_for(const rpc::Call& call, const service::Answer& an
 }
 
 void Responder::count_answer(const rpc::Call& call, const service::Answer& answer) {
-  const Timing timing = method_of(call).traits.timing;
+  const Timing timing = methods_.of(call).traits.timing;
   const bool is_ok = answer.outcome == service::Outcome::ok;
   (timing == Timing::txn && answer.is_read ? times_.read_txns : methods_.stats_of(call).requests)
       .add(is_ok, answer.took);
@@ -49,7 +49,7 @@ void Responder::count_end(const rpc::Call& call, rpc::Code code, Duration took) 
   MethodStats& stats = methods_.stats_of(call);
   ++stats.handled[static_cast<std::size_t>(code)];
   stats.times.add(took);
-  if (method_of(call).traits.timing == Timing::backup && code == rpc::Code::ok) {
+  if (methods_.of(call).traits.timing == Timing::backup && code == rpc::Code::ok) {
     times_.backups.add(took);
   }
   if (config_.on_call_end) {

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "etcd/api/api.h"
+#include "etcd/api/server/api.h"
 #include "etcd/hosting/feature_gates.h"
 #include "etcd/http/pages.h"
 #include "etcd/service/kv_service.h"

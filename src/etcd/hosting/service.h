@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "etcd/api/api.h"
+#include "etcd/api/server/api.h"
 #include "etcd/hosting/options.h"
 #include "etcd/http/pages.h"
 #include "etcd/service/auto_compaction.h"

@@ -2,7 +2,7 @@
 
 #include "etcd/api/recipes/recipe.h"
 
-#include "etcd/api/api_fixture_for_test.h"
+#include "etcd/api/server/api_fixture_for_test.h"
 #include "etcd/election.pb.h"
 #include "etcd/lock.pb.h"
 

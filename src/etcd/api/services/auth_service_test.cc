@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/api/api_fixture_for_test.h"
 #include "etcd/api/credentials.h"
 #include "etcd/api/generated.h"
+#include "etcd/api/server/api_fixture_for_test.h"
 
 namespace quorate::etcd {
 namespace {

@@ -5,9 +5,6 @@
 
 namespace quorate::etcd {
 
-/// MemberListRequest.linearizable; false if the bytes cannot be decoded.
-[[nodiscard]] bool is_linearizable_member_list(ByteView request);
-
 namespace handle {
 
 // member_service.cc

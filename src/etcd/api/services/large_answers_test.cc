@@ -2,7 +2,7 @@
 
 #include "etcd/api/services/large_answers.h"
 
-#include "etcd/api/api_fixture_for_test.h"
+#include "etcd/api/server/api_fixture_for_test.h"
 
 namespace quorate::etcd {
 namespace {

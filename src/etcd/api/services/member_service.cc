@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "etcd/api/api.h"
 #include "etcd/api/generated.h"
 #include "etcd/api/services/handlers.h"
 #include "etcd/rpc.pb.h"
@@ -301,21 +300,6 @@ void handle::set_voters(Request& request) {
 
 void handle::member_remove(Request& request) { change_one_member(request, MemberChange::Kind::remove); }
 void handle::member_promote(Request& request) { change_one_member(request, MemberChange::Kind::promote); }
-
-bool is_linearizable_member_list(ByteView request) {
-  google::protobuf::Arena arena;
-  auto& message = make<pb::MemberListRequest>(arena);
-  return parse(message, request) && message.linearizable();
-}
-
-Buffer encode_published_member(std::string_view name, std::span<const std::string> client_urls) {
-  pb::Member member;
-  member.set_name(std::string(name));
-  for (const std::string& url : client_urls) {
-    member.add_clienturls(url);
-  }
-  return encode(member);
-}
 
 void handle::member_list(Request& request) {
   google::protobuf::Arena arena;

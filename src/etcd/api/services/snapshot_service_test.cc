@@ -6,7 +6,7 @@
 #include <deque>
 #include <map>
 
-#include "etcd/api/api_fixture_for_test.h"
+#include "etcd/api/server/api_fixture_for_test.h"
 #include "etcd/store/records/record.h"
 
 namespace quorate::etcd {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd/api/api_fixture_for_test.h"
+#include "etcd/api/server/api_fixture_for_test.h"
 
 namespace quorate::etcd {
 namespace {

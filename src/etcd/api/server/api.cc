@@ -1,9 +1,10 @@
-#include "etcd/api/api.h"
+#include "etcd/api/server/api.h"
 
 #include <utility>
 
 #include "etcd/api/admission.h"
-#include "etcd/api/services/services.h"
+#include "etcd/api/server/method_table.h"
+#include "etcd/api/server/services.h"
 #include "etcd/store/validate.h"
 
 namespace quorate::etcd {
@@ -38,8 +39,9 @@ Api::Api(ApiConfig config, service::KvService& service, const env::Clock& clock,
       group_{.service = &service,
              .authorizer = std::make_unique<service::Authorizer>(service),
              .headers = Headers(config_.cluster, config_.self)},
+      methods_(method_table()),
       responder_(config_, clock, methods_),
-      context_{config_, clock, loop, responder_, requests_},
+      context_{config_, clock, loop, methods_, responder_, requests_},
       services_(std::make_unique<Services>(context_, *this)) {
   context_.services = services_.get();
 }
@@ -93,7 +95,7 @@ void Api::on_call(rpc::Call& call) {
     return;
   }
   Request request{context_, call, group_, call.deadline()};  // the stream identifies its client for each message
-  method_of(call).handler(request);
+  methods_.of(call).handler(request);
 }
 
 void Api::on_message(rpc::Call& call, Buffer message) {
@@ -153,7 +155,7 @@ RpcStatus Api::accept(const rpc::Call& call) {
 
 RpcStatus Api::check_member(const rpc::Call& call, ByteView message) const {
   if (group_.service->is_learner()) {
-    const OnLearner rule = method_of(call).traits.on_learner;
+    const OnLearner rule = methods_.of(call).traits.on_learner;
     if (rule == OnLearner::refused || (rule == OnLearner::if_serializable && !kv::is_serializable_range(message))) {
       return kNotForLearners;
     }

@@ -1,10 +1,10 @@
 // Unary calls: requests are passed on unchanged, answers get a header, failures get etcd's codes and texts.
 
-#include "etcd/api/api.h"
+#include "etcd/api/server/api.h"
 
 #include <gtest/gtest.h>
 
-#include "etcd/api/api_fixture_for_test.h"
+#include "etcd/api/server/api_fixture_for_test.h"
 #include "etcd/store/records/version_record.h"
 #include "quorate/membership.pb.h"
 
@@ -191,8 +191,10 @@ TEST_F(ApiTest, RefusesAnApiVersionThatIsNotUtf8) {
 }
 
 TEST_F(ApiTest, ListsTheMembersById) {
-  const std::vector<std::string> urls = {"http://c1"};
-  service.fake_store.members_now[NodeId(7)] = kv::with_version(encode_published_member("n1", urls), 1);
+  pb::Member published;
+  published.set_name("n1");
+  published.add_clienturls("http://c1");
+  service.fake_store.members_now[NodeId(7)] = kv::with_version(Buffer::adopt(published.SerializeAsString()), 1);
   const auto stream = unary("/etcdserverpb.Cluster/MemberList", pb::MemberListRequest());
   const auto list = message<pb::MemberListResponse>(stream);
   ASSERT_EQ(list.members_size(), 3);

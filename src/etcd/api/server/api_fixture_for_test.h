@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd/api/api.h"
+#include "etcd/api/server/api.h"
 #include "etcd/rpc.pb.h"
 #include "etcd/service/fake_service_for_test.h"
 #include "net/rpc/client_memory.h"

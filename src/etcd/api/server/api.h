@@ -1,5 +1,5 @@
 #pragma once
-// etcd's v3 API over a key-value service. It passes each call to its row in the table of methods (methods.cc). All
+// etcd's v3 API over a key-value service. It passes each call to its row in the table of methods (method_table.cc). All
 // decisions are in the service.
 //
 // Invariants:
@@ -10,15 +10,11 @@
 
 #include <memory>
 #include <span>
-#include <string>
 #include <string_view>
 
 #include "etcd/api/request.h"
 
 namespace quorate::etcd {
-
-/// The etcdserverpb.Member that a member publishes at its start (KvService::publish_member).
-[[nodiscard]] Buffer encode_published_member(std::string_view name, std::span<const std::string> client_urls);
 
 class Api : public rpc::Handler {
  public:

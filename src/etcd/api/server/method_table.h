@@ -1,0 +1,16 @@
+#pragma once
+// The table of etcd's methods. Each row has the path, the rights and the handler of one method.
+//
+// Invariants:
+//   1. A method that is not in the table does not exist for clients.
+//   2. No other code tests for a particular method. It reads a field of the method's row instead.
+
+#include <span>
+
+#include "etcd/api/methods.h"
+
+namespace quorate::etcd {
+
+[[nodiscard]] std::span<const Method> method_table();
+
+}  // namespace quorate::etcd
