@@ -17,6 +17,7 @@
 #include "etcd/hosting/password_thread.h"
 #include "etcd/hosting/slow_requests.h"
 #include "etcd/http/pages.h"
+#include "etcd/service/lease_ttl.h"
 #include "etcd/service/watch_hub.h"
 #include "node/health/rules.h"
 #include "server/listen/client_port.h"
@@ -28,18 +29,12 @@
 namespace quorate::server {
 namespace {
 
-/// etcd's minimum TTL of a lease: the time that replacing a leader may take, in whole seconds.
-std::int64_t min_lease_ttl(const consensus::CoreConfig& timing) {
-  const std::int64_t election_ticks = timing.election_timeout / timing.heartbeat_interval;
-  return std::chrono::ceil<std::chrono::seconds>(3 * election_ticks / 2 * timing.heartbeat_interval).count();
-}
-
 service::KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptions& node) {
   service::KvConfig config;
   static_cast<service::ServiceConfig&>(config) = node.service;
   config.max_txn_ops = options.max_txn_ops;
   config.quota_bytes = options.quota_bytes();
-  config.min_lease_ttl = min_lease_ttl(node.core);
+  config.min_lease_ttl = service::min_lease_ttl(node.core);
   config.progress_interval = options.progress_interval;
   config.auth_token_ttl = std::chrono::seconds(options.auth_token_ttl_s);
   return config;
@@ -48,7 +43,7 @@ service::KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptio
 kv::StoreLimits store_limits_of(const EtcdOptions& options, const node::NodeOptions& node,
                                 const kv::SavedIndexOptions& saved_index) {
   return {.version = node.core.version,
-          .min_lease_ttl = min_lease_ttl(node.core),
+          .min_lease_ttl = service::min_lease_ttl(node.core),
           .recent_bytes = node.cache_bytes / 3 * 2,
           .cache_bytes = node.cache_bytes / 3,
           .slow_command = options.warning_apply,

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "etcd/service/alarm_rules.h"
 #include "etcd/service/lease_messages.h"
+#include "etcd/service/lease_ttl.h"
 #include "etcd/service/read_request.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/validate.h"
@@ -300,47 +302,11 @@ std::optional<FailureCode> KvServiceImpl::check_caller(const Request& request) c
 Outcome KvServiceImpl::check_write(std::uint8_t kind, ByteView request) {
   const auth::Caller caller = unpack(kind, request);
   const auto command = static_cast<CommandKind>(kind);
-  const std::vector<kv::Alarm> alarms = parts_.store->alarms();  // nearly always empty, and then nothing is allocated
-  const bool grows = kv::may_grow(command, request);
-  for (const kv::Alarm& alarm : alarms) {
-    if (alarm.type == codec::AlarmRequest::corrupt && command != CommandKind::alarm) {
-      return Outcome::corrupt;
-    }
-    if (alarm.type == codec::AlarmRequest::no_space && grows) {
-      return Outcome::no_space;
-    }
-  }
-  if (!grows || parts_.settings.quota_bytes == 0) {
-    return Outcome::ok;
-  }
-  const std::uint64_t cost = kv::quota_cost(command, request);
-  const std::uint64_t size = parts_.store->size_bytes() + cost;
-  // The alarm is raised one write early. So a client that writes sequentially sees it when its first write is refused,
-  // as in etcd. A client without the right to this write raises no alarm.
-  if (size + cost >= parts_.settings.quota_bytes &&
-      parts_.store->may_execute(caller, command, request) == Failure::none) {
-    raise_no_space();
-  }
-  return size < parts_.settings.quota_bytes ? Outcome::ok : Outcome::no_space;
+  const std::uint64_t cost = quota_cost(command, request);
+  // There is nearly never an alarm, and then alarms() allocates nothing.
+  const Outcome outcome = check_alarms(parts_.store->alarms(), command, /*may_grow=*/cost > 0);
+  return outcome == Outcome::ok ? quota_.check(caller, command, request, cost) : outcome;
 }
-
-void KvServiceImpl::raise_no_space() {
-  if (std::exchange(is_raising_, true)) {
-    return;
-  }
-  parts_.trace(TracePoint::no_space_raised, parts_.store->size_bytes());
-  const codec::AlarmRequest alarm{
-      .action = codec::AlarmRequest::activate, .member = parts_.self.value(), .alarm = codec::AlarmRequest::no_space};
-  std::uint8_t kind = std::to_underlying(CommandKind::alarm);
-  Buffer request = codec::encode_request(alarm);
-  if (parts_.store->auth().is_enabled()) {
-    request = auth::encode({.caller = auth::Caller::node(), .kind = kind, .request = request.view()});
-    kind = std::to_underlying(CommandKind::as_caller);
-  }
-  engine_.write_own(kind, std::move(request), AnswerTo::to<&KvServiceImpl::on_raised>(this));
-}
-
-void KvServiceImpl::on_raised(std::uint64_t, const Answer&) { is_raising_ = false; }
 
 /// The leader decides a lease's TTL, because it depends on flags that may differ between members.
 std::uint64_t KvServiceImpl::decide(std::uint8_t kind, ByteView request) const {
@@ -349,7 +315,7 @@ std::uint64_t KvServiceImpl::decide(std::uint8_t kind, ByteView request) const {
   if (static_cast<CommandKind>(kind) != CommandKind::lease_grant || !codec::read_request(request, grant)) {
     return 0;
   }
-  return static_cast<std::uint64_t>(std::max(grant.ttl, parts_.settings.min_lease_ttl));
+  return static_cast<std::uint64_t>(granted_lease_ttl(parts_.settings, grant.ttl));
 }
 
 // ---- leases ---------------------------------------------------------------------------------------------------

@@ -12,6 +12,7 @@
 #include "etcd/service/kv_parts.h"
 #include "etcd/service/kv_reads.h"
 #include "etcd/service/kv_service.h"
+#include "etcd/service/quota.h"
 #include "etcd/service/version_keeper.h"
 #include "etcd/service/watchers.h"
 #include "service/request_engine.h"
@@ -123,8 +124,6 @@ class KvServiceImpl final : public KvService, private ServiceState {
   Ticket write(kv::CommandKind kind, Buffer request, kv::Failure invalid, const Client& client, AnswerTo to);
   Ticket read(ReadKind kind, Buffer request, ReadFrom from, const Client& client, AnswerTo to);
   Ticket ask_lease(RequestKind how, Buffer request, const Client& client, AnswerTo to);
-  void raise_no_space();
-  void on_raised(std::uint64_t, const Answer& answer);
   [[nodiscard]] Buffer lease_list() const;
   [[nodiscard]] Buffer alarm_list(ByteView request) const;
 
@@ -135,7 +134,7 @@ class KvServiceImpl final : public KvService, private ServiceState {
   Watchers watchers_;
   VersionKeeper versions_;
   SimpleTokens tokens_;
-  bool is_raising_ = false;  ///< the NOSPACE alarm is proposed and not executed yet
+  StorageQuota quota_{parts_, engine_};
 };
 
 }  // namespace quorate::service

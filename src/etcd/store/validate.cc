@@ -181,23 +181,6 @@ Failure validate(ByteView bytes) {
   return codec::read_request(bytes, request) ? check(request) : Failure::malformed;
 }
 
-std::uint64_t put_cost(const codec::PutRequest& request) { return 256 + request.key.size() + request.value.size(); }
-
-std::uint64_t txn_cost(const codec::TxnRequest& txn) {
-  std::uint64_t costs[2] = {0, 0};
-  for (const bool branch : {true, false}) {
-    RequestOp op;
-    for (codec::TxnFields list = txn.branch(branch); list.next(op);) {
-      if (op.kind == RequestOp::Kind::put) {
-        costs[branch ? 1 : 0] += put_cost(op.put);
-      } else if (op.kind == RequestOp::Kind::txn) {
-        costs[branch ? 1 : 0] += txn_cost(op.txn);
-      }
-    }
-  }
-  return std::max(costs[0], costs[1]);
-}
-
 }  // namespace
 
 Failure validate_range(ByteView request) { return validate<codec::RangeRequest>(request); }
@@ -245,19 +228,5 @@ TxnClass classify_txn(ByteView request) {
   }
   return result;
 }
-
-std::uint64_t quota_cost(CommandKind kind, ByteView request) {
-  if (kind == CommandKind::put) {
-    codec::PutRequest put;
-    return codec::read_request(request, put) ? put_cost(put) : 0;
-  }
-  if (kind == CommandKind::txn) {
-    codec::TxnRequest txn;
-    return codec::read_request(request, txn) ? txn_cost(txn) : 0;
-  }
-  return kind == CommandKind::lease_grant ? 64 : 0;
-}
-
-bool may_grow(CommandKind kind, ByteView request) { return quota_cost(kind, request) > 0; }
 
 }  // namespace quorate::kv

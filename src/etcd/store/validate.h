@@ -21,11 +21,4 @@ enum class TxnClass : std::uint8_t { write, linearizable_read, serializable_read
 /// A txn of Range ops only is a read; an empty one counts as serializable (etcd's quirk).
 [[nodiscard]] TxnClass classify_txn(ByteView request);
 
-/// The bytes that the request adds to the quota: 256 + key + value for a put, the larger branch of a txn, 64 for a
-/// lease grant.
-[[nodiscard]] std::uint64_t quota_cost(CommandKind kind, ByteView request);
-/// True if the request may grow the store: it contains a Put, or is a LeaseGrant. Such requests are refused while
-/// NOSPACE is raised.
-[[nodiscard]] bool may_grow(CommandKind kind, ByteView request);
-
 }  // namespace quorate::kv

@@ -111,18 +111,5 @@ TEST(Validate, reads_and_writes_are_distinguished) {
   EXPECT_FALSE(is_serializable_range(bytes_of(codec::encode_request(codec::RangeRequest{.key = "a"}))));
 }
 
-TEST(Validate, the_quota_counts_the_larger_branch) {
-  const codec::PutRequest request{.key = "key", .value = "value"};
-  EXPECT_EQ(quota_cost(CommandKind::put, bytes_of(codec::encode_request(request))), 256U + 8U);
-  TxnBuilder txn;
-  txn.put(true, request).txn(true, TxnBuilder().put(false, request).put(false, request)).put(false, request);
-  EXPECT_EQ(quota_cost(CommandKind::txn, txn.bytes), 3U * 264U);
-  EXPECT_TRUE(may_grow(CommandKind::txn, txn.bytes));
-  EXPECT_FALSE(may_grow(CommandKind::txn, TxnBuilder().erase(true, erase("k")).bytes));
-  EXPECT_EQ(quota_cost(CommandKind::lease_grant, ""), 64U);
-  EXPECT_FALSE(may_grow(CommandKind::delete_range, bytes_of(codec::encode_request(erase("k")))));
-  EXPECT_FALSE(may_grow(CommandKind::compact, ""));
-}
-
 }  // namespace
 }  // namespace quorate::kv

@@ -1,0 +1,37 @@
+#pragma once
+// The storage quota (--quota-backend-bytes): the leader refuses writes that would exceed it, and raises the NOSPACE
+// alarm. alarm_rules.h decides which writes are refused while that alarm is active.
+//
+// Owned by the group's service, on the loop.
+
+#include <cstdint>
+
+#include "base/bytes.h"
+#include "etcd/auth/caller.h"
+#include "etcd/service/kv_parts.h"
+#include "etcd/store/command.h"
+#include "service/request_engine.h"
+
+namespace quorate::service {
+
+/// The bytes that a request counts against the quota: 256 + key + value for a put, the larger branch of a txn, 64 for a
+/// lease grant. 0 if the request cannot grow the store.
+[[nodiscard]] std::uint64_t quota_cost(kv::CommandKind kind, ByteView request);
+
+class StorageQuota {
+ public:
+  StorageQuota(KvParts& parts, RequestEngine& engine) : parts_(parts), engine_(engine) {}
+
+  /// Returns `ok` or `no_space`, and raises the alarm if the store is nearly full. `cost`: the request's quota_cost().
+  [[nodiscard]] Outcome check(const auth::Caller& caller, kv::CommandKind kind, ByteView request, std::uint64_t cost);
+
+ private:
+  void raise_no_space();
+  void on_raised(std::uint64_t, const Answer&) { is_raising_ = false; }
+
+  KvParts& parts_;
+  RequestEngine& engine_;
+  bool is_raising_ = false;  ///< the NOSPACE alarm is proposed and not executed yet
+};
+
+}  // namespace quorate::service
