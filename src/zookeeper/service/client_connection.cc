@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "zookeeper/service/connection_parts.h"
+#include "zookeeper/service/session_timeout.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/write.h"
 #include "zookeeper/tree/write_request.h"
@@ -36,8 +37,7 @@ ClientConnection::ClientConnection(const ConnectionParts& node, std::uint64_t nu
       identities_(std::make_shared<const std::string>(znode::Caller::encode(identities))),
       password_(std::move(password)),
       last_zxid_seen_(request.last_zxid_seen) {
-  const auto wanted = std::chrono::milliseconds(request.timeout_ms);
-  timeout_ = std::clamp(wanted, node.tree.config().min_session_timeout, node.tree.config().max_session_timeout);
+  timeout_ = negotiate_session_timeout(node.tree.config(), request.timeout_ms);
   heard_ = asked_ = confirmed_ = node.tree.now();
   connecting_ = node_.writes.connect(
       number_,

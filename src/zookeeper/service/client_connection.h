@@ -60,12 +60,6 @@ struct ClientRequest {
 
 class ClientConnection final : public ZnodeConnection {
  public:
-  /// How long the leader waits for a client. Clients ping three times per timeout, and the node tells the leader up to
-  /// 100 ms later. If the node fails before that, the client still has its whole timeout to reach another node.
-  [[nodiscard]] static std::chrono::milliseconds time_to_live(std::int32_t timeout_ms) {
-    return std::chrono::milliseconds(timeout_ms) * 4 / 3 + std::chrono::milliseconds(100);
-  }
-
   ClientConnection(const ConnectionParts& node, std::uint64_t number, const ZnodeConnect& request, std::string password,
                    const std::vector<znode::Identity>& identities, ZnodeClient& client);
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "service/node_groups.h"
-#include "zookeeper/service/client_connection.h"
+#include "zookeeper/service/session_timeout.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/long_answer.h"
 #include "zookeeper/tree/read.h"
@@ -150,7 +150,7 @@ std::vector<Expiring> ReplicatedTree::expiring() const {
   std::vector<Expiring> sessions;
   sessions.reserve(store_.sessions().size());
   for (const auto& [id, session] : store_.sessions()) {
-    sessions.push_back({id, ClientConnection::time_to_live(session.timeout_ms)});
+    sessions.push_back({id, session_time_to_live(session.timeout_ms)});
   }
   return sessions;
 }

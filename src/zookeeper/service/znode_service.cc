@@ -10,8 +10,9 @@
 
 #include "base/injected_bug.h"
 #include "service/next_version_mark.h"
-#include "zookeeper/service/cleaner.h"
 #include "zookeeper/service/connection_parts.h"
+#include "zookeeper/service/container_cleaner.h"
+#include "zookeeper/service/session_timeout.h"
 #include "zookeeper/service/tree_reports.h"
 
 namespace quorate::service {
@@ -167,8 +168,7 @@ ZnodeConnection* ZnodeServiceImpl::connect_read_only(const ZnodeConnect& request
   if (!request.may_be_read_only || !tree_.is_read_only() || !is_welcome || is_behind) {
     return nullptr;
   }
-  const auto timeout = std::clamp(std::chrono::milliseconds(request.timeout_ms), config_.min_session_timeout,
-                                  config_.max_session_timeout);
+  const auto timeout = negotiate_session_timeout(config_, request.timeout_ms);
   ZnodeSession session{.id = request.session,
                        .timeout_ms = static_cast<std::int32_t>(timeout.count()),
                        .password = request.password,
@@ -265,7 +265,7 @@ void ZnodeServiceImpl::count_watchers() {
 }
 
 void ZnodeServiceImpl::on_session_connected(std::int64_t id, const znode::Session& session) {
-  tree_.engine().expiry().on_created({id, ClientConnection::time_to_live(session.timeout_ms)});
+  tree_.engine().expiry().on_created({id, session_time_to_live(session.timeout_ms)});
   if (ClientConnection* const before = table_.find_session(id)) {
     before->end(ZnodeClosed::session_moved);
   }

@@ -1,4 +1,4 @@
-#include "zookeeper/service/cleaner.h"
+#include "zookeeper/service/container_cleaner.h"
 
 #include <algorithm>
 #include <utility>
