@@ -44,9 +44,8 @@ TEST_F(AuthTest, a_lease_keeps_the_ttl_that_the_leader_decides) {
   cluster[2].service->lease_grant(codec::encode_request(codec::LeaseGrantRequest{.ttl = 1, .id = 5}), client(2, "u"),
                                   to());
   EXPECT_EQ(result(), kv::Failure::none);
-  kv::LeaseInfo lease;
-  EXPECT_TRUE(cluster[2].store->find_lease(5, lease));
-  EXPECT_EQ(lease.granted_ttl, 2);
+  EXPECT_EQ(cluster[2].store->leases().at(0).id, 5);
+  EXPECT_EQ(cluster[2].store->leases().at(0).granted_ttl, 2);
 }
 
 TEST_F(AuthTest, waits_until_all_members_have_published_that_they_know_it) {

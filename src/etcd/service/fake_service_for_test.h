@@ -48,7 +48,6 @@ class FakeStore final : public kv::Store {
   std::int64_t revision() const override { return revision_now; }
   std::int64_t compact_revision() const override { return compact_now; }
   std::vector<kv::LeaseInfo> leases() const override { return {}; }
-  bool find_lease(std::int64_t, kv::LeaseInfo&) const override { return false; }
   std::vector<Buffer> lease_keys(std::int64_t) const override { return {}; }
   bool is_large_lease(std::int64_t) const override { return false; }
   std::shared_ptr<kv::RangeWalk> walk_lease(std::int64_t, Buffer, Callback<>) override { return nullptr; }

@@ -45,7 +45,6 @@ class Client {
   [[nodiscard]] bool is_idle() const { return !current_; }
   [[nodiscard]] bool final_put_succeeded() const { return final_succeeded_; }
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
-  [[nodiscard]] const std::optional<Operation>& current() const { return current_; }
 
   /// The node's incarnation ended: the outcome of a request there is unknown.
   void on_process_ended(std::uint32_t node);

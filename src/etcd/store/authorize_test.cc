@@ -147,9 +147,8 @@ TEST_F(AuthorizeTest, a_grant_with_the_leaders_ttl_is_no_expiry) {
   EXPECT_EQ(world.run(CommandKind::lease_grant, grant.view(), 50).failure, failure_of(Refusal::user_name_empty));
   EXPECT_EQ(manage(Operation::disable), Failure::none);
   world.run(CommandKind::lease_grant, grant.view(), 50);
-  LeaseInfo lease;
-  EXPECT_TRUE(world.store->find_lease(9, lease));
-  EXPECT_EQ(lease.granted_ttl, 50);
+  EXPECT_EQ(world.store->leases().back().id, 9);
+  EXPECT_EQ(world.store->leases().back().granted_ttl, 50);
 }
 
 /// The right is checked on the state on which the command is executed, not when it was proposed.

@@ -88,15 +88,6 @@ bool LeaseTable::next_keys(LeaseCursor& cursor, std::uint32_t field, state::Work
   return true;
 }
 
-bool LeaseTable::find(std::int64_t id, LeaseInfo& out) const {
-  const auto lease = leases_.find(id);
-  if (lease == leases_.end()) {
-    return false;
-  }
-  out = {id, lease->second.ttl};
-  return true;
-}
-
 std::vector<LeaseInfo> LeaseTable::all() const {
   std::vector<LeaseInfo> result;
   result.reserve(leases_.size());

@@ -50,7 +50,6 @@ class LeaseTable {
   /// Appends the cursor's next keys to `out`, each as the protobuf field `field`. True after the last key.
   [[nodiscard]] bool next_keys(LeaseCursor& cursor, std::uint32_t field, state::Work& work, std::string& out) const;
 
-  [[nodiscard]] bool find(std::int64_t id, LeaseInfo& out) const;
   [[nodiscard]] std::vector<LeaseInfo> all() const;
   void clear() { leases_.clear(); }
 

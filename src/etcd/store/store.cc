@@ -79,7 +79,6 @@ class StoreImpl final : public Store {
   std::int64_t revision() const override { return mvcc_.revision(); }
   std::int64_t compact_revision() const override { return mvcc_.compact_revision(); }
   std::vector<LeaseInfo> leases() const override { return mvcc_.leases().all(); }
-  bool find_lease(std::int64_t id, LeaseInfo& out) const override { return mvcc_.leases().find(id, out); }
   std::vector<Buffer> lease_keys(std::int64_t id) const override { return mvcc_.lease_keys(id); }
   bool is_large_lease(std::int64_t id) const override {
     return mvcc_.leases().exceeds(id, limits_.max_read_keys, limits_.max_read_bytes);

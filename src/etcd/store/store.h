@@ -187,7 +187,6 @@ class Store : public state::StateMachine {
 
   // ---- leases and alarms ----------------------------------------------------------------------------------------
   [[nodiscard]] virtual std::vector<LeaseInfo> leases() const = 0;  ///< sorted by id
-  [[nodiscard]] virtual bool find_lease(std::int64_t id, LeaseInfo& out) const = 0;
   [[nodiscard]] virtual std::vector<Buffer> lease_keys(std::int64_t id) const = 0;
   /// True if listing the keys of this lease takes more than one step. Then use walk_lease().
   [[nodiscard]] virtual bool is_large_lease(std::int64_t id) const = 0;

@@ -210,9 +210,8 @@ TEST(StoreScenario, extreme_numbers) {
   World world;
   world.put("a", "1");
   EXPECT_EQ(world.grant(-7, -100).failure, Failure::none);
-  LeaseInfo lease;
-  ASSERT_TRUE(world.store->find_lease(-7, lease));
-  EXPECT_EQ(lease.granted_ttl, 2);
+  EXPECT_EQ(world.store->leases().at(0).id, -7);
+  EXPECT_EQ(world.store->leases().at(0).granted_ttl, 2);
   EXPECT_EQ(world.grant(0, 10).failure, Failure::lease_not_found);
   EXPECT_EQ(world.grant(8, 9'000'000'001).failure, Failure::lease_ttl_too_large);
   EXPECT_EQ(world.grant(8, 9'000'000'000).failure, Failure::none);

@@ -56,7 +56,6 @@ void KeyIndex::swap(KeyIndex& other) noexcept {
   std::swap(height_, other.height_);
   std::swap(size_, other.size_);
   std::swap(live_count_, other.live_count_);
-  std::swap(memory_bytes_, other.memory_bytes_);
 }
 
 // ---- search ---------------------------------------------------------------------------------------------------
@@ -157,20 +156,23 @@ KeyIndex::Cursor KeyIndex::select_live(std::uint64_t rank) const {
   return {leaf, static_cast<unsigned>(std::countr_zero(bits))};
 }
 
-void KeyIndex::check() const {
+std::uint64_t KeyIndex::check() const {
   if (root_ == nullptr) {
     QUORATE_ASSERT(size_ == 0 && live_count_ == 0 && height_ == 0, "an empty tree counts nothing", size_);
-    return;
+    return 0;
   }
   const std::uint64_t live = check_node(*root_, {}, nullptr, 0);
   QUORATE_ASSERT(live == live_count_, "counts add up", live, live_count_);
   std::uint64_t seen = 0;
+  std::uint64_t leaves = 0;
   const KeyEntry* last = nullptr;
   for (Cursor at = first(); at.valid(); at.next(), ++seen) {
     QUORATE_ASSERT(last == nullptr || last->key() < at.entry().key(), "keys rise", seen);
     last = &at.entry();
+    leaves += at.position_ == 0 ? 1 : 0;
   }
   QUORATE_ASSERT(seen == size_, "the leaves' list holds every key", seen, size_);
+  return leaves;
 }
 
 std::uint64_t KeyIndex::check_node(const Node& node, ByteView low, const std::string* high, unsigned depth) const {

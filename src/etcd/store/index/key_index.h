@@ -67,11 +67,9 @@ class KeyIndex {
   [[nodiscard]] std::uint64_t live_count() const { return live_count_; }
   /// The number of keys with any version left, live or not.
   [[nodiscard]] std::uint64_t size() const { return size_; }
-  /// Memory of nodes and entries, without the lists of older versions.
-  [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
 
-  /// Walks the whole tree and asserts its invariants; for tests.
-  void check() const;
+  /// Walks the whole tree and asserts its invariants; for tests. Returns the number of leaves.
+  std::uint64_t check() const;
 
  private:
   struct Step {
@@ -99,7 +97,6 @@ class KeyIndex {
   unsigned height_ = 0;  ///< levels of inner nodes above the leaves
   std::uint64_t size_ = 0;
   std::uint64_t live_count_ = 0;
-  std::uint64_t memory_bytes_ = 0;
 };
 
 }  // namespace quorate::kv

@@ -18,7 +18,6 @@ constexpr unsigned kMerged = 48;  ///< if both together have at most this number
 KeyEntry& KeyIndex::insert_live(ByteView key) {
   if (root_ == nullptr) {
     root_ = new Leaf;
-    memory_bytes_ += sizeof(Leaf);
   }
   Path path;
   // A key after all others needs no search. A saved index brings millions of them.
@@ -40,7 +39,6 @@ KeyEntry& KeyIndex::insert_live(ByteView key) {
       return insert_live(key);
     }
     leaf->insert(at, KeyEntry::make(key));
-    memory_bytes_ += sizeof(KeyEntry) + key.size();
     ++size_;
   }
   const std::uint64_t bit = std::uint64_t{1} << at;
@@ -74,7 +72,6 @@ void KeyIndex::set_live(ByteView key, bool live) {
 /// If keys are inserted in ascending order, the last leaf is split at its end, so that leaves stay full.
 void KeyIndex::split_leaf(Leaf& leaf, unsigned position, ByteView key, const Path& path) {
   auto* right = new Leaf;
-  memory_bytes_ += sizeof(Leaf);
   const bool append = leaf.next == nullptr && position == kCapacity;
   const unsigned middle = append ? kCapacity : kCapacity / 2;
   std::copy(leaf.entries.begin() + middle, leaf.entries.end(), right->entries.begin());
@@ -105,7 +102,6 @@ void KeyIndex::insert_child(const Path& path, unsigned level, Node* right, std::
                             std::uint64_t right_live) {
   if (level == 0) {
     auto* root = new Inner;
-    memory_bytes_ += sizeof(Inner);
     root->insert(0, root_, {}, live_count_ - right_live);
     root->insert(1, right, std::move(separator), right_live);
     root_ = root;
@@ -117,7 +113,6 @@ void KeyIndex::insert_child(const Path& path, unsigned level, Node* right, std::
   unsigned at = path.steps[level - 1].child + 1;
   if (parent->size == kCapacity) {
     auto* half = new Inner;
-    memory_bytes_ += sizeof(Inner);
     const unsigned middle = kCapacity / 2;
     std::string promoted = std::move(parent->separators[middle]);
     half->append(*parent, middle, {});
@@ -137,7 +132,6 @@ void KeyIndex::remove(ByteView key) {
   Leaf* leaf = descend(key, path);
   const unsigned at = leaf->lower_bound(key);
   KeyEntry* entry = leaf->entries[at];
-  memory_bytes_ -= sizeof(KeyEntry) + key.size();
   leaf->erase(at);
   --size_;
   if (leaf->size < kSparse) {
@@ -151,7 +145,6 @@ void KeyIndex::shrink_leaf(Leaf& leaf, const Path& path) {
   if (height_ == 0) {
     if (leaf.size == 0) {
       delete &leaf;
-      memory_bytes_ -= sizeof(Leaf);
       root_ = nullptr;
     }
     return;
@@ -181,7 +174,6 @@ void KeyIndex::shrink_leaf(Leaf& leaf, const Path& path) {
     gone->next->previous = gone->previous;
   }
   delete gone;
-  memory_bytes_ -= sizeof(Leaf);
   remove_child(path, height_, right_child);
   drop_idle_root();
 }
@@ -211,7 +203,6 @@ void KeyIndex::shrink_inner(Inner& inner, const Path& path, unsigned level) {
     parent->live[right_child - 1] += parent->live[right_child];
   }
   delete static_cast<Inner*>(parent->children[right_child]);
-  memory_bytes_ -= sizeof(Inner);
   remove_child(path, level, right_child);
 }
 
@@ -220,7 +211,6 @@ void KeyIndex::drop_idle_root() {
     auto* old = static_cast<Inner*>(root_);
     root_ = old->size == 0 ? nullptr : old->children[0];
     delete old;
-    memory_bytes_ -= sizeof(Inner);
     --height_;
     if (root_ == nullptr) {
       height_ = 0;

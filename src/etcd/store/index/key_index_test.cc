@@ -95,7 +95,7 @@ TEST_P(KeyIndexModel, behaves_like_an_ordered_map) {
     model.erase(victim);
   }
   expect_same(index, model);
-  EXPECT_EQ(index.memory_bytes(), 0U);
+  EXPECT_EQ(index.check(), 0U);
 }
 
 INSTANTIATE_TEST_SUITE_P(styles, KeyIndexModel, testing::Range(0, 4));
@@ -106,8 +106,7 @@ TEST(KeyIndex, fills_leaves_with_ascending_keys) {
   for (std::uint64_t i = 0; i < count; ++i) {
     (void)index.insert_live("key-" + std::to_string(10'000'000 + i));
   }
-  index.check();
-  EXPECT_LT(index.memory_bytes() / count, 100U);  // 64 bytes of the entry, 12 of the key, and its share of the nodes
+  EXPECT_EQ(index.check(), (count + 63) / 64) << "all leaves but the last have 64 keys";
   EXPECT_EQ(index.rank("key-10050000"), 50'000U);
 }
 

@@ -47,8 +47,6 @@ class RecentRecords {
   /// Removes the oldest collected records until the rest is within the limit. Call it after the engine has received
   /// them.
   void trim();
-  /// The oldest main revision that is here; if there is none, the next one that will be added.
-  [[nodiscard]] std::int64_t oldest() const { return first_main_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:

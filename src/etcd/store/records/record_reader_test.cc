@@ -150,7 +150,6 @@ TEST(RecentRecords, keeps_uncollected_records_and_a_bounded_rest) {
   recent.trim();
   EXPECT_EQ(recent.find({2, 0}), nullptr);
   EXPECT_NE(recent.find({3, 0}), nullptr);
-  EXPECT_EQ(recent.oldest(), 3);
   EXPECT_EQ(recent.bytes(), 200U);
 }
 

@@ -41,7 +41,6 @@ class Learner final : private env::StreamEvents {
   /// Ends the connection: state() stays as it is, and on_ended() is not called. It may be called from any callback.
   void leave() { stream_.reset(); }
   [[nodiscard]] ServerState& state() { return *state_; }
-  [[nodiscard]] bool is_synced() const { return is_synced_; }
   [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
   /// The number of bytes received from all leaders.
   [[nodiscard]] std::uint64_t received() const { return received_; }

@@ -61,7 +61,6 @@ Result<std::optional<znode::Transaction>> LogFile::next() {
     if (has_entry_behind(left)) {
       return damaged("this entry cannot be read, but others are behind it");
     }
-    is_torn_ = left.find_first_not_of('\0') != ByteView::npos;
     return std::nullopt;
   }
   if (!is_sum_right(left, *payload)) {

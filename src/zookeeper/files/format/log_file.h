@@ -23,8 +23,6 @@ class LogFile {
   [[nodiscard]] Result<std::optional<znode::Transaction>> next();
   /// The offset of the last transaction that next() returned.
   [[nodiscard]] std::size_t offset() const { return begin_; }
-  /// True if an incomplete last entry was skipped. Valid after the end of the file.
-  [[nodiscard]] bool is_torn() const { return is_torn_; }
 
  private:
   [[nodiscard]] std::unexpected<Error> damaged(const char* what) const;
@@ -32,7 +30,6 @@ class LogFile {
   ByteView bytes_;
   std::size_t begin_ = 0;
   std::size_t next_ = 0;
-  bool is_torn_ = false;
 };
 
 }  // namespace quorate::zookeeper_data

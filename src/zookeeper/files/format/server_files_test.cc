@@ -62,7 +62,6 @@ std::string log_of(const std::vector<std::string>& payloads) {
 
 struct LogEnd {
   std::size_t transactions = 0;
-  bool is_torn = false;
   std::string error;
 };
 
@@ -72,7 +71,6 @@ LogEnd read_log(const std::string& bytes) {
   while (true) {
     const Result<std::optional<znode::Transaction>> next = log.next();
     if (!next || !*next) {
-      end.is_torn = log.is_torn();
       end.error = next ? "" : next.error().text;
       return end;
     }
@@ -127,10 +125,10 @@ TEST(ZookeeperFiles, OnlyAnIncompleteLastEntryIsNoDamage) {
   const std::string whole = log_of({creation(1, "/a", 1), creation(2, "/b", 2), deletion(3, "/a")});
   const std::string zeros(100, '\0');
   EXPECT_EQ(read_log(whole + zeros).transactions, 3U);
-  EXPECT_FALSE(read_log(whole + zeros).is_torn);
+  EXPECT_EQ(read_log(whole + zeros).error, "");
   const LogEnd torn = read_log(whole.substr(0, whole.size() - 5) + zeros);
   EXPECT_EQ(torn.transactions, 2U);
-  EXPECT_TRUE(torn.is_torn && torn.error.empty()) << torn.error;
+  EXPECT_EQ(torn.error, "");
   for (std::size_t at = 16; at < whole.size() - 60; ++at) {
     std::string damaged = whole + zeros;
     damaged[at] = static_cast<char>(damaged[at] ^ 1);
