@@ -23,7 +23,9 @@ std::uint64_t number_in(const std::string& text) {
 
 SystemdNotifier::SystemdNotifier(const std::function<const char*(const char*)>& variable, env::Loop& loop,
                                  const env::Clock& clock)
-    : loop_(loop), clock_(clock), socket_name_(value_of(variable("NOTIFY_SOCKET"))) {
+    : clock_(clock),
+      socket_name_(value_of(variable("NOTIFY_SOCKET"))),
+      watchdog_(loop, Callback<>::to<&SystemdNotifier::feed_watchdog>(this)) {
   const bool is_unix_socket = socket_name_.starts_with('/') || socket_name_.starts_with('@');
   if (!is_unix_socket || socket_name_.size() >= sizeof(sockaddr_un::sun_path)) {
     return;
@@ -38,11 +40,9 @@ SystemdNotifier::SystemdNotifier(const std::function<const char*(const char*)>& 
   }
 }
 
-SystemdNotifier::~SystemdNotifier() { loop_.cancel(watchdog_); }
-
 void SystemdNotifier::feed_watchdog(std::uint64_t) {
   send("WATCHDOG=1\n");
-  watchdog_ = loop_.arm(clock_.now() + watchdog_interval_, Callback<>::to<&SystemdNotifier::feed_watchdog>(this));
+  watchdog_.arm(clock_.now() + watchdog_interval_);
 }
 
 void SystemdNotifier::send(std::string_view message) const {

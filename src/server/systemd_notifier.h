@@ -12,6 +12,7 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/posix/files.h"
+#include "env/timer.h"
 
 namespace quorate::server {
 
@@ -19,9 +20,6 @@ class SystemdNotifier {
  public:
   /// `variable` returns the value of an environment variable, or null.
   SystemdNotifier(const std::function<const char*(const char*)>& variable, env::Loop& loop, const env::Clock& clock);
-  ~SystemdNotifier();
-  SystemdNotifier(const SystemdNotifier&) = delete;
-  SystemdNotifier& operator=(const SystemdNotifier&) = delete;
 
   /// The member serves clients. Called once.
   void ready() const { send("READY=1\n"); }
@@ -32,12 +30,11 @@ class SystemdNotifier {
   void send(std::string_view message) const;
   void feed_watchdog(std::uint64_t);
 
-  env::Loop& loop_;
   const env::Clock& clock_;
   std::string socket_name_;  ///< empty: systemd expects no messages
   env_posix::Descriptor socket_;
   Duration watchdog_interval_{};
-  env::TimerId watchdog_ = 0;
+  env::Timer watchdog_;
 };
 
 }  // namespace quorate::server

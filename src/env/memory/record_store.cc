@@ -9,19 +9,6 @@ namespace {
 constexpr std::size_t kMostFetchedKeys = 1024;
 }  // namespace
 
-MemoryRecordStore::~MemoryRecordStore() {
-  for (const auto& [token, fetch] : fetches_) {
-    loop_.cancel(fetch.timer);
-  }
-  for (const auto& [token, read] : page_reads_) {
-    loop_.cancel(read.timer);
-  }
-  for (const auto& [token, flush] : flushes_) {
-    loop_.cancel(flush.timer);
-  }
-  loop_.cancel(drain_timer_);
-}
-
 env::Lookup MemoryRecordStore::get(ByteView key, Callback<> ready) {
   QUORATE_ASSERT(static_cast<bool>(ready), "a lookup may be pending: it needs a callback");
   if (const auto warm = fetched_.find(key); warm != fetched_.end()) {
@@ -29,9 +16,8 @@ env::Lookup MemoryRecordStore::get(ByteView key, Callback<> ready) {
   } else if (happens(behaviour.pending_per_million)) {
     ++counters.pending_lookups;
     const std::uint64_t token = ++last_token_;
-    const auto fired = Callback<>::to<&MemoryRecordStore::on_fetched>(this, token);
-    const env::TimerId timer = loop_.arm(clock_.now() + up_to(behaviour.lookup_delay), fired);
-    fetches_.emplace(token, Fetch{std::string(key), ready, timer});
+    fetches_.try_emplace(token, Fetch{std::string(key), ready}, loop_, clock_.now() + up_to(behaviour.lookup_delay),
+                         Callback<>::to<&MemoryRecordStore::on_fetched>(this, token));
     return {env::Lookup::State::pending, {}};
   }
   if (std::optional<Buffer> value = records_.find(key)) {
@@ -67,9 +53,9 @@ std::unique_ptr<env::RecordCursor> MemoryRecordStore::select(env::Selection sele
 void MemoryRecordStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
                                         Callback<Result<env::RecordPage>> done) {
   const std::uint64_t token = ++last_token_;
-  const env::TimerId timer = loop_.arm(clock_.now() + up_to(behaviour.lookup_delay),
-                                       Callback<>::to<&MemoryRecordStore::on_page_due>(this, token));
-  page_reads_.emplace(token, PageRead{std::move(cursor), max_bytes, done, timer});
+  page_reads_.try_emplace(token, PageRead{std::move(cursor), max_bytes, done}, loop_,
+                          clock_.now() + up_to(behaviour.lookup_delay),
+                          Callback<>::to<&MemoryRecordStore::on_page_due>(this, token));
 }
 
 void MemoryRecordStore::on_page_due(std::uint64_t token) {
@@ -87,11 +73,11 @@ void MemoryRecordStore::flush(Callback<Status> done) {
   ++counters.flushes;
   Instant due = clock_.now() + up_to(behaviour.flush_delay);
   if (!flushes_.empty()) {
-    due = std::max(due, flushes_.rbegin()->second.due);  // flushes complete in order
+    due = std::max(due, flushes_.rbegin()->second.timer.deadline());  // flushes complete in order
   }
   const std::uint64_t token = ++last_token_;
-  const env::TimerId timer = loop_.arm(due, Callback<>::to<&MemoryRecordStore::on_flushed>(this, token));
-  flushes_.emplace(token, Flush{records_.applied(), done, timer, due});
+  flushes_.try_emplace(token, Flush{records_.applied(), done}, loop_, due,
+                       Callback<>::to<&MemoryRecordStore::on_flushed>(this, token));
 }
 
 void MemoryRecordStore::on_flushed(std::uint64_t token) {
@@ -108,14 +94,13 @@ void MemoryRecordStore::on_flushed(std::uint64_t token) {
 
 void MemoryRecordStore::drain(Callback<> done) {
   drains_.push_back({last_token_, done});
-  if (drain_timer_ == 0) {
-    drain_timer_ = loop_.arm(clock_.now(), Callback<>::to<&MemoryRecordStore::end_drains>(this));
+  if (!drain_timer_.is_armed()) {
+    drain_timer_.arm(clock_.now());
   }
 }
 
 void MemoryRecordStore::end_drains(std::uint64_t) {
   constexpr Duration kLookInterval = std::chrono::milliseconds(1);
-  drain_timer_ = 0;
   const auto oldest_of = [](const auto& calls) { return calls.empty() ? UINT64_MAX : calls.begin()->first; };
   const std::uint64_t oldest = std::min({oldest_of(fetches_), oldest_of(page_reads_), oldest_of(flushes_)});
   std::vector<Callback<>> due;
@@ -126,7 +111,7 @@ void MemoryRecordStore::end_drains(std::uint64_t) {
     return drain.last_token < oldest;
   });
   if (!drains_.empty()) {
-    drain_timer_ = loop_.arm(clock_.now() + kLookInterval, Callback<>::to<&MemoryRecordStore::end_drains>(this));
+    drain_timer_.arm(clock_.now() + kLookInterval);
   }
   for (const Callback<>& done : due) {
     done();

@@ -11,6 +11,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/time.h"
@@ -19,6 +20,7 @@
 #include "env/loop.h"
 #include "env/memory/records.h"
 #include "env/record_store.h"
+#include "env/timer.h"
 
 namespace quorate::storage {
 
@@ -41,9 +43,6 @@ class MemoryRecordStore final : public env::RecordStore {
  public:
   MemoryRecordStore(MemoryRecords& records, env::Loop& loop, env::Clock& clock, env::Entropy& entropy)
       : records_(records), loop_(loop), clock_(clock), entropy_(entropy) {}
-  ~MemoryRecordStore() override;
-  MemoryRecordStore(const MemoryRecordStore&) = delete;
-  MemoryRecordStore& operator=(const MemoryRecordStore&) = delete;
 
   [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
@@ -64,19 +63,23 @@ class MemoryRecordStore final : public env::RecordStore {
   struct Fetch {
     std::string key;
     Callback<> ready;
-    env::TimerId timer = 0;
   };
   struct PageRead {
     std::shared_ptr<env::RecordCursor> cursor;
     std::size_t max_bytes = 0;
     Callback<Result<env::RecordPage>> done;
-    env::TimerId timer = 0;
   };
   struct Flush {
     std::uint64_t batches = 0;
     Callback<Status> done;
-    env::TimerId timer = 0;
-    Instant due;
+  };
+  /// A call that completes when its timer fires.
+  template <class Call>
+  struct Delayed : Call {
+    Delayed(Call call, env::Loop& loop, Instant due, Callback<> fired) : Call(std::move(call)), timer(loop, fired) {
+      timer.arm(due);
+    }
+    env::Timer timer;
   };
 
   struct Drain {
@@ -100,11 +103,11 @@ class MemoryRecordStore final : public env::RecordStore {
   env::Clock& clock_;
   env::Entropy& entropy_;
   std::uint64_t last_token_ = 0;
-  std::map<std::uint64_t, Fetch> fetches_;
-  std::map<std::uint64_t, PageRead> page_reads_;
-  std::map<std::uint64_t, Flush> flushes_;
+  std::map<std::uint64_t, Delayed<Fetch>> fetches_;
+  std::map<std::uint64_t, Delayed<PageRead>> page_reads_;
+  std::map<std::uint64_t, Delayed<Flush>> flushes_;
   std::vector<Drain> drains_;
-  env::TimerId drain_timer_ = 0;
+  env::Timer drain_timer_{loop_, Callback<>::to<&MemoryRecordStore::end_drains>(this)};
   std::set<std::string, std::less<>> fetched_;  ///< keys whose next lookup answers at once
 };
 

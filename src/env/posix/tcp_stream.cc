@@ -53,7 +53,6 @@ TcpStream::~TcpStream() {
   if (state_ == State::open && !blocked_ && write_error_ == 0) {
     write_some();
   }
-  arm_limit({});
   loop_.detach(id_);
   close_descriptor();
 }
@@ -70,7 +69,7 @@ void TcpStream::start(env::StreamEvents& events) {
 }
 
 void TcpStream::give_up(env::CloseReason reason, std::string detail) {
-  arm_limit({});
+  limit_timer_.cancel();
   state_ = State::closing;
   pending_reason_ = reason;
   detail_ = std::move(detail);
@@ -79,18 +78,15 @@ void TcpStream::give_up(env::CloseReason reason, std::string detail) {
 
 // Connecting.
 
-/// Sets the time limit of the current step of opening. Zero cancels the limit.
+/// Sets the time limit of the current step of opening. Zero means no limit.
 void TcpStream::arm_limit(Duration limit) {
-  if (limit_timer_ != 0) {
-    loop_.cancel(std::exchange(limit_timer_, 0));
-  }
+  limit_timer_.cancel();
   if (limit != Duration()) {
-    limit_timer_ = loop_.arm(loop_.now() + limit, Callback<>::to<&TcpStream::on_limit>(this));
+    limit_timer_.arm(loop_.now() + limit);
   }
 }
 
 void TcpStream::on_limit(std::uint64_t /*token*/) {
-  limit_timer_ = 0;
   if (state_ == State::connecting) {
     detail_ = "timed out";
     try_next_address();
@@ -154,7 +150,7 @@ void TcpStream::finish_connecting() {
   socklen_t size = sizeof failure;
   ::getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &failure, &size);
   if (failure == 0) {
-    arm_limit({});
+    limit_timer_.cancel();
     state_ = State::open;
     addresses_ = {};
     if (unsent_bytes_ > 0 && !flush_requested_) {
@@ -380,7 +376,7 @@ void TcpStream::fail_with(int system_error) {
 }
 
 void TcpStream::close(env::CloseReason reason, std::string detail) {
-  arm_limit({});
+  limit_timer_.cancel();
   state_ = State::closed;
   end_output();
   close_descriptor();

@@ -23,6 +23,7 @@
 #include "env/posix/loop.h"
 #include "env/posix/receive_blocks.h"
 #include "env/posix/watchdog.h"
+#include "env/timer.h"
 #include "env/transport.h"
 
 namespace quorate::env_posix {
@@ -93,7 +94,8 @@ class TcpStream final : public env::Stream, private Source {
   env::StreamEvents* events_ = nullptr;
   SourceId id_ = 0;
   Duration connect_limit_{};
-  env::TimerId limit_timer_ = 0;  ///< limits the time of the present step of opening
+  /// Limits the time of the present step of opening.
+  env::Timer limit_timer_{loop_, Callback<>::to<&TcpStream::on_limit>(this)};
   int descriptor_ = -1;
   State state_ = State::connecting;
   bool flush_requested_ = false;

@@ -13,6 +13,7 @@
 #include "env/posix/port_owner.h"
 #include "env/posix/tcp_stream.h"
 #include "env/posix/unix_socket.h"
+#include "env/timer.h"
 
 namespace quorate::env_posix {
 namespace {
@@ -93,7 +94,6 @@ class TcpTransport::Listener final : private Source {
   }
   ~Listener() override {
     loop_.detach(id_);
-    loop_.cancel(retry_);
     if (reserve_ >= 0) {
       ::close(reserve_);
     }
@@ -116,8 +116,7 @@ class TcpTransport::Listener final : private Source {
         adopt(accepted, remote);
       } else if (errno == EMFILE || errno == ENFILE) {
         if (!shed_one()) {
-          loop_.cancel(retry_);
-          retry_ = loop_.arm(loop_.now() + kRetryAccept, Callback<>::to<&Listener::retry>(this));
+          retry_.arm(loop_.now() + kRetryAccept);
           return;
         }
       } else if (errno == EAGAIN) {
@@ -162,7 +161,7 @@ class TcpTransport::Listener final : private Source {
   const std::string path_;
   const SourceId id_;
   int reserve_ = -1;
-  env::TimerId retry_ = 0;
+  env::Timer retry_{loop_, Callback<>::to<&Listener::retry>(this)};
 };
 
 TcpTransport::TcpTransport(EventLoop& loop, Duration connect_limit)

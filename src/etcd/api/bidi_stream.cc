@@ -62,14 +62,12 @@ void BidiStreams::shut_down() {
 }
 
 void BidiStreams::arm_leader_timer() {
-  if (leader_timer_ == 0) {
-    leader_timer_ = api_.loop.arm(api_.clock.now() + api_.config.election_timeout,
-                                  Callback<>::to<&BidiStreams::check_leaders>(this));
+  if (!leader_timer_.is_armed()) {
+    leader_timer_.arm(api_.clock.now() + api_.config.election_timeout);
   }
 }
 
 void BidiStreams::check_leaders(std::uint64_t) {
-  leader_timer_ = 0;
   for (std::size_t i = streams_.size(); i > 0; --i) {
     if (BidiStream& stream = streams_[i - 1]; stream.is_without_leader()) {
       stream.finish(kNoLeader);

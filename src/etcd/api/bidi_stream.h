@@ -8,6 +8,7 @@
 
 #include <memory>
 
+#include "env/timer.h"
 #include "etcd/api/admission.h"
 #include "etcd/api/call_list.h"
 
@@ -52,9 +53,6 @@ class BidiStream : public rpc::CallOwner {
 class BidiStreams {
  public:
   explicit BidiStreams(ApiContext& api) : api_(api) {}
-  ~BidiStreams() { api_.loop.cancel(leader_timer_); }
-  BidiStreams(const BidiStreams&) = delete;
-  BidiStreams& operator=(const BidiStreams&) = delete;
 
   void add(std::unique_ptr<BidiStream> stream);
   std::unique_ptr<BidiStream> remove(const BidiStream& stream) { return streams_.remove(stream); }
@@ -70,7 +68,8 @@ class BidiStreams {
 
   ApiContext& api_;
   CallList<BidiStream> streams_;
-  env::TimerId leader_timer_ = 0;  ///< armed while a stream requires a leader
+  /// Armed while a stream requires a leader.
+  env::Timer leader_timer_{api_.loop, Callback<>::to<&BidiStreams::check_leaders>(this)};
   bool is_draining_ = false;
 };
 

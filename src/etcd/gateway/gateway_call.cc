@@ -29,13 +29,15 @@ GatewayCall::GatewayCall(Gateway& gateway, const Route& route, const rpc::Method
       request_(std::move(request)),
       rest_(request_.body),
       responder_(std::move(responder)),
-      deadline_(deadline) {
+      deadline_(deadline),
+      deadline_timer_(gateway.loop(), Callback<>::to<&GatewayCall::on_deadline>(this)),
+      next_iteration_(gateway.loop(), Callback<>::to<&GatewayCall::on_next_iteration>(this)) {
   responder_->set_producer(this);
   if (method_.client_streams || method_.may_last) {
     responder_->let_last();
   }
   if (deadline_ != Instant::max()) {
-    deadline_timer_ = gateway_.loop().arm(deadline_ + kDeadlineGrace, Callback<>::to<&GatewayCall::on_deadline>(this));
+    deadline_timer_.arm(deadline_ + kDeadlineGrace);
   }
 }
 
@@ -44,8 +46,6 @@ GatewayCall::~GatewayCall() {
   if (socket_ != nullptr) {
     socket_->set_reader({});
   }
-  gateway_.loop().cancel(deadline_timer_);
-  gateway_.loop().cancel(next_iteration_);
 }
 
 std::string_view GatewayCall::metadata(std::string_view key) const {
@@ -147,16 +147,12 @@ void GatewayCall::feed() {
 }
 
 void GatewayCall::feed_later() {
-  if (next_iteration_ == 0) {
-    next_iteration_ =
-        gateway_.loop().arm(gateway_.clock().now(), Callback<>::to<&GatewayCall::on_next_iteration>(this));
+  if (!next_iteration_.is_armed()) {
+    next_iteration_.arm(gateway_.clock().now());
   }
 }
 
-void GatewayCall::on_next_iteration(std::uint64_t) {
-  next_iteration_ = 0;
-  feed();
-}
+void GatewayCall::on_next_iteration(std::uint64_t) { feed(); }
 
 void GatewayCall::resume_messages() {
   if (std::exchange(is_paused_, false) && !is_over_) {
@@ -164,10 +160,7 @@ void GatewayCall::resume_messages() {
   }
 }
 
-void GatewayCall::on_deadline(std::uint64_t) {
-  deadline_timer_ = 0;
-  refuse(rpc::Code::deadline_exceeded, "context deadline exceeded");
-}
+void GatewayCall::on_deadline(std::uint64_t) { refuse(rpc::Code::deadline_exceeded, "context deadline exceeded"); }
 
 // ---- the answer
 

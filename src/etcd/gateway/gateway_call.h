@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 
-#include "env/loop.h"
+#include "env/timer.h"
 #include "etcd/gateway/long_message.h"
 #include "etcd/gateway/routes.h"
 #include "net/rpc/server.h"
@@ -80,8 +80,8 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   const std::shared_ptr<rpc::HttpResponder> responder_;
   rpc::WebSocket* socket_ = nullptr;  ///< responder_, if that is a WebSocket
   const Instant deadline_;
-  env::TimerId deadline_timer_ = 0;
-  env::TimerId next_iteration_ = 0;  ///< armed while further messages wait for the next loop iteration
+  env::Timer deadline_timer_;
+  env::Timer next_iteration_;  ///< armed while further messages wait for the next loop iteration
 
   bool has_begun_ = false;       ///< the handler knows the call
   bool is_over_ = false;         ///< the handler gets no more events

@@ -139,7 +139,6 @@ OtlpTraces::~OtlpTraces() {
     send_batch(0);
     worker_.drain();
   }
-  loop_.cancel(timer_);
 }
 
 void OtlpTraces::on_call_end(const rpc::Call& call, rpc::Code code) {
@@ -183,13 +182,12 @@ void OtlpTraces::on_call_end(const rpc::Call& call, rpc::Code code) {
   add_bytes(field, 2, span.view());
   spans_.append(field.view());
   ++waiting_;
-  if (timer_ == 0) {
-    timer_ = loop_.arm(loop_.now() + kBatchInterval, Callback<>::to<&OtlpTraces::send_batch>(this));
+  if (!timer_.is_armed()) {
+    timer_.arm(loop_.now() + kBatchInterval);
   }
 }
 
 void OtlpTraces::send_batch(std::uint64_t) {
-  timer_ = 0;
   if (is_sending_) {
     return;  // on_sent() continues
   }
@@ -213,8 +211,8 @@ void OtlpTraces::on_sent(std::uint64_t count, const Status& result) {
     log_.warn("the collector does not take traces; they are dropped",
               {{"collector", options_.address}, {"error", text.substr(0, text.find(';'))}});
   }
-  if (waiting_ > 0 && timer_ == 0) {
-    timer_ = loop_.arm(loop_.now() + kBatchInterval, Callback<>::to<&OtlpTraces::send_batch>(this));
+  if (waiting_ > 0 && !timer_.is_armed()) {
+    timer_.arm(loop_.now() + kBatchInterval);
   }
 }
 

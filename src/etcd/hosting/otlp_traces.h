@@ -16,10 +16,10 @@
 #include <string>
 #include <string_view>
 
-#include "env/loop.h"
 #include "env/posix/entropy.h"
 #include "env/posix/loop.h"
 #include "env/posix/worker_thread.h"
+#include "env/timer.h"
 #include "net/rpc/server.h"
 #include "server/logging/event_log.h"
 #include "server/metrics/metrics.h"
@@ -68,7 +68,8 @@ class OtlpTraces {
   std::uint64_t sent_ = 0;
   std::uint64_t dropped_ = 0;
   bool is_sending_ = false;
-  env::TimerId timer_ = 0;                                                   ///< armed while spans wait
+  /// Armed while spans wait.
+  env::Timer timer_{loop_, Callback<>::to<&OtlpTraces::send_batch>(this)};
   std::shared_ptr<OtlpTraces*> self_ = std::make_shared<OtlpTraces*>(this);  ///< for results that come too late
   env_posix::WorkerThread worker_;
 };

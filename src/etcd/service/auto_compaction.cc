@@ -21,20 +21,19 @@ AutoCompaction::AutoCompaction(const AutoCompactionConfig& config, KvService& se
                                const env::Clock& clock, Callback<const Report&> reports)
     : config_(config),
       service_(service),
-      loop_(loop),
       clock_(clock),
       reports_(reports),
       interval_(is_periodic() ? std::max(std::min(config.period, kLongestPause) / kLooksPerPause, kShortestInterval)
                               : kRevisionInterval),
       pause_(config.period),
       kept_(is_periodic() ? static_cast<std::size_t>(config.period / interval_) + 1 : 1),
-      last_success_(clock.now()) {
+      last_success_(clock.now()),
+      timer_(loop, Callback<>::to<&AutoCompaction::check>(this)) {
   QUORATE_ASSERT(config_.is_on(), "there is something to do");
   wait();
 }
 
 AutoCompaction::~AutoCompaction() {
-  loop_.cancel(timer_);
   if (ticket_ != 0) {
     service_.abandon(ticket_);
   }
@@ -45,11 +44,10 @@ void AutoCompaction::wait() {
   if (noted_.size() > kept_) {
     noted_.pop_front();
   }
-  timer_ = loop_.arm(clock_.now() + interval_, Callback<>::to<&AutoCompaction::check>(this));
+  timer_.arm(clock_.now() + interval_);
 }
 
 void AutoCompaction::check(std::uint64_t) {
-  timer_ = 0;
   const std::optional<std::int64_t> revision =
       service_.status().role == consensus::Role::leader ? choose() : std::nullopt;
   if (!revision) {

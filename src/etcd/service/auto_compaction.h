@@ -16,6 +16,7 @@
 
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 #include "etcd/service/kv_service.h"
 
 namespace quorate::service {
@@ -52,7 +53,6 @@ class AutoCompaction {
 
   const AutoCompactionConfig config_;
   KvService& service_;
-  env::Loop& loop_;
   const env::Clock& clock_;
   const Callback<const Report&> reports_;
   Duration interval_;  ///< time between two checks
@@ -64,7 +64,7 @@ class AutoCompaction {
   std::int64_t compacted_ = 0;      ///< the last revision that this object compacted
   std::int64_t asked_ = 0;          ///< the revision of the compaction in progress
   Ticket ticket_ = 0;               ///< identifies the compaction in progress; 0: none
-  env::TimerId timer_ = 0;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::service

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/timer.h"
 #include "etcd/service/kv_parts.h"
 
 namespace quorate::service {
@@ -21,8 +22,8 @@ class Compaction {
 
   /// Called when there may be work: after a compaction was executed, and at the start.
   void begin() {
-    if (timer_ == 0 && !parts_.is_stopped) {
-      timer_ = parts_.loop.arm(parts_.clock.now() + kPause, Callback<>::to<&Compaction::step>(this));
+    if (!timer_.is_armed() && !parts_.is_stopped) {
+      timer_.arm(parts_.clock.now() + kPause);
     }
   }
   /// A compaction was executed: there is history to remove.
@@ -38,7 +39,7 @@ class Compaction {
     waiting_.push_back(request.number);
     begin();
   }
-  void shut_down() { parts_.loop.cancel(std::exchange(timer_, 0)); }
+  void shut_down() { timer_.cancel(); }
 
  private:
   void measure(Instant before, bool has_more) {
@@ -55,7 +56,6 @@ class Compaction {
     }
   }
   void step(std::uint64_t) {
-    timer_ = 0;
     const Instant before = parts_.clock.now();
     const bool has_more = parts_.store->compact_step(kSliceRecords);
     measure(before, has_more);
@@ -72,7 +72,7 @@ class Compaction {
   }
 
   KvParts& parts_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{parts_.loop, Callback<>::to<&Compaction::step>(this)};
   std::optional<Instant> began_;  ///< when the compaction in progress was executed
   std::vector<Ticket> waiting_;
 };

@@ -27,18 +27,14 @@ CorruptionCheck::CorruptionCheck(const CorruptionCheckConfig& config, KvService&
                                  const env::Clock& clock, Callback<const Report&> reports)
     : config_(config), service_(service), self_(self), loop_(loop), clock_(clock), reports_(reports) {
   if (config_.interval > Duration()) {
-    periodic_timer_ = loop_.arm(clock_.now() + config_.interval, Callback<>::to<&CorruptionCheck::on_periodic>(this));
+    periodic_timer_.arm(clock_.now() + config_.interval);
   }
   if (config_.compacted_interval > Duration()) {
-    compacted_timer_ =
-        loop_.arm(clock_.now() + config_.compacted_interval, Callback<>::to<&CorruptionCheck::on_compacted>(this));
+    compacted_timer_.arm(clock_.now() + config_.compacted_interval);
   }
 }
 
 CorruptionCheck::~CorruptionCheck() {
-  loop_.cancel(periodic_timer_);
-  loop_.cancel(compacted_timer_);
-  loop_.cancel(ask_timer_);
   if (run_) {
     for (const Ticket ticket : run_->tickets) {
       service_.abandon(ticket);
@@ -47,15 +43,14 @@ CorruptionCheck::~CorruptionCheck() {
 }
 
 void CorruptionCheck::on_periodic(std::uint64_t) {
-  periodic_timer_ = loop_.arm(clock_.now() + config_.interval, Callback<>::to<&CorruptionCheck::on_periodic>(this));
+  periodic_timer_.arm(clock_.now() + config_.interval);
   if (service_.status().role == consensus::Role::leader) {
     begin(Why::periodic, 0);
   }
 }
 
 void CorruptionCheck::on_compacted(std::uint64_t) {
-  compacted_timer_ =
-      loop_.arm(clock_.now() + config_.compacted_interval, Callback<>::to<&CorruptionCheck::on_compacted>(this));
+  compacted_timer_.arm(clock_.now() + config_.compacted_interval);
   const std::int64_t revision = service_.store().compact_revision();
   if (revision > compared_until_ && service_.status().role == consensus::Role::leader) {
     begin(Why::compacted, revision);
@@ -121,10 +116,7 @@ void CorruptionCheck::ask(const std::vector<NodeId>& members) {
   }
 }
 
-void CorruptionCheck::ask_again(std::uint64_t) {
-  ask_timer_ = 0;
-  ask(std::exchange(run_->unreached, {}));
-}
+void CorruptionCheck::ask_again(std::uint64_t) { ask(std::exchange(run_->unreached, {})); }
 
 void CorruptionCheck::on_hash(std::uint64_t member, const Answer& answer) {
   if (answer.outcome == Outcome::timed_out_connection) {
@@ -136,7 +128,7 @@ void CorruptionCheck::on_hash(std::uint64_t member, const Answer& answer) {
     return;
   }
   if (!run_->unreached.empty() && clock_.now() - run_->asked < kConnectTimeout) {
-    ask_timer_ = loop_.arm(clock_.now() + kAskAgain, Callback<>::to<&CorruptionCheck::ask_again>(this));
+    ask_timer_.arm(clock_.now() + kAskAgain);
     return;
   }
   finish();
@@ -189,11 +181,7 @@ void CorruptionCheck::finish() {
     }
     suspects_ = report.is_alarmed ? std::vector<NodeId>() : report.differs;
     if (!suspects_.empty()) {
-      env::TimerId& timer = run.why == Why::periodic ? periodic_timer_ : compacted_timer_;
-      loop_.cancel(timer);
-      timer = loop_.arm(clock_.now() + kRecheckDelay, run.why == Why::periodic
-                                                          ? Callback<>::to<&CorruptionCheck::on_periodic>(this)
-                                                          : Callback<>::to<&CorruptionCheck::on_compacted>(this));
+      (run.why == Why::periodic ? periodic_timer_ : compacted_timer_).arm(clock_.now() + kRecheckDelay);
     }
   }
   reports_(report);

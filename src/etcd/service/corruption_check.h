@@ -20,6 +20,7 @@
 
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 #include "etcd/service/kv_service.h"
 
 namespace quorate::service {
@@ -89,9 +90,9 @@ class CorruptionCheck {
   env::Loop& loop_;
   const env::Clock& clock_;
   const Callback<const Report&> reports_;
-  env::TimerId periodic_timer_ = 0;
-  env::TimerId compacted_timer_ = 0;
-  env::TimerId ask_timer_ = 0;
+  env::Timer periodic_timer_{loop_, Callback<>::to<&CorruptionCheck::on_periodic>(this)};
+  env::Timer compacted_timer_{loop_, Callback<>::to<&CorruptionCheck::on_compacted>(this)};
+  env::Timer ask_timer_{loop_, Callback<>::to<&CorruptionCheck::ask_again>(this)};
   std::optional<Run> run_;           ///< the comparison in progress
   std::vector<NodeId> suspects_;     ///< differed in the last comparison
   std::int64_t compared_until_ = 0;  ///< the last compacted revision at which all members were equal

@@ -54,14 +54,6 @@ KvServiceImpl::KvServiceImpl(const KvConfig& config, GroupId group, NodeId self,
       versions_(parts_, engine_),
       tokens_(config.auth_token_ttl) {}
 
-KvServiceImpl::~KvServiceImpl() {
-  parts_.is_stopped = true;
-  reads_.shut_down();
-  compaction_.shut_down();
-  watchers_.shut_down();
-  versions_.shut_down();
-}
-
 void KvServiceImpl::attach(group::Replica& replica, kv::Store& store) {
   parts_.store = &store;
   engine_.attach(replica);

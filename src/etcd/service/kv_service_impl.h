@@ -23,7 +23,6 @@ class KvServiceImpl final : public KvService, private ServiceState {
  public:
   KvServiceImpl(const KvConfig& config, GroupId group, NodeId self, Incarnation incarnation, const env::Clock& clock,
                 env::Loop& loop, TraceSink& traces);
-  ~KvServiceImpl() override;
   KvServiceImpl(const KvServiceImpl&) = delete;
   KvServiceImpl& operator=(const KvServiceImpl&) = delete;
 

@@ -15,13 +15,13 @@ void LargeReads::add(Request& request) {
 }
 
 void LargeReads::shut_down() {
-  parts_.loop.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   reads_.clear();
 }
 
 void LargeReads::schedule(Duration after) {
-  if (timer_ == 0 && !parts_.is_stopped) {
-    timer_ = parts_.loop.arm(parts_.clock.now() + after, Callback<>::to<&LargeReads::step>(this));
+  if (!timer_.is_armed() && !parts_.is_stopped) {
+    timer_.arm(parts_.clock.now() + after);
   }
 }
 
@@ -31,7 +31,6 @@ bool LargeReads::has_place() {
 }
 
 void LargeReads::step(std::uint64_t) {
-  timer_ = 0;
   bool has_worked = false;
   for (std::size_t left = reads_.size(); left > 0 && !has_worked; --left) {
     Read read = std::move(reads_.front());
@@ -114,7 +113,7 @@ void LargeReads::on_fetched(std::uint64_t number) {
   const auto read = std::ranges::find(reads_, number, &Read::number);
   if (read != reads_.end()) {
     read->is_fetching = false;
-    parts_.loop.cancel(std::exchange(timer_, 0));
+    timer_.cancel();
     schedule(Duration());
   }
 }

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/timer.h"
 #include "etcd/service/kv_parts.h"
 #include "etcd/store/range_walk.h"
 
@@ -47,7 +48,7 @@ class LargeReads {
   [[nodiscard]] bool has_place();
 
   KvParts& parts_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{parts_.loop, Callback<>::to<&LargeReads::step>(this)};
   std::deque<Read> reads_;                         ///< served in rotation, one slice each
   std::vector<std::weak_ptr<kv::RangeWalk>> all_;  ///< walks that may still be in use
 };

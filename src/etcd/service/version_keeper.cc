@@ -55,17 +55,9 @@ void VersionKeeper::on_raised(std::uint64_t, const Answer& answer) {
   is_raising_ = false;
   if (answer.outcome == Outcome::ok) {
     check();  // a member may have published another version meanwhile
-  } else if (!parts_.is_stopped && retry_timer_ == 0) {
-    retry_timer_ = parts_.loop.arm(parts_.clock.now() + parts_.config.election_timeout,
-                                   Callback<>::to<&VersionKeeper::check_again>(this));
+  } else if (!parts_.is_stopped && !retry_timer_.is_armed()) {
+    retry_timer_.arm(parts_.clock.now() + parts_.config.election_timeout);
   }
 }
-
-void VersionKeeper::check_again(std::uint64_t) {
-  retry_timer_ = 0;
-  check();
-}
-
-void VersionKeeper::shut_down() { parts_.loop.cancel(std::exchange(retry_timer_, 0)); }
 
 }  // namespace quorate::service

@@ -7,6 +7,7 @@
 // Owned by the group's service, on the loop.
 
 #include "base/version.h"
+#include "env/timer.h"
 #include "etcd/service/kv_parts.h"
 #include "etcd/store/command.h"
 #include "service/next_version_mark.h"
@@ -20,19 +21,19 @@ class VersionKeeper {
 
   /// Call after anything that may let the version rise.
   void check();
-  void shut_down();
+  void shut_down() { retry_timer_.cancel(); }
 
  private:
   /// The least version of all members; 0 if one of them has published none.
   [[nodiscard]] Version lowest_of(const std::vector<NodeId>& members) const;
   void raise(Version version, std::vector<NodeId> members);
   void on_raised(std::uint64_t, const Answer& answer);
-  void check_again(std::uint64_t);
+  void check_again(std::uint64_t) { check(); }
 
   KvParts& parts_;
   RequestEngine& engine_;
   bool is_raising_ = false;  ///< a command is proposed and not executed yet
-  env::TimerId retry_timer_ = 0;
+  env::Timer retry_timer_{parts_.loop, Callback<>::to<&VersionKeeper::check_again>(this)};
   NextVersionMark mark_{parts_, engine_, std::to_underlying(kv::CommandKind::next_version_mark)};
 };
 

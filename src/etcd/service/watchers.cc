@@ -43,9 +43,9 @@ std::size_t size_of_part(std::span<const WatchEvent> events) {
 Watchers::Watchers(KvParts& parts) : parts_(parts), index_(salt_of(parts)) {}
 
 void Watchers::shut_down() {
-  parts_.loop.cancel(std::exchange(pump_timer_, 0));
+  pump_timer_.cancel();
   for (auto& [number, sink] : sinks_) {
-    parts_.loop.cancel(std::exchange(streams_.at(sink).timer, 0));
+    streams_.at(sink).timer.cancel();
   }
 }
 
@@ -123,13 +123,14 @@ WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
   } else {
     queue(watcher);
   }
-  Stream& stream = streams_[&sink];
-  if (stream.number == 0) {
-    stream.number = ++streams_made_;
+  const auto [entry, is_new] = streams_.try_emplace(&sink, *this, streams_made_ + 1);
+  Stream& stream = entry->second;
+  if (is_new) {
+    ++streams_made_;
     sinks_.emplace(stream.number, &sink);
   }
   stream.watchers.insert(watcher.id);
-  if (spec.progress_notify && stream.timer == 0) {
+  if (spec.progress_notify && !stream.timer.is_armed()) {
     arm_progress(stream);
   }
   return watcher.id;
@@ -150,7 +151,6 @@ void Watchers::remove(Watcher& watcher) {
   const auto stream = streams_.find(watcher.sink);
   stream->second.watchers.erase(watcher.id);
   if (stream->second.watchers.empty()) {
-    parts_.loop.cancel(stream->second.timer);
     sinks_.erase(stream->second.number);
     streams_.erase(stream);
   }
@@ -371,13 +371,12 @@ void Watchers::queue(Watcher& watcher) {
 }
 
 void Watchers::schedule_pump() {
-  if (pump_timer_ == 0 && !parts_.is_stopped) {
-    pump_timer_ = parts_.loop.arm(parts_.clock.now(), Callback<>::to<&Watchers::pump>(this));
+  if (!pump_timer_.is_armed() && !parts_.is_stopped) {
+    pump_timer_.arm(parts_.clock.now());
   }
 }
 
 void Watchers::pump(std::uint64_t) {
-  pump_timer_ = 0;
   std::size_t slices = 0;
   std::size_t left = queue_.size();
   for (; left > 0 && slices < kSlicesPerIteration; --left) {
@@ -631,16 +630,11 @@ void Watchers::arm_progress(Stream& stream) {
     jitter.add(stream.number);
     stream.interval = base + Duration(static_cast<std::int64_t>(jitter.value() % 1000) * (base.count() / 10'000));
   }
-  stream.timer = parts_.loop.arm(parts_.clock.now() + stream.interval,
-                                 Callback<>::to<&Watchers::on_progress_timer>(this, stream.number));
+  stream.timer.arm(parts_.clock.now() + stream.interval);
 }
 
 void Watchers::on_progress_timer(std::uint64_t number) {
-  const auto named = sinks_.find(number);
-  if (named == sinks_.end()) {
-    return;
-  }
-  WatchSink* sink = named->second;
+  WatchSink* sink = sinks_.at(number);
   if (!touched_.empty()) {
     flush(0);  // a notification must cover only delivered events
   }
@@ -648,7 +642,6 @@ void Watchers::on_progress_timer(std::uint64_t number) {
   if (stream == streams_.end() || stream->second.number != number) {
     return;
   }
-  stream->second.timer = 0;
   arm_progress(stream->second);
   const std::vector<WatcherId> ids(stream->second.watchers.begin(), stream->second.watchers.end());
   const std::int64_t revision = parts_.store->revision();

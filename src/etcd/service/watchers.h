@@ -22,6 +22,7 @@
 #include <set>
 #include <vector>
 
+#include "env/timer.h"
 #include "etcd/service/event_encoding.h"
 #include "etcd/service/kv_parts.h"
 #include "etcd/service/watch_hub.h"
@@ -108,9 +109,13 @@ class Watchers final : public WatchHub {
   };
 
   struct Stream {
-    std::uint64_t number = 0;
+    Stream(Watchers& owner, std::uint64_t the_number)
+        : number(the_number),
+          timer(owner.parts_.loop, Callback<>::to<&Watchers::on_progress_timer>(&owner, the_number)) {}
+
+    std::uint64_t number;
     std::set<WatcherId> watchers;
-    env::TimerId timer = 0;
+    env::Timer timer;
     Duration interval{};
     bool are_replays_first = false;
   };
@@ -178,7 +183,7 @@ class Watchers final : public WatchHub {
   std::deque<WatcherId> queue_;  ///< watchers that are behind and can continue
   std::int64_t growing_ = 0;     ///< the large revision that is being executed; 0: none
   std::vector<WatcherId> late_;  ///< watchers that wait for the end of that revision
-  env::TimerId pump_timer_ = 0;
+  env::Timer pump_timer_{parts_.loop, Callback<>::to<&Watchers::pump>(this)};
   std::int64_t serving_order_ = 0;
   std::vector<std::shared_ptr<Slice>> released_;  ///< large slices that no watcher needs
   std::shared_ptr<Slice> last_slice_;  ///< the last slice of this pump, for the next watcher at the same revision

@@ -28,7 +28,7 @@ void FaultFile::look(std::uint64_t) {
     home_.files->delay_writes(faults_.disk ? Duration(kDiskDelay) : Duration());
     log_.warn(kChanged, {{"faults", faults_.text()}, {"change", std::to_string(++changes_)}});
   }
-  timer_ = home_.loop->arm(home_.loop->now() + kInterval, Callback<>::to<&FaultFile::look>(this));
+  timer_.arm(home_.loop->now() + kInterval);
 }
 
 }  // namespace quorate::server

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "env/timer.h"
 #include "server/data/node_home.h"
 #include "server/faults/cuttable_transport.h"
 
@@ -39,9 +40,6 @@ class FaultFile {
 
   /// The references outlive this object.
   FaultFile(std::string path, NodeHome& home, env::Transport& peers, EventLog& log);
-  ~FaultFile() { home_.loop->cancel(timer_); }
-  FaultFile(const FaultFile&) = delete;
-  FaultFile& operator=(const FaultFile&) = delete;
 
   /// The node uses this in place of `peers`.
   [[nodiscard]] env::Transport& transport() { return transport_; }
@@ -55,7 +53,7 @@ class FaultFile {
   CuttableTransport transport_;
   DevFaults faults_;
   std::uint64_t changes_ = 0;  ///< in each line of the log, which would leave out an equal line
-  env::TimerId timer_ = 0;
+  env::Timer timer_{*home_.loop, Callback<>::to<&FaultFile::look>(this)};
 };
 
 }  // namespace quorate::server

@@ -24,7 +24,6 @@ class ClientConnection : public env::StreamEvents, public rpc::Output, private r
   }
 
   ~ClientConnection() override {
-    listener_.loop_.cancel(next_iteration_);
     gone_ = true;
     count_memory();
   }
@@ -78,9 +77,8 @@ class ClientConnection : public env::StreamEvents, public rpc::Output, private r
   [[nodiscard]] bool is_encrypted() const override { return stream_ != nullptr && stream_->is_encrypted(); }
   void request_flush() override { listener_.needs_flush(*this); }
   void request_later_flush() override {
-    if (next_iteration_ == 0) {
-      next_iteration_ =
-          listener_.loop_.arm(listener_.clock_.now(), Callback<>::to<&ClientConnection::on_next_iteration>(this));
+    if (!next_iteration_.is_armed()) {
+      next_iteration_.arm(listener_.clock_.now());
     }
   }
   void on_connection_ended(std::string_view reason) override {
@@ -128,19 +126,17 @@ class ClientConnection : public env::StreamEvents, public rpc::Output, private r
     listener_.needs_flush(*this);
   }
 
-  void on_next_iteration(std::uint64_t) {
-    next_iteration_ = 0;
-    listener_.needs_flush(*this);
-  }
+  void on_next_iteration(std::uint64_t) { listener_.needs_flush(*this); }
 
   ClientListener& listener_;
   const std::string remote_;
+  /// Armed while a flush is wanted in the next loop iteration. Declared before session_, which uses it.
+  env::Timer next_iteration_{listener_.loop_, Callback<>::to<&ClientConnection::on_next_iteration>(this)};
   std::unique_ptr<env::Stream> stream_;
   std::unique_ptr<rpc::Connection> session_;
   bool closing_ = false;  ///< the session has ended, but the rest of its output must still be sent
   bool gone_ = false;     ///< the stream is closed
   bool is_end_counted_ = false;
-  env::TimerId next_iteration_ = 0;  ///< armed while a flush is wanted in the next loop iteration
 };
 
 ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http,
@@ -153,11 +149,10 @@ ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& ha
 ClientListener::ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock,
                                std::size_t max_connections, rpc::ClientMemory* memory)
     : make_(std::move(make)), loop_(loop), clock_(clock), max_connections_(max_connections), memory_(memory) {
-  timer_ = loop_.arm(clock_.now() + kTimeoutCheckInterval, Callback<>::to<&ClientListener::check_timeouts>(this));
+  timer_.arm(clock_.now() + kTimeoutCheckInterval);
 }
 
 ClientListener::~ClientListener() {
-  loop_.cancel(timer_);
   flush_deferred_ = true;  // so that no flush is scheduled while the connections are destroyed
   connections_.clear();
 }
@@ -231,7 +226,7 @@ void ClientListener::flush() {
 }
 
 void ClientListener::check_timeouts(std::uint64_t) {
-  timer_ = loop_.arm(clock_.now() + kTimeoutCheckInterval, Callback<>::to<&ClientListener::check_timeouts>(this));
+  timer_.arm(clock_.now() + kTimeoutCheckInterval);
   const Instant now = clock_.now();
   for (const std::unique_ptr<ClientConnection>& connection : connections_) {
     if (!connection->check_timeouts(now)) {

@@ -18,6 +18,7 @@
 
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 #include "env/transport.h"
 #include "net/rpc/client_memory.h"
 #include "net/rpc/server.h"
@@ -77,7 +78,7 @@ class ClientListener : public env::AcceptEvents {
   std::vector<std::unique_ptr<ClientConnection>> connections_;
   std::vector<ClientConnection*> flush_;  ///< connections that have output in this loop iteration
   bool flush_deferred_ = false;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{loop_, Callback<>::to<&ClientListener::check_timeouts>(this)};
   std::uint64_t received_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
   Reasons ended_connections_ = {{"NO_ERROR", 0}};  // an orderly stop; listed from the start, with 0

@@ -32,8 +32,6 @@ Answer answer_safely(const std::function<Answer(const Question&)>& answer, const
 Questions::Questions(std::function<Answer(const Question&)> answer, env_posix::EventLoop& loop)
     : answer_(std::move(answer)), loop_(loop) {}
 
-Questions::~Questions() { loop_.cancel(forgetting_); }
-
 void Questions::ask(Question question, Done done) {
   // Logins are not remembered: their id would have the password. A change is carried out each time.
   const bool is_shared = question.name != "login" && !question.is_change;
@@ -79,8 +77,8 @@ void Questions::take(const std::string& id, std::size_t worker, Answer answer) {
   if (id.starts_with(kOnce)) {  // a change makes earlier answers old
     ++answered_once_;
     std::erase_if(asked_, [](const auto& entry) { return entry.second.answer.has_value(); });
-  } else if (forgetting_ == 0) {
-    forgetting_ = loop_.arm(loop_.now() + kFresh, Callback<>::to<&Questions::forget_old>(this));
+  } else if (!forgetting_.is_armed()) {
+    forgetting_.arm(loop_.now() + kFresh);
   }
 }
 
@@ -94,7 +92,9 @@ void Questions::forget_old(std::uint64_t) {
     }
     entry = is_old ? asked_.erase(entry) : std::next(entry);
   }
-  forgetting_ = next == Instant::max() ? 0 : loop_.arm(next, Callback<>::to<&Questions::forget_old>(this));
+  if (next != Instant::max()) {
+    forgetting_.arm(next);
+  }
 }
 
 }  // namespace quorate::ui

@@ -19,6 +19,7 @@
 #include "base/time.h"
 #include "env/posix/loop.h"
 #include "env/posix/worker_thread.h"
+#include "env/timer.h"
 #include "server/ui/question.h"
 
 namespace quorate::ui {
@@ -30,9 +31,6 @@ class Questions {
   using Done = std::function<void(const Answer&)>;
 
   Questions(std::function<Answer(const Question&)> answer, env_posix::EventLoop& loop);
-  ~Questions();
-  Questions(const Questions&) = delete;
-  Questions& operator=(const Questions&) = delete;
 
   /// `done` is called later, on the loop; not after this object is gone.
   void ask(Question question, Done done);
@@ -58,7 +56,8 @@ class Questions {
 
   const std::function<Answer(const Question&)> answer_;
   env_posix::EventLoop& loop_;
-  env::TimerId forgetting_ = 0;  ///< 0: there is no answer to forget
+  /// Armed while there is an answer to forget.
+  env::Timer forgetting_{loop_, Callback<>::to<&Questions::forget_old>(this)};
   std::map<std::string, Asked> asked_;
   std::uint64_t asked_once_ = 0;
   std::uint64_t answered_once_ = 0;  ///< part of the ids of shared questions, for invariant 4

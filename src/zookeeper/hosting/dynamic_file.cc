@@ -99,7 +99,7 @@ DynamicFile::DynamicFile(const ZookeeperSettings& settings, const service::Znode
 
 /// A server that is catching up passes through old server lists. These must not reach the file.
 void DynamicFile::compare(std::uint64_t) {
-  timer_ = loop_.arm(loop_.now() + kDynamicFileInterval, Callback<>::to<&DynamicFile::compare>(this));
+  timer_.arm(loop_.now() + kDynamicFileInterval);
   const std::optional<service::ZnodeNodeReport> config = tree_.report_node(znode::kConfigPath, "", 0);
   if (!config || config->data == written_ || !tree_.stats().is_serving) {
     return;

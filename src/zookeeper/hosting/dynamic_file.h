@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "env/posix/loop.h"
+#include "env/timer.h"
 #include "server/logging/event_log.h"
 #include "zookeeper/config/settings.h"
 #include "zookeeper/service/ensemble.h"
@@ -28,9 +29,6 @@ class DynamicFile {
   /// All arguments must outlive this object.
   DynamicFile(const ZookeeperSettings& settings, const service::ZnodeService& tree, env_posix::EventLoop& loop,
               EventLog& log);
-  ~DynamicFile() { loop_.cancel(timer_); }
-  DynamicFile(const DynamicFile&) = delete;
-  DynamicFile& operator=(const DynamicFile&) = delete;
 
  private:
   void compare(std::uint64_t);
@@ -41,7 +39,7 @@ class DynamicFile {
   env_posix::EventLoop& loop_;
   EventLog& log_;
   std::string written_;  ///< the data of /zookeeper/config at the last comparison
-  env::TimerId timer_ = 0;
+  env::Timer timer_{loop_, Callback<>::to<&DynamicFile::compare>(this)};
 };
 
 }  // namespace quorate::server

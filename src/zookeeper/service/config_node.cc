@@ -34,15 +34,8 @@ void ConfigNode::start() {
   }
 }
 
-void ConfigNode::shut_down() { parts_.loop.cancel(std::exchange(timer_, 0)); }
-
-void ConfigNode::compare_after(Duration time) {
-  parts_.loop.cancel(timer_);
-  timer_ = parts_.loop.arm(parts_.clock.now() + time, Callback<>::to<&ConfigNode::compare>(this));
-}
-
 void ConfigNode::look() {
-  if (!admits_clients_ && timer_ != 0) {
+  if (!admits_clients_ && timer_.is_armed()) {
     compare_after({});
   }
 }
@@ -132,7 +125,6 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
 }
 
 void ConfigNode::compare(std::uint64_t) {
-  timer_ = 0;
   if (!admits_clients_ && waited_since_ && (is_complete() || parts_.clock.now() - *waited_since_ >= kLongestWait)) {
     admits_clients_ = true;
     on_complete_();

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "env/timer.h"
 #include "service/request_engine.h"
 #include "zookeeper/service/ensemble.h"
 #include "zookeeper/service/znode_config.h"
@@ -30,7 +31,7 @@ class ConfigNode {
 
   /// Call it after the replica was attached.
   void start();
-  void shut_down();
+  void shut_down() { timer_.cancel(); }
   /// Call it when the leader or the members have changed.
   void look();
   /// Call it when a client's session is open, so that this server has caught up. If it returns true, `on_complete` is
@@ -38,7 +39,7 @@ class ConfigNode {
   [[nodiscard]] bool must_client_wait();
 
  private:
-  void compare_after(Duration time);
+  void compare_after(Duration time) { timer_.arm(parts_.clock.now() + time); }
   [[nodiscard]] Ensemble written() const;
   /// True if the node lists all members. If it lists client addresses, it must have that of every running member.
   [[nodiscard]] bool is_complete() const;
@@ -53,7 +54,8 @@ class ConfigNode {
   const znode::Store& store_;
   const ZnodeConfig& config_;
   const Callback<> on_complete_;
-  env::TimerId timer_ = 0;                                ///< 0 while a write is in progress
+  /// Not armed while a write is in progress.
+  env::Timer timer_{parts_.loop, Callback<>::to<&ConfigNode::compare>(this)};
   bool admits_clients_ = config_.client_address.empty();  ///< never becomes false again
   std::optional<Instant> waited_since_;                   ///< when the first client began to wait
 };

@@ -17,12 +17,10 @@ bool Cleaner::has_work() const {
 }
 
 void Cleaner::look() {
-  if (timer_ == 0 && has_work()) {
-    timer_ = parts_.loop.arm(parts_.clock.now() + config_.clean_interval, Callback<>::to<&Cleaner::clean>(this));
+  if (!timer_.is_armed() && has_work()) {
+    timer_.arm(parts_.clock.now() + config_.clean_interval);
   }
 }
-
-void Cleaner::shut_down() { parts_.loop.cancel(std::exchange(timer_, 0)); }
 
 std::vector<std::string> Cleaner::find_ended() const {
   const Tree& tree = store_.tree();
@@ -49,7 +47,6 @@ std::vector<std::string> Cleaner::find_ended() const {
 }
 
 void Cleaner::clean(std::uint64_t) {
-  timer_ = 0;
   if (!has_work()) {
     return;
   }

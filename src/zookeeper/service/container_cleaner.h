@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "service/request_engine.h"
 #include "zookeeper/service/znode_config.h"
 #include "zookeeper/tree/store.h"
@@ -22,7 +23,7 @@ class Cleaner {
 
   /// Call it when the tree or the leader has changed.
   void look();
-  void shut_down();
+  void shut_down() { timer_.cancel(); }
 
  private:
   void clean(std::uint64_t);
@@ -34,7 +35,7 @@ class Cleaner {
   RequestEngine& engine_;
   const znode::Store& store_;
   const ZnodeConfig& config_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{parts_.loop, Callback<>::to<&Cleaner::clean>(this)};
 };
 
 }  // namespace quorate::service

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "env/timer.h"
 #include "zookeeper/service/connection_table.h"
 #include "zookeeper/service/replicated_tree.h"
 
@@ -15,9 +16,6 @@ namespace quorate::service {
 class ReadGate {
  public:
   ReadGate(const ReplicatedTree& tree, const ConnectionTable& table) : tree_(tree), table_(table) {}
-  ~ReadGate() { tree_.parts().loop.cancel(timer_); }
-  ReadGate(const ReadGate&) = delete;
-  ReadGate& operator=(const ReadGate&) = delete;
 
   /// False while the store executes a transaction in several steps.
   [[nodiscard]] bool may_read(std::uint64_t connection) {
@@ -32,8 +30,8 @@ class ReadGate {
     if (work_ < kWorkAtOnce) {
       return true;
     }
-    if (timer_ == 0) {
-      timer_ = tree_.parts().loop.arm(tree_.now(), Callback<>::to<&ReadGate::on_next_iteration>(this));
+    if (!timer_.is_armed()) {
+      timer_.arm(tree_.now());
     }
     paused_.push_back(connection);
     return false;
@@ -47,7 +45,6 @@ class ReadGate {
   static constexpr std::uint64_t kWorkAtOnce = 20'000;  // some 10 ms
 
   void on_next_iteration(std::uint64_t) {
-    timer_ = 0;
     work_ = 0;
     if (tree_.store().is_readable()) {
       resume();
@@ -58,7 +55,7 @@ class ReadGate {
   const ConnectionTable& table_;
   std::vector<std::uint64_t> paused_;
   std::uint64_t work_ = 0;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{tree_.parts().loop, Callback<>::to<&ReadGate::on_next_iteration>(this)};
 };
 
 }  // namespace quorate::service

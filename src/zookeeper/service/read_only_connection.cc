@@ -21,11 +21,11 @@ ReadOnlyConnection::ReadOnlyConnection(Parts& parts, const znode::Store& store, 
       session_(std::move(session)),
       identities_(znode::Caller::encode(identities)),
       client_(&client),
-      released_(released),
-      opening_(parts.loop.arm(parts.clock.now(), Callback<>::to<&ReadOnlyConnection::open>(this))) {}
+      released_(released) {
+  opening_.arm(parts.clock.now());
+}
 
 void ReadOnlyConnection::open(std::uint64_t) {
-  opening_ = 0;
   if (client_ != nullptr) {
     client_->on_connected(session_);
   }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "service/parts.h"
 #include "zookeeper/service/client.h"
 #include "zookeeper/tree/read.h"
@@ -20,9 +21,6 @@ class ReadOnlyConnection final : public ZnodeConnection {
   /// `released` is called once, when the connection has ended. It must not destroy this object at once.
   ReadOnlyConnection(Parts& parts, const znode::Store& store, bool skips_acl, ZnodeSession session,
                      const std::vector<znode::Identity>& identities, ZnodeClient& client, Callback<> released);
-  ~ReadOnlyConnection() override { parts_.loop.cancel(opening_); }
-  ReadOnlyConnection(const ReadOnlyConnection&) = delete;
-  ReadOnlyConnection& operator=(const ReadOnlyConnection&) = delete;
 
   // ZnodeConnection
   void set_identities(std::vector<znode::Identity> identities) override;
@@ -48,7 +46,7 @@ class ReadOnlyConnection final : public ZnodeConnection {
   std::string identities_;
   ZnodeClient* client_;  ///< null: the connection has ended
   const Callback<> released_;
-  env::TimerId opening_;
+  env::Timer opening_{parts_.loop, Callback<>::to<&ReadOnlyConnection::open>(this)};
 };
 
 }  // namespace quorate::service

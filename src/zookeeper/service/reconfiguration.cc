@@ -46,7 +46,7 @@ void Reconfiguration::ask(std::uint64_t connection, std::string identities, Buff
 }
 
 void Reconfiguration::shut_down() {
-  parts_.loop.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   if (changing_ != 0) {
     members_->abandon(std::exchange(changing_, 0));
   }
@@ -68,32 +68,31 @@ void Reconfiguration::on_fresh(std::uint64_t, const Answer& answer) {
     finish(std::nullopt);
     return;
   }
-  consider(0);
+  consider();
 }
 
-void Reconfiguration::consider(std::uint64_t) {
-  timer_ = 0;
+void Reconfiguration::consider() {
   const bool is_alone = fewest_voters_ > 1 && parts_.replica->status().membership.all_nodes().size() == 1;
   if (!is_alone && !knows_all_members()) {
     if (parts_.clock.now() >= deadline_) {
       finish(std::nullopt);
       return;
     }
-    timer_ = parts_.loop.arm(parts_.clock.now() + kRetryInterval, Callback<>::to<&Reconfiguration::consider>(this));
+    retry_later(&Reconfiguration::consider);
     return;
   }
   const ErrorCode error = check(waiting_.front());
   const bool lacks_server = error == ErrorCode::ok ? replaces_lost_server() : error == ErrorCode::new_config_no_quorum;
   const Instant now = parts_.clock.now();
   if (lacks_server && now < deadline_ - kReconfigurationTimeout + kTimeToConnect) {
-    timer_ = parts_.loop.arm(now + kRetryInterval, Callback<>::to<&Reconfiguration::consider>(this));
+    retry_later(&Reconfiguration::consider);
     return;
   }
   if (error != ErrorCode::ok) {
     finish(znode::ReadResult{.error = error});
     return;
   }
-  continue_changes(0);
+  continue_changes();
 }
 
 bool Reconfiguration::replaces_lost_server() const {
@@ -162,10 +161,9 @@ ErrorCode Reconfiguration::check(const Asked& asked) {
   return ErrorCode::ok;
 }
 
-void Reconfiguration::continue_changes(std::uint64_t) {
-  timer_ = 0;
+void Reconfiguration::continue_changes() {
   if (changes_.empty()) {
-    write_text(0);
+    write_text();
     return;
   }
   changing_ = members_->change(changes_.front(), deadline_, AnswerTo::to<&Reconfiguration::on_changed>(this));
@@ -176,7 +174,7 @@ void Reconfiguration::on_changed(std::uint64_t, const Answer& answer) {
   if (answer.outcome == Outcome::ok) {
     changes_.pop_front();
     has_changed_ = true;
-    continue_changes(0);
+    continue_changes();
     return;
   }
   const Instant now = parts_.clock.now();
@@ -184,17 +182,14 @@ void Reconfiguration::on_changed(std::uint64_t, const Answer& answer) {
       answer.outcome == Outcome::unhealthy_cluster || answer.outcome == Outcome::not_enough_started;
   if (may_be_too_early && now < deadline_ - kReconfigurationTimeout + kTimeToGetSteady) {
     // If no change is done yet, the plan is made again, because a server may have connected meanwhile.
-    timer_ =
-        parts_.loop.arm(now + kRetryInterval, has_changed_ ? Callback<>::to<&Reconfiguration::continue_changes>(this)
-                                                           : Callback<>::to<&Reconfiguration::consider>(this));
+    retry_later(has_changed_ ? &Reconfiguration::continue_changes : &Reconfiguration::consider);
     return;
   }
   const std::optional<ErrorCode> error = error_of(answer.outcome);
   finish(error ? Result(znode::ReadResult{.error = *error}) : std::nullopt);
 }
 
-void Reconfiguration::write_text(std::uint64_t) {
-  timer_ = 0;
+void Reconfiguration::write_text() {
   if (parts_.clock.now() >= deadline_) {
     finish(std::nullopt);
     return;
@@ -203,7 +198,7 @@ void Reconfiguration::write_text(std::uint64_t) {
   const consensus::Membership cluster = members_->status().membership;
   const bool has_promoted = std::ranges::all_of(promoted_, [&](NodeId node) { return members.is_voter(node); });
   if (members.is_joint() || members.all_nodes() != cluster.all_nodes() || !has_promoted) {
-    timer_ = parts_.loop.arm(parts_.clock.now() + kRetryInterval, Callback<>::to<&Reconfiguration::write_text>(this));
+    retry_later(&Reconfiguration::write_text);
     return;
   }
   const znode::NodeIndex node = store_.tree().nodes().find(znode::kConfigPath);
@@ -233,13 +228,18 @@ void Reconfiguration::on_written(std::uint64_t, const Answer& answer) {
     return;
   }
   if (codec::JuteReader(answer.body.view()).int32() != 0) {
-    timer_ = parts_.loop.arm(parts_.clock.now() + kRetryInterval, Callback<>::to<&Reconfiguration::write_text>(this));
+    retry_later(&Reconfiguration::write_text);
     return;  // ConfigNode changed the znode first, so the version did not match
   }
   codec::JuteWriter body;
   body.string(znode::kConfigPath);
   body.boolean(false);
   finish(execute_read(store_.tree(), znode::Operation::get_data, body.view(), znode::Caller({}, true), 0));
+}
+
+void Reconfiguration::retry_later(Step step) {
+  retried_step_ = step;
+  timer_.arm(parts_.clock.now() + kRetryInterval);
 }
 
 void Reconfiguration::finish(Result result) {

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "service/cluster_members.h"
 #include "service/request_engine.h"
 #include "zookeeper/service/reconfig_request.h"
@@ -45,6 +46,7 @@ class Reconfiguration {
   void shut_down();
 
  private:
+  using Step = void (Reconfiguration::*)();
   struct Asked {
     std::uint64_t connection = 0;
     std::string identities;
@@ -53,18 +55,20 @@ class Reconfiguration {
 
   void begin();
   void on_fresh(std::uint64_t, const Answer& answer);
-  void consider(std::uint64_t);
+  void consider();
   [[nodiscard]] bool knows_all_members() const;
   [[nodiscard]] std::vector<PresentMember> present_members() const;
   /// Also fills `wanted_` and `changes_`.
   [[nodiscard]] znode::ErrorCode check(const Asked& asked);
   /// True if a server that is not connected must be replaced by another one.
   [[nodiscard]] bool replaces_lost_server() const;
-  void continue_changes(std::uint64_t);
+  void continue_changes();
   void on_changed(std::uint64_t, const Answer& answer);
   /// Writes the servers as the client named them, when the tree has the members of the cluster.
-  void write_text(std::uint64_t);
+  void write_text();
   void on_written(std::uint64_t, const Answer& answer);
+  void retry_later(Step step);
+  void on_retry(std::uint64_t) { (this->*retried_step_)(); }
   void finish(Result result);
 
   Parts& parts_;
@@ -81,7 +85,8 @@ class Reconfiguration {
   bool has_changed_ = false;          ///< the first change is done
   std::vector<NodeId> promoted_;  ///< members that get a vote in the tree's group soon after their vote in the cluster
   Ticket changing_ = 0;
-  env::TimerId timer_ = 0;
+  Step retried_step_ = nullptr;
+  env::Timer timer_{parts_.loop, Callback<>::to<&Reconfiguration::on_retry>(this)};
 };
 
 }  // namespace quorate::service

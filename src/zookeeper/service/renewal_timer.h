@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "env/timer.h"
 #include "service/parts.h"
 #include "zookeeper/service/connection_table.h"
 
@@ -16,30 +17,24 @@ namespace quorate::service {
 class RenewalTimer {
  public:
   RenewalTimer(const Parts& parts, const ConnectionTable& table) : parts_(parts), table_(table) {}
-  ~RenewalTimer() { parts_.loop.cancel(timer_); }
-  RenewalTimer(const RenewalTimer&) = delete;
-  RenewalTimer& operator=(const RenewalTimer&) = delete;
 
   /// Calls ClientConnection::renew_if_due() soon.
   void add(std::uint64_t connection) {
     waiting_.push_back(connection);
-    if (timer_ == 0) {
-      timer_ = parts_.loop.arm(parts_.clock.now() + kDelay, Callback<>::to<&RenewalTimer::on_due>(this));
+    if (!timer_.is_armed()) {
+      timer_.arm(parts_.clock.now() + kDelay);
     }
   }
 
  private:
   static constexpr Duration kDelay = std::chrono::milliseconds(100);  // ZooKeeper's servers wait up to half a tick
 
-  void on_due(std::uint64_t) {
-    timer_ = 0;
-    table_.wake(waiting_, &ClientConnection::renew_if_due);
-  }
+  void on_due(std::uint64_t) { table_.wake(waiting_, &ClientConnection::renew_if_due); }
 
   const Parts& parts_;
   const ConnectionTable& table_;
   std::vector<std::uint64_t> waiting_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{parts_.loop, Callback<>::to<&RenewalTimer::on_due>(this)};
 };
 
 }  // namespace quorate::service

@@ -9,6 +9,7 @@
 
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 #include "zookeeper/service/watch_table.h"
 
 namespace quorate::service {
@@ -18,10 +19,7 @@ class WatchRemoval {
   static constexpr std::size_t kSliceWatches = 4096;
 
   WatchRemoval(WatchTable& watches, const env::Clock& clock, env::Loop& loop)
-      : watches_(watches), clock_(clock), loop_(loop) {}
-  ~WatchRemoval() { loop_.cancel(timer_); }
-  WatchRemoval(const WatchRemoval&) = delete;
-  WatchRemoval& operator=(const WatchRemoval&) = delete;
+      : watches_(watches), clock_(clock), timer_(loop, Callback<>::to<&WatchRemoval::step>(this)) {}
 
   /// Removes the first slice at once.
   void begin(WatchTable::Watcher watcher) {
@@ -33,12 +31,11 @@ class WatchRemoval {
 
  private:
   void arm() {
-    if (timer_ == 0 && !ended_.empty()) {
-      timer_ = loop_.arm(clock_.now(), Callback<>::to<&WatchRemoval::step>(this));
+    if (!timer_.is_armed() && !ended_.empty()) {
+      timer_.arm(clock_.now());
     }
   }
   void step(std::uint64_t) {
-    timer_ = 0;
     if (watches_.remove_some(ended_.back(), kSliceWatches)) {
       ended_.pop_back();
     }
@@ -47,9 +44,8 @@ class WatchRemoval {
 
   WatchTable& watches_;
   const env::Clock& clock_;
-  env::Loop& loop_;
   std::vector<WatchTable::Watcher> ended_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::service

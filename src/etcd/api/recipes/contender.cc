@@ -1,7 +1,6 @@
 #include "etcd/api/recipes/contender.h"
 
 #include "base/text.h"
-#include "etcd/api/recipes/recipe_service.h"
 #include "etcd/api/status.h"
 
 namespace quorate::etcd {
@@ -23,11 +22,9 @@ Contender::Contender(RecipeService& service, rpc::Call& call, const v3lockpb::Lo
 Contender::Contender(RecipeService& service, rpc::Call& call, const v3electionpb::CampaignRequest& request)
     : Recipe(service, call), is_lock_(false), name_(request.name()), value_(request.value()), lease_(request.lease()) {}
 
-Contender::~Contender() { service_.api().loop.cancel(deadline_timer_); }
-
 void Contender::begin() {
   if (deadline_ != Instant::max()) {
-    deadline_timer_ = service_.api().loop.arm(deadline_, Callback<>::to<&Contender::on_deadline>(this));
+    deadline_timer_.arm(deadline_);
   }
   if (lease_ != 0) {
     enter();
@@ -160,7 +157,6 @@ void Contender::on_failure(rpc::Code code, const std::string& text) {
 
 /// In the earlier stages nothing is needed here: the inner request ends by itself.
 void Contender::on_deadline(std::uint64_t) {
-  deadline_timer_ = 0;
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(kDeadlinePassed.code, kDeadlinePassed.text);
   }

@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <string>
 
+#include "env/timer.h"
 #include "etcd/api/recipes/recipe.h"
+#include "etcd/api/recipes/recipe_service.h"
 #include "etcd/election.pb.h"
 #include "etcd/lock.pb.h"
 
@@ -18,8 +20,6 @@ class Contender final : public Recipe {
  public:
   Contender(RecipeService& service, rpc::Call& call, const v3lockpb::LockRequest& request);
   Contender(RecipeService& service, rpc::Call& call, const v3electionpb::CampaignRequest& request);
-
-  ~Contender() override;
 
   void begin() override;
   [[nodiscard]] bool on_client_gone() override;
@@ -53,7 +53,7 @@ class Contender final : public Recipe {
   const std::string name_;
   const std::string value_;
   std::int64_t lease_;
-  env::TimerId deadline_timer_ = 0;
+  env::Timer deadline_timer_{service_.api().loop, Callback<>::to<&Contender::on_deadline>(this)};
   Stage stage_ = Stage::granting;
   std::string key_;
   std::int64_t revision_ = 0;  ///< the create revision of the key

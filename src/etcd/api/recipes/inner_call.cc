@@ -24,7 +24,12 @@ Caller::Caller(const rpc::Call& call) : common_name(call.peer_common_name()) {
 
 InnerCall::InnerCall(const ApiContext& api, rpc::Handler& server, const Caller& caller, std::string_view path,
                      Buffer request, Instant deadline, Callback<> ready)
-    : api_(api), server_(server), caller_(caller), method_(*server.find(path)), deadline_(deadline), ready_(ready) {
+    : api_(api),
+      server_(server),
+      caller_(caller),
+      method_(*server.find(path)),
+      deadline_(deadline),
+      timer_(api.loop, ready) {
   server_.on_call(*this);
   if (!is_finished_) {
     server_.on_message(*this, std::move(request));
@@ -32,7 +37,6 @@ InnerCall::InnerCall(const ApiContext& api, rpc::Handler& server, const Caller& 
 }
 
 InnerCall::~InnerCall() {
-  api_.loop.cancel(timer_);
   if (!is_finished_) {
     server_.on_call_gone(*this);
   }
@@ -65,15 +69,9 @@ void InnerCall::finish(rpc::Code code, std::string_view text) {
 }
 
 void InnerCall::notify_later() {
-  if (timer_ == 0) {
-    timer_ = api_.loop.arm(api_.clock.now(), Callback<>::to<&InnerCall::on_next_iteration>(this));
+  if (!timer_.is_armed()) {
+    timer_.arm(api_.clock.now());
   }
-}
-
-void InnerCall::on_next_iteration(std::uint64_t) {
-  timer_ = 0;
-  const Callback<> ready = ready_;
-  ready();  // the recipe may destroy this object
 }
 
 std::optional<Buffer> InnerCall::next_message() {

@@ -8,7 +8,6 @@
 // Owned by a recipe, on the loop.
 
 #include <array>
-#include <cstdint>
 #include <deque>
 #include <optional>
 #include <span>
@@ -18,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "base/callback.h"
+#include "env/timer.h"
 #include "etcd/api/context.h"
 #include "net/rpc/server.h"
 
@@ -63,15 +63,13 @@ class InnerCall final : public rpc::Call {
 
  private:
   void notify_later();
-  void on_next_iteration(std::uint64_t);
 
   const ApiContext& api_;
   rpc::Handler& server_;
   const Caller& caller_;
   const rpc::Method& method_;
   const Instant deadline_;
-  const Callback<> ready_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_;  ///< calls `ready`, which may destroy this object
   /// Each message is kept in parts, so that thousands of calls can share an event.
   std::deque<std::vector<Buffer>> messages_;
   std::size_t waiting_bytes_ = 0;

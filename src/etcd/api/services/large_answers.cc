@@ -89,13 +89,7 @@ void LargeAnswers::count(Answer& answer) {
 /// The call may not end here, because its connection may be in the middle of a read.
 void LargeAnswers::Answer::cut_off() {
   reply.reset();
-  owner.arm_stall_timer(*this, Duration());
-}
-
-void LargeAnswers::arm_stall_timer(Answer& answer, Duration after) {
-  api_.loop.cancel(answer.stall_timer);
-  answer.stall_timer =
-      api_.loop.arm(api_.clock.now() + after, Callback<>::to<&LargeAnswers::on_stalled>(this, answer.number));
+  stall_timer.arm(owner.api_.clock.now());
 }
 
 void LargeAnswers::on_call_gone(rpc::Call& call) { erase(*answers_.find(&Answer::call, &call)); }
@@ -108,14 +102,14 @@ void LargeAnswers::shut_down() {
 
 void LargeAnswers::resume(Answer& answer) {
   if (answer.reply == nullptr) {
-    arm_stall_timer(answer, Duration());
+    answer.stall_timer.arm(api_.clock.now());
     return;
   }
   const std::uint64_t number = answer.number;
   while (answer.made_bytes < answer.reply->size_bytes()) {
     if (answer.call->unsent_bytes() > kMaxUnsentBytes) {
-      if (answer.stall_timer == 0) {
-        arm_stall_timer(answer, kStallTimeout);
+      if (!answer.stall_timer.is_armed()) {
+        answer.stall_timer.arm(api_.clock.now() + kStallTimeout);
       }
       return;
     }
@@ -158,15 +152,12 @@ void LargeAnswers::on_read(std::uint64_t number) {
 
 void LargeAnswers::on_writable(rpc::Call& call) {
   Answer& answer = *answers_.find(&Answer::call, &call);
-  api_.loop.cancel(std::exchange(answer.stall_timer, 0));
+  answer.stall_timer.cancel();
   resume(answer);
 }
 
-void LargeAnswers::on_stalled(std::uint64_t number) {
-  if (Answer* answer = answers_.find(&Answer::number, number); answer != nullptr) {
-    answer->stall_timer = 0;
-    finish(*answer, answer->reply == nullptr ? kTooMuchHeld : kAnswerStalled);
-  }
+void LargeAnswers::Answer::on_stalled(std::uint64_t) {
+  owner.finish(*this, reply == nullptr ? kTooMuchHeld : kAnswerStalled);
 }
 
 void LargeAnswers::finish(Answer& answer, RpcStatus status) {
@@ -176,7 +167,6 @@ void LargeAnswers::finish(Answer& answer, RpcStatus status) {
 }
 
 void LargeAnswers::erase(Answer& answer) {
-  api_.loop.cancel(answer.stall_timer);
   answer.reply.reset();
   count(answer);
   answers_.remove(answer);

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "env/timer.h"
 #include "etcd/api/call_list.h"
 #include "etcd/api/request.h"
 #include "group/machine/long_reply.h"
@@ -41,10 +42,12 @@ class LargeAnswers final : public rpc::CallOwner {
 
  private:
   struct Answer final : rpc::ClientMemory::Holder {
-    explicit Answer(LargeAnswers& the_owner) : owner(the_owner) {}
+    explicit Answer(LargeAnswers& the_owner)
+        : owner(the_owner), stall_timer(the_owner.api_.loop, Callback<>::to<&Answer::on_stalled>(this)) {}
     [[nodiscard]] std::string_view remote() const override { return call->remote(); }
     [[nodiscard]] std::size_t held_bytes() const override { return reply == nullptr ? 0 : reply->held_bytes(); }
     void cut_off() override;
+    void on_stalled(std::uint64_t);
 
     LargeAnswers& owner;
     std::uint64_t number = 0;
@@ -52,16 +55,14 @@ class LargeAnswers final : public rpc::CallOwner {
     std::shared_ptr<state::LongReply> reply;  ///< null: it was cut off, and its timer ends the call
     Buffer header;                            ///< only for RangeStream
     std::uint64_t made_bytes = 0;
-    env::TimerId stall_timer = 0;  ///< armed while the client does not read
+    env::Timer stall_timer;  ///< armed while the client does not read
     std::size_t place = 0;
   };
 
   void count(Answer& answer);
-  void arm_stall_timer(Answer& answer, Duration after);
   /// Sends a RangeStreamResponse. `header` is empty in all messages but the last.
   void send_part(rpc::Call& call, const Buffer& header, const Buffer& fields);
   void on_read(std::uint64_t number);
-  void on_stalled(std::uint64_t number);
   void resume(Answer& answer);
   void send(Answer& answer, Buffer piece);
   void finish(Answer& answer, RpcStatus status);

@@ -24,12 +24,6 @@ constexpr RpcStatus kStalled = {rpc::Code::deadline_exceeded,
 
 }  // namespace
 
-SnapshotService::~SnapshotService() {
-  for (std::size_t i = 0; i < streams_.size(); ++i) {
-    api_.loop.cancel(streams_[i].stall_timer);
-  }
-}
-
 void SnapshotService::begin(Request& request) {
   Group& group = request.group;
   static_assert(kMaxStreams == 4, "the text says so");
@@ -46,8 +40,9 @@ void SnapshotService::begin(Request& request) {
     return;
   }
   request.call.owner = this;
-  Stream& stream =
-      streams_.add(std::make_unique<Stream>(Stream{.number = ++last_number_, .call = &request.call, .group = &group}));
+  ++last_number_;
+  Stream& stream = streams_.add(std::make_unique<Stream>(
+      last_number_, request, Callback<>::to<&SnapshotService::on_stalled>(this, last_number_)));
   stream.ticket = group.authorizer->back_up(
       request.client, Callback<group::PinnedRecords>::to<&SnapshotService::on_pinned>(this, last_number_),
       service::AnswerTo::to<&SnapshotService::on_refused>(this, last_number_));
@@ -97,9 +92,8 @@ void SnapshotService::on_page(std::uint64_t number, Result<env::RecordPage> page
     finish(*stream, {});
     return;
   }
-  if (stream->call->unsent_bytes() > kMaxUnsentBytes && stream->stall_timer == 0) {
-    stream->stall_timer =
-        api_.loop.arm(api_.clock.now() + kStallTimeout, Callback<>::to<&SnapshotService::on_stalled>(this, number));
+  if (stream->call->unsent_bytes() > kMaxUnsentBytes && !stream->stall_timer.is_armed()) {
+    stream->stall_timer.arm(api_.clock.now() + kStallTimeout);
   }
   resume(*stream);
 }
@@ -133,16 +127,11 @@ void SnapshotService::send(Stream& stream, env::RecordPage page) {
 
 void SnapshotService::on_writable(rpc::Call& call) {
   Stream& stream = *streams_.find(&Stream::call, &call);
-  api_.loop.cancel(std::exchange(stream.stall_timer, 0));
+  stream.stall_timer.cancel();
   resume(stream);
 }
 
-void SnapshotService::on_stalled(std::uint64_t number) {
-  if (Stream* stream = find(number); stream != nullptr) {
-    stream->stall_timer = 0;
-    finish(*stream, kStalled);
-  }
-}
+void SnapshotService::on_stalled(std::uint64_t number) { finish(*find(number), kStalled); }
 
 void SnapshotService::finish(Stream& stream, RpcStatus status) {
   rpc::Call& call = *stream.call;
@@ -151,7 +140,6 @@ void SnapshotService::finish(Stream& stream, RpcStatus status) {
 }
 
 void SnapshotService::erase(Stream& stream) {
-  api_.loop.cancel(stream.stall_timer);
   stream.group->authorizer->abandon(stream.ticket);
   streams_.remove(stream);
 }

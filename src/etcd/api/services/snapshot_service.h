@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "env/timer.h"
 #include "etcd/api/call_list.h"
 #include "etcd/api/request.h"
 #include "etcd/files/backup/file_cursor.h"
@@ -27,7 +28,6 @@ class SnapshotService final : public rpc::CallOwner {
   static constexpr Duration kStallTimeout = std::chrono::minutes(10);
 
   explicit SnapshotService(ApiContext& api) : api_(api) {}
-  ~SnapshotService() override;
   SnapshotService(const SnapshotService&) = delete;
   SnapshotService& operator=(const SnapshotService&) = delete;
 
@@ -39,15 +39,18 @@ class SnapshotService final : public rpc::CallOwner {
 
  private:
   struct Stream {
-    std::uint64_t number = 0;
-    rpc::Call* call = nullptr;
-    Group* group = nullptr;
+    Stream(std::uint64_t the_number, const Request& request, Callback<> stalled)
+        : number(the_number), call(&request.call), group(&request.group), stall_timer(request.api.loop, stalled) {}
+
+    std::uint64_t number;
+    rpc::Call* call;
+    Group* group;
     service::Ticket ticket = 0;  ///< set until the records are pinned
     env::RecordStore* store = nullptr;
     std::shared_ptr<backup::FileCursor> file;
     std::uint64_t sent_bytes = 0;
-    bool is_reading = false;       ///< the store is reading pages of the file
-    env::TimerId stall_timer = 0;  ///< armed while the client does not read
+    bool is_reading = false;  ///< the store is reading pages of the file
+    env::Timer stall_timer;   ///< armed while the client does not read
     std::size_t place = 0;
   };
 

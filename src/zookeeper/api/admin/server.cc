@@ -214,13 +214,12 @@ std::optional<rpc::HttpResponse> AdminServer::answer(const rpc::HttpRequest& req
 }
 
 void AdminServer::schedule_slice() {
-  if (timer_ == 0 && !listed_.empty()) {
-    timer_ = loop_.arm(clock_.now(), Callback<>::to<&AdminServer::collect_slice>(this));
+  if (!timer_.is_armed() && !listed_.empty()) {
+    timer_.arm(clock_.now());
   }
 }
 
 void AdminServer::collect_slice(std::uint64_t) {
-  timer_ = 0;
   if (listed_.front().listing.collect(service_)) {
     Listed done = std::move(listed_.front());
     listed_.pop_front();

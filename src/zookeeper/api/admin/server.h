@@ -16,6 +16,7 @@
 
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 #include "net/rpc/server.h"
 #include "zookeeper/api/admin/snapshot_download.h"
 #include "zookeeper/api/front_end.h"
@@ -30,12 +31,11 @@ class AdminServer final : public rpc::HttpHandler {
       : front_end_(front_end),
         service_(service),
         clock_(clock),
-        loop_(loop),
         url_(std::move(url)),
         sends_snapshots_(sends_snapshots),
         snapshot_(service, SnapshotDownload::Content::file),
-        digest_(service, SnapshotDownload::Content::digest) {}
-  ~AdminServer() override { loop_.cancel(timer_); }
+        digest_(service, SnapshotDownload::Content::digest),
+        timer_(loop, Callback<>::to<&AdminServer::collect_slice>(this)) {}
 
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
@@ -66,13 +66,12 @@ class AdminServer final : public rpc::HttpHandler {
   FrontEnd& front_end_;
   service::ZnodeService& service_;
   const env::Clock& clock_;
-  env::Loop& loop_;
   const std::string url_;
   const bool sends_snapshots_;
   SnapshotDownload snapshot_;
   SnapshotDownload digest_;
   std::deque<Listed> listed_;  ///< only the first one collects, because a Listing takes memory
-  env::TimerId timer_ = 0;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::zookeeper
