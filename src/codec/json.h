@@ -36,7 +36,10 @@ template <class Items, class AsJson>
   return "[" + join(items, ",", as_json) + "]";
 }
 
-[[nodiscard]] inline std::string texts(const std::vector<std::string>& values) { return list(values, text); }
+template <class Texts = std::vector<std::string>>
+[[nodiscard]] std::string texts(const Texts& values) {
+  return list(values, text);
+}
 
 /// Builds a JSON object. The fields appear in the order in which they were added.
 class Object {

@@ -45,12 +45,12 @@ std::vector<NodeAnswer> ask_at_once(const std::vector<std::string>& endpoints, c
 std::vector<std::string> unasked_endpoints(const std::vector<NodeAnswer>& answers) {
   std::vector<std::string> endpoints;
   const MembershipView* view = best_view(answers);
-  for (const MemberLine& member : view == nullptr ? std::vector<MemberLine>() : view->members) {
-    const auto knows = [&](const NodeAnswer& answer) { return answer.view && answer.view->node.id == member.id; };
-    if (std::ranges::any_of(answers, knows) || member.client_urls.empty()) {
+  for (const v1::MemberDescription& member : view == nullptr ? std::vector<v1::MemberDescription>() : view->members) {
+    const auto knows = [&](const NodeAnswer& answer) { return answer.view && answer.view->node.id() == member.id(); };
+    if (std::ranges::any_of(answers, knows) || member.client_urls().empty()) {
       continue;
     }
-    const std::string endpoint = endpoint_of_url(member.client_urls.front());
+    const std::string endpoint = endpoint_of_url(member.client_urls(0));
     if (std::ranges::find(answers, endpoint, &NodeAnswer::endpoint) == answers.end()) {
       endpoints.push_back(endpoint);
     }
@@ -70,8 +70,8 @@ std::string endpoint_of_url(const std::string& url) {
 
 const MembershipView* best_view(const std::vector<NodeAnswer>& answers) {
   const auto rank = [](const MembershipView& view) {
-    const auto linked = std::ranges::count(view.members, false, &MemberLine::unreachable);
-    return std::tuple(!view.members.empty(), view.told_by_leader, view.node.term, view.leader != 0, view.commit,
+    const auto linked = std::ranges::count(view.members, false, &v1::MemberDescription::unreachable);
+    return std::tuple(!view.members.empty(), view.told_by_leader, view.node.term(), view.leader != 0, view.commit,
                       linked);
   };
   const MembershipView* best = nullptr;
@@ -115,7 +115,7 @@ std::vector<NodeAnswer> ClusterClient::ask_all(const v1::DescribeRequest& wanted
   if (const MembershipView* best = best_view(answers); best != nullptr && best->members.empty()) {
     for (NodeAnswer& answer : answers) {  // members that catch up tell nothing about the cluster
       if (answer.view) {
-        answer.view = fail(ErrorCode::io, answer.endpoint + " is not ready: " + answer.view->node.not_ready);
+        answer.view = fail(ErrorCode::io, answer.endpoint + " is not ready: " + answer.view->node.not_ready());
       }
     }
   }
@@ -134,7 +134,7 @@ Result<MembershipView> ClusterClient::look() {
   }
   MembershipView result = *best;
   std::ranges::stable_partition(answers, [&result](const NodeAnswer& answer) {
-    return answer.view && answer.view->node.id != 0 && answer.view->node.id == result.leader;
+    return answer.view && answer.view->node.id() != 0 && answer.view->node.id() == result.leader;
   });
   endpoints_.clear();
   for (const NodeAnswer& answer : answers) {

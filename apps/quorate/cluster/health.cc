@@ -11,40 +11,40 @@
 namespace quorate {
 namespace {
 
-bool is_endpoint_of(const MemberLine& member, const std::string& endpoint) {
-  return std::ranges::any_of(member.client_urls,
+bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endpoint) {
+  return std::ranges::any_of(member.client_urls(),
                              [&](const std::string& url) { return endpoint_of_url(url) == endpoint; });
 }
 
 /// Builds a report for a node that sent none: it has an older version, or still catches up. Covers only etcd's API.
 health::NodeReport report_of_older(const MembershipView& view) {
-  health::ServiceReport etcd = server::etcd_health(view.node.revision);
+  health::ServiceReport etcd = server::etcd_health(view.node.revision());
   etcd.first_group = GroupId(1);
   etcd.leader = NodeId(view.leader);
-  etcd.term = Term(view.node.term);
+  etcd.term = Term(view.node.term());
   etcd.commit = LogIndex(view.commit);
   etcd.quorum_sizes = view.quorum_sizes;
-  for (const auto& [member, alarm] : view.node.alarms) {
-    etcd.alarms.push_back(server::etcd_alarm(alarm == "NOSPACE", view.label(member)));
+  for (const v1::Alarm& alarm : view.node.alarms()) {
+    etcd.alarms.push_back(server::etcd_alarm(alarm.name() == "NOSPACE", view.label(alarm.member())));
   }
-  health::NodeReport report{.self = NodeId(view.node.id),
-                            .name = view.label(view.node.id),
-                            .not_ready = view.node.not_ready,
+  health::NodeReport report{.self = NodeId(view.node.id()),
+                            .name = view.label(view.node.id()),
+                            .not_ready = view.node.not_ready(),
                             .names_all_services = false};
-  for (const MemberLine& member : view.members) {
-    const NodeId id(member.id);
-    if (std::ranges::find(view.outgoing_voters, member.id) != view.outgoing_voters.end()) {
+  for (const v1::MemberDescription& member : view.members) {
+    const NodeId id(member.id());
+    if (std::ranges::find(view.outgoing_voters, member.id()) != view.outgoing_voters.end()) {
       etcd.membership.outgoing_voters.push_back(id);
     }
-    if (view.votes(member.id) || !etcd.membership.is_voter(id)) {
-      (view.votes(member.id) ? etcd.membership.voters : etcd.membership.learners).push_back(id);
+    if (view.votes(member.id()) || !etcd.membership.is_voter(id)) {
+      (view.votes(member.id()) ? etcd.membership.voters : etcd.membership.learners).push_back(id);
     }
     if (id != report.self) {
       report.peers.push_back({.node = id,
-                              .name = view.label(member.id),
-                              .urls = list_of_names(member.peer_urls),
-                              .has_started = !member.name.empty(),
-                              .is_linked = !member.unreachable});
+                              .name = view.label(member.id()),
+                              .urls = list_of_names({member.peer_urls().begin(), member.peer_urls().end()}),
+                              .has_started = !member.name().empty(),
+                              .is_linked = !member.unreachable()});
     }
   }
   report.services.push_back(std::move(etcd));
@@ -53,15 +53,14 @@ health::NodeReport report_of_older(const MembershipView& view) {
 
 /// True if `other` comes from a node that is not in the cluster of `view`, which is the best view.
 bool is_foreign(const MembershipView& view, const MembershipView& other) {
-  const std::optional<health::NodeReport>& ours = view.node.health;
-  const std::optional<health::NodeReport>& its = other.node.health;
-  return &view != &other && (view.find(other.node.id) == nullptr || (ours && its && ours->cluster != its->cluster));
+  const std::optional<health::NodeReport>& ours = view.health;
+  const std::optional<health::NodeReport>& its = other.health;
+  return &view != &other && (view.find(other.node.id()) == nullptr || (ours && its && ours->cluster != its->cluster));
 }
 
 /// True if two processes answer as one member. Clusters that were founded with the same flags have the same ids.
 bool are_twins(const MembershipView& one, const MembershipView& other) {
-  return one.node.id == other.node.id && one.node.health && other.node.health &&
-         one.node.health->process != other.node.health->process;
+  return one.node.id() == other.node.id() && one.health && other.health && one.health->process != other.health->process;
 }
 
 /// Returns one report for each member that answered. The report from `view` comes first.
@@ -70,13 +69,13 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
   for (const bool is_best : {true, false}) {
     for (const NodeAnswer& answer : answers) {
       if (!answer.view || (&*answer.view == &view) != is_best || is_foreign(view, *answer.view) ||
-          std::ranges::find(reports, NodeId(answer.view->node.id), &health::NodeReport::self) != reports.end()) {
+          std::ranges::find(reports, NodeId(answer.view->node.id()), &health::NodeReport::self) != reports.end()) {
         continue;
       }
-      reports.push_back(answer.view->node.health ? *answer.view->node.health : report_of_older(*answer.view));
+      reports.push_back(answer.view->health ? *answer.view->health : report_of_older(*answer.view));
       reports.back().endpoint = answer.endpoint;
       if (answer.view->members.empty()) {
-        reports.back().name = view.label(answer.view->node.id);
+        reports.back().name = view.label(answer.view->node.id());
       }
     }
   }
@@ -84,7 +83,8 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
 }
 
 /// The health rules see only the links between members. This function adds why the member did not answer this command.
-void judge_silent_member(const MemberLine& member, const std::vector<NodeAnswer>& answers, ClusterHealth& health) {
+void judge_silent_member(const v1::MemberDescription& member, const std::vector<NodeAnswer>& answers,
+                         ClusterHealth& health) {
   const auto failed = std::ranges::find_if(
       answers, [&member](const NodeAnswer& answer) { return !answer.view && is_endpoint_of(member, answer.endpoint); });
   std::string why;
@@ -92,16 +92,16 @@ void judge_silent_member(const MemberLine& member, const std::vector<NodeAnswer>
     const std::string& text = failed->view.error().text;
     why = ": " + text.substr(0, text.find(';'));  // without the advice on --endpoints
   }
-  const std::string silent = "member " + member.name + " does not answer";
-  if (health.survey.is_up(NodeId(member.id))) {
-    health.findings.push_back(
-        {.kind = "client_url_unreachable",
-         .headline = silent + why + " (but other members are connected to it)",
-         .means = "the member runs, but clients that use this address fail",
-         .advice = "check --advertise-client-urls of " + member.name + ", and the network from here to that address"});
+  const std::string silent = "member " + member.name() + " does not answer";
+  if (health.survey.is_up(NodeId(member.id()))) {
+    health.findings.push_back({.kind = "client_url_unreachable",
+                               .headline = silent + why + " (but other members are connected to it)",
+                               .means = "the member runs, but clients that use this address fail",
+                               .advice = "check --advertise-client-urls of " + member.name() +
+                                         ", and the network from here to that address"});
   }
   for (Finding& finding : health.findings) {
-    if (finding.kind == "member_silent" && finding.member == NodeId(member.id) && failed != answers.end()) {
+    if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != answers.end()) {
       const std::string link = finding.headline.substr(finding.headline.find(" does not answer") + 16);
       finding.headline = silent + why + (link.empty() ? "" : " (its peer URL" + link + ")");
     }
@@ -111,7 +111,7 @@ void judge_silent_member(const MemberLine& member, const std::vector<NodeAnswer>
 void judge_endpoint(const MembershipView& view, const std::vector<NodeAnswer>& answers, const NodeAnswer& answer,
                     std::vector<Finding>& findings) {
   if (!answer.view) {
-    const auto is_known = [&](const MemberLine& member) { return is_endpoint_of(member, answer.endpoint); };
+    const auto is_known = [&](const v1::MemberDescription& member) { return is_endpoint_of(member, answer.endpoint); };
     if (std::ranges::none_of(view.members, is_known)) {
       findings.push_back({.urgency = Urgency::later,
                           .kind = "wrong_endpoint",
@@ -122,9 +122,9 @@ void judge_endpoint(const MembershipView& view, const std::vector<NodeAnswer>& a
     }
     return;
   }
-  const NodeAnswer& first = *answer_of(answers, answer.view->node.id);
-  const std::optional<health::NodeReport>& its = answer.view->node.health;
-  if (is_foreign(view, *answer.view) && its && view.node.health && its->cluster == view.node.health->cluster) {
+  const NodeAnswer& first = *answer_of(answers, answer.view->node.id());
+  const std::optional<health::NodeReport>& its = answer.view->health;
+  if (is_foreign(view, *answer.view) && its && view.health && its->cluster == view.health->cluster) {
     findings.push_back({.kind = "former_member",
                         .headline = answer.endpoint + " (" + its->name + ") is no longer a member of the cluster",
                         .means = "its data are old, and its clients cannot write",
@@ -133,7 +133,7 @@ void judge_endpoint(const MembershipView& view, const std::vector<NodeAnswer>& a
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "foreign_endpoint",
-         .headline = answer.endpoint + " is no member of the cluster of " + view.label(view.node.id),
+         .headline = answer.endpoint + " is no member of the cluster of " + view.label(view.node.id()),
          .means = "clients with all these endpoints write to different clusters, and do not see each other's data",
          .advice = "if they should be one cluster, each needs the same --initial-cluster, with all members, and the "
                    "same --initial-cluster-token. Keep the one with the right data, and add the others to it with "
@@ -143,14 +143,17 @@ void judge_endpoint(const MembershipView& view, const std::vector<NodeAnswer>& a
         {.urgency = Urgency::now,
          .kind = "same_member",
          .headline = first.endpoint + " and " + answer.endpoint + " are two processes that both answer as member " +
-                     view.label(answer.view->node.id),
+                     view.label(answer.view->node.id()),
          .means = "one runs on a copy, or each has founded its own cluster. Their clients do not see the same data",
          .advice = "keep the one with the right data. Add the other to it with an empty data directory, and its own "
                    "--name and --initial-advertise-peer-urls: `quorate member add`"});
   }
-  for (const std::string& warning : its ? std::vector<std::string>() : answer.view->node.warnings) {
+  if (its) {
+    return;
+  }
+  for (const std::string& warning : answer.view->node.warnings()) {
     findings.push_back({.kind = "warning",
-                        .headline = "member " + view.label(answer.view->node.id) + " says: " + warning,
+                        .headline = "member " + view.label(answer.view->node.id()) + " says: " + warning,
                         .means = "it runs an older version, which explains this only in its log",
                         .advice = "look at its log"});
   }
@@ -160,20 +163,20 @@ void judge_endpoint(const MembershipView& view, const std::vector<NodeAnswer>& a
 
 const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, std::uint64_t member) {
   const auto found = std::ranges::find_if(
-      answers, [member](const NodeAnswer& answer) { return answer.view && answer.view->node.id == member; });
+      answers, [member](const NodeAnswer& answer) { return answer.view && answer.view->node.id() == member; });
   return found == answers.end() ? nullptr : &*found;
 }
 
-bool can_be_asked(const MemberLine& member) {
-  return !std::ranges::all_of(member.client_urls, [](const std::string& url) { return url.starts_with("unix"); });
+bool can_be_asked(const v1::MemberDescription& member) {
+  return !std::ranges::all_of(member.client_urls(), [](const std::string& url) { return url.starts_with("unix"); });
 }
 
 ClusterHealth judge_health(const std::vector<NodeAnswer>& answers) {
   const MembershipView& view = *best_view(answers);
   ClusterHealth health{.survey = health::Survey(reports_of(view, answers)), .findings = {}};
   health.findings = health::judge(health.survey);
-  for (const MemberLine& member : view.members) {
-    if (answer_of(answers, member.id) == nullptr && can_be_asked(member)) {
+  for (const v1::MemberDescription& member : view.members) {
+    if (answer_of(answers, member.id()) == nullptr && can_be_asked(member)) {
       judge_silent_member(member, answers, health);
     }
   }

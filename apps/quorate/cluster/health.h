@@ -23,6 +23,6 @@ struct ClusterHealth {
 /// The answer of that member, or null.
 [[nodiscard]] const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, std::uint64_t member);
 /// False if the member has no client URL that another machine could use. Then a missing answer is not a problem.
-[[nodiscard]] bool can_be_asked(const MemberLine& member);
+[[nodiscard]] bool can_be_asked(const v1::MemberDescription& member);
 
 }  // namespace quorate

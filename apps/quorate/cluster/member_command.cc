@@ -91,7 +91,8 @@ int list(ClusterClient& cluster, const MemberOptions& options) {
 
 int add(ClusterClient& cluster, const MemberOptions& options) {
   const Result<MembershipView> before = cluster.look();  // finds the leader
-  if (before && std::ranges::find(before->members, options.name, &MemberLine::name) != before->members.end()) {
+  if (before &&
+      std::ranges::find(before->members, options.name, &v1::MemberDescription::name) != before->members.end()) {
     return complain(kMemberCommand,
                     "there is a member " + options.name + " already; choose another name, or remove that member first");
   }
@@ -110,18 +111,18 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
   const std::string& url = request.peer_urls(0);
   std::uint64_t id = 0;
   std::string all;
-  for (const MemberLine& member : view->members) {
-    const bool is_new = std::ranges::find(member.peer_urls, url) != member.peer_urls.end();
-    id = is_new ? member.id : id;
-    for (const std::string& peer_url : member.peer_urls) {
-      all += (all.empty() ? "" : ",") + (is_new ? options.name : view->label(member.id)) + "=" + peer_url;
+  for (const v1::MemberDescription& member : view->members) {
+    const bool is_new = std::ranges::find(member.peer_urls(), url) != member.peer_urls().end();
+    id = is_new ? member.id() : id;
+    for (const std::string& peer_url : member.peer_urls()) {
+      all += (all.empty() ? "" : ",") + (is_new ? options.name : view->label(member.id())) + "=" + peer_url;
     }
   }
   if (options.is_json()) {
     print_json(*view, id);
     return 0;
   }
-  const bool has_etcd = !view->node.health || view->node.health->services.front().name == "etcd";
+  const bool has_etcd = !view->health || view->health->services.front().name == "etcd";
   std::printf(
       "added %s (%s) as a learner: it gets the data and does not vote yet. Start it with:\n"
       "  %s serve --name=%s --initial-cluster-state=existing \\\n"
@@ -138,12 +139,13 @@ int can_stop(ClusterClient& cluster, const MemberOptions& options) {
   const Clock::time_point end = Clock::now() + std::chrono::seconds(options.stop_wait);
   for (;; std::this_thread::sleep_for(kLookPause)) {
     const Result<MembershipView> view = cluster.look();
-    const Result<const MemberLine*> member = view ? view->find(options.member) : std::unexpected(view.error());
+    const Result<const v1::MemberDescription*> member =
+        view ? view->find(options.member) : std::unexpected(view.error());
     if (view && !member) {
       return complain(kMemberCommand, member.error().text);
     }
     const Result<std::string> sent =
-        member ? cluster.inspect(service::encode_operator_request(server::kCanStopCall, hex((*member)->id)))
+        member ? cluster.inspect(service::encode_operator_request(server::kCanStopCall, hex((*member)->id())))
                : std::unexpected(member.error());
     const Result<std::string> objection = sent ? service::decode_operator_answer(*sent) : sent;
     if (objection != "" && Clock::now() < end) {
@@ -152,7 +154,7 @@ int can_stop(ClusterClient& cluster, const MemberOptions& options) {
     if (!objection) {
       return complain(kMemberCommand, objection.error().text);
     }
-    const std::string name = view->label((*member)->id);
+    const std::string name = view->label((*member)->id());
     const std::string text = objection->empty() ? name + " may stop now" : name + " must not stop now: " + *objection;
     std::puts(
         (options.is_json()
@@ -166,11 +168,12 @@ int can_stop(ClusterClient& cluster, const MemberOptions& options) {
 /// Sends one of etcd's changes of a single member. `done`: the word for the result, such as "removed".
 int change_one(ClusterClient& cluster, const MemberOptions& options, const char* path, const char* done) {
   const Result<MembershipView> before = cluster.look();
-  const Result<const MemberLine*> member = before ? before->find(options.member) : std::unexpected(before.error());
+  const Result<const v1::MemberDescription*> member =
+      before ? before->find(options.member) : std::unexpected(before.error());
   if (!member) {
     return complain(kMemberCommand, member.error().text);
   }
-  const std::uint64_t id = (*member)->id;
+  const std::uint64_t id = (*member)->id();
   etcdserverpb::MemberUpdateRequest request;  // also serves as a remove or promote request if it has no URLs
   request.set_id(id);
   for (const std::string_view url : split_items(options.peer_urls)) {
@@ -195,9 +198,9 @@ int change_one(ClusterClient& cluster, const MemberOptions& options, const char*
 Result<std::vector<std::uint64_t>> resolve(const MembershipView& view, const std::string& names) {
   std::vector<std::uint64_t> ids;
   for (const std::string_view name : split_items(names)) {
-    const Result<const MemberLine*> member = view.find(name);
+    const Result<const v1::MemberDescription*> member = view.find(name);
     QUORATE_TRY(member);
-    ids.push_back((*member)->id);
+    ids.push_back((*member)->id());
   }
   std::ranges::sort(ids);
   ids.erase(std::ranges::unique(ids).begin(), ids.end());
@@ -208,11 +211,12 @@ Result<std::vector<std::uint64_t>> resolve(const MembershipView& view, const std
 std::string who_is_behind(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
   std::string text;
   for (const std::uint64_t id : voters) {
-    const MemberLine* member = view.find(id);
-    const bool is_up_to_date = member != nullptr && (view.votes(id) || member->match * 10 >= view.commit * 9);
+    const v1::MemberDescription* member = view.find(id);
+    const bool is_up_to_date = member != nullptr && (view.votes(id) || member->match() * 10 >= view.commit * 9);
     if (!is_up_to_date) {
       text += (text.empty() ? "" : ", ") + view.label(id) + " has " +
-              std::to_string(member == nullptr ? 0 : member->match) + " of " + std::to_string(view.commit) + " entries";
+              std::to_string(member == nullptr ? 0 : member->match()) + " of " + std::to_string(view.commit) +
+              " entries";
     }
   }
   return text;
@@ -240,11 +244,11 @@ std::string print_plan(std::FILE* out, const MembershipView& view, const std::ve
                describe_quorum(view, voters).c_str());
   std::fprintf(out, "then:    %s\n", describe_deciders(view, voters).c_str());
   std::string leaving;
-  for (const MemberLine& member : view.members) {
-    const bool votes_then = std::ranges::find(voters, member.id) != voters.end();
-    if (view.votes(member.id) && !votes_then) {
-      std::fprintf(out, "removed for good: %s (%s)\n", member.name.c_str(), hex(member.id).c_str());
-      leaving += (leaving.empty() ? "" : ", ") + view.label(member.id);
+  for (const v1::MemberDescription& member : view.members) {
+    const bool votes_then = std::ranges::find(voters, member.id()) != voters.end();
+    if (view.votes(member.id()) && !votes_then) {
+      std::fprintf(out, "removed for good: %s (%s)\n", member.name().c_str(), hex(member.id()).c_str());
+      leaving += (leaving.empty() ? "" : ", ") + view.label(member.id());
     }
   }
   return leaving;

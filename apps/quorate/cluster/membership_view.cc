@@ -15,83 +15,56 @@ std::vector<Item> vector_of(const Repeated<Item>& items) {
   return {items.begin(), items.end()};
 }
 
-NodeView view_of(const v1::NodeDescription& node) {
-  NodeView view{.id = node.id(),
-                .version = node.version(),
-                .not_ready = node.not_ready(),
-                .term = node.term(),
-                .revision = static_cast<std::uint64_t>(node.revision()),
-                .database_bytes = node.database_bytes(),
-                .quota_bytes = node.quota_bytes(),
-                .disk_free_bytes = node.disk_free_bytes(),
-                .disk_bytes = node.disk_bytes(),
-                .warnings = vector_of(node.warnings()),
-                .cluster_version = node.cluster_version(),
-                .applied = node.applied(),
-                .keys = node.keys(),
-                .watchers = node.watchers(),
-                .leader_since_ms = node.leader_since_ms(),
-                .leader_cause = node.leader_cause(),
-                .leases = node.leases(),
-                .events = vector_of(node.events()),
-                .samples = vector_of(node.samples()),
-                .sent = node.sent(),
-                .health = node.health().empty() ? std::nullopt : health::decode_report(node.health())};
-  for (const v1::Alarm& alarm : node.alarms()) {
-    view.alarms.emplace_back(alarm.member(), alarm.name());
-  }
-  for (const v1::TreeMember& member : node.tree()) {
-    view.tree.push_back({member.id(), member.votes(), member.group(), member.weight()});
-  }
-  return view;
+std::string joined(const google::protobuf::RepeatedPtrField<std::string>& urls) {
+  return urls.empty() ? "-" : join(urls, ",");
 }
-
-std::string joined(const std::vector<std::string>& urls) { return urls.empty() ? "-" : join(urls, ","); }
 
 }  // namespace
 
-std::string role_of(const MembershipView& view, const MemberLine& member) {
-  const bool stays = std::ranges::find(view.voters, member.id) != view.voters.end();
-  const bool leaves = std::ranges::find(view.outgoing_voters, member.id) != view.outgoing_voters.end();
-  if (member.id == view.leader) {
+std::string role_of(const MembershipView& view, const v1::MemberDescription& member) {
+  const bool stays = std::ranges::find(view.voters, member.id()) != view.voters.end();
+  const bool leaves = std::ranges::find(view.outgoing_voters, member.id()) != view.outgoing_voters.end();
+  if (member.id() == view.leader) {
     return "leader";
   }
   if (!stays && !leaves) {
-    return member.joining ? "voter soon" : "learner";
+    return member.joining() ? "voter soon" : "learner";
   }
   return view.outgoing_voters.empty() || (stays && leaves) ? "voter" : stays ? "voter (comes)" : "voter (leaves)";
 }
 
 std::string tree_role_of(const MembershipView& view, std::uint64_t member) {
-  const auto found = std::ranges::find(view.node.tree, member, &TreeMember::id);
-  if (found == view.node.tree.end()) {
+  const auto found = std::ranges::find(view.node.tree(), member, &v1::TreeMember::id);
+  if (found == view.node.tree().end()) {
     return "";
   }
-  return found->weight != 0 ? "weight " + std::to_string(found->weight) + " in group " + std::to_string(found->group)
-         : found->votes     ? "voter"
-                            : "observer";
+  return found->weight() != 0
+             ? "weight " + std::to_string(found->weight()) + " in group " + std::to_string(found->group())
+         : found->votes() ? "voter"
+                          : "observer";
 }
 
-std::string state_of(const MembershipView& view, const MemberLine& member) {
-  if (member.name.empty()) {
+std::string state_of(const MembershipView& view, const v1::MemberDescription& member) {
+  if (member.name().empty()) {
     return "never started";
   }
-  if (member.unreachable) {
+  if (member.unreachable()) {
     return "does not answer";
   }
   if (!view.told_by_leader) {
     return "-";
   }
-  return member.match >= view.commit ? "up to date" : std::to_string(view.commit - member.match) + " entries behind";
+  return member.match() >= view.commit ? "up to date"
+                                       : std::to_string(view.commit - member.match()) + " entries behind";
 }
 
-Result<const MemberLine*> MembershipView::find(std::string_view name) const {
-  const MemberLine* found = nullptr;
-  for (const MemberLine& member : members) {
-    if (hex(member.id) == name) {
+Result<const v1::MemberDescription*> MembershipView::find(std::string_view name) const {
+  const v1::MemberDescription* found = nullptr;
+  for (const v1::MemberDescription& member : members) {
+    if (hex(member.id()) == name) {
       return &member;
     }
-    if (member.name == name || std::ranges::find(member.peer_urls, name) != member.peer_urls.end()) {
+    if (member.name() == name || std::ranges::find(member.peer_urls(), name) != member.peer_urls().end()) {
       if (found != nullptr) {
         return fail(ErrorCode::invalid, "several members are called " + std::string(name) +
                                             "; say which by its id, as `quorate member list` shows it");
@@ -106,14 +79,14 @@ Result<const MemberLine*> MembershipView::find(std::string_view name) const {
   return found;
 }
 
-const MemberLine* MembershipView::find(std::uint64_t id) const {
-  const auto found = std::ranges::find(members, id, &MemberLine::id);
+const v1::MemberDescription* MembershipView::find(std::uint64_t id) const {
+  const auto found = std::ranges::find(members, id, &v1::MemberDescription::id);
   return found == members.end() ? nullptr : &*found;
 }
 
 std::string MembershipView::label(std::uint64_t id) const {
-  const MemberLine* member = find(id);
-  return member == nullptr || member->name.empty() ? hex(id) : member->name;
+  const v1::MemberDescription* member = find(id);
+  return member == nullptr || member->name().empty() ? hex(id) : member->name();
 }
 
 bool MembershipView::votes(std::uint64_t id) const { return std::ranges::find(voters, id) != voters.end(); }
@@ -128,15 +101,15 @@ std::optional<MembershipView> read_membership_view(const std::string& message) {
                       .told_by_leader = response.told_by_leader(),
                       .voters = vector_of(response.voters()),
                       .outgoing_voters = vector_of(response.outgoing_voters()),
+                      .members = vector_of(response.members()),
                       .quorum_sizes = {.phase_1 = response.phase_1_quorum(), .phase_2 = response.phase_2_quorum()},
-                      .node = view_of(response.node())};
-  for (const v1::MemberDescription& member : response.members()) {
-    view.members.push_back({member.id(), member.name(), vector_of(member.peer_urls()), vector_of(member.client_urls()),
-                            member.match(), member.joining(), member.unreachable()});
+                      .node = response.node()};
+  if (!view.node.health().empty()) {
+    view.health = health::decode_report(view.node.health());
   }
   // By name, with n2 before n10. Members that never started have none, and come last.
-  std::ranges::stable_sort(view.members, {}, [](const MemberLine& member) {
-    const std::string_view name = member.name;
+  std::ranges::stable_sort(view.members, {}, [](const v1::MemberDescription& member) {
+    const std::string_view name = member.name();
     return std::tuple(name.empty(), name.substr(0, name.find_last_not_of("0123456789") + 1), name.size(), name);
   });
   return view;
@@ -144,14 +117,14 @@ std::optional<MembershipView> read_membership_view(const std::string& message) {
 
 std::string describe_members(const MembershipView& view) {
   std::vector<std::vector<std::string>> rows = {{"ID", "NAME", "ROLE", "STATE", "PEER URLS", "CLIENT URLS"}};
-  for (const MemberLine& member : view.members) {
-    rows.push_back({hex(member.id), member.name.empty() ? "-" : member.name, role_of(view, member),
-                    state_of(view, member), joined(member.peer_urls), joined(member.client_urls)});
+  for (const v1::MemberDescription& member : view.members) {
+    rows.push_back({hex(member.id()), member.name().empty() ? "-" : member.name(), role_of(view, member),
+                    state_of(view, member), joined(member.peer_urls()), joined(member.client_urls())});
   }
-  if (!view.node.tree.empty()) {
+  if (!view.node.tree().empty()) {
     rows[0].insert(rows[0].begin() + 3, "ZOOKEEPER");
     for (std::size_t i = 0; i < view.members.size(); ++i) {
-      rows[i + 1].insert(rows[i + 1].begin() + 3, tree_role_of(view, view.members[i].id));
+      rows[i + 1].insert(rows[i + 1].begin() + 3, tree_role_of(view, view.members[i].id()));
     }
   }
   return table_of(std::move(rows));
@@ -187,23 +160,25 @@ std::string describe_lost_leader(const MembershipView& view) {
   if (view.leader != 0 || !view.needs_leader()) {
     return "";
   }
-  const auto reachable = static_cast<std::size_t>(std::ranges::count_if(
-      view.members, [&](const MemberLine& member) { return view.votes(member.id) && !member.unreachable; }));
+  const auto reachable =
+      static_cast<std::size_t>(std::ranges::count_if(view.members, [&](const v1::MemberDescription& member) {
+        return view.votes(member.id()) && !member.unreachable();
+      }));
   return "No leader: " +
          health::reachable_text(reachable, view.voters.size(), view.quorum_sizes.larger_of(view.voters.size()));
 }
 
 std::string members_as_json(const MembershipView& view) {
   std::vector<std::string> members;
-  for (const MemberLine& member : view.members) {
+  for (const v1::MemberDescription& member : view.members) {
     json::Object out;
-    out.text("id", hex(member.id))
-        .text("name", member.name)
+    out.text("id", hex(member.id()))
+        .text("name", member.name())
         .text("role", role_of(view, member))
         .text("state", state_of(view, member))
-        .add("peer_urls", json::texts(member.peer_urls))
-        .add("client_urls", json::texts(member.client_urls));
-    if (const std::string role = tree_role_of(view, member.id); !role.empty()) {
+        .add("peer_urls", json::texts(member.peer_urls()))
+        .add("client_urls", json::texts(member.client_urls()));
+    if (const std::string role = tree_role_of(view, member.id()); !role.empty()) {
       out.text("zookeeper", role);
     }
     members.push_back(out.done());

@@ -10,18 +10,18 @@
 namespace quorate {
 namespace {
 
-std::string state_of_member(const MembershipView& view, const health::Survey& survey, const MemberLine& member,
-                            const NodeAnswer* answer) {
-  if (survey.refusal_of(NodeId(member.id)) != nullptr) {
+std::string state_of_member(const MembershipView& view, const health::Survey& survey,
+                            const v1::MemberDescription& member, const NodeAnswer* answer) {
+  if (survey.refusal_of(NodeId(member.id())) != nullptr) {
     return "refused";
   }
-  if (!survey.is_up(NodeId(member.id))) {
-    return member.name.empty() ? "never started" : "down";
+  if (!survey.is_up(NodeId(member.id()))) {
+    return member.name().empty() ? "never started" : "down";
   }
   if (answer == nullptr && can_be_asked(member)) {
     return "no answer";
   }
-  if (answer != nullptr && !answer->view->node.not_ready.empty()) {
+  if (answer != nullptr && !answer->view->node.not_ready().empty()) {
     return "not ready";
   }
   const std::string role = role_of(view, member);
@@ -79,8 +79,8 @@ ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers) {
   }
   const MembershipView& view = *status.view;
   ClusterHealth health = judge_health(answers);
-  for (const MemberLine& member : view.members) {
-    const NodeAnswer* answer = answer_of(answers, member.id);
+  for (const v1::MemberDescription& member : view.members) {
+    const NodeAnswer* answer = answer_of(answers, member.id());
     status.members.push_back({&member, answer, state_of_member(view, health.survey, member, answer)});
   }
   for (Finding& problem : health.findings) {
@@ -96,21 +96,21 @@ std::string describe_status(const ClusterStatus& status) {
   std::vector<std::vector<std::string>> rows = {
       {"NAME", "STATE", "REVISION", "LOG", "DATABASE", "DISK FREE", "VERSION", "ENDPOINT"}};
   for (const MemberStatus& member : status.members) {
-    const std::string label = status.view->label(member.member->id);
+    const std::string label = status.view->label(member.member->id());
     if (member.answer == nullptr) {
-      const std::vector<std::string>& urls = member.member->client_urls;
-      rows.push_back({label, member.state, "-", "-", "-", "-", "-", urls.empty() ? "-" : urls.front()});
+      const auto& urls = member.member->client_urls();
+      rows.push_back({label, member.state, "-", "-", "-", "-", "-", urls.empty() ? "-" : urls.Get(0)});
       continue;
     }
-    const NodeView& node = member.answer->view->node;
+    const v1::NodeDescription& node = member.answer->view->node;
     rows.push_back(
-        {label, member.state, std::to_string(node.revision), log_of(*status.view, member),
-         size_text(node.database_bytes) + (node.quota_bytes == 0 ? "" : " of " + size_text(node.quota_bytes)),
-         node.disk_bytes == 0 ? "-" : size_text(node.disk_free_bytes) + " of " + size_text(node.disk_bytes),
-         node.version, member.answer->endpoint});
+        {label, member.state, std::to_string(node.revision()), log_of(*status.view, member),
+         size_text(node.database_bytes()) + (node.quota_bytes() == 0 ? "" : " of " + size_text(node.quota_bytes())),
+         node.disk_bytes() == 0 ? "-" : size_text(node.disk_free_bytes()) + " of " + size_text(node.disk_bytes()),
+         node.version(), member.answer->endpoint});
   }
   std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.survey) + "\ncluster version " +
-                     std::to_string(status.view->node.cluster_version) + "\n";
+                     std::to_string(status.view->node.cluster_version()) + "\n";
   text += status.problems.empty() ? "all is well with " + status.survey->scope() + "\n" : "not well:\n";
   for (const std::string& problem : status.problems) {
     text += "  " + problem + "\n";
@@ -124,31 +124,31 @@ std::string describe_status(const ClusterStatus& status) {
 std::string status_as_json(const ClusterStatus& status) {
   std::vector<std::string> members;
   for (const MemberStatus& row : status.members) {
-    const MemberLine& member = *row.member;
+    const v1::MemberDescription& member = *row.member;
     json::Object out;
-    out.text("id", hex(member.id))
-        .text("name", member.name)
+    out.text("id", hex(member.id()))
+        .text("name", member.name())
         .text("state", row.state)
-        .add("client_urls", json::texts(member.client_urls));
-    if (status.view->told_by_leader && !member.unreachable) {
-      out.number("entries_behind", status.view->commit - std::min(member.match, status.view->commit));
+        .add("client_urls", json::texts(member.client_urls()));
+    if (status.view->told_by_leader && !member.unreachable()) {
+      out.number("entries_behind", status.view->commit - std::min(member.match(), status.view->commit));
     }
     if (row.answer != nullptr) {
-      const NodeView& node = row.answer->view->node;
+      const v1::NodeDescription& node = row.answer->view->node;
       out.text("endpoint", row.answer->endpoint)
-          .text("version", node.version)
-          .number("revision", node.revision)
-          .number("database_bytes", node.database_bytes)
-          .number("quota_bytes", node.quota_bytes)
-          .number("disk_free_bytes", node.disk_free_bytes)
-          .number("disk_bytes", node.disk_bytes);
+          .text("version", node.version())
+          .number("revision", node.revision())
+          .number("database_bytes", node.database_bytes())
+          .number("quota_bytes", node.quota_bytes())
+          .number("disk_free_bytes", node.disk_free_bytes())
+          .number("disk_bytes", node.disk_bytes());
     }
     members.push_back(out.done());
   }
   const bool has_leader = status.view != nullptr && status.view->leader != 0;
   return json::Object()
       .flag("well", status.problems.empty())
-      .number("cluster_version", status.view == nullptr ? 0 : status.view->node.cluster_version)
+      .number("cluster_version", status.view == nullptr ? 0 : status.view->node.cluster_version())
       .text("leader", has_leader ? status.view->label(status.view->leader) : "")
       .add("members", json::list(members))
       .add("services", status.survey ? services_as_json(*status.survey) : "[]")

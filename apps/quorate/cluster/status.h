@@ -12,7 +12,7 @@ namespace quorate {
 
 /// A member in the output of `quorate status`.
 struct MemberStatus {
-  const MemberLine* member = nullptr;
+  const v1::MemberDescription* member = nullptr;
   const NodeAnswer* answer = nullptr;  ///< nullptr: it did not answer
   std::string state;                   ///< "leader", "follower", "learner", "not ready", "refused", "down", ...
 };

@@ -50,8 +50,8 @@ class Examination {
     look_at_voters();
     look_at_tree();
     compare_members();
-    for (const MemberLine& member : view_.members) {
-      if (const NodeAnswer* answer = answer_of(facts_.answers, member.id)) {
+    for (const v1::MemberDescription& member : view_.members) {
+      if (const NodeAnswer* answer = answer_of(facts_.answers, member.id())) {
         look_at_database(member, answer->view->node);
         look_at_process(member);
         look_at_log(member);
@@ -69,21 +69,21 @@ class Examination {
   void look_at_voters();
   void look_at_tree();
   void compare_members();
-  void look_at_database(const MemberLine& member, const NodeView& node);
-  void look_at_process(const MemberLine& member);
-  void look_at_log(const MemberLine& member);
-  void look_at_network(const MemberLine& member);
-  void look_at_certificate(const MemberLine& member);
+  void look_at_database(const v1::MemberDescription& member, const v1::NodeDescription& node);
+  void look_at_process(const v1::MemberDescription& member);
+  void look_at_log(const v1::MemberDescription& member);
+  void look_at_network(const v1::MemberDescription& member);
+  void look_at_certificate(const v1::MemberDescription& member);
 
   /// Adds `finding` if `text` differs between the members. An empty text means "unknown".
-  void compare(const std::function<std::string(const MemberLine&)>& text, Finding finding);
+  void compare(const std::function<std::string(const v1::MemberDescription&)>& text, Finding finding);
 
-  [[nodiscard]] const MemberProbe& probe(const MemberLine& member) const {
+  [[nodiscard]] const MemberProbe& probe(const v1::MemberDescription& member) const {
     static const MemberProbe kNone;
-    const auto found = facts_.probes.find(member.id);
+    const auto found = facts_.probes.find(member.id());
     return found == facts_.probes.end() ? kNone : found->second;
   }
-  [[nodiscard]] std::optional<double> metric(const MemberLine& member, const std::string& series) const {
+  [[nodiscard]] std::optional<double> metric(const v1::MemberDescription& member, const std::string& series) const {
     return value_of_metric(probe(member).metrics, series);
   }
 
@@ -94,17 +94,17 @@ class Examination {
 
 /// Reports unreachable peer URLs. If none is reachable from here, assumes a private network and reports nothing.
 void Examination::look_at_peer_urls() {
-  const bool reaches_one = std::ranges::any_of(view_.members, [this](const MemberLine& member) {
-    return facts_.probes.contains(member.id) && probe(member).peer_url_error.empty();
+  const bool reaches_one = std::ranges::any_of(view_.members, [this](const v1::MemberDescription& member) {
+    return facts_.probes.contains(member.id()) && probe(member).peer_url_error.empty();
   });
-  for (const MemberLine& member : view_.members) {
+  for (const v1::MemberDescription& member : view_.members) {
     if (reaches_one && !probe(member).peer_url_error.empty()) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "peer_url_unreachable",
-                           .headline = "nobody answers at the peer URL of member " + view_.label(member.id) + ": " +
+                           .headline = "nobody answers at the peer URL of member " + view_.label(member.id()) + ": " +
                                        probe(member).peer_url_error,
                            .means = "connections that exist go on, but after a restart the others may not find it",
-                           .advice = "correct it: `quorate member update " + view_.label(member.id) +
+                           .advice = "correct it: `quorate member update " + view_.label(member.id()) +
                                      " PEER-URL`, with an address of its --listen-peer-urls"});
     }
   }
@@ -113,20 +113,20 @@ void Examination::look_at_peer_urls() {
 void Examination::look_at_client_urls() {
   std::set<std::string> hosts;
   std::set<std::string> schemes;
-  for (const MemberLine& member : view_.members) {
-    for (const std::string& url : member.peer_urls) {
+  for (const v1::MemberDescription& member : view_.members) {
+    for (const std::string& url : member.peer_urls()) {
       hosts.insert(host_of(url));
       schemes.insert(url.substr(0, url.find(':')));
     }
   }
-  for (const MemberLine& member : view_.members) {
-    for (const std::string& url : member.client_urls) {
+  for (const v1::MemberDescription& member : view_.members) {
+    for (const std::string& url : member.client_urls()) {
       const std::string host = url.starts_with("unix") ? "" : host_of(url);  // a socket is meant for its own machine
       if (host == "0.0.0.0" || host == "[::]" || (is_own_host(host) && hosts.size() > 1)) {
         findings_.push_back(
             {.urgency = Urgency::later,
              .kind = "client_url_local",
-             .headline = "member " + view_.label(member.id) + " tells clients to use " + url,
+             .headline = "member " + view_.label(member.id()) + " tells clients to use " + url,
              .means = "this address means the client's own machine, so clients elsewhere cannot connect",
              .advice = "start it with --advertise-client-urls=http://HOST:PORT, with its name or "
                        "address as HOST"});
@@ -162,12 +162,12 @@ void Examination::look_at_voters() {
 
 /// Reports removed members that still vote for the tree. They keep their weight until a new member takes it over.
 void Examination::look_at_tree() {
-  for (const TreeMember& voter : view_.node.tree) {
-    if (voter.weight != 0 && view_.find(voter.id) == nullptr) {
+  for (const v1::TreeMember& voter : view_.node.tree()) {
+    if (voter.weight() != 0 && view_.find(voter.id()) == nullptr) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "removed_member_votes",
-                           .headline = "member " + hex(voter.id) + " was removed, and still votes for ZooKeeper's " +
-                                       "tree: " + tree_role_of(view_, voter.id),
+                           .headline = "member " + hex(voter.id()) + " was removed, and still votes for ZooKeeper's " +
+                                       "tree: " + tree_role_of(view_, voter.id()),
                            .means = "the tree may need it, so it runs on",
                            .advice = "let it run, and add a member that takes over its weight: `quorate member add`, "
                                      "then `quorate member promote`"});
@@ -175,11 +175,11 @@ void Examination::look_at_tree() {
   }
 }
 
-void Examination::compare(const std::function<std::string(const MemberLine&)>& text, Finding finding) {
+void Examination::compare(const std::function<std::string(const v1::MemberDescription&)>& text, Finding finding) {
   std::map<std::string, std::vector<std::string>> members;
-  for (const MemberLine& member : view_.members) {
-    if (answer_of(facts_.answers, member.id) != nullptr && !text(member).empty()) {
-      members[text(member)].push_back(view_.label(member.id));
+  for (const v1::MemberDescription& member : view_.members) {
+    if (answer_of(facts_.answers, member.id()) != nullptr && !text(member).empty()) {
+      members[text(member)].push_back(view_.label(member.id()));
     }
   }
   if (members.size() < 2) {
@@ -194,14 +194,16 @@ void Examination::compare(const std::function<std::string(const MemberLine&)>& t
 }
 
 void Examination::compare_members() {
-  const auto node_of = [this](const MemberLine& member) { return answer_of(facts_.answers, member.id)->view->node; };
+  const auto node_of = [this](const v1::MemberDescription& member) {
+    return answer_of(facts_.answers, member.id())->view->node;
+  };
   const auto flag = [this](const std::string& series) {
-    return [this, series](const MemberLine& member) {
+    return [this, series](const v1::MemberDescription& member) {
       const std::optional<double> seconds = metric(member, series);
       return seconds ? milliseconds_text(*seconds) : "";
     };
   };
-  compare([&](const MemberLine& member) { return node_of(member).version; },
+  compare([&](const v1::MemberDescription& member) { return node_of(member).version(); },
           {.urgency = Urgency::later,
            .kind = "versions_differ",
            .headline = "the members run different versions",
@@ -219,9 +221,9 @@ void Examination::compare_members() {
                                                        .means = "how soon a failure is noticed depends on who leads",
                                                        .advice = "restart the members one by one with the same value"});
   compare(
-      [&](const MemberLine& member) {
-        const bool has_told = !answer_of(facts_.answers, member.id)->view->members.empty();
-        return has_told ? std::to_string(node_of(member).quota_bytes) + " bytes" : "";
+      [&](const v1::MemberDescription& member) {
+        const bool has_told = !answer_of(facts_.answers, member.id())->view->members.empty();
+        return has_told ? std::to_string(node_of(member).quota_bytes()) + " bytes" : "";
       },
       {.urgency = Urgency::later,
        .kind = "quotas_differ",
@@ -230,29 +232,30 @@ void Examination::compare_members() {
        .advice = "restart the members one by one with the same value"});
 }
 
-void Examination::look_at_database(const MemberLine& member, const NodeView& node) {
-  const double share =
-      node.quota_bytes == 0 ? 0 : static_cast<double>(node.database_bytes) / static_cast<double>(node.quota_bytes);
-  const auto is_no_space = [](const auto& alarm) { return alarm.second == "NOSPACE"; };
-  if (share >= kFullShare && std::ranges::none_of(node.alarms, is_no_space)) {
+void Examination::look_at_database(const v1::MemberDescription& member, const v1::NodeDescription& node) {
+  const double share = node.quota_bytes() == 0
+                           ? 0
+                           : static_cast<double>(node.database_bytes()) / static_cast<double>(node.quota_bytes());
+  const auto is_no_space = [](const v1::Alarm& alarm) { return alarm.name() == "NOSPACE"; };
+  if (share >= kFullShare && std::ranges::none_of(node.alarms(), is_no_space)) {
     findings_.push_back(
         {.urgency = Urgency::soon,
          .kind = "quota_nearly_reached",
-         .headline = "the database of member " + view_.label(member.id) + " has " + number_text(100 * share) +
+         .headline = "the database of member " + view_.label(member.id()) + " has " + number_text(100 * share) +
                      " % of its quota",
          .means = "at 100 % all members refuse writes, except deletions",
          .advice = "compact, delete what is not needed, or raise --quota-backend-bytes on all members"});
   }
 }
 
-void Examination::look_at_process(const MemberLine& member) {
+void Examination::look_at_process(const v1::MemberDescription& member) {
   const double open = metric(member, "process_open_fds").value_or(0);
   const double limit = metric(member, "process_max_fds").value_or(0);
   if (limit > 0 && limit - open < std::max(kFewestDescriptors, (1 - kFullShare) * limit)) {
     findings_.push_back(
         {.urgency = Urgency::soon,
          .kind = "few_file_descriptors",
-         .headline = "member " + view_.label(member.id) + " has " + number_text(open) + " of at most " +
+         .headline = "member " + view_.label(member.id()) + " has " + number_text(open) + " of at most " +
                      number_text(limit) + " files and connections open",
          .means = "at the limit it accepts no more clients, and may stop when it needs a new file",
          .advice = "raise the limit: LimitNOFILE= of the systemd unit, or `ulimit -n`, and restart it"});
@@ -264,64 +267,65 @@ void Examination::look_at_process(const MemberLine& member) {
     findings_.push_back(
         {.urgency = Urgency::soon,
          .kind = "leader_changes",
-         .headline = "member " + view_.label(member.id) + " has seen " + number_text(changes) +
+         .headline = "member " + view_.label(member.id()) + " has seen " + number_text(changes) +
                      " changes of the leader in " + number_text(runs / 60) + " minutes",
          .means = "writes wait during each change",
          .advice = "look for slow disks and busy machines; else raise --election-timeout on all members"});
   }
 }
 
-void Examination::look_at_log(const MemberLine& member) {
+void Examination::look_at_log(const v1::MemberDescription& member) {
   const double places = metric(member, "quorate_log_damaged_places").value_or(0);
   if (places > 0 && metric(member, "quorate_groups_in_repair").value_or(0) == 0) {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "log_was_damaged",
-                         .headline = "the log of member " + view_.label(member.id) + " was damaged in " +
+                         .headline = "the log of member " + view_.label(member.id()) + " was damaged in " +
                                      number_text(places) + (places == 1 ? " place" : " places"),
                          .means = "the other members have repaired it; nothing is missing",
                          .advice = "check its disk (SMART, kernel log), and replace it if errors repeat"});
   }
 }
 
-void Examination::look_at_network(const MemberLine& member) {
+void Examination::look_at_network(const v1::MemberDescription& member) {
   const double timeout = metric(member, "quorate_election_timeout_seconds").value_or(0);
-  for (const MemberLine& peer : view_.members) {
-    const std::string id = hex(peer.id);
+  for (const v1::MemberDescription& peer : view_.members) {
+    const std::string id = hex(peer.id());
     const std::string trips = "etcd_network_peer_round_trip_time_seconds";
     const double count = metric(member, trips + "_count{To=\"" + id + "\"}").value_or(0);
     const double average = metric(member, trips + "_sum{To=\"" + id + "\"}").value_or(0) / std::max(count, 1.0);
     // A few pauses of a member raise the average too.
     const bool is_typical = count_up_to(probe(member).metrics, trips, "To=\"" + id + "\"", average / 2) < count / 2;
-    if (member.id == view_.leader && count >= kFewestRoundTrips && is_typical && timeout > 0 &&
+    if (member.id() == view_.leader && count >= kFewestRoundTrips && is_typical && timeout > 0 &&
         average * kTripsPerElection > timeout) {
-      findings_.push_back(
-          {.urgency = Urgency::soon,
-           .kind = "election_timeout_short",
-           .headline = "a message from " + view_.label(member.id) + " to " + view_.label(peer.id) + " and back takes " +
-                       milliseconds_text(average) + ", and --election-timeout is " + milliseconds_text(timeout),
-           .means = "a small delay is enough to replace a leader that works",
-           .advice = "start all members with --heartbeat-interval=" + number_text(average * 1000 + 1) +
-                     " and --election-timeout=" + number_text(average * 1000 * kTripsPerElection + 10) + " or more"});
+      findings_.push_back({.urgency = Urgency::soon,
+                           .kind = "election_timeout_short",
+                           .headline = "a message from " + view_.label(member.id()) + " to " + view_.label(peer.id()) +
+                                       " and back takes " + milliseconds_text(average) +
+                                       ", and --election-timeout is " + milliseconds_text(timeout),
+                           .means = "a small delay is enough to replace a leader that works",
+                           .advice = "start all members with --heartbeat-interval=" + number_text(average * 1000 + 1) +
+                                     " and --election-timeout=" + number_text(average * 1000 * kTripsPerElection + 10) +
+                                     " or more"});
     }
     const double damaged = metric(member, "etcd_network_peer_received_failures_total{From=\"" + id + "\"}").value_or(0);
     if (damaged > 0) {
       findings_.push_back({.urgency = Urgency::later,
                            .kind = "messages_damaged",
-                           .headline = number_text(damaged) + " messages from " + view_.label(peer.id) + " to " +
-                                       view_.label(member.id) + " had a wrong checksum",
+                           .headline = number_text(damaged) + " messages from " + view_.label(peer.id()) + " to " +
+                                       view_.label(member.id()) + " had a wrong checksum",
                            .means = "they were sent again; nothing is lost",
                            .advice = "check network cards, cables and memory of both machines"});
     }
   }
 }
 
-void Examination::look_at_certificate(const MemberLine& member) {
+void Examination::look_at_certificate(const v1::MemberDescription& member) {
   const std::optional<std::chrono::seconds> rest = probe(member).certificate_validity;
   if (rest && *rest < kCertificateEnds) {
     const auto days = std::chrono::duration_cast<std::chrono::days>(*rest).count();
     findings_.push_back({.urgency = Urgency::soon,
                          .kind = "certificate_ends",
-                         .headline = "the certificate of member " + view_.label(member.id) + " ends in " +
+                         .headline = "the certificate of member " + view_.label(member.id()) + " ends in " +
                                      std::to_string(days) + " days",
                          .means = "then clients, and members with the same certificate, refuse the connection",
                          .advice = "replace the files of --cert-file and --key-file; a restart is not needed"});

@@ -15,8 +15,8 @@ namespace {
 
 constexpr int kPeerTimeoutMs = 1000;
 
-MemberProbe probe_member(const std::string& endpoint, const MemberLine& member, const client::Security& security,
-                         int timeout_ms) {
+MemberProbe probe_member(const std::string& endpoint, const v1::MemberDescription& member,
+                         const client::Security& security, int timeout_ms) {
   MemberProbe probe;
   if (const Result<client::Endpoint> clients = client::Endpoint::parse(endpoint, security)) {
     if (const std::optional<HttpAnswer> answer = http_get(*clients, "/metrics", timeout_ms);
@@ -29,7 +29,7 @@ MemberProbe probe_member(const std::string& endpoint, const MemberLine& member, 
       }
     }
   }
-  for (const std::string& url : member.peer_urls) {
+  for (const std::string& url : member.peer_urls()) {
     Result<client::Endpoint> peers = client::Endpoint::parse(url);
     if (!peers) {
       continue;
@@ -79,11 +79,11 @@ Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> 
   ClusterFacts facts{.answers = std::move(answers)};
   Diagnosis diagnosis;
   const MembershipView* view = best_view(facts.answers);
-  diagnosis.summary = view->node.tree.empty() ? "" : describe_members(*view) + "\n";
+  diagnosis.summary = view->node.tree().empty() ? "" : describe_members(*view) + "\n";
   std::vector<std::pair<std::uint64_t, std::future<MemberProbe>>> probes;
-  for (const MemberLine& member : view->members) {
-    if (const NodeAnswer* answer = answer_of(facts.answers, member.id)) {
-      probes.emplace_back(member.id, std::async(std::launch::async, [&cluster, &member, answer, timeout_ms] {
+  for (const v1::MemberDescription& member : view->members) {
+    if (const NodeAnswer* answer = answer_of(facts.answers, member.id())) {
+      probes.emplace_back(member.id(), std::async(std::launch::async, [&cluster, &member, answer, timeout_ms] {
                             return probe_member(answer->endpoint, member, cluster.security(), timeout_ms);
                           }));
     }

@@ -37,20 +37,21 @@ class ClusterDoctorTest : public ::testing::Test {
       view.voters = {1, 2, 3};
       for (std::uint64_t other = 1; other <= 3; ++other) {
         const std::string other_host = "10.0.0." + std::to_string(other);
-        view.members.push_back({.id = other,
-                                .name = "n" + std::to_string(other),
-                                .peer_urls = {"http://" + other_host + ":2380"},
-                                .client_urls = {"http://" + other_host + ":2379"},
-                                .match = 100});
+        v1::MemberDescription& member = view.members.emplace_back();
+        member.set_id(other);
+        member.set_name("n" + std::to_string(other));
+        member.add_peer_urls("http://" + other_host + ":2380");
+        member.add_client_urls("http://" + other_host + ":2379");
+        member.set_match(100);
       }
-      view.node = {.id = id,
-                   .version = "1.0.0",
-                   .term = 4,
-                   .revision = 50 + static_cast<std::uint64_t>(id),
-                   .database_bytes = kGibibyte,
-                   .quota_bytes = 2 * kGibibyte,
-                   .disk_free_bytes = 50 * kGibibyte,
-                   .disk_bytes = 100 * kGibibyte};
+      view.node.set_id(id);
+      view.node.set_version("1.0.0");
+      view.node.set_term(4);
+      view.node.set_revision(50 + static_cast<std::int64_t>(id));
+      view.node.set_database_bytes(kGibibyte);
+      view.node.set_quota_bytes(2 * kGibibyte);
+      view.node.set_disk_free_bytes(50 * kGibibyte);
+      view.node.set_disk_bytes(100 * kGibibyte);
       facts_.answers.push_back({host + ":2379", view});
       facts_.probes[id].metrics =
           "\nprocess_open_fds 50\nprocess_max_fds 1024\nprocess_start_time_seconds 1000\n"
@@ -69,11 +70,23 @@ class ClusterDoctorTest : public ::testing::Test {
     const std::size_t at = text.find("\n" + series + " ") + series.size() + 2;
     text.replace(at, text.find('\n', at) - at, value);
   }
+  void add_alarm(std::uint64_t reporter, std::uint64_t member, const std::string& name) {
+    v1::Alarm& alarm = *view(reporter).node.add_alarms();
+    alarm.set_member(member);
+    alarm.set_name(name);
+  }
+  /// Adds a member to the tree that n1 reports. Weight 0 makes it an observer.
+  void add_tree_member(std::uint64_t id, std::uint32_t weight) {
+    v1::TreeMember& member = *view(1).node.add_tree();
+    member.set_id(id);
+    member.set_votes(weight != 0);
+    member.set_weight(weight);
+  }
   void lose(std::uint64_t id) {
     facts_.answers[id - 1].view = fail(ErrorCode::io, "cannot connect to 10.0.0." + std::to_string(id) + ":2379: gone");
     for (NodeAnswer& answer : facts_.answers) {
       if (answer.view) {
-        answer.view->members[id - 1].unreachable = true;
+        answer.view->members[id - 1].set_unreachable(true);
       }
     }
   }
@@ -118,14 +131,15 @@ TEST_F(ClusterDoctorTest, no_leader_although_a_majority_answers) {
 
 TEST_F(ClusterDoctorTest, alarms_are_named_once_with_their_remedy) {
   for (std::uint64_t id = 1; id <= 3; ++id) {
-    view(id).node.alarms = {{2, "NOSPACE"}, {3, "CORRUPT"}};
+    add_alarm(id, 2, "NOSPACE");
+    add_alarm(id, 3, "CORRUPT");
   }
   EXPECT_EQ(kinds(), "alarm_no_space, alarm_corrupt");
   EXPECT_NE(examine()[0].advice.find("raise the quota"), std::string::npos);
 }
 
 TEST_F(ClusterDoctorTest, the_warnings_of_an_older_version_are_passed_on) {
-  view(2).node.warnings = {"the disk is slow"};
+  view(2).node.add_warnings("the disk is slow");
   ASSERT_EQ(kinds(), "warning");
   EXPECT_EQ(examine()[0].headline, "member n2 says: the disk is slow");
 }
@@ -139,38 +153,41 @@ TEST_F(ClusterDoctorTest, it_says_that_an_older_version_reports_only_etcd) {
 TEST_F(ClusterDoctorTest, members_with_unix_sockets_on_other_machines_are_no_problem) {
   facts_.answers.erase(facts_.answers.begin() + 1, facts_.answers.end());
   facts_.answers[0].endpoint = "unix:/data/1/etcd.sock";
-  for (MemberLine& member : view(1).members) {
-    member.client_urls = {"unix:///data/" + std::to_string(member.id) + "/etcd.sock"};
+  for (v1::MemberDescription& member : view(1).members) {
+    member.set_client_urls(0, "unix:///data/" + std::to_string(member.id()) + "/etcd.sock");
   }
   facts_.answers.push_back({"unix:/data/2/etcd.sock", fail(ErrorCode::io, "cannot connect")});
   EXPECT_EQ(kinds(), "");
-  view(1).members[2].unreachable = true;
+  view(1).members[2].set_unreachable(true);
   EXPECT_EQ(kinds(), "member_silent");
 }
 
 TEST_F(ClusterDoctorTest, a_removed_member_that_still_runs_is_no_other_cluster) {
-  view(1).node.health = judge_health(facts_.answers).survey.reports().front();
+  view(1).health = judge_health(facts_.answers).survey.reports().front();
   facts_.answers.push_back({"10.0.0.9:2379", view(1)});
   facts_.answers.back().view->told_by_leader = false;
-  facts_.answers.back().view->node.id = 9;
+  facts_.answers.back().view->node.set_id(9);
   EXPECT_EQ(kinds(), "former_member");
 }
 
 TEST_F(ClusterDoctorTest, two_processes_that_answer_as_one_member) {
-  view(1).node.health = judge_health(facts_.answers).survey.reports().front();
+  view(1).health = judge_health(facts_.answers).survey.reports().front();
   facts_.answers.push_back({"10.0.0.9:2379", view(1)});
   EXPECT_EQ(kinds(), "") << "two addresses of one process";
-  facts_.answers.back().view->node.health->process = 2;
+  facts_.answers.back().view->health->process = 2;
   EXPECT_EQ(kinds(), "same_member");
 }
 
 TEST_F(ClusterDoctorTest, a_member_that_waits_for_a_majority) {
-  view(2).node.not_ready = "it has started and waits for a majority";
+  view(2).node.set_not_ready("it has started and waits for a majority");
   EXPECT_EQ(kinds(), "not_ready");
 }
 
 TEST_F(ClusterDoctorTest, a_member_that_tells_only_that_it_catches_up) {
-  view(2) = {.node = {.id = 2, .version = "1.0.0", .not_ready = "it is catching up"}};
+  view(2) = MembershipView();
+  view(2).node.set_id(2);
+  view(2).node.set_version("1.0.0");
+  view(2).node.set_not_ready("it is catching up");
   ASSERT_EQ(kinds(), "not_ready");
   EXPECT_EQ(examine()[0].headline, "member n2 is not ready: it is catching up");
 }
@@ -178,19 +195,21 @@ TEST_F(ClusterDoctorTest, a_member_that_tells_only_that_it_catches_up) {
 TEST_F(ClusterDoctorTest, a_member_that_never_started) {
   lose(3);
   facts_.answers.pop_back();
-  view(1).members[2].name = "";
-  view(1).members[2].client_urls.clear();
+  view(1).members[2].set_name("");
+  view(1).members[2].clear_client_urls();
   EXPECT_EQ(kinds(), "never_started");
 }
 
 TEST_F(ClusterDoctorTest, a_client_url_that_only_the_members_reach) {
   lose(3);
-  view(1).members[2].unreachable = view(2).members[2].unreachable = false;
+  view(1).members[2].set_unreachable(false);
+  view(2).members[2].set_unreachable(false);
   EXPECT_EQ(kinds(), "client_url_unreachable");
 }
 
 TEST_F(ClusterDoctorTest, a_member_without_connections_is_named_and_not_its_peers) {
-  view(1).members[2].unreachable = view(3).members[1].unreachable = true;
+  view(1).members[2].set_unreachable(true);
+  view(3).members[1].set_unreachable(true);
   EXPECT_EQ(kinds(), "link_missing");
   EXPECT_EQ(examine()[0].headline, "member n3 has no connection to n1 and n2");
 }
@@ -204,19 +223,19 @@ TEST_F(ClusterDoctorTest, a_peer_url_at_which_nobody_listens) {
 
 TEST_F(ClusterDoctorTest, client_urls_that_lead_to_the_clients_own_machine) {
   for (std::uint64_t id = 1; id <= 3; ++id) {
-    view(id).members[0].client_urls = {"http://localhost:2379"};
+    view(id).members[0].set_client_urls(0, "http://localhost:2379");
   }
   EXPECT_EQ(kinds(), "client_url_local");
   for (std::uint64_t id = 1; id <= 3; ++id) {
-    for (MemberLine& member : view(id).members) {
-      member.peer_urls = {"http://127.0.0.1:" + std::to_string(2380 + member.id)};
+    for (v1::MemberDescription& member : view(id).members) {
+      member.set_peer_urls(0, "http://127.0.0.1:" + std::to_string(2380 + member.id()));
     }
   }
   EXPECT_EQ(kinds(), "") << "all members are on one machine";
 }
 
 TEST_F(ClusterDoctorTest, peer_urls_of_which_some_have_tls) {
-  view(1).members[1].peer_urls = {"https://10.0.0.2:2380"};
+  view(1).members[1].set_peer_urls(0, "https://10.0.0.2:2380");
   EXPECT_EQ(kinds(), "peer_urls_mixed");
 }
 
@@ -231,22 +250,22 @@ TEST_F(ClusterDoctorTest, a_change_of_the_voters_that_does_not_end) {
 }
 
 TEST_F(ClusterDoctorTest, members_with_different_versions_and_flags) {
-  view(2).node.version = "1.1.0";
+  view(2).node.set_version("1.1.0");
   EXPECT_EQ(kinds(), "versions_differ");
   EXPECT_EQ(examine()[0].headline, "the members run different versions: 1.0.0 (n1 and n3); 1.1.0 (n2)");
-  view(2).node.version = "1.0.0";
+  view(2).node.set_version("1.0.0");
   set_metric(3, "quorate_election_timeout_seconds", "3");
   EXPECT_EQ(kinds(), "election_timeouts_differ");
   set_metric(3, "quorate_election_timeout_seconds", "1");
   set_metric(3, "quorate_heartbeat_interval_seconds", "0.2");
   EXPECT_EQ(kinds(), "heartbeat_intervals_differ");
   set_metric(3, "quorate_heartbeat_interval_seconds", "0.1");
-  view(1).node.quota_bytes = 8 * kGibibyte;
+  view(1).node.set_quota_bytes(8 * kGibibyte);
   EXPECT_EQ(kinds(), "quotas_differ");
 }
 
 TEST_F(ClusterDoctorTest, a_database_that_comes_near_its_quota) {
-  view(2).node.database_bytes = 9 * kGibibyte / 5;
+  view(2).node.set_database_bytes(9 * kGibibyte / 5);
   EXPECT_EQ(kinds(), "quota_nearly_reached");
 }
 
@@ -299,25 +318,26 @@ TEST_F(ClusterDoctorTest, endpoints_that_do_not_belong_to_the_cluster) {
   facts_.answers.push_back({"10.0.0.9:2379", fail(ErrorCode::io, "cannot connect to 10.0.0.9:2379")});
   EXPECT_EQ(kinds(), "wrong_endpoint");
   MembershipView other;
-  other.node.id = 77;
+  other.node.set_id(77);
   facts_.answers.back().view = other;
   ASSERT_EQ(kinds(), "foreign_endpoint");
   EXPECT_EQ(examine()[0].urgency, Urgency::now);
 }
 
 TEST_F(ClusterDoctorTest, a_removed_member_with_a_weight_in_zookeepers_tree) {
-  view(1).node.tree = {
-      {.id = 1, .votes = true, .group = 0, .weight = 2}, {.id = 2}, {.id = 3, .votes = true, .weight = 1}};
+  add_tree_member(1, 2);
+  add_tree_member(2, 0);
+  add_tree_member(3, 1);
   EXPECT_EQ(kinds(), "");
-  view(1).node.tree.push_back({.id = 10, .votes = true, .group = 0, .weight = 1});
+  add_tree_member(10, 1);
   ASSERT_EQ(kinds(), "removed_member_votes");
   EXPECT_EQ(examine()[0].headline, "member a was removed, and still votes for ZooKeeper's tree: weight 1 in group 0");
 }
 
 TEST_F(ClusterDoctorTest, the_most_urgent_comes_first) {
   set_metric(1, "process_open_fds", "900");
-  view(2).node.version = "1.1.0";
-  view(1).node.alarms = {{2, "CORRUPT"}};
+  view(2).node.set_version("1.1.0");
+  add_alarm(1, 2, "CORRUPT");
   EXPECT_EQ(kinds(), "alarm_corrupt, few_file_descriptors, versions_differ");
 }
 

@@ -88,7 +88,7 @@ ui::Answer collect_load(ClusterClient& cluster) {
         client::call_node(member->endpoint, service::kInspectMethod,
                           service::encode_operator_request(server::kLoadCall, ""), kAskTimeoutMs, cluster.security());
     const Result<std::string> load = sent ? service::decode_operator_answer(*sent) : sent;
-    return json::Object().text("id", hex(member->view->node.id)).add("load", load.value_or("null")).done();
+    return json::Object().text("id", hex(member->view->node.id())).add("load", load.value_or("null")).done();
   };
   std::vector<std::shared_future<std::string>> members;
   for (const NodeAnswer& answer : answers) {

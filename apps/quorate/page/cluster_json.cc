@@ -12,45 +12,46 @@ namespace {
 
 std::string id_text(std::uint64_t id) { return json::text(id == 0 ? "" : hex(id)); }
 
-std::string member_as_json(const MembershipView& view, const MemberLine& member, const NodeAnswer* answer) {
+std::string member_as_json(const MembershipView& view, const v1::MemberDescription& member, const NodeAnswer* answer) {
   json::Object out;
-  out.add("id", id_text(member.id))
-      .text("name", view.label(member.id))
+  out.add("id", id_text(member.id()))
+      .text("name", view.label(member.id()))
       .text("role", role_of(view, member))
-      .flag("votes", view.votes(member.id))
-      .flag("started", !member.name.empty())
-      .flag("linked", !member.unreachable)
+      .flag("votes", view.votes(member.id()))
+      .flag("started", !member.name().empty())
+      .flag("linked", !member.unreachable())
       .flag("can_be_asked", can_be_asked(member))
-      .add("client_urls", json::texts(member.client_urls))
-      .add("peer_urls", json::texts(member.peer_urls));
-  if (const std::string role = tree_role_of(view, member.id); !role.empty()) {
+      .add("client_urls", json::texts(member.client_urls()))
+      .add("peer_urls", json::texts(member.peer_urls()));
+  if (const std::string role = tree_role_of(view, member.id()); !role.empty()) {
     out.text("zookeeper", role);
   }
   if (view.told_by_leader) {
-    out.number("match", member.match);
+    out.number("match", member.match());
   }
   if (answer == nullptr) {
     return out.add("answers", "false").done();
   }
-  const NodeView& node = answer->view->node;
-  if (const std::optional<Duration> timeout = node.health ? node.health->election_timeout() : std::nullopt) {
+  const v1::NodeDescription& node = answer->view->node;
+  const std::optional<health::NodeReport>& report = answer->view->health;
+  if (const std::optional<Duration> timeout = report ? report->election_timeout() : std::nullopt) {
     out.number("election_timeout_ms", *timeout / std::chrono::milliseconds(1));
   }
   return out.add("answers", "true")
       .text("endpoint", answer->endpoint)
-      .text("version", node.version)
-      .text("not_ready", node.not_ready)
-      .number("term", node.term)
+      .text("version", node.version())
+      .text("not_ready", node.not_ready())
+      .number("term", node.term())
       .number("commit", answer->view->commit)
-      .number("applied", node.applied)
-      .number("revision", node.revision)
-      .number("keys", node.keys)
-      .number("watchers", node.watchers)
-      .number("database_bytes", node.database_bytes)
-      .number("quota_bytes", node.quota_bytes)
-      .number("disk_free_bytes", node.disk_free_bytes)
-      .number("disk_bytes", node.disk_bytes)
-      .add("warnings", json::texts(node.warnings))
+      .number("applied", node.applied())
+      .number("revision", node.revision())
+      .number("keys", node.keys())
+      .number("watchers", node.watchers())
+      .number("database_bytes", node.database_bytes())
+      .number("quota_bytes", node.quota_bytes())
+      .number("disk_free_bytes", node.disk_free_bytes())
+      .number("disk_bytes", node.disk_bytes())
+      .add("warnings", json::texts(node.warnings()))
       .done();
 }
 
@@ -90,20 +91,20 @@ std::string cluster_as_json(const std::vector<NodeAnswer>& answers) {
   const MembershipView& view = *best_view(answers);
   std::vector<std::string> members;
   const ClusterHealth health = judge_health(answers);
-  for (const MemberLine& member : view.members) {
-    const NodeAnswer* answer = answer_of(answers, member.id);
+  for (const v1::MemberDescription& member : view.members) {
+    const NodeAnswer* answer = answer_of(answers, member.id());
     members.push_back(member_as_json(view, member, answer));
   }
   // Prefer the leader's own report of when and why it became leader.
   const NodeAnswer* leader = answer_of(answers, view.leader);
-  const NodeView& told = leader == nullptr ? view.node : leader->view->node;
+  const v1::NodeDescription& told = leader == nullptr ? view.node : leader->view->node;
   const auto asked = std::ranges::find_if(answers, [](const NodeAnswer& answer) { return answer.view.has_value(); });
   return json::Object()
-      .add("asked", id_text(asked->view->node.id))
+      .add("asked", id_text(asked->view->node.id()))
       .add("leader", id_text(view.leader))
-      .number("leader_since", told.leader_since_ms)
-      .text("leader_cause", told.leader_cause)
-      .number("term", view.node.term)
+      .number("leader_since", told.leader_since_ms())
+      .text("leader_cause", told.leader_cause())
+      .number("term", view.node.term())
       .number("commit", view.commit)
       .number("voters", view.voters.size())
       .number("reachable", health.survey.services().front().working.size())
@@ -135,13 +136,13 @@ std::string history_as_json(const std::vector<NodeAnswer>& answers) {
   std::vector<std::string> members;
   for (const NodeAnswer& answer : answers) {
     if (answer.view) {
-      const NodeView& node = answer.view->node;
+      const v1::NodeDescription& node = answer.view->node;
       members.push_back(json::Object()
-                            .add("id", id_text(node.id))
-                            .text("name", answer.view->label(node.id))
-                            .number("leases", node.leases)
-                            .add("events", json::list(node.events, event_as_json))
-                            .add("samples", json::list(node.samples, sample_as_json))
+                            .add("id", id_text(node.id()))
+                            .text("name", answer.view->label(node.id()))
+                            .number("leases", node.leases())
+                            .add("events", json::list(node.events(), event_as_json))
+                            .add("samples", json::list(node.samples(), sample_as_json))
                             .done());
     }
   }
@@ -152,9 +153,9 @@ std::string messages_as_json(const std::vector<NodeAnswer>& answers) {
   std::vector<std::string> members;
   for (const NodeAnswer& answer : answers) {
     if (answer.view) {
-      const v1::SentMessages& sent = answer.view->node.sent;
+      const v1::SentMessages& sent = answer.view->node.sent();
       members.push_back(json::Object()
-                            .add("id", id_text(answer.view->node.id))
+                            .add("id", id_text(answer.view->node.id()))
                             .add("sent", json::Object()
                                              .number("count", sent.count())
                                              .number("now", sent.now_ms())

@@ -87,8 +87,8 @@ Status RangeClient::ask_for_key_spaces(std::optional<ranges::KeySpaceKind> wante
 void RangeClient::learn_endpoints() {
   const Result<std::string> answer = send("/quorate.v1.Membership/Describe", "");
   const std::optional<MembershipView> view = answer ? read_membership_view(*answer) : std::nullopt;
-  for (const MemberLine& member : view ? view->members : std::vector<MemberLine>()) {
-    const std::string endpoint = member.client_urls.empty() ? "" : endpoint_of_url(member.client_urls.front());
+  for (const v1::MemberDescription& member : view ? view->members : std::vector<v1::MemberDescription>()) {
+    const std::string endpoint = member.client_urls().empty() ? "" : endpoint_of_url(member.client_urls(0));
     if (!endpoint.empty() && std::ranges::find(endpoints_, endpoint) == endpoints_.end()) {
       endpoints_.push_back(endpoint);
     }
