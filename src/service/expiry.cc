@@ -201,7 +201,7 @@ void Expiry::on_role_changed() {
   } else if (!leads && is_keeping_ && !QUORATE_INJECTED_BUG(keepalive_by_deposed_leader)) {
     is_keeping_ = false;
     times_.stop();
-    parts_.loop.cancel(std::exchange(check_timer_, 0));
+    check_timer_.cancel();
   }
   if (parts_.leadership.has_leader()) {
     retry();
@@ -216,16 +216,14 @@ void Expiry::on_created(const Expiring& thing) {
 }
 
 void Expiry::arm_check() {
-  if (check_timer_ == 0 && times_.size() > 0 && !parts_.is_stopped) {
-    check_due_ = parts_.clock.now() + parts_.config.expiry_check_interval;
-    check_timer_ = parts_.loop.arm(check_due_, Callback<>::to<&Expiry::check>(this));
+  if (!check_timer_.is_armed() && times_.size() > 0 && !parts_.is_stopped) {
+    check_timer_.arm(parts_.clock.now() + parts_.config.expiry_check_interval);
   }
 }
 
 void Expiry::check(std::uint64_t) {
-  check_timer_ = 0;
   const Instant now = parts_.clock.now();
-  const Duration late = now - check_due_;
+  const Duration late = now - check_timer_.deadline();
   if (late > parts_.config.expiry_check_interval) {
     // This process was suspended, and has not read the renewals that came meanwhile.
     parts_.trace(TracePoint::expiry_check_late, static_cast<std::uint64_t>(late.count()));
@@ -267,7 +265,5 @@ void Expiry::on_end_done(std::uint64_t number, const Answer& answer) {
   }
   times_.give_back(id);  // no effect if it was removed
 }
-
-void Expiry::shut_down() { parts_.loop.cancel(std::exchange(check_timer_, 0)); }
 
 }  // namespace quorate::service

@@ -15,6 +15,7 @@
 #include <set>
 #include <vector>
 
+#include "env/timer.h"
 #include "service/expiry_times.h"
 #include "service/forwarder.h"
 #include "service/parts.h"
@@ -46,7 +47,7 @@ class Expiry {
   /// Sends questions again that found no leader, or got no answer for a while.
   void retry();
   [[nodiscard]] bool has_waiting() const { return !outside_.empty(); }
-  void shut_down();
+  void shut_down() { check_timer_.cancel(); }
 
   // Messages between the services of the group's nodes.
   void on_question(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
@@ -69,8 +70,7 @@ class Expiry {
   bool is_keeping_ = false;  ///< this node leads
   Term keeping_in_;
   std::set<std::int64_t> ending_;  ///< commands in progress, begun in this term or an earlier one
-  env::TimerId check_timer_ = 0;
-  Instant check_due_;
+  env::Timer check_timer_{parts_.loop, Callback<>::to<&Expiry::check>(this)};
   std::vector<Ticket> outside_;  ///< questions that wait, or were forwarded to another node
 };
 

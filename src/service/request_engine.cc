@@ -24,13 +24,6 @@ RequestEngine::RequestEngine(Parts& parts)
   parts_.forwarder = &forwarder_;
 }
 
-RequestEngine::~RequestEngine() {
-  parts_.is_stopped = true;
-  parts_.loop.cancel(deadline_timer_);
-  parts_.loop.cancel(retry_timer_);
-  expiry_.shut_down();
-}
-
 void RequestEngine::attach(group::Replica& replica) {
   QUORATE_ASSERT(parts_.replica == nullptr, "a service is attached once", parts_.group);
   parts_.replica = &replica;
@@ -211,8 +204,8 @@ void RequestEngine::shut_down() {
     }
   }
   parts_.is_stopped = true;
-  parts_.loop.cancel(std::exchange(deadline_timer_, 0));
-  parts_.loop.cancel(std::exchange(retry_timer_, 0));
+  deadline_timer_.cancel();
+  retry_timer_.cancel();
   expiry_.shut_down();
   parts_.answers.deliver(0);
 }
@@ -390,22 +383,16 @@ void RequestEngine::keep_timers() {
   if (parts_.is_stopped) {
     return;
   }
-  if (retry_timer_ == 0 && (writes_.has_waiting() || reads_.has_waiting() || expiry_.has_waiting() ||
-                            members_.has_waiting() || forwarder_.has_waiting())) {
-    retry_timer_ = parts_.loop.arm(parts_.clock.now() + retry_interval(parts_.config),
-                                   Callback<>::to<&RequestEngine::on_retry_timer>(this));
+  if (!retry_timer_.is_armed() && (writes_.has_waiting() || reads_.has_waiting() || expiry_.has_waiting() ||
+                                   members_.has_waiting() || forwarder_.has_waiting())) {
+    retry_timer_.arm(parts_.clock.now() + retry_interval(parts_.config));
   }
-  const std::optional<Instant> due = parts_.requests.next_due();
-  if (!due || (deadline_timer_ != 0 && deadline_armed_ <= *due)) {
-    return;
+  if (const std::optional<Instant> due = parts_.requests.next_due()) {
+    deadline_timer_.arm_no_later_than(*due);
   }
-  parts_.loop.cancel(deadline_timer_);
-  deadline_armed_ = *due;
-  deadline_timer_ = parts_.loop.arm(*due, Callback<>::to<&RequestEngine::on_deadline_timer>(this));
 }
 
 void RequestEngine::on_deadline_timer(std::uint64_t) {
-  deadline_timer_ = 0;
   due_.clear();
   parts_.requests.take_due(parts_.clock.now(), due_);
   for (const Ticket number : due_) {
@@ -430,7 +417,6 @@ void RequestEngine::on_deadline_timer(std::uint64_t) {
 }
 
 void RequestEngine::on_retry_timer(std::uint64_t) {
-  retry_timer_ = 0;
   forwarder_.retry();
   writes_.retry_waiting();
   expiry_.retry();

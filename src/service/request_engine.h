@@ -17,6 +17,7 @@
 
 #include <vector>
 
+#include "env/timer.h"
 #include "group/host/host.h"
 #include "group/machine/command.h"
 #include "service/expiry.h"
@@ -38,7 +39,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   };
 
   explicit RequestEngine(Parts& parts);
-  ~RequestEngine() override;
+  ~RequestEngine() override { parts_.is_stopped = true; }
   RequestEngine(const RequestEngine&) = delete;
   RequestEngine& operator=(const RequestEngine&) = delete;
 
@@ -122,9 +123,8 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   Expiry expiry_;
   LeadershipTransfer transfer_;
   Members members_;
-  env::TimerId deadline_timer_ = 0;
-  Instant deadline_armed_;
-  env::TimerId retry_timer_ = 0;
+  env::Timer deadline_timer_{parts_.loop, Callback<>::to<&RequestEngine::on_deadline_timer>(this)};
+  env::Timer retry_timer_{parts_.loop, Callback<>::to<&RequestEngine::on_retry_timer>(this)};
   std::vector<Ticket> due_;  ///< kept for its memory
 };
 

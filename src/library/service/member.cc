@@ -16,8 +16,6 @@ Member::Member(MemberConfig config, const group::Environment& environment, Membe
       node_(std::move(config.node), environment, *this),
       changes_(node_, group_config_.timeout) {}
 
-Member::~Member() { node_.surroundings().loop.cancel(timer_); }
-
 Status Member::start() {
   auto groups = std::make_unique<MemberGroups>(
       node_, group_config_,
@@ -179,7 +177,7 @@ void Member::begin_to_stop(std::string why, Duration timeout) {
     const node::Surroundings& around = node_.surroundings();
     stopped_ = {v1::ErrorCode::stopped, std::move(why)};
     end_by_ = around.clock.now() + timeout;
-    timer_ = around.loop.arm(around.clock.now(), Callback<>::to<&Member::end_when_idle>(this));
+    timer_.arm(around.clock.now());
   }
 }
 
@@ -188,11 +186,9 @@ void Member::end_when_idle(std::uint64_t) {
   const std::vector<peer::LinkStatus> links = node_.host().links();
   const bool has_others = links.empty() || std::ranges::any_of(links, &peer::LinkStatus::up);
   if (around.clock.now() < end_by_ && has_others && (node_.leads_others() || groups_->is_answering())) {
-    timer_ = around.loop.arm(around.clock.now() + around.election_timeout / 200,
-                             Callback<>::to<&Member::end_when_idle>(this));
+    timer_.arm(around.clock.now() + around.election_timeout / 200);
     return;
   }
-  timer_ = 0;
   changes_.shut_down(is_removed_);
   node_.shut_down();
   owner_.on_ended();

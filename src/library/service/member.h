@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 
+#include "env/timer.h"
 #include "library/service/member_changes.h"
 #include "library/service/member_groups.h"
 #include "library/service/member_options.h"
@@ -42,7 +43,6 @@ class Member final : private node::NodeEvents {
  public:
   /// The objects of `environment` and `owner` outlive the member.
   Member(MemberConfig config, const group::Environment& environment, MemberOwner& owner);
-  ~Member() override;
   Member(const Member&) = delete;
   Member& operator=(const Member&) = delete;
 
@@ -84,7 +84,7 @@ class Member final : private node::NodeEvents {
   MemberChanges changes_;
   std::optional<v1::Error> stopped_;
   Instant end_by_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{node_.surroundings().loop, Callback<>::to<&Member::end_when_idle>(this)};
   bool is_removed_ = false;
 };
 

@@ -21,12 +21,12 @@ constexpr int kCopyElectionTimeouts = 10;
 Snapshots::Snapshots(const service::GroupContext& context, GroupFiles& files, Threads& threads, StateSource& source)
     : group_(context.group),
       clock_(context.clock),
-      loop_(context.loop),
       records_(context.records),
       copy_lifetime_(kCopyElectionTimeouts * context.config.election_timeout),
       files_(files),
       threads_(threads),
-      source_(source) {}
+      source_(source),
+      copy_timer_(context.loop, Callback<>::to<&Snapshots::on_copy_timer>(this)) {}
 
 // ---- sending ------------------------------------------------------------------------------------------------
 
@@ -89,8 +89,8 @@ void Snapshots::on_saved(std::shared_ptr<const SavedState> state) {
   if (!state->copy.empty()) {
     copies_.push_back(std::move(state));
   }
-  if (!copies_.empty() && copy_timer_ == 0) {
-    copy_timer_ = loop_.arm(clock_.now() + copy_lifetime_, Callback<>::to<&Snapshots::on_copy_timer>(this));
+  if (!copies_.empty()) {
+    copy_timer_.arm_no_later_than(clock_.now() + copy_lifetime_);
   }
 }
 
@@ -103,8 +103,9 @@ void Snapshots::on_copy_timer(std::uint64_t) {
     threads_.post(Lane::saving, [copy = state->copy] { std::ignore = remove_real(copy); });
     return true;
   });
-  copy_timer_ =
-      copies_.empty() ? 0 : loop_.arm(clock_.now() + copy_lifetime_, Callback<>::to<&Snapshots::on_copy_timer>(this));
+  if (!copies_.empty()) {
+    copy_timer_.arm(clock_.now() + copy_lifetime_);
+  }
 }
 
 // ---- backups ------------------------------------------------------------------------------------------------

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/timer.h"
 #include "group/machine/file_machine.h"
 #include "library/service/group_service.h"
 #include "library/state/mark.h"
@@ -42,9 +43,6 @@ class StateSource {
 class Snapshots {
  public:
   Snapshots(const service::GroupContext& context, GroupFiles& files, Threads& threads, StateSource& source);
-  ~Snapshots() { loop_.cancel(copy_timer_); }
-  Snapshots(const Snapshots&) = delete;
-  Snapshots& operator=(const Snapshots&) = delete;
 
   void set_owner(state::FileMachineOwner* owner) { owner_ = owner; }
   void on_saved(std::shared_ptr<const SavedState> state);
@@ -76,7 +74,6 @@ class Snapshots {
 
   const GroupId group_;
   const env::Clock& clock_;
-  env::Loop& loop_;
   env::RecordStore& records_;
   const Duration copy_lifetime_;
   GroupFiles& files_;
@@ -86,7 +83,7 @@ class Snapshots {
 
   bool is_last_unreadable_ = false;                        ///< the next snapshot needs a new save
   std::vector<std::shared_ptr<const SavedState>> copies_;  ///< the newest is last; readers share them
-  env::TimerId copy_timer_ = 0;
+  env::Timer copy_timer_;
   std::map<std::uint64_t, Done<std::uint64_t>> backups_;
   std::uint64_t last_backup_ = 0;
   std::shared_ptr<Incoming> incoming_;

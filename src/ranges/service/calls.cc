@@ -20,7 +20,7 @@ Calls::Calls(Context& context, DirectoryService& directory, const ClusterView& c
       directory_(directory),
       cluster_(cluster),
       requests_(requests),
-      timer_(context, Callback<>::to<&Calls::send_due>(this)) {}
+      timer_(context.loop, Callback<>::to<&Calls::send_due>(this)) {}
 
 Ticket Calls::route(const Request& request, Instant deadline, ReplyTo to) {
   const Ticket ticket = context_.new_ticket();
@@ -31,7 +31,7 @@ Ticket Calls::route(const Request& request, Instant deadline, ReplyTo to) {
                                      .deadline = std::min(deadline, now + context_.request_timeout),
                                      .send_at = now,
                                      .is_write = !request.is_read()});
-  timer_.fire_at(now);
+  timer_.arm_no_later_than(now);
   return ticket;
 }
 
@@ -52,7 +52,7 @@ void Calls::send_due(std::uint64_t) {
     if (now >= call.send_at) {
       send(ticket, call);
     }
-    timer_.fire_at(std::min(call.send_at, call.deadline));
+    timer_.arm_no_later_than(std::min(call.send_at, call.deadline));
   }
   for (const auto& [ticket, reply] : ended) {
     finish(ticket, reply);
@@ -83,7 +83,7 @@ void Calls::on_reply(const CallReply& answer) {
       call.asked = NodeId();
       call.hint = reply->leader;
       call.send_at = context_.now() + context_.election_timeout / kCallsPerElectionTimeout;
-      timer_.fire_at(call.send_at);
+      timer_.arm_no_later_than(call.send_at);
       break;
     default: finish(answer.number, *reply);
   }

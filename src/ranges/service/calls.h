@@ -54,7 +54,7 @@ class Calls {
   std::map<Ticket, Outgoing> outgoing_;
   std::map<std::uint64_t, Incoming> incoming_;
   bool is_stopped_ = false;
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

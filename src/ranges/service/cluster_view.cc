@@ -16,21 +16,22 @@ ClusterView::ClusterView(Context& context, DirectoryService& directory, const Lo
       directory_(directory),
       ranges_(ranges),
       liveness_(context.now(), context.election_timeout, context.options.dead_after),
-      timer_(context, Callback<>::to<&ClusterView::send_bulletins>(this)) {}
+      timer_(context.loop, Callback<>::to<&ClusterView::send_bulletins>(this)) {}
 
 // ---- sending ------------------------------------------------------------------------------------------------
 
 void ClusterView::set_serving(bool is_serving) {
   is_serving_ = is_serving;
   ++context_.changes;
-  timer_.fire_after(Duration());
+  timer_.arm_no_later_than(context_.now());
 }
 
 void ClusterView::note(const LocalRange& range) {
   if (range.replica == nullptr || !range.state().is_blank()) {
     blank_.erase(range.id);
   } else if (blank_.insert(range.id).second && blank_.size() == 1) {
-    timer_.fire_after(Duration());  // before the replica can vote for a leader, whose bulletin says that all is well
+    timer_.arm_no_later_than(
+        context_.now());  // before the replica can vote for a leader, whose bulletin says that all is well
   }
 }
 
@@ -46,7 +47,7 @@ void ClusterView::publish(const RangeNews& news) {
   }
   take(context_.self, news);
   unsent_.insert(news.range);
-  timer_.fire_after(context_.election_timeout / kBulletinsPerElectionTimeout);
+  timer_.arm_no_later_than(context_.now() + context_.election_timeout / kBulletinsPerElectionTimeout);
 }
 
 void ClusterView::publish(std::vector<Step> steps) {
@@ -54,7 +55,7 @@ void ClusterView::publish(std::vector<Step> steps) {
     steps_ = std::move(steps);
     are_steps_unsent_ = true;
     ++context_.changes;
-    timer_.fire_after(context_.election_timeout / kBulletinsPerElectionTimeout);
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kBulletinsPerElectionTimeout);
   }
 }
 
@@ -69,7 +70,7 @@ void ClusterView::send_bulletins(std::uint64_t) {
   }
   unsent_.clear();
   are_steps_unsent_ = false;
-  timer_.fire_after(context_.election_timeout);
+  timer_.arm_no_later_than(context_.now() + context_.election_timeout);
 }
 
 void ClusterView::send_to(NodeId node, Peer& peer) {
@@ -109,7 +110,7 @@ void ClusterView::send_to(NodeId node, Peer& peer) {
 
 void ClusterView::on_want_all(NodeId from) {
   peers_[from].has_all = false;
-  timer_.fire_after(context_.election_timeout / kBulletinsPerElectionTimeout);
+  timer_.arm_no_later_than(context_.now() + context_.election_timeout / kBulletinsPerElectionTimeout);
 }
 
 // ---- receiving ----------------------------------------------------------------------------------------------

@@ -23,7 +23,7 @@ class ClusterView {
   ClusterView(Context& context, DirectoryService& directory, const LocalRanges& ranges);
 
   // ---- what this node tells
-  void start() { timer_.fire_after(Duration()); }
+  void start() { timer_.arm_no_later_than(context_.now()); }
   void set_serving(bool is_serving);
   /// Call it when a replica is added, has changed, or leaves.
   void note(const LocalRange& range);
@@ -84,7 +84,7 @@ class ClusterView {
   std::vector<Step> steps_;
   bool are_steps_unsent_ = false;
   bool is_serving_ = false;
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

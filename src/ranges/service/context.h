@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "env/timer.h"
 #include "node/node.h"
 #include "ranges/service/key_space.h"
 
@@ -40,38 +41,7 @@ struct Context {
   std::uint64_t changes = 0;  ///< see KeySpace::changes()
   Ticket last_ticket = 0;
   bool is_stopping = false;  ///< the node gives its leaderships away
-  bool is_closed = false;    ///< no timer fires any more
-};
-
-/// A timer that fires at the earliest of the times that were asked for.
-class Timer {
- public:
-  Timer(Context& context, Callback<> fired) : context_(context), fired_(fired) {}
-  ~Timer() { context_.loop.cancel(id_); }
-  Timer(const Timer&) = delete;
-  Timer& operator=(const Timer&) = delete;
-
-  void fire_after(Duration pause) { fire_at(context_.now() + pause); }
-  void fire_at(Instant time) {
-    if (id_ == 0 || time < due_) {
-      context_.loop.cancel(id_);
-      due_ = time;
-      id_ = context_.loop.arm(time, Callback<>::to<&Timer::on_fired>(this));
-    }
-  }
-
- private:
-  void on_fired(std::uint64_t) {
-    id_ = 0;
-    if (!context_.is_closed) {
-      fired_();
-    }
-  }
-
-  Context& context_;
-  const Callback<> fired_;
-  env::TimerId id_ = 0;
-  Instant due_;
+  bool is_closed = false;    ///< the replicas are being destroyed, and the key space follows in this loop iteration
 };
 
 }  // namespace quorate::ranges

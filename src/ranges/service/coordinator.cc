@@ -38,20 +38,20 @@ Coordinator::Coordinator(Context& context, DirectoryService& directory, ClusterV
     : context_(context),
       directory_(directory),
       cluster_(cluster),
-      timer_(context, Callback<>::to<&Coordinator::look>(this)) {}
+      timer_(context.loop, Callback<>::to<&Coordinator::look>(this)) {}
 
 void Coordinator::adopt(Step step) {
   const auto known = under_way_.find(step.range);
   if (directory_.is_leader() && (known == under_way_.end() || !known->second.is_order)) {
     const RangeId range = step.range;
     under_way_.insert_or_assign(range, UnderWay{std::move(step), context_.now(), /*is_order=*/true});
-    timer_.fire_after(Duration());
+    timer_.arm_no_later_than(context_.now());
   }
 }
 
 void Coordinator::look(std::uint64_t) {
   const Instant now = context_.now();
-  timer_.fire_after(context_.election_timeout / kIdleLooksPerElectionTimeout);
+  timer_.arm_no_later_than(context_.now() + context_.election_timeout / kIdleLooksPerElectionTimeout);
   if (!directory_.is_leader() || context_.is_stopping) {
     leads_since_.reset();
     under_way_.clear();
@@ -69,7 +69,7 @@ void Coordinator::look(std::uint64_t) {
     send_steps();
   }
   if (!under_way_.empty() || directory_.directory().ranges.empty()) {
-    timer_.fire_after(context_.election_timeout / kLooksPerElectionTimeout);
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksPerElectionTimeout);
   }
 }
 

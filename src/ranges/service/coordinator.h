@@ -21,7 +21,7 @@ class Coordinator {
  public:
   Coordinator(Context& context, DirectoryService& directory, ClusterView& cluster);
 
-  void start() { timer_.fire_after(Duration()); }
+  void start() { timer_.arm_no_later_than(context_.now()); }
   /// Takes an operator's step, in place of a planned one for that range. An earlier order goes first.
   void adopt(Step step);
 
@@ -51,7 +51,7 @@ class Coordinator {
   std::uint64_t planned_changes_ = 0;  ///< Context::changes at the last plan
   Instant next_plan_;
   bool is_founding_ = false;
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

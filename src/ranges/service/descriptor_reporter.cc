@@ -17,12 +17,12 @@ Reporter::Reporter(Context& context, DirectoryService& directory, const LocalRan
     : context_(context),
       directory_(directory),
       ranges_(ranges),
-      timer_(context, Callback<>::to<&Reporter::report>(this)) {}
+      timer_(context.loop, Callback<>::to<&Reporter::report>(this)) {}
 
 void Reporter::note(const LocalRange& range) {
   if (!range.state().is_blank() && directory_.directory().lacks(range.descriptor())) {
     lacking_.try_emplace(range.id, context_.now());
-    timer_.fire_after(range.is_leader ? Duration() : context_.election_timeout);
+    timer_.arm_no_later_than(context_.now() + (range.is_leader ? Duration() : context_.election_timeout));
   }
 }
 
@@ -50,13 +50,14 @@ void Reporter::report(std::uint64_t) {
     is_reporting_ = true;
     directory_.execute(std::move(report), service::AnswerTo::to<&Reporter::on_reported>(this));
   } else if (!lacking_.empty()) {
-    timer_.fire_after(context_.election_timeout);
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout);
   }
 }
 
 void Reporter::on_reported(std::uint64_t, const service::Answer& answer) {
   is_reporting_ = false;
-  timer_.fire_after(answer.outcome == service::Outcome::ok ? Duration() : context_.election_timeout / 10);
+  timer_.arm_no_later_than(context_.now() +
+                           (answer.outcome == service::Outcome::ok ? Duration() : context_.election_timeout / 10));
 }
 
 }  // namespace quorate::ranges

@@ -30,7 +30,7 @@ class Reporter {
   const LocalRanges& ranges_;
   std::map<RangeId, Instant> lacking_;  ///< since when the directory lacks the descriptor
   bool is_reporting_ = false;
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

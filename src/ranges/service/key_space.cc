@@ -81,7 +81,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
     ranges.compare_soon(range);
     cluster.on_entry_changed(range);
     if (ready) {
-      timer.fire_after(Duration());
+      timer.arm_no_later_than(context.now());
     }
   }
   void on_directory_changed() override { tell_extension(&Extension::on_directory_changed); }
@@ -122,7 +122,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
       coordinator.start();
       tell_extension(&Extension::on_registered);
     }
-    timer.fire_after(is_registered ? Duration() : context.election_timeout / 10);
+    timer.arm_no_later_than(context.now() + (is_registered ? Duration() : context.election_timeout / 10));
   }
   void on_timer(std::uint64_t) {
     if (!is_registered && !std::exchange(is_registering, true)) {
@@ -142,7 +142,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
     if (ready && ((is_registered && has_ranges) || waits_for_others)) {
       std::exchange(ready, nullptr)();
     }
-    timer.fire_after(context.election_timeout);
+    timer.arm_no_later_than(context.now() + context.election_timeout);
   }
 
   Context context;
@@ -166,7 +166,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   Instant waits_for_ranges_until;
   bool is_registering = false;
   bool is_registered = false;
-  Timer timer{context, Callback<>::to<&Parts::on_timer>(this)};
+  env::Timer timer{context.loop, Callback<>::to<&Parts::on_timer>(this)};
 };
 
 KeySpace::KeySpace(node::Node& node, const node::Service& owner, KeySpaceOptions options)
@@ -191,7 +191,7 @@ void KeySpace::start(const std::function<void()>& ready) {
   parts_->ready = ready;
   parts_->waits_for_ranges_until =
       parts_->context.now() + kElectionTimeoutsForFirstRange * parts_->context.election_timeout;
-  parts_->timer.fire_after(Duration());
+  parts_->timer.arm_no_later_than(parts_->context.now());
 }
 
 health::ServiceReport KeySpace::health() const {

@@ -19,8 +19,8 @@ Leaderships::Leaderships(Context& context, Helpers helpers)
       scanner_(context, helpers.reader, helpers.requests, helpers.splitter,
                Callback<RangeId, Instant>::to<&Leaderships::on_scanned>(this)),
       steps_(context, helpers.directory, helpers.cluster, helpers.requests, helpers.calls),
-      timer_(context, Callback<>::to<&Leaderships::look_at_due>(this)),
-      node_timer_(context, Callback<>::to<&Leaderships::look_for_returned_nodes>(this)) {}
+      timer_(context.loop, Callback<>::to<&Leaderships::look_at_due>(this)),
+      node_timer_(context.loop, Callback<>::to<&Leaderships::look_for_returned_nodes>(this)) {}
 
 Leaderships::Led* Leaderships::find(RangeId range) {
   const auto found = led_.find(range);
@@ -101,7 +101,7 @@ void Leaderships::look_at(Led& led, Instant time) {
   due_.erase({led.due, led.range->id});
   due_.emplace(time, led.range->id);
   led.due = time;
-  timer_.fire_at(time);
+  timer_.arm_no_later_than(time);
 }
 
 void Leaderships::look_at_due(std::uint64_t) {
@@ -111,7 +111,7 @@ void Leaderships::look_at_due(std::uint64_t) {
     look(led);
   }
   if (!due_.empty()) {
-    timer_.fire_at(due_.begin()->first);
+    timer_.arm_no_later_than(due_.begin()->first);
   }
 }
 
@@ -161,7 +161,7 @@ void Leaderships::look_at_voters(Led& led) {
     const bool is_pending = std::ranges::count(led.pending.voters(), voter) != 0;
     if (is_pending && !replica.linked_since(voter)) {
       awaiting_node_[voter].insert(led.range->id);
-      node_timer_.fire_after(timeout / kLooksAtVotersPerElectionTimeout);
+      node_timer_.arm_no_later_than(context_.now() + timeout / kLooksAtVotersPerElectionTimeout);
     } else {
       look_at(led, context_.now() + (is_pending ? timeout / kLooksAtVotersPerElectionTimeout : timeout));
     }
@@ -172,7 +172,7 @@ void Leaderships::look_for_returned_nodes(std::uint64_t) {
   const consensus::Membership members = context_.node.roster().members().status().membership;
   std::erase_if(awaiting_node_, [&](const auto& one) {
     if (members.contains(one.first) && !helpers_.directory.is_linked(one.first)) {
-      node_timer_.fire_after(context_.election_timeout / kLooksAtVotersPerElectionTimeout);
+      node_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksAtVotersPerElectionTimeout);
       return false;
     }
     for (const RangeId range : one.second) {

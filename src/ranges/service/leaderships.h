@@ -73,8 +73,8 @@ class Leaderships {
   std::set<std::pair<Instant, RangeId>> due_;
   /// The ranges that a node without a link is behind in. They are looked at when it returns.
   std::map<NodeId, std::set<RangeId>> awaiting_node_;
-  Timer timer_;
-  Timer node_timer_;
+  env::Timer timer_;
+  env::Timer node_timer_;
 };
 
 }  // namespace quorate::ranges

@@ -26,9 +26,9 @@ LocalRanges::LocalRanges(Context& context, const DirectoryMachine& directory, Ra
       directory_machine_(directory),
       directory_(directory.directory()),
       events_(events),
-      timer_(context, Callback<>::to<&LocalRanges::compare_some>(this)),
-      later_timer_(context, Callback<>::to<&LocalRanges::compare_again>(this)),
-      split_timer_(context, Callback<>::to<&LocalRanges::clear_way_for_births>(this)) {}
+      timer_(context.loop, Callback<>::to<&LocalRanges::compare_some>(this)),
+      later_timer_(context.loop, Callback<>::to<&LocalRanges::compare_again>(this)),
+      split_timer_(context.loop, Callback<>::to<&LocalRanges::clear_way_for_births>(this)) {}
 
 Status LocalRanges::open() {
   QUORATE_TRY(copies_.open());
@@ -219,7 +219,7 @@ void LocalRanges::compare_soon(RangeId range) {
   if (!follows_directory_) {
     return;
   }
-  timer_.fire_after(Duration());
+  timer_.arm_no_later_than(context_.now());
   if (!range.is_none()) {
     to_compare_.insert(range);
     return;
@@ -240,11 +240,11 @@ void LocalRanges::compare_some(std::uint64_t) {
     const RangeId range = to_compare_.extract(to_compare_.begin()).value();
     if (!compare(range)) {
       to_compare_later_.insert(range);
-      later_timer_.fire_after(context_.election_timeout / kComparisonsPerElectionTimeout);
+      later_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kComparisonsPerElectionTimeout);
     }
   }
   if (!to_compare_.empty()) {
-    timer_.fire_after(Duration());
+    timer_.arm_no_later_than(context_.now());
   }
 }
 
@@ -448,7 +448,7 @@ bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> r
     if (parent.waits_for_heir ||
         ((removing_.contains(child) || is_in_way_of_birth(child)) && !QUORATE_INJECTED_BUG(blank_prevents_birth))) {
       waiting_splits_[parent.id] = {children, ready};
-      split_timer_.fire_after(Duration());
+      split_timer_.arm_no_later_than(context_.now());
       return false;
     }
   }
@@ -465,7 +465,7 @@ void LocalRanges::clear_way_for_births(std::uint64_t) {
     }
     LocalRange* const range = find(parent);
     if (range != nullptr && range->waits_for_heir && has_unfounded_heir(range->descriptor())) {
-      split_timer_.fire_after(context_.election_timeout / kComparisonsPerElectionTimeout);
+      split_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kComparisonsPerElectionTimeout);
     } else if (removing_.lower_bound(split.children.first) == removing_.lower_bound(split.children.end)) {
       waiting_splits_.erase(parent);
       if (range != nullptr) {
@@ -510,7 +510,7 @@ void LocalRanges::on_removed(std::uint64_t range) {
   replicas_.erase(RangeId(range));
   compare_soon(RangeId(range));
   if (!waiting_splits_.empty()) {
-    split_timer_.fire_after(Duration());
+    split_timer_.arm_no_later_than(context_.now());
   }
 }
 

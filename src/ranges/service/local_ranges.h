@@ -112,9 +112,9 @@ class LocalRanges {
   std::set<RangeId> to_compare_later_;
   bool follows_directory_ = false;
   LocalCopies copies_{context_, directory_, *this, events_};
-  Timer timer_;
-  Timer later_timer_;
-  Timer split_timer_;
+  env::Timer timer_;
+  env::Timer later_timer_;
+  env::Timer split_timer_;
 };
 
 }  // namespace quorate::ranges

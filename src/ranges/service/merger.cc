@@ -13,8 +13,8 @@ Merger::Merger(Context& context, const Directory& directory, Requests& requests,
       calls_(calls),
       target_(target),
       merge_(*target.state().merge),
-      timer_(context, Callback<>::to<&Merger::begin>(this)) {
-  timer_.fire_after(Duration());
+      timer_(context.loop, Callback<>::to<&Merger::begin>(this)) {
+  timer_.arm_no_later_than(context_.now());
 }
 
 /// If this very merge has made the source gone, the target is not reserved any more and refuses the release.
@@ -72,7 +72,7 @@ void Merger::on_written(std::uint64_t, const Reply& reply) {
 
 void Merger::begin_again() {
   abandon_all();
-  timer_.fire_after(context_.election_timeout / 20);
+  timer_.arm_no_later_than(context_.now() + context_.election_timeout / 20);
 }
 
 void Merger::abandon_all() {

@@ -42,7 +42,7 @@ class Merger {
   Ticket call_ = 0;
   Buffer exporting_from_;
   std::vector<Ticket> writes_;  ///< the next page is fetched while earlier ones are in the log
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

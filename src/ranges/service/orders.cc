@@ -29,7 +29,7 @@ Orders::Orders(Context& context, DirectoryService& directory, const ClusterView&
       directory_(directory),
       cluster_(cluster),
       splitter_(splitter),
-      timer_(context, Callback<>::to<&Orders::look>(this)) {}
+      timer_(context.loop, Callback<>::to<&Orders::look>(this)) {}
 
 Ticket Orders::add(Order order, Instant deadline, Callback<const Status&> to) {
   if (auto* split = std::get_if<SplitOrder>(&order)) {
@@ -38,7 +38,7 @@ Ticket Orders::add(Order order, Instant deadline, Callback<const Status&> to) {
   }
   const Ticket ticket = context_.new_ticket();
   orders_.emplace(ticket, Running{std::move(order), orders_.size() < kMostOrders ? deadline : Instant(), to});
-  timer_.fire_after(Duration());
+  timer_.arm_no_later_than(context_.now());
   return ticket;
 }
 
@@ -64,7 +64,7 @@ void Orders::look(std::uint64_t) {
     }
   }
   if (!orders_.empty()) {
-    timer_.fire_after(context_.election_timeout / kLooksAtOrdersPerElectionTimeout);
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksAtOrdersPerElectionTimeout);
   }
 }
 

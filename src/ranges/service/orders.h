@@ -54,7 +54,7 @@ class Orders {
   Splitter& splitter_;
   std::map<Ticket, Running> orders_;
   bool is_stopped_ = false;
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

@@ -26,7 +26,7 @@ Requests::Requests(Context& context, const Directory& directory, const LocalRang
       cluster_(cluster),
       reader_(reader),
       budget_(*context.node.options().service.request_budget),
-      timer_(context, Callback<>::to<&Requests::sweep>(this)) {
+      timer_(context.loop, Callback<>::to<&Requests::sweep>(this)) {
   ++budget_.groups;
 }
 
@@ -53,7 +53,7 @@ Ticket Requests::submit(Request request, Instant deadline, ReplyTo to, Term term
     waiting.bytes = bytes;
     bytes_ += bytes;
     budget_.bytes += bytes;
-    timer_.fire_at(now + context_.election_timeout / kSweepsPerElectionTimeout);
+    timer_.arm_no_later_than(now + context_.election_timeout / kSweepsPerElectionTimeout);
     place(ticket, waiting);
   }
   return ticket;
@@ -271,7 +271,7 @@ void Requests::sweep(std::uint64_t) {
     }
   }
   if (!waiting_.empty()) {
-    timer_.fire_at(next);
+    timer_.arm_no_later_than(next);
   }
 }
 

@@ -82,7 +82,7 @@ class Requests {
   std::size_t undelivered_bytes_ = 0;  ///< the keys and values in `answers_`
   std::vector<Ticket> unborn_;         ///< requests for ranges that a split is about to make; some may have ended
   bool is_stopped_ = false;
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

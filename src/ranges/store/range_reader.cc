@@ -169,13 +169,6 @@ RangeReader::RangeReader(env::RecordStore& records, const env::Clock& clock, env
       page_bytes_(page_bytes),
       last_number_(((hash_of_time(clock) >> 1) + self.value() * kDistanceOfNodes) % (1ULL << 63)) {}
 
-RangeReader::~RangeReader() {
-  loop_.cancel(inline_timer_);
-  for (const auto& [number, view] : views_) {
-    loop_.cancel(view.timer);
-  }
-}
-
 // ---- reads --------------------------------------------------------------------------------------------------
 
 void RangeReader::read(const RangeMachine& machine, Request request, Callback<Reply&&> done) {
@@ -192,7 +185,7 @@ void RangeReader::read(const RangeMachine& machine, Request request, Callback<Re
 bool RangeReader::read_inline(Read& read) {
   constexpr std::size_t kBytesOfARecord = 128;      // finding a record costs as much as copying this many bytes
   constexpr std::size_t kBytesOfAMiss = 16U << 10;  // the cursor may have skipped many records
-  if (inline_timer_ != 0) {
+  if (inline_timer_.is_armed()) {
     return false;
   }
   Result<env::RecordPage> page = read_page_at_hand(*read.cursor);
@@ -200,7 +193,7 @@ bool RangeReader::read_inline(Read& read) {
     inline_bytes_ += page->bytes.size() + kBytesOfARecord * page->sizes.size() + (page->is_last ? 0 : kBytesOfAMiss);
   }
   if (inline_bytes_ >= kMaxInlineBytes) {
-    inline_timer_ = loop_.arm(clock_.now(), Callback<>::to<&RangeReader::renew_inline_budget>(this));
+    inline_timer_.arm(clock_.now());
   }
   return take(read, std::move(page));
 }
@@ -332,9 +325,9 @@ bool RangeReader::take_for_transaction(Read& read, const mvcc::Operation& operat
 /// Each page has a new number. So a request that is repeated gets an error, and not the page after its own.
 void RangeReader::keep_view(Read& read) {
   read.reply.view = ++last_number_;
-  const env::TimerId timer =
-      loop_.arm(clock_.now() + kDumpViewLifetime, Callback<>::to<&RangeReader::end_view>(this, read.reply.view));
-  views_.emplace(read.reply.view, View{std::move(read.cursor), read.reply.ranges.front(), read.now, timer});
+  auto expiry = std::make_unique<env::Timer>(loop_, Callback<>::to<&RangeReader::end_view>(this, read.reply.view));
+  expiry->arm(clock_.now() + kDumpViewLifetime);
+  views_.emplace(read.reply.view, View{std::move(read.cursor), read.reply.ranges.front(), read.now, std::move(expiry)});
 }
 
 bool RangeReader::resume_dump(std::uint64_t view, Read& read) {
@@ -350,15 +343,8 @@ bool RangeReader::resume_dump(std::uint64_t view, Read& read) {
   return true;
 }
 
-void RangeReader::end_view(std::uint64_t view) { loop_.cancel(views_.extract(view).mapped().timer); }
-
 void RangeReader::forget(const RangeMachine& machine) {
-  for (auto at = views_.begin(); at != views_.end();) {
-    const auto& [number, view] = *at++;
-    if (view.range.id == machine.state().descriptor.id) {
-      end_view(number);
-    }
-  }
+  std::erase_if(views_, [&](const auto& view) { return view.second.range.id == machine.state().descriptor.id; });
 }
 
 // ---- measurements -------------------------------------------------------------------------------------------

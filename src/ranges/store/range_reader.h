@@ -16,7 +16,7 @@
 
 #include "base/callback.h"
 #include "env/clock.h"
-#include "env/loop.h"
+#include "env/timer.h"
 #include "ranges/store/measurement.h"
 #include "ranges/store/range_machine.h"
 
@@ -29,7 +29,6 @@ class RangeReader {
   /// `page_bytes`: the size of a page of a Dump or an Export, at most kPageBytes. Other reads use smaller pages.
   RangeReader(env::RecordStore& records, const env::Clock& clock, env::Loop& loop, std::size_t page_bytes = kPageBytes,
               NodeId self = {});
-  ~RangeReader();
 
   /// Answers from what `machine` has executed now. The caller has confirmed that this is recent enough. Calls
   /// `done` exactly once, possibly before it returns. The view of a Dump ends when it is not used for 30 s.
@@ -57,7 +56,7 @@ class RangeReader {
     Cursor cursor;
     Descriptor range;
     WallTime now;  ///< of the first page; the TTLs of all pages count from it
-    env::TimerId timer = 0;
+    std::unique_ptr<env::Timer> expiry;
   };
   struct Measuring {
     Cursor cursor;
@@ -70,7 +69,7 @@ class RangeReader {
   [[nodiscard]] bool resume_dump(std::uint64_t view, Read& read);
   /// Reads what is in memory, if this loop iteration has time left. True if the reply is complete.
   [[nodiscard]] bool read_inline(Read& read);
-  void renew_inline_budget(std::uint64_t) { inline_bytes_ = inline_timer_ = 0; }
+  void renew_inline_budget(std::uint64_t) { inline_bytes_ = 0; }
   /// Adds the page to the reply. True if that is complete.
   [[nodiscard]] bool take(Read& read, Result<env::RecordPage> page);
   [[nodiscard]] bool take_for_transaction(Read& read, const mvcc::Operation& operation, env::RecordPage page);
@@ -80,7 +79,7 @@ class RangeReader {
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void measure_next_page(std::uint64_t number);
   void on_measured_page(std::uint64_t number, Result<env::RecordPage> page);
-  void end_view(std::uint64_t view);
+  void end_view(std::uint64_t view) { views_.erase(view); }
 
   env::RecordStore& records_;
   const env::Clock& clock_;
@@ -93,9 +92,10 @@ class RangeReader {
   std::size_t client_pages_ = 0;         ///< pages of gets and scans that the store is reading
   std::map<std::uint64_t, View> views_;
   std::map<std::uint64_t, Measuring> measurings_;
-  std::size_t held_bytes_ = 0;     ///< the memory of `reads_`
-  std::size_t inline_bytes_ = 0;   ///< the work of read_inline() since the last renewal
-  env::TimerId inline_timer_ = 0;  ///< armed while the budget is used up
+  std::size_t held_bytes_ = 0;    ///< the memory of `reads_`
+  std::size_t inline_bytes_ = 0;  ///< the work of read_inline() since the last renewal
+  /// Armed while the budget is used up.
+  env::Timer inline_timer_{loop_, Callback<>::to<&RangeReader::renew_inline_budget>(this)};
 };
 
 }  // namespace quorate::ranges

@@ -34,7 +34,7 @@ constexpr std::size_t kFewCommands = 4;
 void Commands::start(const Command& command, Buffer message, rpc::Call& call, Stream* stream, std::uint64_t id) {
   ++counts_.commands[index_of(command)];
   if (free_.empty()) {
-    free_.emplace_front().commands = this;
+    free_.emplace_front(*this);
     free_.front().self = free_.begin();
   }
   Slot& slot = free_.front();
@@ -159,11 +159,10 @@ void Commands::pause(Slot& slot, const RegionError& otherwise) {
     return;
   }
   const Duration time = std::min<Duration>(kFirstPause * (1 << slot.pauses++), kLongestPause);
-  slot.timer = context_.loop.arm(context_.clock.now() + time, Callback<>::to<&Slot::on_pause_over>(&slot));
+  slot.timer.arm(context_.clock.now() + time);
 }
 
 void Commands::resume(Slot& slot) {
-  slot.timer = 0;
   if (context_.answers.is_full(*slot.call)) {
     pause(slot, not_ready(slot.range, kNotRead));
   } else {
@@ -256,7 +255,7 @@ void Commands::abandon(Slot& slot) {
   if (slot.ticket != 0) {
     context_.ranges.abandon(std::exchange(slot.ticket, 0));
   }
-  context_.loop.cancel(std::exchange(slot.timer, 0));
+  slot.timer.cancel();
   release(slot);
 }
 

@@ -20,6 +20,7 @@
 #include <string_view>
 
 #include "base/histogram.h"
+#include "env/timer.h"
 #include "net/rpc/server.h"
 #include "ranges/tikv/command.h"
 #include "ranges/tikv/context.h"
@@ -73,11 +74,13 @@ class Commands {
 
  private:
   struct Slot final : rpc::CallOwner {
+    explicit Slot(Commands& all)
+        : commands(&all), timer(all.context_.loop, Callback<>::to<&Slot::on_pause_over>(this)) {}
     void on_reply(std::uint64_t, const ranges::Reply& reply) { commands->handle_reply(*this, reply); }
     void on_pause_over(std::uint64_t) { commands->resume(*this); }
     void on_call_gone(rpc::Call& /*call*/) override { commands->abandon(*this); }
 
-    Commands* commands = nullptr;
+    Commands* const commands;
     std::list<Slot>::iterator self;
     rpc::Call* call = nullptr;
     Stream* stream = nullptr;
@@ -91,8 +94,8 @@ class Commands {
     int pauses = 0;
     std::uint32_t timed_for = 0;  ///< the number of commands for which its time counts; 0: `began` is not set
     Instant began;
-    ranges::Ticket ticket = 0;  ///< at most one of these two is set
-    env::TimerId timer = 0;
+    ranges::Ticket ticket = 0;  ///< 0 while the timer is armed
+    env::Timer timer;
   };
 
   [[nodiscard]] Result<DecodedCommand> decode(const Slot& slot) const;

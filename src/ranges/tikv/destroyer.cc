@@ -44,8 +44,7 @@ void Destroyer::serve(rpc::Call& call, ByteView message) {
     context_.answers.finish(call, destroy_response(error));
     return;
   }
-  Walk& walk = walks_.emplace_back();
-  walk.destroyer = this;
+  Walk& walk = walks_.emplace_back(*this);
   walk.self = std::prev(walks_.end());
   walk.call = &call;
   walk.from = from;
@@ -56,7 +55,6 @@ void Destroyer::serve(rpc::Call& call, ByteView message) {
 }
 
 void Destroyer::Walk::step(std::uint64_t) {
-  timer = 0;
   Ranges& space = destroyer->context_.ranges;
   const std::optional<ranges::RangeView> view = space.locate(ranges::mvcc::encode_bound(from));
   if (!view) {
@@ -93,7 +91,7 @@ void Destroyer::Walk::try_again() {
   if (context.is_stopping || context.clock.now() >= until) {
     finish("quorate: a range is unavailable, or this node stops; a part of the interval may be erased");
   } else {
-    timer = context.loop.arm(context.clock.now() + kPauseOfWalk, Callback<>::to<&Walk::step>(this));
+    timer.arm(context.clock.now() + kPauseOfWalk);
   }
 }
 
@@ -108,7 +106,6 @@ void Destroyer::Walk::forget() {
   if (ticket != 0) {
     destroyer->context_.ranges.abandon(ticket);
   }
-  destroyer->context_.loop.cancel(timer);
   destroyer->walks_.erase(self);
 }
 

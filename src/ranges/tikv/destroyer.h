@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "env/timer.h"
 #include "net/rpc/server.h"
 #include "ranges/tikv/context.h"
 
@@ -30,6 +31,7 @@ class Destroyer {
 
  private:
   struct Walk final : rpc::CallOwner {
+    explicit Walk(Destroyer& all) : destroyer(&all), timer(all.context_.loop, Callback<>::to<&Walk::step>(this)) {}
     void step(std::uint64_t);
     void on_reply(std::uint64_t, const ranges::Reply& reply);
     void on_call_gone(rpc::Call& call) override;
@@ -38,14 +40,14 @@ class Destroyer {
     void finish(std::string_view error);
     void forget();
 
-    Destroyer* destroyer = nullptr;
+    Destroyer* const destroyer;
     std::list<Walk>::iterator self;
     rpc::Call* call = nullptr;
     std::string from;  ///< the plain keys that are left
     std::string to;
     std::string step_to;  ///< the end of the step under way
     Instant until;        ///< for the present range
-    env::TimerId timer = 0;
+    env::Timer timer;
     ranges::Ticket ticket = 0;
   };
 

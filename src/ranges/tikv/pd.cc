@@ -138,8 +138,7 @@ void Pd::update(PdCall kind, rpc::Call& call, Buffer message) {
 }
 
 Pd::Waiting& Pd::keep(PdCall kind, rpc::Call& call, Buffer message) {
-  Waiting& waiting = waiting_.emplace_back();
-  waiting.pd = this;
+  Waiting& waiting = waiting_.emplace_back(*this);
   waiting.self = std::prev(waiting_.end());
   waiting.kind = kind;
   waiting.call = &call;
@@ -149,13 +148,9 @@ Pd::Waiting& Pd::keep(PdCall kind, rpc::Call& call, Buffer message) {
   return waiting;
 }
 
-void Pd::look_again(Waiting& waiting) {
-  waiting.timer =
-      context_.loop.arm(context_.clock.now() + kLookAgainAfter, Callback<>::to<&Waiting::on_timer>(&waiting));
-}
+void Pd::look_again(Waiting& waiting) { waiting.timer.arm(context_.clock.now() + kLookAgainAfter); }
 
 void Pd::Waiting::on_timer(std::uint64_t) {
-  timer = 0;
   const bool is_last = pd->context_.clock.now() >= until || pd->context_.is_stopping;
   if (pd->answer(kind, *call, message.view(), is_last)) {
     end();
@@ -190,7 +185,6 @@ void Pd::Waiting::end() {
   if (ticket != 0) {
     pd->context_.ranges.abandon(ticket);
   }
-  pd->context_.loop.cancel(timer);
   pd->splits_ -= is_split(kind) ? 1 : 0;
   pd->waiting_.erase(self);
 }

@@ -9,6 +9,7 @@
 #include <list>
 #include <optional>
 
+#include "env/timer.h"
 #include "net/rpc/server.h"
 #include "ranges/tikv/context.h"
 #include "ranges/tikv/pd_responses.h"
@@ -33,6 +34,7 @@ class Pd {
 
  private:
   struct Waiting final : rpc::CallOwner {
+    explicit Waiting(Pd& all) : pd(&all), timer(all.context_.loop, Callback<>::to<&Waiting::on_timer>(this)) {}
     void on_timer(std::uint64_t);
     void on_split(std::uint64_t, const Status& status);
     void on_updated(std::uint64_t, const Result<ranges::mvcc::Timestamp>& answer);
@@ -40,13 +42,13 @@ class Pd {
     /// Destroys this object.
     void end();
 
-    Pd* pd = nullptr;
+    Pd* const pd;
     std::list<Waiting>::iterator self;
     PdCall kind = PdCall::region;
     rpc::Call* call = nullptr;
     Buffer message;
     Instant until;
-    env::TimerId timer = 0;
+    env::Timer timer;
     ranges::Ticket ticket = 0;
   };
 

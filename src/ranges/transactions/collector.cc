@@ -15,14 +15,14 @@ constexpr std::size_t kMostPasses = 2;
 
 void Collector::on_directory_changed() {
   if (shared_.state().safe_point != safe_point_) {
-    timer_.fire_after(Duration());
+    timer_.arm_no_later_than(shared_.context.now());
   }
 }
 
 void Collector::on_range_changed(const LocalRange& range) {
   if (range.is_leader && shared_.state().safe_point != 0) {
     to_look_at_.insert(range.id);
-    timer_.fire_after(Duration());
+    timer_.arm_no_later_than(shared_.context.now());
   }
 }
 
@@ -35,7 +35,7 @@ void Collector::on_timer(std::uint64_t) {
     to_look_at_.merge(failed_);
     failed_.clear();
   } else if (!failed_.empty()) {
-    timer_.fire_at(retry_at_);
+    timer_.arm_no_later_than(retry_at_);
   }
   begin_passes();
 }
@@ -104,7 +104,7 @@ void Collector::end_pass(RangeId range, bool is_done) {
       retry_at_ = shared_.context.now() + shared_.context.election_timeout;
     }
     failed_.insert(range);
-    timer_.fire_at(retry_at_);
+    timer_.arm_no_later_than(retry_at_);
   } else if (led != nullptr && (pass.next.safe_point < safe_point_ || led->descriptor().version != pass.version)) {
     to_look_at_.insert(range);
   }

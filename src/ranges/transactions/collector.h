@@ -42,7 +42,7 @@ class Collector {
   std::set<RangeId> failed_;  ///< they wait for `retry_at_`
   Instant retry_at_;
   std::map<RangeId, Pass> passes_;
-  Timer timer_{shared_.context, Callback<>::to<&Collector::on_timer>(this)};
+  env::Timer timer_{shared_.context.loop, Callback<>::to<&Collector::on_timer>(this)};
 };
 
 }  // namespace quorate::ranges

@@ -16,7 +16,7 @@ constexpr int kVisitsPerElectionTimeout = 5;  // at most, of keys that fail
 
 FenceRound::FenceRound(Shared& shared, Resolver& resolver, mvcc::Timestamp fence, Callback<> done)
     : shared_(shared), resolver_(resolver), fence_(fence), done_(done) {
-  timer_.fire_after(Duration());
+  timer_.arm_no_later_than(shared_.context.now());
 }
 
 FenceRound::~FenceRound() {
@@ -130,7 +130,7 @@ void FenceRound::end_visit(std::uint64_t id, bool is_done) {
 
 void FenceRound::try_later(Interval keys) {
   failed_.push_back(std::move(keys));
-  timer_.fire_after(shared_.context.election_timeout / kVisitsPerElectionTimeout);
+  timer_.arm_no_later_than(shared_.context.now() + shared_.context.election_timeout / kVisitsPerElectionTimeout);
 }
 
 }  // namespace quorate::ranges

@@ -63,7 +63,7 @@ class FenceRound {
   std::vector<Interval> failed_;  ///< they wait for the timer
   std::map<std::uint64_t, Visit> visits_;
   std::string obstacle_;
-  Timer timer_{shared_.context, Callback<>::to<&FenceRound::on_timer>(this)};
+  env::Timer timer_{shared_.context.loop, Callback<>::to<&FenceRound::on_timer>(this)};
 };
 
 }  // namespace quorate::ranges

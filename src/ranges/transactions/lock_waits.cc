@@ -153,7 +153,7 @@ void LockWaits::on_released(RangeId range, ByteView key) {
 void LockWaits::set_due(Ticket ticket, Watched& call, Instant due) {
   due_.erase({std::exchange(call.due, due), ticket});
   due_.emplace(due, ticket);
-  timer_.fire_at(due);
+  timer_.arm_no_later_than(due);
 }
 
 void LockWaits::on_timer(std::uint64_t) {
@@ -172,7 +172,7 @@ void LockWaits::on_timer(std::uint64_t) {
     }
   }
   if (!due_.empty()) {
-    timer_.fire_at(due_.begin()->first);
+    timer_.arm_no_later_than(due_.begin()->first);
   }
 }
 

@@ -79,7 +79,7 @@ class LockWaits {
   std::set<Place> queues_;
   std::set<std::pair<Instant, Ticket>> due_;
   WaitForGraph graph_;  ///< empty unless this node leads the directory
-  Timer timer_{context_, Callback<>::to<&LockWaits::on_timer>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&LockWaits::on_timer>(this)};
 };
 
 }  // namespace quorate::ranges

@@ -19,7 +19,9 @@ void LockWatch::watch(RangeId range) {
   }
 }
 
-void LockWatch::look_later() { timer_.fire_after(shared_.options.old_lock_after / kLooksPerAgeOfOldLock); }
+void LockWatch::look_later() {
+  timer_.arm_no_later_than(shared_.context.now() + shared_.options.old_lock_after / kLooksPerAgeOfOldLock);
+}
 
 void LockWatch::look(std::uint64_t) {
   for (auto one = watched_.begin(); one != watched_.end();) {

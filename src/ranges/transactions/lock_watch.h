@@ -40,7 +40,7 @@ class LockWatch {
   const Oracle& oracle_;
   std::map<RangeId, Watched> watched_;
   bool is_scanning_ = false;
-  Timer timer_{shared_.context, Callback<>::to<&LockWatch::look>(this)};
+  env::Timer timer_{shared_.context.loop, Callback<>::to<&LockWatch::look>(this)};
 };
 
 }  // namespace quorate::ranges

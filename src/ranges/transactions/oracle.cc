@@ -123,7 +123,8 @@ void Oracle::serve(bool has_waited_for_window) {
       }
       calls_.finish(ticket, *last);
     } else if (shared_.directory.is_leader()) {
-      timer_.fire_after(std::chrono::milliseconds(1) + (is_taking_window_ ? shared_.options.window / 16 : Duration()));
+      timer_.arm_no_later_than(context_.now() + std::chrono::milliseconds(1) +
+                               (is_taking_window_ ? shared_.options.window / 16 : Duration()));
       break;
     } else {
       give_back(ticket);
@@ -180,7 +181,7 @@ void Oracle::keep_window() {
   const Duration now = time();
   const Duration left = duration_of_ms(shared_.state().window.end_ms) - now - shared_.options.window / 2;
   if (holds_window() && left > Duration()) {
-    timer_.fire_after(std::max<Duration>(left, std::chrono::milliseconds(1)));
+    timer_.arm_no_later_than(context_.now() + std::max<Duration>(left, std::chrono::milliseconds(1)));
     return;
   }
   is_taking_window_ = true;
@@ -196,7 +197,7 @@ void Oracle::on_window(std::uint64_t, const service::Answer& answer) {
   if (answer.outcome == service::Outcome::ok) {
     serve(/*has_waited_for_window=*/true);
   } else {
-    timer_.fire_after(context_.election_timeout / 20);
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / 20);
   }
 }
 
@@ -253,7 +254,7 @@ void Oracle::on_directory_changed() {
     }
   }
   if (leader_ != shared_.directory.leader()) {
-    timer_.fire_after(Duration());
+    timer_.arm_no_later_than(context_.now());
   }
 }
 

@@ -85,7 +85,7 @@ class Oracle {
   Instant needed_until_;  ///< the window is extended until then
   bool is_taking_window_ = false;
   bool is_registered_ = false;
-  Timer timer_{context_, Callback<>::to<&Oracle::on_timer>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&Oracle::on_timer>(this)};
 };
 
 }  // namespace quorate::ranges

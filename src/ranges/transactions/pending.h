@@ -44,7 +44,7 @@ class Pending {
     Call call{std::move(state), to, std::min(deadline, now + context_.request_timeout), bytes};
     Call& added = calls_.emplace_hint(calls_.end(), ticket, std::move(call))->second;
     bytes_ += bytes;
-    timer_.fire_at(now + interval());
+    timer_.arm_no_later_than(now + interval());
     if (is_refused) {
       swept_(ticket, added, true);
     }
@@ -92,7 +92,7 @@ class Pending {
       one = calls_.upper_bound(ticket);
     }
     if (!calls_.empty()) {
-      timer_.fire_at(next);
+      timer_.arm_no_later_than(next);
     }
   }
 
@@ -118,7 +118,7 @@ class Pending {
   std::map<Ticket, Call> calls_;
   std::map<Ticket, std::pair<To, Answer>> answers_;
   std::size_t bytes_ = 0;
-  Timer timer_{context_, Callback<>::to<&Pending::sweep>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&Pending::sweep>(this)};
 };
 
 }  // namespace quorate::ranges

@@ -125,7 +125,7 @@ void SafePoint::look(std::uint64_t) {
     round_.reset();
     return;
   }
-  timer_.fire_after(std::min(context_.election_timeout, safe_point_step_of(shared_.options)));
+  timer_.arm_no_later_than(context_.now() + std::min(context_.election_timeout, safe_point_step_of(shared_.options)));
   if (round_ != nullptr && round_->fence() <= state.safe_point) {
     round_.reset();
     ++shared_.counts.safe_points;

@@ -46,7 +46,7 @@ class SafePoint {
   void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
 
   void look(std::uint64_t);
-  void look_soon(std::uint64_t) { timer_.fire_after(Duration()); }
+  void look_soon(std::uint64_t) { timer_.arm_no_later_than(context_.now()); }
   void write(const TransactionCommand& command);
   void on_written(std::uint64_t, const service::Answer& answer);
 
@@ -59,7 +59,7 @@ class SafePoint {
   bool is_writing_ = false;
   mvcc::Timestamp seen_fence_ = 0;
   Instant fence_seen_at_;
-  Timer timer_{context_, Callback<>::to<&SafePoint::look>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&SafePoint::look>(this)};
 };
 
 }  // namespace quorate::ranges

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "env/timer.h"
 #include "node/health/survey.h"
 #include "register/api/api.h"
 #include "server/listen/client_port.h"
@@ -44,7 +45,7 @@ class HostedRegister final : public HostedService {
   [[nodiscard]] bool is_answering() const override { return service_.pending() > 0; }
   void shut_down() override {}
   void close() override {
-    loop_.cancel(std::exchange(retry_timer_, 0));
+    retry_timer_.cancel();
     port_.reset();
     api_.reset();
   }
@@ -59,7 +60,7 @@ class HostedRegister final : public HostedService {
     return port_->listen_at_client_urls(*api_);
   }
   void begin_to_stop() override {
-    loop_.cancel(std::exchange(retry_timer_, 0));
+    retry_timer_.cancel();
     port_->begin_to_stop();
   }
   [[nodiscard]] bool has_clients() const override { return port_->has_clients(); }
@@ -78,7 +79,6 @@ class HostedRegister final : public HostedService {
   }
 
   void ask_majority(std::uint64_t) {
-    retry_timer_ = 0;
     api_->ask_majority(kMajorityTimeout, service::RegisterAnswerTo::to<&HostedRegister::on_majority>(this));
   }
 
@@ -92,7 +92,7 @@ class HostedRegister final : public HostedService {
     const std::size_t members = node_.identity().members.size();
     const std::size_t needed = node_.identity().quorum_sizes.larger_of(members);
     context_.log.warn("waiting for a majority", {{"reachable", health::reachable_text(linked + 1, members, needed)}});
-    retry_timer_ = loop_.arm(loop_.now() + kPauseBeforeRetry, Callback<>::to<&HostedRegister::ask_majority>(this));
+    retry_timer_.arm(loop_.now() + kPauseBeforeRetry);
   }
 
   const ServiceContext context_;
@@ -103,7 +103,7 @@ class HostedRegister final : public HostedService {
   std::unique_ptr<register_api::Api> api_;
   std::unique_ptr<ClientPort> port_;
   std::function<void()> ready_;
-  env::TimerId retry_timer_ = 0;
+  env::Timer retry_timer_{loop_, Callback<>::to<&HostedRegister::ask_majority>(this)};
 };
 
 class RegisterProduct final : public Product {

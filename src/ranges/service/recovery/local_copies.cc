@@ -30,7 +30,7 @@ LocalCopies::LocalCopies(Context& context, const Directory& directory, LocalRang
       events_(events),
       records_(context.node.environment().records),
       scratch_(2 * kRangeGroups + std::to_underlying(context.options.kind)),
-      timer_(context, Callback<>::to<&LocalCopies::work>(this)) {}
+      timer_(context.loop, Callback<>::to<&LocalCopies::work>(this)) {}
 
 Status LocalCopies::open() {
   if (!std::ranges::binary_search(context_.node.groups_with_records(), scratch_)) {
@@ -113,7 +113,7 @@ const std::vector<Copy>* LocalCopies::copies_of(const LocalRange& range) {
   }
   if (replay_ == nullptr) {
     replay_ = std::make_unique<LogReplay>(range, base.last.index, records_);
-    timer_.fire_after(Duration());
+    timer_.arm_no_later_than(context_.now());
   }
   return nullptr;
 }
@@ -124,7 +124,7 @@ LogReplay::Progress LocalCopies::advance(LogReplay& replay) {
       replay.advance(ranges_.find(range), Callback<>::to<&LocalCopies::on_record>(this),
                      Callback<Status>::to<&LocalCopies::on_entries>(this, range.value()));
   if (progress == LogReplay::Progress::goes_on) {
-    timer_.fire_after(Duration());
+    timer_.arm_no_later_than(context_.now());
   }
   return progress;
 }
@@ -135,7 +135,7 @@ void LocalCopies::on_entries(std::uint64_t range, Status fetched) {
       replay->end_early();
     }
   }
-  timer_.fire_after(Duration());
+  timer_.arm_no_later_than(context_.now());
 }
 
 void LocalCopies::work(std::uint64_t) {
@@ -149,7 +149,7 @@ void LocalCopies::work(std::uint64_t) {
     }
   }
   if (heir_ && !heir_->is_reading) {
-    timer_.fire_after(context_.election_timeout / kLooksAtHeirPerElectionTimeout);
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksAtHeirPerElectionTimeout);
     copy_next();
   }
 }
@@ -164,7 +164,7 @@ bool LocalCopies::inherit(const Descriptor& heir, env::RecordBatch& batch) {
       return copy.range.is_none() || (copy.range != first && QUORATE_INJECTED_BUG(recovery_from_one_replica));
     });
     heir_.emplace(Heir{heir.id, std::move(newest)});
-    timer_.fire_after(Duration());
+    timer_.arm_no_later_than(context_.now());
   }
   if (!heir_ || heir_->id != heir.id || !heir_->missing.empty()) {
     return false;
@@ -242,7 +242,7 @@ void LocalCopies::on_page(std::uint64_t, Result<env::RecordPage> page) {
     heir_->cursor.reset();
     heir_->missing.pop_back();
   }
-  timer_.fire_after(Duration());
+  timer_.arm_no_later_than(context_.now());
 }
 
 /// The next call of inherit() begins again.

@@ -53,7 +53,7 @@ class LocalCopies {
   [[nodiscard]] LogReplay::Progress advance(LogReplay& replay);
   void work(std::uint64_t);
   void copy_next();
-  void on_record(std::uint64_t) { timer_.fire_after(Duration()); }
+  void on_record(std::uint64_t) { timer_.arm_no_later_than(context_.now()); }
   void on_entries(std::uint64_t range, Status fetched);
   void on_page(std::uint64_t, Result<env::RecordPage> page);
   void drop_heir();
@@ -69,7 +69,7 @@ class LocalCopies {
   std::map<RangeId, Known> known_;
   std::unique_ptr<LogReplay> replay_;  ///< one at a time, because its changes are in memory
   std::optional<Heir> heir_;
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

@@ -57,12 +57,12 @@ Recoveries::Recoveries(Context& context, DirectoryService& directory, const Clus
     : context_(context),
       directory_(directory),
       cluster_(cluster),
-      timer_(context, Callback<>::to<&Recoveries::look>(this)) {}
+      timer_(context.loop, Callback<>::to<&Recoveries::look>(this)) {}
 
 Ticket Recoveries::add(RecoverOrder order, Instant deadline, AnswerTo to) {
   const Ticket ticket = context_.new_ticket();
   running_.emplace(ticket, Running{std::move(order), running_.size() < kMaxRecoveries ? deadline : Instant(), to});
-  timer_.fire_after(Duration());
+  timer_.arm_no_later_than(context_.now());
   return ticket;
 }
 
@@ -89,7 +89,7 @@ void Recoveries::look(std::uint64_t) {
     }
   }
   if (!running_.empty()) {
-    timer_.fire_after(context_.election_timeout / kLooksAtRecoveriesPerElectionTimeout);
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksAtRecoveriesPerElectionTimeout);
   }
 }
 

@@ -71,7 +71,7 @@ class Recoveries {
   std::map<Ticket, Running> running_;
   std::map<std::string, Watch> watches_;  ///< by their first keys
   bool is_stopped_ = false;
-  Timer timer_;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges
