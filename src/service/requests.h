@@ -2,6 +2,9 @@
 // The requests that wait for an answer. Their slots are reused and found by number without a search. Their deadlines
 // are in a timer wheel.
 //
+// This is the request engine's private table; other components use PendingCalls (pending_calls.h). Every request of
+// etcd and ZooKeeper passes through here, so it avoids that table's allocation, tree search and sweep over all calls.
+//
 // Invariants:
 //   1. A number is used once in an incarnation of the service. So an answer for an earlier user of a slot finds
 //      nothing.

@@ -30,11 +30,11 @@ Status encode_split_keys(KeySpaceKind kind, SplitOrder& order) {
 }  // namespace
 
 AdminCalls::~AdminCalls() {
-  for (const auto& [number, call] : waiting_) {
+  waiting_.for_each([this](const Waiting& call) {
     for (const Ticket ticket : call.tickets) {
       space_.abandon(ticket);
     }
-  }
+  });
 }
 
 void AdminCalls::add_to(service::OperatorCalls& calls) {
@@ -152,11 +152,11 @@ void AdminCalls::serve_order(const Buffer& request, Done done) {
   }
   Waiting& call = wait(std::move(done));
   call.tickets.push_back(space_.order(std::move(*order), call.deadline,
-                                      Callback<const Status&>::to<&AdminCalls::on_ordered>(this, last_number_)));
+                                      Callback<const Status&>::to<&AdminCalls::on_ordered>(this, call.ticket)));
 }
 
 void AdminCalls::on_ordered(std::uint64_t number, const Status& status) {
-  finish(number, status ? Result<std::string>() : std::unexpected(status.error()));
+  waiting_.pass(number, status ? Result<std::string>() : std::unexpected(status.error()));
 }
 
 void AdminCalls::serve_plan(const Buffer& request, Done done) {
@@ -167,13 +167,13 @@ void AdminCalls::serve_plan(const Buffer& request, Done done) {
     return;
   }
   Waiting& call = wait(std::move(done));
-  const auto to = Callback<const Result<RecoveryPlan>&>::to<&AdminCalls::on_planned>(this, last_number_);
+  const auto to = Callback<const Result<RecoveryPlan>&>::to<&AdminCalls::on_planned>(this, call.ticket);
   call.tickets.push_back(space_.plan_recovery(std::move(*recover), call.deadline, to));
 }
 
 void AdminCalls::on_planned(std::uint64_t number, const Result<RecoveryPlan>& plan) {
   if (!plan) {
-    finish(number, std::unexpected(plan.error()));
+    waiting_.pass(number, std::unexpected(plan.error()));
     return;
   }
   RecoveryPlan shown = *plan;
@@ -181,7 +181,7 @@ void AdminCalls::on_planned(std::uint64_t number, const Result<RecoveryPlan>& pl
     copy.start = user_key_of(kind(), copy.start);
     copy.end = user_key_of(kind(), copy.end);
   }
-  finish(number, encode_call(shown));
+  waiting_.pass(number, encode_call(shown));
 }
 
 /// The request for a first page names no range: this node finds it.
@@ -203,11 +203,12 @@ void AdminCalls::serve_dump(const Buffer& request, Done done) {
   }
   Waiting& call = wait(std::move(done));
   call.tickets.push_back(
-      space_.route(std::move(*wanted), call.deadline, ReplyTo::to<&AdminCalls::on_dumped>(this, last_number_)));
+      space_.route(std::move(*wanted), call.deadline, ReplyTo::to<&AdminCalls::on_dumped>(this, call.ticket)));
 }
 
 void AdminCalls::on_dumped(std::uint64_t number, const Reply& reply) {
-  finish(number, reply.verdict == Verdict::done ? Result<std::string>(encode_reply(reply).view()) : refusal_of(reply));
+  waiting_.pass(number,
+                reply.verdict == Verdict::done ? Result<std::string>(encode_reply(reply).view()) : refusal_of(reply));
 }
 
 void AdminCalls::serve_load(const Buffer& request, Done done) {
@@ -264,7 +265,7 @@ void AdminCalls::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done do
       put.operation = mvcc::Operation(as_transaction(std::get<Put>(put.operation), start_ts));
     }
     call.tickets.push_back(
-        space_.route(std::move(put), call.deadline, ReplyTo::to<&AdminCalls::on_loaded>(this, last_number_)));
+        space_.route(std::move(put), call.deadline, ReplyTo::to<&AdminCalls::on_loaded>(this, call.ticket)));
   }
 }
 
@@ -281,14 +282,6 @@ void AdminCalls::on_loaded(std::uint64_t number, const Reply& reply) {
   if (--call.unanswered == 0) {
     resolve_and_finish(number);
   }
-}
-
-AdminCalls::Waiting& AdminCalls::wait(Done done) {
-  return waiting_[++last_number_] = {.done = std::move(done), .deadline = clock_.now() + kTimeout};
-}
-
-void AdminCalls::finish(std::uint64_t number, const Result<std::string>& answer) {
-  waiting_.extract(number).mapped().done(answer);
 }
 
 }  // namespace quorate::ranges

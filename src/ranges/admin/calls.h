@@ -10,24 +10,28 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "ranges/admin/messages.h"
 #include "ranges/transactions/transactions.h"
 #include "service/operator_call.h"
+#include "service/pending_calls.h"
 
 namespace quorate::ranges {
 
 class AdminCalls {
  public:
   /// The arguments outlive it. `transactions`: null for a raw key space.
-  AdminCalls(KeySpace& space, Transactions* transactions, CensusTaker& census, const env::Clock& clock, NodeId self)
-      : space_(space), transactions_(transactions), census_(census), clock_(clock), self_(self) {}
+  AdminCalls(KeySpace& space, Transactions* transactions, CensusTaker& census, const env::Clock& clock, env::Loop& loop,
+             NodeId self)
+      : space_(space),
+        transactions_(transactions),
+        census_(census),
+        self_(self),
+        waiting_({.clock = clock, .loop = loop, .timeout = kTimeout}, {}) {}
   ~AdminCalls();
-  AdminCalls(const AdminCalls&) = delete;
-  AdminCalls& operator=(const AdminCalls&) = delete;
 
   void add_to(service::OperatorCalls& calls);
 
@@ -36,15 +40,16 @@ class AdminCalls {
 
   static constexpr Duration kTimeout = std::chrono::seconds(5);
 
-  struct Waiting {
-    Done done;
-    Instant deadline;
+  struct State {
     std::vector<Ticket> tickets{};
     std::size_t unanswered = 0;  ///< only for a load
     Result<std::string> answer{};
     Descriptor range{};               ///< of a page, with the user's keys
     std::vector<mvcc::Lock> locks{};  ///< those that were in the way
   };
+  /// It is never swept: a call ends with its calls of the key space, which have the same deadline.
+  using Table = service::PendingCalls<State, Result<std::string>, Done>;
+  using Waiting = Table::Call;
 
   [[nodiscard]] static std::unexpected<Error> malformed();
   [[nodiscard]] static std::unexpected<Error> refusal_of(const Reply& reply);
@@ -64,12 +69,13 @@ class AdminCalls {
   void serve_load(const Buffer& request, Done done);
   void load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done done);
 
-  [[nodiscard]] Waiting& wait(Done done);
+  [[nodiscard]] Waiting& wait(Done done) {
+    return waiting_.at(waiting_.add({}, Instant::max(), std::move(done)).ticket);
+  }
   void on_ordered(std::uint64_t number, const Status& status);
   void on_planned(std::uint64_t number, const Result<RecoveryPlan>& plan);
   void on_dumped(std::uint64_t number, const Reply& reply);
   void on_loaded(std::uint64_t number, const Reply& reply);
-  void finish(std::uint64_t number, const Result<std::string>& answer);
 
   // transaction_calls.cc
   void serve_report(const Buffer& request, Done done);
@@ -88,10 +94,8 @@ class AdminCalls {
   KeySpace& space_;
   Transactions* const transactions_;
   CensusTaker& census_;
-  const env::Clock& clock_;
   const NodeId self_;
-  std::map<std::uint64_t, Waiting> waiting_;
-  std::uint64_t last_number_ = 0;
+  Table waiting_;
   std::uint64_t upload_ = 0;  ///< LoadPiece::upload of `uploaded_`
   std::string uploaded_;
 };

@@ -31,7 +31,7 @@ void AdminCalls::serve_timestamp(const Buffer& request, Done done) {
     return;
   }
   Waiting& call = wait(std::move(done));
-  const TimestampTo to = TimestampTo::to<&AdminCalls::on_timestamp>(this, last_number_);
+  const TimestampTo to = TimestampTo::to<&AdminCalls::on_timestamp>(this, call.ticket);
   call.tickets.push_back(*floor == 0 ? transactions_->timestamps(1, call.deadline, to)
                                      : transactions_->timestamp_above(*floor, call.deadline, to));
 }
@@ -45,11 +45,11 @@ void AdminCalls::serve_hold(const Buffer& request, Done done) {
   Waiting& call = wait(std::move(done));
   const std::chrono::milliseconds ttl(static_cast<std::int64_t>(order->ttl_ms));
   call.tickets.push_back(transactions_->hold(std::move(order->name), order->at, ttl, call.deadline,
-                                             TimestampTo::to<&AdminCalls::on_timestamp>(this, last_number_)));
+                                             TimestampTo::to<&AdminCalls::on_timestamp>(this, call.ticket)));
 }
 
 void AdminCalls::on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp>& ts) {
-  finish(number, ts ? Result<std::string>(encode_timestamp_call(*ts)) : std::unexpected(ts.error()));
+  waiting_.pass(number, ts ? Result<std::string>(encode_timestamp_call(*ts)) : std::unexpected(ts.error()));
 }
 
 void AdminCalls::serve_page(const Buffer& request, Done done) {
@@ -65,7 +65,7 @@ void AdminCalls::serve_page(const Buffer& request, Done done) {
       .from = Buffer::copy_of(query->from), .snapshot = {.ts = query->at}, .limit = UINT32_MAX, .is_paged = true};
   call.tickets.push_back(
       space_.route({.range = call.range.id, .version = call.range.version, .operation = mvcc::Operation(scan)},
-                   call.deadline, ReplyTo::to<&AdminCalls::on_page>(this, last_number_)));
+                   call.deadline, ReplyTo::to<&AdminCalls::on_page>(this, call.ticket)));
 }
 
 void AdminCalls::on_page(std::uint64_t number, const Reply& reply) {
@@ -81,7 +81,7 @@ void AdminCalls::on_page(std::uint64_t number, const Reply& reply) {
   for (const mvcc::Row& row : read.rows) {
     page.pairs.push_back({.key = row.key, .value = row.value});
   }
-  finish(number, std::string(encode_reply(page).view()));
+  waiting_.pass(number, std::string(encode_reply(page).view()));
 }
 
 /// It commits in one phase, so an interrupted restore leaves no locks. A late copy conflicts with all later writes.
@@ -113,7 +113,7 @@ void AdminCalls::take_errors(Waiting& call, const mvcc::Reply& reply) {
 void AdminCalls::resolve_and_finish(std::uint64_t number) {
   Waiting& call = waiting_.at(number);
   if (call.locks.empty()) {
-    finish(number, call.answer);
+    waiting_.pass(number, call.answer);
     return;
   }
   const mvcc::Lock& first = call.locks.front();
@@ -125,9 +125,9 @@ void AdminCalls::resolve_and_finish(std::uint64_t number) {
 
 void AdminCalls::on_resolved(std::uint64_t number, const Result<bool>& are_gone) {
   const std::string& locked = waiting_.at(number).answer.error().text;
-  finish(number, fail(ErrorCode::busy, locked + (!are_gone   ? "; " + are_gone.error().text
-                                                 : *are_gone ? "; the lock is resolved now"
-                                                             : ", and it or another one still runs")));
+  waiting_.pass(number, fail(ErrorCode::busy, locked + (!are_gone   ? "; " + are_gone.error().text
+                                                        : *are_gone ? "; the lock is resolved now"
+                                                                    : ", and it or another one still runs")));
 }
 
 }  // namespace quorate::ranges

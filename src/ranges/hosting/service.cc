@@ -38,7 +38,7 @@ RangesService::RangesService(const ServiceContext& context, const RangesSettings
       census_(key_space_, settings.key_space.placement, *context.home.loop,
               kElectionTimeoutsBeforeFinding * context.node.options().core.election_timeout),
       admin_(std::make_unique<ranges::AdminCalls>(key_space_, transactions_.get(), census_, *context.home.loop,
-                                                  context.node.identity().self)) {}
+                                                  *context.home.loop, context.node.identity().self)) {}
 RangesService::~RangesService() = default;
 
 Status RangesService::open() { return key_space_.open(); }

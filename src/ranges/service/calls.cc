@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "ranges/service/extension.h"
 
@@ -20,61 +19,51 @@ Calls::Calls(Context& context, DirectoryService& directory, const ClusterView& c
       directory_(directory),
       cluster_(cluster),
       requests_(requests),
-      timer_(context.loop, Callback<>::to<&Calls::send_due>(this)) {}
+      outgoing_({.clock = context.clock,
+                 .loop = context.loop,
+                 .timeout = context.request_timeout,
+                 .registry = &context.pending_calls},
+                Table::OnSweep::to<&Calls::on_sweep>(this)) {}
 
 Ticket Calls::route(const Request& request, Instant deadline, ReplyTo to) {
-  const Ticket ticket = context_.new_ticket();
-  const Instant now = context_.now();
-  outgoing_.emplace(ticket, Outgoing{.range = request.range,
-                                     .request = encode_request(request),
-                                     .to = to,
-                                     .deadline = std::min(deadline, now + context_.request_timeout),
-                                     .send_at = now,
-                                     .is_write = !request.is_read()});
-  timer_.arm_no_later_than(now);
+  Outgoing call{.range = request.range, .request = encode_request(request), .is_write = !request.is_read()};
+  const Ticket ticket = outgoing_.add(std::move(call), deadline, to).ticket;
+  outgoing_.sweep_at(context_.now());
   return ticket;
 }
 
-void Calls::send_due(std::uint64_t) {
-  const Instant now = context_.now();
-  std::vector<std::pair<Ticket, Reply>> ended;
-  for (auto& [ticket, call] : outgoing_) {
-    const bool is_gone = directory_.directory().gone.contains(call.range);
-    if (is_gone || is_stopped_ || now >= call.deadline) {
-      const bool is_unknown = call.is_write && (call.may_be_executed || !call.asked.is_none());
-      const std::string why =
-          is_gone ? " no longer exists" : " has not answered; a majority of its replicas may be down";
-      const Verdict verdict = is_gone ? Verdict::no_replica : Verdict::unavailable;
-      ended.emplace_back(ticket, Reply{.verdict = is_unknown ? Verdict::unknown : verdict,
-                                       .why = "range " + std::to_string(call.range.value()) + why});
-      continue;
-    }
-    if (now >= call.send_at) {
-      send(ticket, call);
-    }
-    timer_.arm_no_later_than(std::min(call.send_at, call.deadline));
+void Calls::on_sweep(std::uint64_t, Table::Call& call, CallStatus status) {
+  const bool is_gone = directory_.directory().gone.contains(call.range);
+  if (is_gone || status != CallStatus::pending) {
+    const bool is_unknown = call.is_write && (call.may_be_executed || !call.asked.is_none());
+    const std::string why = is_gone ? " no longer exists" : " has not answered; a majority of its replicas may be down";
+    const Verdict verdict = is_gone ? Verdict::no_replica : Verdict::unavailable;
+    outgoing_.finish(call, {.verdict = is_unknown ? Verdict::unknown : verdict,
+                            .why = "range " + std::to_string(call.range.value()) + why});
+    return;
   }
-  for (const auto& [ticket, reply] : ended) {
-    finish(ticket, reply);
+  if (context_.now() >= call.send_at) {
+    send(call);
   }
+  outgoing_.sweep_at(std::min(call.send_at, call.deadline));
 }
 
-void Calls::send(Ticket ticket, Outgoing& call) {
+void Calls::send(Table::Call& call) {
   call.may_be_executed |= !call.asked.is_none();
   const NodeId leader = call.hint.is_none() ? cluster_.leader_of(call.range) : std::exchange(call.hint, NodeId());
-  const bool is_sent = directory_.send(leader, Call{context_.incarnation, ticket, call.request});
+  const bool is_sent = directory_.send(leader, Call{context_.incarnation, call.ticket, call.request});
   call.asked = is_sent ? leader : NodeId();
   call.send_at = context_.now() + (is_sent ? kElectionTimeoutsForAnAnswer * context_.election_timeout
                                            : context_.election_timeout / kCallsPerElectionTimeout);
 }
 
 void Calls::on_reply(const CallReply& answer) {
-  const auto found = outgoing_.find(answer.number);
+  Outgoing* const found = outgoing_.find(answer.number);
   const std::optional<Reply> reply = decode_reply(answer.reply);
-  if (answer.incarnation != context_.incarnation || found == outgoing_.end() || !reply) {
+  if (answer.incarnation != context_.incarnation || found == nullptr || !reply) {
     return;
   }
-  Outgoing& call = found->second;
+  Outgoing& call = *found;
   switch (reply->verdict) {
     case Verdict::unknown: call.may_be_executed = true; [[fallthrough]];
     case Verdict::not_leader:
@@ -83,21 +72,10 @@ void Calls::on_reply(const CallReply& answer) {
       call.asked = NodeId();
       call.hint = reply->leader;
       call.send_at = context_.now() + context_.election_timeout / kCallsPerElectionTimeout;
-      timer_.arm_no_later_than(call.send_at);
+      outgoing_.sweep_at(call.send_at);
       break;
-    default: finish(answer.number, *reply);
+    default: outgoing_.pass(answer.number, *reply);
   }
-}
-
-void Calls::finish(Ticket ticket, const Reply& reply) {
-  if (const auto call = outgoing_.extract(ticket)) {
-    call.mapped().to(reply);
-  }
-}
-
-void Calls::shut_down() {
-  is_stopped_ = true;
-  send_due(0);
 }
 
 void Calls::on_call(NodeId from, const Call& call) {

@@ -18,8 +18,6 @@ class Calls {
 
   /// See KeySpace::route().
   Ticket route(const Request& request, Instant deadline, ReplyTo to);
-  void abandon(Ticket ticket) { outgoing_.erase(ticket); }
-  void shut_down();
 
   void on_call(NodeId from, const Call& call);
   void on_reply(const CallReply& reply);
@@ -28,9 +26,7 @@ class Calls {
   struct Outgoing {
     RangeId range;
     Buffer request;
-    ReplyTo to;
-    Instant deadline;
-    Instant send_at;
+    Instant send_at{};
     NodeId asked{};  ///< none: no answer is expected
     NodeId hint{};   ///< the leader that the last answer named
     bool is_write = false;
@@ -41,20 +37,18 @@ class Calls {
     Incarnation incarnation;
     std::uint64_t number = 0;
   };
+  using Table = service::PendingCalls<Outgoing, Reply>;
 
-  void send_due(std::uint64_t);
-  void send(Ticket ticket, Outgoing& call);
-  void finish(Ticket ticket, const Reply& reply);
+  void on_sweep(std::uint64_t, Table::Call& call, CallStatus status);
+  void send(Table::Call& call);
   void on_served(std::uint64_t key, const Reply& reply);
 
   Context& context_;
   DirectoryService& directory_;
   const ClusterView& cluster_;
   Requests& requests_;
-  std::map<Ticket, Outgoing> outgoing_;
+  Table outgoing_;
   std::map<std::uint64_t, Incoming> incoming_;
-  bool is_stopped_ = false;
-  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

@@ -1,14 +1,18 @@
 #pragma once
 // The objects that the parts of a node's key space share. Owned by the key space, on the loop.
 
+#include <cstddef>
 #include <cstdint>
 #include <utility>
 
 #include "env/timer.h"
 #include "node/node.h"
 #include "ranges/service/key_space.h"
+#include "service/pending_calls.h"
 
 namespace quorate::ranges {
+
+using service::CallStatus;
 
 struct Context {
   Context(node::Node& the_node, KeySpaceOptions the_options)
@@ -22,8 +26,32 @@ struct Context {
         loop(the_node.environment().loop) {}
 
   [[nodiscard]] Instant now() const { return clock.now(); }
-  /// Also the id of a proposal or read. No number is used twice in an incarnation, also if a replica returns.
-  [[nodiscard]] Ticket new_ticket() { return ++last_ticket; }
+  /// Like a call's ticket, it may be the id of a proposal or read. No number is used twice in an incarnation.
+  [[nodiscard]] Ticket new_ticket() { return pending_calls.new_id(); }
+  /// For a table of clients' calls: they are answered by their deadlines, and an orderly stop waits for them.
+  [[nodiscard]] service::CallOptions client_call_options(std::size_t max_bytes,
+                                                         service::RequestBudget* budget = nullptr) {
+    return {.clock = clock,
+            .loop = loop,
+            .timeout = request_timeout,
+            .sweep_interval = sweep_interval(),
+            .times_out_early = true,
+            .max_calls = node.options().service.max_pending_requests,
+            .max_bytes = max_bytes,
+            .budget = budget,
+            .registry = &pending_calls,
+            .delays_stop = true};
+  }
+  /// For a table of operators' orders, which poll for their results.
+  [[nodiscard]] service::CallOptions order_options() {
+    return {.clock = clock,
+            .loop = loop,
+            .sweep_interval = election_timeout / 100,
+            .max_calls = 256,
+            .registry = &pending_calls};
+  }
+  /// The deadlines of clients' calls are checked, and held calls are retried, at this interval.
+  [[nodiscard]] Duration sweep_interval() const { return election_timeout / 20; }
   void trace(std::string_view name, RangeId range, std::uint64_t more = 0) const {
     node.environment().traces.trace({name, range.value(), more});
   }
@@ -36,12 +64,12 @@ struct Context {
   const Duration request_timeout;
   const env::Clock& clock;
   env::Loop& loop;
-  Extension* extension = nullptr;  ///< may be null
+  service::CallRegistry pending_calls;  ///< the tables of all parts, also those of the extension
+  Extension* extension = nullptr;       ///< may be null
   KeySpaceCounts counts;
   std::uint64_t changes = 0;  ///< see KeySpace::changes()
-  Ticket last_ticket = 0;
-  bool is_stopping = false;  ///< the node gives its leaderships away
-  bool is_closed = false;    ///< the replicas are being destroyed, and the key space follows in this loop iteration
+  bool is_stopping = false;   ///< the node gives its leaderships away
+  bool is_closed = false;     ///< the replicas are being destroyed, and the key space follows in this loop iteration
 };
 
 }  // namespace quorate::ranges

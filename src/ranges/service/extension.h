@@ -1,7 +1,8 @@
 #pragma once
 // A layer above a key space that needs more than its requests: the directory's group, and the events of the replicas.
 //
-// It lives as long as its key space, on the loop.
+// It lives as long as its key space, on the loop. Its tables of calls belong in Context::pending_calls: then the key
+// space abandons their calls, waits for them, and shuts them down.
 
 #include "ranges/service/directory_service.h"
 #include "ranges/service/local_ranges.h"
@@ -21,11 +22,6 @@ class Extension {
   virtual void on_directory_changed() = 0;
   /// A replica has a new leader or descriptor, or is being removed. Called from inside a replica or a machine.
   virtual void on_range_changed(const LocalRange& range) = 0;
-
-  // ---- as in KeySpace
-  virtual void abandon(Ticket ticket) = 0;
-  [[nodiscard]] virtual bool is_answering() const = 0;
-  virtual void shut_down() = 0;
 };
 
 /// The parts of a key space that its extension may use.

@@ -218,17 +218,12 @@ void KeySpace::begin_to_stop() {
 }
 
 bool KeySpace::is_answering() const {
-  const Extension* extension = parts_->context.extension;
-  return parts_->requests.is_answering() || (extension != nullptr && extension->is_answering()) ||
+  return parts_->context.pending_calls.delays_stop() ||
          (parts_->context.is_stopping && parts_->leaderships.leads_others());
 }
 
 void KeySpace::shut_down() {
-  parts_->tell_extension(&Extension::shut_down);
-  parts_->orders.shut_down();
-  parts_->recoveries.shut_down();
-  parts_->calls.shut_down();
-  parts_->requests.shut_down();
+  parts_->context.pending_calls.shut_down();
   parts_->directory.shut_down();
 }
 
@@ -248,21 +243,15 @@ Ticket KeySpace::route(Request request, Instant deadline, ReplyTo to) {
 
 Ticket KeySpace::order(Order order, Instant deadline, Callback<const Status&> to) {
   auto* recover = std::get_if<RecoverOrder>(&order);
-  return recover != nullptr ? parts_->recoveries.add(std::move(*recover), deadline, to)
+  return recover != nullptr ? parts_->recoveries.add_order(std::move(*recover), deadline, to)
                             : parts_->orders.add(std::move(order), deadline, to);
 }
 
 Ticket KeySpace::plan_recovery(RecoverOrder order, Instant deadline, Callback<const Result<RecoveryPlan>&> to) {
-  return parts_->recoveries.add(std::move(order), deadline, to);
+  return parts_->recoveries.add_plan(std::move(order), deadline, to);
 }
 
-void KeySpace::abandon(Ticket ticket) {
-  parts_->requests.abandon(ticket);
-  parts_->calls.abandon(ticket);
-  parts_->orders.abandon(ticket);
-  parts_->recoveries.abandon(ticket);
-  parts_->tell_extension(&Extension::abandon, ticket);
-}
+void KeySpace::abandon(Ticket ticket) { parts_->context.pending_calls.abandon(ticket); }
 
 const KeySpaceOptions& KeySpace::options() const { return parts_->context.options; }
 const Directory& KeySpace::directory() const { return parts_->directory.directory(); }

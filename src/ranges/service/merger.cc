@@ -76,9 +76,9 @@ void Merger::begin_again() {
 }
 
 void Merger::abandon_all() {
-  calls_.abandon(call_);
+  context_.pending_calls.abandon(call_);
   for (const Ticket ticket : std::exchange(writes_, {})) {
-    requests_.abandon(ticket);
+    context_.pending_calls.abandon(ticket);
   }
 }
 

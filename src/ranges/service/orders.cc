@@ -13,9 +13,6 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr int kLooksAtOrdersPerElectionTimeout = 100;
-constexpr std::size_t kMostOrders = 256;
-
 std::string text_of_range(RangeId range) { return "range " + std::to_string(range.value()); }
 
 std::unexpected<Error> no_such_range(RangeId range) {
@@ -29,46 +26,28 @@ Orders::Orders(Context& context, DirectoryService& directory, const ClusterView&
       directory_(directory),
       cluster_(cluster),
       splitter_(splitter),
-      timer_(context.loop, Callback<>::to<&Orders::look>(this)) {}
+      orders_(context.order_options(), Table::OnSweep::to<&Orders::on_sweep>(this)) {}
 
 Ticket Orders::add(Order order, Instant deadline, Callback<const Status&> to) {
   if (auto* split = std::get_if<SplitOrder>(&order)) {
     std::ranges::sort(split->keys, std::greater());  // the next key is the last one
     split->keys.erase(std::ranges::unique(split->keys).begin(), split->keys.end());
   }
-  const Ticket ticket = context_.new_ticket();
-  orders_.emplace(ticket, Running{std::move(order), orders_.size() < kMostOrders ? deadline : Instant(), to});
-  timer_.arm_no_later_than(context_.now());
+  const Ticket ticket = orders_.add({std::move(order)}, deadline, to).ticket;
+  orders_.sweep_at(context_.now());
   return ticket;
 }
 
-void Orders::shut_down() {
-  is_stopped_ = true;
-  look(0);
-}
-
-void Orders::look(std::uint64_t) {
-  std::vector<std::pair<Ticket, Status>> ended;
-  for (auto& entry : orders_) {
-    const Ticket ticket = entry.first;
-    Running& running = entry.second;
-    if (is_stopped_ || context_.now() >= running.deadline) {
-      ended.emplace_back(ticket, fail(ErrorCode::busy, is_stopped_ ? "this node stops" : running.waits_for));
-    } else if (End end = std::visit([&](auto& order) { return advance(ticket, running, order); }, running.order)) {
-      ended.emplace_back(ticket, std::move(*end));
-    }
-  }
-  for (const auto& [ticket, status] : ended) {
-    if (const auto order = orders_.extract(ticket)) {
-      order.mapped().to(status);
-    }
-  }
-  if (!orders_.empty()) {
-    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksAtOrdersPerElectionTimeout);
+void Orders::on_sweep(std::uint64_t, Table::Call& running, CallStatus status) {
+  if (status != CallStatus::pending) {
+    orders_.finish(running,
+                   fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops" : running.waits_for));
+  } else if (End end = std::visit([&](auto& order) { return advance(running, order); }, running.order)) {
+    orders_.finish(running, std::move(*end));
   }
 }
 
-Orders::End Orders::advance(Ticket /*ticket*/, Running& running, SplitOrder& order) {
+Orders::End Orders::advance(Table::Call& running, SplitOrder& order) {
   std::vector<std::string>& keys = order.keys;
   const auto& entries = directory_.directory().ranges;
   const auto begins_range = [&entries](const std::string& key) {
@@ -104,7 +83,7 @@ Orders::End Orders::advance(Ticket /*ticket*/, Running& running, SplitOrder& ord
   return std::nullopt;
 }
 
-Orders::End Orders::advance(Ticket /*ticket*/, Running& running, StepOrder& order) {
+Orders::End Orders::advance(Table::Call& running, StepOrder& order) {
   const bool has_begun = running.repeat_at != Instant();
   if (const Status valid = has_begun ? Status() : check(order.step); !valid) {
     return valid;
@@ -179,9 +158,9 @@ Status Orders::check(const Step& step) const {
   return {};
 }
 
-Orders::End Orders::advance(Ticket ticket, Running& running, DrainOrder& order) {
+Orders::End Orders::advance(Table::Call& running, DrainOrder& order) {
   if (!running.has_written) {
-    write(ticket, running, SetDraining{order.node, order.is_draining});
+    write(running, SetDraining{order.node, order.is_draining});
     return std::nullopt;
   }
   if (!directory_.directory().nodes.contains(order.node)) {
@@ -190,16 +169,16 @@ Orders::End Orders::advance(Ticket ticket, Running& running, DrainOrder& order) 
   return Status();
 }
 
-void Orders::write(Ticket ticket, Running& running, const DirectoryCommand& command) {
+void Orders::write(Table::Call& running, const DirectoryCommand& command) {
   if (!std::exchange(running.is_writing, true)) {
-    directory_.execute(command, service::AnswerTo::to<&Orders::on_written>(this, ticket));
+    directory_.execute(command, service::AnswerTo::to<&Orders::on_written>(this, running.ticket));
   }
 }
 
 void Orders::on_written(std::uint64_t ticket, const service::Answer& answer) {
-  if (const auto found = orders_.find(ticket); found != orders_.end()) {
-    found->second.is_writing = false;
-    found->second.has_written = answer.outcome == service::Outcome::ok;
+  if (Running* running = orders_.find(ticket); running != nullptr) {
+    running->is_writing = false;
+    running->has_written = answer.outcome == service::Outcome::ok;
   }
 }
 

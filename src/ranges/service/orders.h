@@ -5,7 +5,6 @@
 // Owned by the key space, on the loop.
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,40 +20,35 @@ class Orders {
 
   /// See KeySpace::order(). A RecoverOrder is for recovery/recoveries.h.
   Ticket add(Order order, Instant deadline, Callback<const Status&> to);
-  void abandon(Ticket ticket) { orders_.erase(ticket); }
-  void shut_down();
 
  private:
   struct Running {
     Order order;
-    Instant deadline;
-    Callback<const Status&> to;
     Instant repeat_at{};
     bool is_writing = false;  ///< a command to the directory has no answer yet
     bool has_written = false;
     std::vector<NodeId> first_voters{};  ///< of a range that moves
     std::string waits_for = "the order is not done yet";
   };
+  using Table = service::PendingCalls<Running, Status>;
   /// Nothing: the order goes on.
   using End = std::optional<Status>;
 
-  void look(std::uint64_t);
-  [[nodiscard]] End advance(Ticket ticket, Running& running, SplitOrder& order);
-  [[nodiscard]] End advance(Ticket ticket, Running& running, StepOrder& order);
-  [[nodiscard]] End advance(Ticket ticket, Running& running, DrainOrder& order);
-  [[nodiscard]] static End advance(Ticket, Running&, RecoverOrder&) { QUORATE_UNREACHABLE("see add()"); }
+  void on_sweep(std::uint64_t, Table::Call& running, CallStatus status);
+  [[nodiscard]] End advance(Table::Call& running, SplitOrder& order);
+  [[nodiscard]] End advance(Table::Call& running, StepOrder& order);
+  [[nodiscard]] End advance(Table::Call& running, DrainOrder& order);
+  [[nodiscard]] static End advance(Table::Call&, RecoverOrder&) { QUORATE_UNREACHABLE("see add()"); }
   [[nodiscard]] Status check(const Step& step) const;
   [[nodiscard]] Status check_is_up(NodeId node) const;
-  void write(Ticket ticket, Running& running, const DirectoryCommand& command);
+  void write(Table::Call& running, const DirectoryCommand& command);
   void on_written(std::uint64_t ticket, const service::Answer& answer);
 
   Context& context_;
   DirectoryService& directory_;
   const ClusterView& cluster_;
   Splitter& splitter_;
-  std::map<Ticket, Running> orders_;
-  bool is_stopped_ = false;
-  env::Timer timer_;
+  Table orders_;
 };
 
 }  // namespace quorate::ranges

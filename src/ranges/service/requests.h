@@ -12,12 +12,10 @@
 // Owned by the key space, on the loop.
 
 #include <cstdint>
-#include <map>
 #include <vector>
 
 #include "ranges/service/cluster_view.h"
 #include "ranges/store/range_reader.h"
-#include "service/request_budget.h"
 
 namespace quorate::ranges {
 
@@ -25,15 +23,9 @@ class Requests {
  public:
   Requests(Context& context, const Directory& directory, const LocalRanges& ranges, const ClusterView& cluster,
            RangeReader& reader);
-  ~Requests();
-  Requests(const Requests&) = delete;
-  Requests& operator=(const Requests&) = delete;
 
   /// See KeySpace.
   Ticket submit(Request request, Instant deadline, ReplyTo to, Term term = {});
-  void abandon(Ticket ticket);
-  void shut_down();
-  [[nodiscard]] bool is_answering() const { return !waiting_.empty(); }
 
   // ---- see RangeEvents
   void on_executed(const state::RequestOrigin& origin, Reply reply);
@@ -42,47 +34,37 @@ class Requests {
   void on_leader_changed(LocalRange& range);
 
  private:
-  enum class Stage : std::uint8_t { held, proposed, reading, fetching, answered };
-  struct Waiting {
+  enum class Stage : std::uint8_t { held, proposed, reading, fetching };
+  struct State {
     Request request{};
-    ReplyTo to{};
-    Instant began{};
-    Instant deadline{};
     Term term{};  ///< see KeySpace::submit()
-    std::size_t bytes = 0;
     Stage stage = Stage::held;
     bool is_in_range_list = false;  ///< see LocalRange::held
   };
-  struct Answer {
-    Ticket ticket = 0;
-    Reply reply{};
-  };
+  using Table = service::PendingCalls<State, Reply>;
+  using Waiting = Table::Call;
 
   /// Null unless the request is in this stage.
   [[nodiscard]] Waiting* find(Ticket ticket, Stage stage);
-  void place(Ticket ticket, Waiting& waiting);
-  void place_without_leading(Ticket ticket, Waiting& waiting, LocalRange* range);
-  void propose(Ticket ticket, Waiting& waiting, LocalRange& range);
+  void place(Waiting& waiting);
+  void place_without_leading(Waiting& waiting, LocalRange* range);
+  void hold(std::vector<Ticket>& list, Ticket ticket);
+  void propose(Waiting& waiting, LocalRange& range);
   void on_read(std::uint64_t ticket, Reply&& reply);
-  void finish(Ticket ticket, Waiting& waiting, Reply reply);
-  void end_early(Ticket ticket, Waiting& waiting, std::string_view when);
-  void deliver(std::uint64_t);
-  void release(std::map<Ticket, Waiting>::iterator waiting);
-  void sweep(std::uint64_t);
+  void finish(Waiting& waiting, Reply reply);
+  void end_early(Waiting& waiting, std::string_view when);
+  void on_sweep(std::uint64_t, Waiting& waiting, CallStatus status);
+  /// The keys and values of the replies that wait for the end of the loop iteration.
+  [[nodiscard]] std::size_t undelivered_bytes() const { return waiting_.has_undelivered_answers() ? reply_bytes_ : 0; }
 
   Context& context_;
   const Directory& directory_;
   const LocalRanges& ranges_;
   const ClusterView& cluster_;
   RangeReader& reader_;
-  service::RequestBudget& budget_;
-  std::map<Ticket, Waiting> waiting_;
-  std::size_t bytes_ = 0;
-  std::vector<Answer> answers_;
-  std::size_t undelivered_bytes_ = 0;  ///< the keys and values in `answers_`
-  std::vector<Ticket> unborn_;         ///< requests for ranges that a split is about to make; some may have ended
-  bool is_stopped_ = false;
-  env::Timer timer_;
+  Table waiting_;
+  std::size_t reply_bytes_ = 0;  ///< see undelivered_bytes()
+  std::vector<Ticket> unborn_;   ///< requests for ranges that a split is about to make; some may have ended
 };
 
 }  // namespace quorate::ranges

@@ -51,7 +51,7 @@ Ticket Admission::submit(Request request, Instant deadline, ReplyTo to, Duration
   const std::size_t bytes = request.size_bytes();
   const auto [ticket, call] = calls_.add({std::move(request), lock_wait}, deadline, to, bytes);
   if (call != nullptr && is_reached) {
-    admit(ticket, *call);
+    admit(*call);
   } else if (call != nullptr) {
     call->inner = oracle_.ask(1, 0, deadline, TimestampTo::to<&Admission::on_timestamp>(this, ticket));
   }
@@ -95,14 +95,14 @@ void Admission::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>
                          .why = "timestamp " + std::to_string(ts) + " is in the future; the cluster is at " +
                                 std::to_string(*now)});
   } else {
-    admit(ticket, *call);
+    admit(*call);
   }
 }
 
-void Admission::admit(Ticket ticket, Calls::Call& call) {
+void Admission::admit(Calls::Call& call) {
   if (const mvcc::Timestamp ts = too_old_timestamp_of(call.request); ts != 0) {
     const mvcc::BelowSafePoint error{ts, shared_.state().safe_point};
-    calls_.finish(ticket, reply_of({.errors = {error}}));
+    calls_.finish(call, reply_of({.errors = {error}}));
   } else if (is_for_whole_range(call.request)) {
     const RangeEntry* listed = shared_.directory.directory().find(call.request.range);
     const LocalRange* local = shared_.ranges.find(call.request.range);
@@ -110,33 +110,28 @@ void Admission::admit(Ticket ticket, Calls::Call& call) {
                            : local != nullptr ? ByteView(local->descriptor().start)
                                               : ByteView();
     call.from = Buffer::adopt(mvcc::decode_bound(start));
-    scan_page(ticket, call);
+    scan_page(call);
   } else {
-    call.inner = next_.submit(std::move(call.request), call.deadline, ReplyTo::to<&Admission::on_reply>(this, ticket),
-                              call.lock_wait);
+    call.inner = next_.submit(std::move(call.request), call.deadline,
+                              ReplyTo::to<&Admission::on_reply>(this, call.ticket), call.lock_wait);
   }
 }
 
 /// Each call of another part ends by the same deadline.
-void Admission::on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late) {
-  if (is_late && call.inner == 0) {
-    calls_.finish(ticket, {.verdict = shared_.is_stopped ? Verdict::unavailable : Verdict::busy,
-                           .why = shared_.is_stopped ? "this node stops" : "too many requests wait on this node"});
+void Admission::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
+  if (status != CallStatus::pending && call.inner == 0) {
+    calls_.finish(call, rejection_of(status));
   }
 }
 
-void Admission::abandon(Ticket ticket) {
-  const Held* held = calls_.find(ticket);
-  const Ticket inner = held == nullptr ? 0 : held->inner;
-  calls_.abandon(ticket);
-  if (inner != 0) {
-    shared_.key_space.abandon(inner);
-  }
+void Admission::on_abandon(std::uint64_t, Calls::Call& call) {
+  shared_.context.pending_calls.abandon(call.inner);
+  calls_.erase(call.ticket);
 }
 
 // ---- all locks of a range -----------------------------------------------------------------------------------
 
-void Admission::scan_page(Ticket ticket, Calls::Call& call) {
+void Admission::scan_page(Calls::Call& call) {
   mvcc::ScanLocks scan{.from = call.from, .limit = shared_.locks_per_page()};
   if (const auto* resolve = call.request.transactional<mvcc::Resolve>(); resolve != nullptr) {
     for (const mvcc::Outcome& outcome : resolve->outcomes) {
@@ -146,12 +141,12 @@ void Admission::scan_page(Ticket ticket, Calls::Call& call) {
     scan.transactions.push_back(call.request.transactional<mvcc::Unlock>()->start_ts);
   }
   if (scan.transactions.empty()) {
-    calls_.finish(ticket, {.verdict = Verdict::invalid, .why = "a request to resolve locks names no transaction"});
+    calls_.finish(call, {.verdict = Verdict::invalid, .why = "a request to resolve locks names no transaction"});
     return;
   }
   scan.max_ts = std::ranges::max(scan.transactions);
   call.inner = shared_.key_space.submit({call.request.range, call.request.version, mvcc::Operation(std::move(scan))},
-                                        call.deadline, ReplyTo::to<&Admission::on_page>(this, ticket));
+                                        call.deadline, ReplyTo::to<&Admission::on_page>(this, call.ticket));
 }
 
 void Admission::on_page(std::uint64_t ticket, const Reply& reply) {
@@ -177,7 +172,7 @@ void Admission::on_page_written(std::uint64_t ticket, const Reply& reply) {
   } else if (shared_.context.now() >= call->deadline) {
     calls_.pass(ticket, {.verdict = Verdict::unavailable, .why = "time-out: only some of the locks are resolved"});
   } else {
-    scan_page(ticket, *call);
+    scan_page(*call);
   }
 }
 

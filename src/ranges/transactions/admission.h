@@ -18,9 +18,6 @@ class Admission {
 
   /// See Transactions::submit().
   Ticket submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait);
-  void abandon(Ticket ticket);
-  void shut_down() { calls_.shut_down(); }
-  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
 
  private:
   struct Held {
@@ -30,23 +27,25 @@ class Admission {
     Buffer from{};     ///< where the next page of locks begins
     bool is_last_page = false;
   };
-  using Calls = Pending<Held, Reply>;
+  using Calls = service::PendingCalls<Held, Reply>;
 
   [[nodiscard]] bool is_surely_reached(const mvcc::Operation& operation) const;
   /// The timestamp for which the safe point refuses the request; 0: it does not.
   [[nodiscard]] mvcc::Timestamp too_old_timestamp_of(const Request& request) const;
   void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
-  void admit(Ticket ticket, Calls::Call& call);
-  void scan_page(Ticket ticket, Calls::Call& call);
+  void admit(Calls::Call& call);
+  void scan_page(Calls::Call& call);
   void on_page(std::uint64_t ticket, const Reply& reply);
   void on_page_written(std::uint64_t ticket, const Reply& reply);
   void on_reply(std::uint64_t ticket, const Reply& reply) { calls_.pass(ticket, reply); }
-  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
+  void on_abandon(std::uint64_t, Calls::Call& call);
 
   Shared& shared_;
   Oracle& oracle_;
   LockWaits& next_;
-  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&Admission::on_swept>(this)};
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&Admission::on_sweep>(this),
+               Calls::OnAbandon::to<&Admission::on_abandon>(this)};
 };
 
 }  // namespace quorate::ranges

@@ -21,7 +21,7 @@ FenceRound::FenceRound(Shared& shared, Resolver& resolver, mvcc::Timestamp fence
 
 FenceRound::~FenceRound() {
   for (const auto& [id, visit] : visits_) {
-    shared_.key_space.abandon(visit.inner);
+    shared_.context.pending_calls.abandon(visit.inner);
   }
 }
 

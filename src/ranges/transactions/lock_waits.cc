@@ -36,13 +36,13 @@ Ticket LockWaits::submit(Request request, Instant deadline, ReplyTo to, Duration
 }
 
 void LockWaits::on_reply(std::uint64_t ticket, const Reply& reply) {
-  Watched* call = calls_.find(ticket);
+  Calls::Call* call = calls_.find(ticket);
   if (call == nullptr) {
     return;
   }
   if (const mvcc::Lock* lock = lock_in_the_way(reply);
       lock != nullptr && call->until && context_.now() < *call->until && !shared_.is_ending()) {
-    enqueue(ticket, *call, *lock);
+    enqueue(*call, *lock);
     return;
   }
   const bool is_alive = reply.transactional().ttl_ms != 0;  // the answer to a CheckStatus
@@ -54,38 +54,36 @@ void LockWaits::on_reply(std::uint64_t ticket, const Reply& reply) {
   calls_.pass(ticket, reply);
 }
 
-void LockWaits::on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late) {
-  if (is_late && call.stage == Stage::fresh) {
-    calls_.finish(ticket, {.verdict = shared_.is_stopped ? Verdict::unavailable : Verdict::busy,
-                           .why = shared_.is_stopped ? "this node stops" : "too many requests wait on this node"});
-  } else if (is_late && call.is_queued()) {
+void LockWaits::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
+  if (status != CallStatus::pending && call.stage == Stage::fresh) {
+    calls_.finish(call, rejection_of(status));
+  } else if (status != CallStatus::pending && call.is_queued()) {
     ++shared_.counts.lock_wait_timeouts;
-    give_up(ticket, call, mvcc::Locked{call.lock});
+    give_up(call, mvcc::Locked{call.lock});
   }
 }
 
 /// A submitted release stays without its client, so that it still wakes the others.
-void LockWaits::abandon(Ticket ticket) {
-  Calls::Call* call = calls_.find(ticket);
-  if (call != nullptr && !call->released.empty()) {
-    call->to = {};
+void LockWaits::on_abandon(std::uint64_t, Calls::Call& call) {
+  if (!call.released.empty()) {
     return;
   }
-  if (call != nullptr && call->is_queued()) {
-    dequeue(ticket, *call);
+  if (call.is_queued()) {
+    dequeue(call);
   }
-  calls_.abandon(ticket);
+  calls_.erase(call.ticket);
 }
 
-void LockWaits::give_up(Ticket ticket, Watched& call, mvcc::KeyError error) {
-  dequeue(ticket, call);
-  calls_.finish(ticket, reply_of({.errors = {std::move(error)}}));
+void LockWaits::give_up(Calls::Call& call, mvcc::KeyError error) {
+  dequeue(call);
+  calls_.finish(call, reply_of({.errors = {std::move(error)}}));
 }
 
 // ---- queues -------------------------------------------------------------------------------------------------
 
-LockWaits::Place LockWaits::place_of(Ticket ticket, const Watched& call) {
-  return {call.request.range, call.lock.key.view(), call.request.transactional<mvcc::LockKeys>()->start_ts, ticket};
+LockWaits::Place LockWaits::place_of(const Calls::Call& call) {
+  return {call.request.range, call.lock.key.view(), call.request.transactional<mvcc::LockKeys>()->start_ts,
+          call.ticket};
 }
 
 std::vector<Ticket> LockWaits::queue_of(RangeId range, ByteView key) const {
@@ -97,12 +95,12 @@ std::vector<Ticket> LockWaits::queue_of(RangeId range, ByteView key) const {
   return tickets;
 }
 
-void LockWaits::enqueue(Ticket ticket, Watched& call, const mvcc::Lock& lock) {
+void LockWaits::enqueue(Calls::Call& call, const mvcc::Lock& lock) {
   call.stage = Stage::waiting;
   call.lock = lock;
   call.lock.key = Buffer::copy_of(lock.key.view());  // the lock's record may be large
   call.lock.primary = Buffer::copy_of(lock.primary.view());
-  const Place place = place_of(ticket, call);
+  const Place place = place_of(call);
   queues_.insert(place);
   ++shared_.counts.lock_waits;
   ++shared_.counts.lock_waiters;
@@ -111,63 +109,61 @@ void LockWaits::enqueue(Ticket ticket, Watched& call, const mvcc::Lock& lock) {
   const Duration lives = duration_of_ms(expires_ms) - duration_of_ms(oracle_.time_ms());
   const Duration wait =
       std::min(*call.until - context_.now(), std::max(lives, shared_.options.lock_wait / kPartOfWaitForExpiredLock));
-  set_due(ticket, call, context_.now() + wait);
+  set_due(call, context_.now() + wait);
   // Last, because the answer may come inside the call.
-  shared_.send(
-      shared_.directory.leader(),
-      BeginWait{{context_.incarnation, ticket}, {std::get<2>(place), lock.start_ts, call.lock.key}, whole_ms(wait)});
+  shared_.send(shared_.directory.leader(), BeginWait{{context_.incarnation, call.ticket},
+                                                     {std::get<2>(place), lock.start_ts, call.lock.key},
+                                                     whole_ms(wait)});
 }
 
-void LockWaits::end_wait(Ticket ticket, Watched& call) {
+void LockWaits::end_wait(Calls::Call& call) {
   if (std::exchange(call.stage, Stage::delayed) == Stage::waiting) {
-    shared_.send(shared_.directory.leader(), EndWait{{context_.incarnation, ticket}});
+    shared_.send(shared_.directory.leader(), EndWait{{context_.incarnation, call.ticket}});
   }
 }
 
-void LockWaits::dequeue(Ticket ticket, Watched& call) {
-  end_wait(ticket, call);
-  queues_.erase(place_of(ticket, call));
-  due_.erase({call.due, ticket});
+void LockWaits::dequeue(Calls::Call& call) {
+  end_wait(call);
+  queues_.erase(place_of(call));
+  due_.erase({call.due, call.ticket});
   --shared_.counts.lock_waiters;
   call.stage = Stage::submitted;
 }
 
-void LockWaits::wake(Ticket ticket) {
-  Calls::Call& call = *calls_.find(ticket);
-  dequeue(ticket, call);
-  one_phase_.submit(call.request, call.deadline, ReplyTo::to<&LockWaits::on_reply>(this, ticket));
+void LockWaits::wake(Calls::Call& call) {
+  dequeue(call);
+  one_phase_.submit(call.request, call.deadline, ReplyTo::to<&LockWaits::on_reply>(this, call.ticket));
 }
 
 void LockWaits::on_released(RangeId range, ByteView key) {
   const std::vector<Ticket> queue = queue_of(range, key);
   for (const Ticket ticket : queue) {
-    Watched& call = *calls_.find(ticket);
-    end_wait(ticket, call);
-    set_due(ticket, call, std::min(*call.until, context_.now() + shared_.options.wake_delay));
+    Calls::Call& call = calls_.at(ticket);
+    end_wait(call);
+    set_due(call, std::min(*call.until, context_.now() + shared_.options.wake_delay));
   }
   if (!queue.empty()) {
-    wake(queue.front());
+    wake(calls_.at(queue.front()));
   }
 }
 
-void LockWaits::set_due(Ticket ticket, Watched& call, Instant due) {
-  due_.erase({std::exchange(call.due, due), ticket});
-  due_.emplace(due, ticket);
+void LockWaits::set_due(Calls::Call& call, Instant due) {
+  due_.erase({std::exchange(call.due, due), call.ticket});
+  due_.emplace(due, call.ticket);
   timer_.arm_no_later_than(due);
 }
 
 void LockWaits::on_timer(std::uint64_t) {
   while (!due_.empty() && due_.begin()->first <= context_.now()) {
-    const Ticket ticket = due_.begin()->second;
-    Watched& call = *calls_.find(ticket);
+    Calls::Call& call = calls_.at(due_.begin()->second);
     if (call.stage == Stage::waiting) {
       ++shared_.counts.lock_wait_timeouts;
-      give_up(ticket, call, mvcc::Locked{call.lock});
+      give_up(call, mvcc::Locked{call.lock});
       continue;
     }
     for (const Ticket other : queue_of(call.request.range, call.lock.key.view())) {
-      if (calls_.find(other)->stage == Stage::delayed) {
-        wake(other);
+      if (calls_.at(other).stage == Stage::delayed) {
+        wake(calls_.at(other));
       }
     }
   }
@@ -180,10 +176,9 @@ void LockWaits::on_timer(std::uint64_t) {
 void LockWaits::on_range_changed(const LocalRange& range) {
   for (auto one = queues_.lower_bound({range.id, ByteView(), 0, 0});
        one != queues_.end() && std::get<0>(*one) == range.id; ++one) {
-    const Ticket ticket = std::get<3>(*one);
-    Watched& call = *calls_.find(ticket);
-    end_wait(ticket, call);
-    set_due(ticket, call, context_.now());
+    Calls::Call& call = calls_.at(std::get<3>(*one));
+    end_wait(call);
+    set_due(call, context_.now());
   }
 }
 
@@ -209,8 +204,7 @@ void LockWaits::on_begin(NodeId from, BeginWait begin) {
 }
 
 void LockWaits::on_deadlock(TellDeadlock tell) {
-  const Ticket ticket = tell.call.ticket;
-  Watched* call = calls_.find(ticket);
+  Calls::Call* call = calls_.find(tell.call.ticket);
   if (tell.call.incarnation != context_.incarnation || call == nullptr || call->stage != Stage::waiting ||
       tell.cycle.size() < 2 || tell.cycle.back().holder_ts != call->lock.start_ts) {
     return;
@@ -218,7 +212,7 @@ void LockWaits::on_deadlock(TellDeadlock tell) {
   ++shared_.counts.deadlocks;
   context_.trace("transactions.deadlock", call->request.range, tell.cycle.size());
   Buffer held_key = tell.cycle[tell.cycle.size() - 2].key;
-  give_up(ticket, *call, mvcc::Deadlock{call->lock, std::move(held_key), std::move(tell.cycle)});
+  give_up(*call, mvcc::Deadlock{call->lock, std::move(held_key), std::move(tell.cycle)});
 }
 
 }  // namespace quorate::ranges

@@ -31,9 +31,6 @@ class LockWaits {
 
   /// See Transactions::submit(). The request has an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait = {});
-  void abandon(Ticket ticket);
-  void shut_down() { calls_.shut_down(); }
-  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
 
   void on_begin(NodeId from, BeginWait begin);
   void on_end(NodeId from, const EndWait& end) { graph_.remove({from, end.call}); }
@@ -53,29 +50,31 @@ class LockWaits {
     Instant due{};
     [[nodiscard]] bool is_queued() const { return stage == Stage::waiting || stage == Stage::delayed; }
   };
-  using Calls = Pending<Watched, Reply>;
+  using Calls = service::PendingCalls<Watched, Reply>;
   /// Range, key, start timestamp. The key points into Watched::lock.
   using Place = std::tuple<RangeId, ByteView, mvcc::Timestamp, Ticket>;
 
-  [[nodiscard]] static Place place_of(Ticket ticket, const Watched& call);
+  [[nodiscard]] static Place place_of(const Calls::Call& call);
   /// The oldest transaction first.
   [[nodiscard]] std::vector<Ticket> queue_of(RangeId range, ByteView key) const;
   void on_reply(std::uint64_t ticket, const Reply& reply);
-  void enqueue(Ticket ticket, Watched& call, const mvcc::Lock& lock);
-  void end_wait(Ticket ticket, Watched& call);
-  void dequeue(Ticket ticket, Watched& call);
-  void wake(Ticket ticket);
+  void enqueue(Calls::Call& call, const mvcc::Lock& lock);
+  void end_wait(Calls::Call& call);
+  void dequeue(Calls::Call& call);
+  void wake(Calls::Call& call);
   void on_released(RangeId range, ByteView key);
-  void set_due(Ticket ticket, Watched& call, Instant due);
+  void set_due(Calls::Call& call, Instant due);
   void on_timer(std::uint64_t);
-  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
-  void give_up(Ticket ticket, Watched& call, mvcc::KeyError error);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
+  void on_abandon(std::uint64_t, Calls::Call& call);
+  void give_up(Calls::Call& call, mvcc::KeyError error);
 
   Shared& shared_;
   Context& context_;
   const Oracle& oracle_;
   OnePhase& one_phase_;
-  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&LockWaits::on_swept>(this)};
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&LockWaits::on_sweep>(this),
+               Calls::OnAbandon::to<&LockWaits::on_abandon>(this)};
   std::set<Place> queues_;
   std::set<std::pair<Instant, Ticket>> due_;
   WaitForGraph graph_;  ///< empty unless this node leads the directory

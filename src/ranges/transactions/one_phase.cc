@@ -32,7 +32,7 @@ Ticket OnePhase::submit(Request request, Instant deadline, ReplyTo to) {
   const std::size_t bytes = request.size_bytes();
   const auto [ticket, call] = calls_.add({std::move(request), latches_.last()}, deadline, to, bytes);
   if (call != nullptr) {
-    go_on(ticket, *call);
+    go_on(*call);
   }
   return ticket;
 }
@@ -46,42 +46,36 @@ void OnePhase::note(RangeId range, const ReadSet& read) {
   }
 }
 
-void OnePhase::go_on(Ticket ticket, Calls::Call& call) {
+void OnePhase::go_on(Calls::Call& call) {
   call.blocker = latches_.blocker_of(call.request.range, read_set_of(operation_of(call.request)), call.last);
   if (call.blocker != 0) {
     context_.trace("transactions.read_waits_for_commit", call.request.range);
-    blocked_.emplace(call.blocker, ticket);
+    blocked_.emplace(call.blocker, call.ticket);
   } else if (commits_in_one_phase(call.request)) {
-    begin_commit(ticket, call);
+    begin_commit(call);
   } else {
     call.is_submitted = true;
     Request request{call.request.range, call.request.version, std::move(call.request.operation)};
-    shared_.key_space.submit(std::move(request), call.deadline, ReplyTo::to<&OnePhase::on_reply>(this, ticket));
+    shared_.key_space.submit(std::move(request), call.deadline, ReplyTo::to<&OnePhase::on_reply>(this, call.ticket));
   }
 }
 
-void OnePhase::on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late) {
-  if (!is_late) {
+void OnePhase::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
+  if (status == CallStatus::pending) {
     return;
   }
   const bool is_unknown = call.is_submitted && !call.request.is_read();
   const std::string range = "range " + std::to_string(call.request.range.value());
-  stop_waiting(ticket);
-  calls_.finish(ticket, {.verdict = is_unknown ? Verdict::unknown : Verdict::unavailable,
-                         .why = is_unknown ? "time-out: the write to " + range + " may still take effect"
-                                           : range + " has not served the request: it or the directory has no "
-                                                     "majority, or too many requests wait"});
+  blocked_.erase({call.blocker, call.ticket});
+  calls_.finish(call, {.verdict = is_unknown ? Verdict::unknown : Verdict::unavailable,
+                       .why = is_unknown ? "time-out: the write to " + range + " may still take effect"
+                                         : range + " has not served the request: it or the directory has no "
+                                                   "majority, or too many requests wait"});
 }
 
-void OnePhase::abandon(Ticket ticket) {
-  stop_waiting(ticket);
-  calls_.abandon(ticket);
-}
-
-void OnePhase::stop_waiting(Ticket ticket) {
-  if (const Held* held = calls_.find(ticket); held != nullptr) {
-    blocked_.erase({held->blocker, ticket});
-  }
+void OnePhase::on_abandon(std::uint64_t, Calls::Call& call) {
+  blocked_.erase({call.blocker, call.ticket});
+  calls_.erase(call.ticket);
 }
 
 void OnePhase::on_range_changed(const LocalRange& range) {
@@ -92,7 +86,7 @@ void OnePhase::on_range_changed(const LocalRange& range) {
 
 // ---- commits ------------------------------------------------------------------------------------------------
 
-void OnePhase::begin_commit(Ticket ticket, Calls::Call& call) {
+void OnePhase::begin_commit(Calls::Call& call) {
   const Request& request = call.request;
   const mvcc::Prewrite& prewrite = *request.transactional<mvcc::Prewrite>();
   const LocalRange* range = shared_.led(request.range);
@@ -100,7 +94,7 @@ void OnePhase::begin_commit(Ticket ticket, Calls::Call& call) {
     // A read waits for a leader and for its state, or brings the right refusal.
     const mvcc::Get probe{.keys = {prewrite.mutations.front().key}, .snapshot = {.ts = mvcc::kLatest}};
     shared_.key_space.submit({request.range, request.version, mvcc::Operation(probe)}, call.deadline,
-                             ReplyTo::to<&OnePhase::on_probed>(this, ticket));
+                             ReplyTo::to<&OnePhase::on_probed>(this, call.ticket));
     return;
   }
   Led& led = led_[range->id];
@@ -116,7 +110,7 @@ void OnePhase::begin_commit(Ticket ticket, Calls::Call& call) {
     read_ts = std::max(read_ts, latches_.read_ts(mutation.key.view()));
   }
   const Latches::Id latch = latches_.take(range->id, std::move(keys));
-  committing_[latch] = {ticket, range->id, range->term, request.version};
+  committing_[latch] = {call.ticket, range->id, range->term, request.version};
   const mvcc::Timestamp known = std::max(oracle_.highest(), highest_timestamp_of(operation_of(call.request)));
   if (led.knows_all_reads && (read_ts <= known || QUORATE_INJECTED_BUG(one_phase_ignores_reads))) {
     propose(latch, call);
@@ -130,7 +124,7 @@ void OnePhase::on_probed(std::uint64_t ticket, const Reply& reply) {
   if (reply.verdict != Verdict::done) {
     calls_.pass(ticket, reply);
   } else if (Calls::Call* call = calls_.find(ticket); call != nullptr) {
-    begin_commit(ticket, *call);
+    begin_commit(*call);
   }
 }
 
@@ -175,8 +169,7 @@ void OnePhase::release(Latches::Id latch) {
   latches_.release(latch);
   for (auto one = blocked_.lower_bound({latch, 0}); one != blocked_.end() && one->first == latch;
        one = blocked_.lower_bound({latch, 0})) {
-    const Ticket ticket = blocked_.extract(one).value().second;
-    go_on(ticket, *calls_.find(ticket));
+    go_on(calls_.at(blocked_.extract(one).value().second));
   }
 }
 

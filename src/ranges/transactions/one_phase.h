@@ -27,9 +27,6 @@ class OnePhase {
 
   /// Like KeySpace::submit(). The request has an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyTo to);
-  void abandon(Ticket ticket);
-  void shut_down() { calls_.shut_down(); }
-  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
   /// See Extension.
   void on_range_changed(const LocalRange& range);
 
@@ -40,7 +37,7 @@ class OnePhase {
     Latches::Id blocker = 0;  ///< the latch that it waits for
     bool is_submitted = false;
   };
-  using Calls = Pending<Held, Reply>;
+  using Calls = service::PendingCalls<Held, Reply>;
   /// A range that has had a one-phase commit while this node leads it.
   struct Led {
     Term term{};
@@ -57,21 +54,22 @@ class OnePhase {
   };
 
   void note(RangeId range, const ReadSet& read);
-  void go_on(Ticket ticket, Calls::Call& call);
-  void begin_commit(Ticket ticket, Calls::Call& call);
+  void go_on(Calls::Call& call);
+  void begin_commit(Calls::Call& call);
   void on_probed(std::uint64_t ticket, const Reply& reply);
   void on_timestamp(std::uint64_t latch, const Result<mvcc::Timestamp>& ts);
   void propose(Latches::Id latch, Calls::Call& call);
   void on_committed(std::uint64_t latch, const Reply& reply);
   void release(Latches::Id latch);
   void on_reply(std::uint64_t ticket, const Reply& reply) { calls_.pass(ticket, reply); }
-  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
-  void stop_waiting(Ticket ticket);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
+  void on_abandon(std::uint64_t, Calls::Call& call);
 
   Shared& shared_;
   Context& context_;
   Oracle& oracle_;
-  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&OnePhase::on_swept>(this)};
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&OnePhase::on_sweep>(this),
+               Calls::OnAbandon::to<&OnePhase::on_abandon>(this)};
   Latches latches_;
   std::map<Latches::Id, Committing> committing_;
   std::set<std::pair<Latches::Id, Ticket>> blocked_;

@@ -21,14 +21,17 @@ constexpr int kAsksPerElectionTimeout = 4;
 // ---- calls --------------------------------------------------------------------------------------------------
 
 Ticket Oracle::ask(std::uint32_t count, mvcc::Timestamp floor, Instant deadline, TimestampTo to) {
-  const auto [ticket, call] = calls_.add({.count = count, .floor = floor}, deadline, to);
   if (count == 0 || count > kMostTimestamps) {
-    calls_.finish(ticket, fail(ErrorCode::invalid, "count is " + std::to_string(count) + "; it must be 1 to " +
-                                                       std::to_string(kMostTimestamps)));
-  } else if (mvcc::physical_ms_of(floor) >= kLastTimeMs) {
-    calls_.finish(ticket, fail(ErrorCode::invalid, "timestamp " + std::to_string(floor) + " is after the year 2200"));
-  } else if (call != nullptr) {
-    place(ticket, *call);
+    return calls_.refuse(to, fail(ErrorCode::invalid, "count is " + std::to_string(count) + "; it must be 1 to " +
+                                                          std::to_string(kMostTimestamps)));
+  }
+  if (mvcc::physical_ms_of(floor) >= kLastTimeMs) {
+    return calls_.refuse(to,
+                         fail(ErrorCode::invalid, "timestamp " + std::to_string(floor) + " is after the year 2200"));
+  }
+  const auto [ticket, call] = calls_.add({.count = count, .floor = floor}, deadline, to);
+  if (call != nullptr) {
+    place(*call);
   }
   return ticket;
 }
@@ -38,43 +41,46 @@ void Oracle::on_ask(NodeId from, const AskTimestamps& ask) {
     return;
   }
   const Asked asked{.count = ask.count, .floor = ask.floor, .from = from, .call = ask.call};
-  if (const auto [ticket, call] = calls_.add(asked, Instant::max(), {}); call != nullptr) {
-    place(ticket, *call);
+  if (Calls::Call* call = calls_.add(asked, Instant::max(), {}).call; call != nullptr) {
+    place(*call);
   }
 }
 
 void Oracle::on_give(const GiveTimestamps& give) {
   if (give.call.incarnation == context_.incarnation) {
     highest_ = std::max(highest_, give.last);
-    calls_.finish(give.call.ticket, give.last);
+    if (Calls::Call* call = calls_.find(give.call.ticket); call != nullptr) {
+      calls_.finish(*call, give.last);
+    }
   }
 }
 
-void Oracle::place(Ticket ticket, Asked& asked) {
+void Oracle::place(Calls::Call& asked) {
   const NodeId leader = shared_.directory.leader();
   if (shared_.directory.is_leader()) {
     asked.is_served_here = true;
     if (next_round_.empty()) {
       context_.loop.defer(Callback<>::to<&Oracle::begin_round>(this));
     }
-    next_round_.push_back(ticket);
+    next_round_.push_back(asked.ticket);
   } else if (!asked.from.is_none()) {
-    calls_.abandon(ticket);  // its node asks the next leader
+    calls_.erase(asked.ticket);  // its node asks the next leader
   } else if (leader != asked.sent_to ||
              context_.now() >= asked.sent_at + context_.election_timeout / kAsksPerElectionTimeout) {
-    const AskTimestamps ask{{context_.incarnation, ticket}, asked.count, asked.floor};
+    const AskTimestamps ask{{context_.incarnation, asked.ticket}, asked.count, asked.floor};
     asked.sent_to = leader != context_.self && shared_.send(leader, ask) ? leader : NodeId();
     asked.sent_at = context_.now();
   }
 }
 
-void Oracle::on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late) {
-  if (is_late) {
-    calls_.finish(ticket, fail(ErrorCode::busy, shared_.is_stopped ? "this node stops"
-                                                                   : "no timestamp: the directory has no leader or no "
-                                                                     "majority, or too many calls wait"));
+void Oracle::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
+  if (status != CallStatus::pending) {
+    calls_.finish(
+        call, fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops"
+                                                                  : "no timestamp: the directory has no leader or no "
+                                                                    "majority, or too many calls wait"));
   } else if (!call.is_served_here) {
-    place(ticket, call);
+    place(call);
   }
 }
 
@@ -112,7 +118,7 @@ void Oracle::give_back(Ticket ticket) {
 void Oracle::serve(bool has_waited_for_window) {
   for (; !confirmed_.empty(); confirmed_.pop_front()) {
     const Ticket ticket = confirmed_.front();
-    const Asked* asked = calls_.find(ticket);
+    Calls::Call* asked = calls_.find(ticket);
     if (asked == nullptr) {
       continue;
     }
@@ -121,7 +127,7 @@ void Oracle::serve(bool has_waited_for_window) {
       if (!asked->from.is_none()) {
         shared_.send(asked->from, GiveTimestamps{asked->call, *last});
       }
-      calls_.finish(ticket, *last);
+      calls_.finish(*asked, *last);
     } else if (shared_.directory.is_leader()) {
       timer_.arm_no_later_than(context_.now() + std::chrono::milliseconds(1) +
                                (is_taking_window_ ? shared_.options.window / 16 : Duration()));
@@ -174,8 +180,8 @@ void Oracle::on_timer(std::uint64_t) {
 }
 
 void Oracle::keep_window() {
-  if (is_taking_window_ || shared_.is_stopped || !shared_.directory.is_leader() || context_.now() >= needed_until_ ||
-      (confirmed_.empty() && !holds_window()) || !knows_other_clocks()) {
+  if (is_taking_window_ || context_.pending_calls.is_stopped() || !shared_.directory.is_leader() ||
+      context_.now() >= needed_until_ || (confirmed_.empty() && !holds_window()) || !knows_other_clocks()) {
     return;
   }
   const Duration now = time();

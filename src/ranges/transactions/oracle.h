@@ -16,7 +16,7 @@
 
 #include "ranges/transactions/agreed_clock.h"
 #include "ranges/transactions/cluster_clock.h"
-#include "ranges/transactions/pending.h"
+#include "ranges/transactions/shared.h"
 
 namespace quorate::ranges {
 
@@ -26,9 +26,6 @@ class Oracle {
 
   /// See Transactions::timestamps() and timestamp_above().
   Ticket ask(std::uint32_t count, mvcc::Timestamp floor, Instant deadline, TimestampTo to);
-  void abandon(Ticket ticket) { calls_.abandon(ticket); }
-  void shut_down() { calls_.shut_down(); }
-  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
 
   /// The cluster's time, estimated without a message.
   [[nodiscard]] std::uint64_t time_ms() const;
@@ -53,10 +50,10 @@ class Oracle {
     NodeId sent_to{};
     Instant sent_at{};
   };
-  using Calls = Pending<Asked, Result<mvcc::Timestamp>>;
+  using Calls = service::PendingCalls<Asked, Result<mvcc::Timestamp>>;
 
-  void place(Ticket ticket, Asked& asked);
-  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
+  void place(Calls::Call& asked);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
   void begin_round(std::uint64_t);
   void on_round(std::uint64_t round, const service::Answer& answer);
   void give_back(Ticket ticket);
@@ -73,7 +70,7 @@ class Oracle {
 
   Shared& shared_;
   Context& context_;
-  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&Oracle::on_swept>(this)};
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&Oracle::on_sweep>(this)};
   std::vector<Ticket> next_round_;
   std::map<std::uint64_t, std::vector<Ticket>> rounds_;
   std::deque<Ticket> confirmed_;  ///< their round is done; some may have ended

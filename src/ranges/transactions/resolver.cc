@@ -33,7 +33,7 @@ Ticket Resolver::resolve(std::vector<mvcc::Lock> locks, Ends ends, Instant deadl
   const auto [ticket, call] = calls_.add({.locks = std::move(locks)}, deadline, to);
   if (call != nullptr && ends == Ends::all) {
     call->now = mvcc::kLatest;
-    go_on(ticket, *call);
+    go_on(*call);
   } else if (call != nullptr) {
     oracle_.ask(1, 0, deadline, TimestampTo::to<&Resolver::on_timestamp>(this, ticket));
   }
@@ -47,15 +47,15 @@ void Resolver::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>&
     call->now = *now;
     const auto is_young = [&now](const mvcc::Lock& lock) { return is_pessimistic(lock) && !has_expired(lock, *now); };
     call->has_left_some = std::erase_if(call->locks, is_young) > 0;
-    go_on(ticket, *call);
+    go_on(*call);
   }
 }
 
 /// A pessimistic lock has no value, so its primary is asked only to spare a live transaction. That primary may be
 /// outdated, and then have a secondary lock, which must not be rolled back.
-void Resolver::go_on(Ticket ticket, Calls::Call& call) {
+void Resolver::go_on(Calls::Call& call) {
   if (call.locks.empty()) {
-    calls_.finish(ticket, !call.has_left_some);
+    calls_.finish(call, !call.has_left_some);
     return;
   }
   const mvcc::Lock& lock = call.locks.back();
@@ -78,10 +78,10 @@ void Resolver::go_on(Ticket ticket, Calls::Call& call) {
                                   .is_for_pessimistic_lock = is_pessimistic(lock),
                                   .verifies_primary = is_pessimistic(lock)};
     shared_.key_space.route({range.id, range.version, mvcc::Operation(check)}, call.deadline,
-                            ReplyTo::to<&Resolver::on_status>(this, ticket));
+                            ReplyTo::to<&Resolver::on_status>(this, call.ticket));
   } else {
     shared_.key_space.route({range.id, range.version, write_for(call, range)}, call.deadline,
-                            ReplyTo::to<&Resolver::on_written>(this, ticket));
+                            ReplyTo::to<&Resolver::on_written>(this, call.ticket));
   }
 }
 
@@ -125,7 +125,7 @@ void Resolver::on_status(std::uint64_t ticket, const Reply& reply) {
     call->is_paused = true;
     return;
   }
-  go_on(ticket, *call);
+  go_on(*call);
 }
 
 void Resolver::on_written(std::uint64_t ticket, const Reply& reply) {
@@ -141,14 +141,14 @@ void Resolver::on_written(std::uint64_t ticket, const Reply& reply) {
   if (!drop_last(call->locks, call->sent)) {
     call->commit_ts.reset();
   }
-  go_on(ticket, *call);
+  go_on(*call);
 }
 
-void Resolver::on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late) {
-  if (is_late) {
-    calls_.finish(ticket, fail(ErrorCode::busy, shared_.is_stopped ? "this node stops" : call.why));
+void Resolver::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
+  if (status != CallStatus::pending) {
+    calls_.finish(call, fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops" : call.why));
   } else if (call.is_paused) {
-    go_on(ticket, call);
+    go_on(call);
   }
 }
 

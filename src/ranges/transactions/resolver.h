@@ -26,9 +26,6 @@ class Resolver {
 
   /// See Transactions::resolve().
   Ticket resolve(std::vector<mvcc::Lock> locks, Ends ends, Instant deadline, To to);
-  void abandon(Ticket ticket) { calls_.abandon(ticket); }
-  void shut_down() { calls_.shut_down(); }
-  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
 
  private:
   struct Resolving {
@@ -40,18 +37,18 @@ class Resolver {
     bool has_left_some = false;
     std::string why = "no timestamp came, or too many calls wait";
   };
-  using Calls = Pending<Resolving, Result<bool>>;
+  using Calls = service::PendingCalls<Resolving, Result<bool>>;
 
   void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
-  void go_on(Ticket ticket, Calls::Call& call);
+  void go_on(Calls::Call& call);
   [[nodiscard]] mvcc::Operation write_for(Resolving& call, const Descriptor& range) const;
   void on_status(std::uint64_t ticket, const Reply& reply);
   void on_written(std::uint64_t ticket, const Reply& reply);
-  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
 
   Shared& shared_;
   Oracle& oracle_;
-  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&Resolver::on_swept>(this)};
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&Resolver::on_sweep>(this)};
 };
 
 }  // namespace quorate::ranges

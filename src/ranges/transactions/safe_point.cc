@@ -27,27 +27,27 @@ std::string likely_obstacle(const KeySpace& key_space) {
 Ticket SafePoint::raise(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to) {
   const auto [ticket, call] = calls_.add({.at = safe_point}, deadline, to);
   if (call != nullptr) {
-    begin(ticket, *call);
+    begin(*call);
   }
   return ticket;
 }
 
 Ticket SafePoint::hold(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to) {
-  const std::size_t size = name.size();
+  if (name.empty() || name.size() > kMaxHoldNameBytes) {
+    return calls_.refuse(
+        to, fail(ErrorCode::invalid, "the name of a hold has " + std::to_string(name.size()) +
+                                         " bytes; it must have 1 to " + std::to_string(kMaxHoldNameBytes)));
+  }
   const auto [ticket, call] = calls_.add({.at = at, .hold = std::move(name), .ttl = ttl}, deadline, to);
-  if (size == 0 || size > kMaxHoldNameBytes) {
-    calls_.finish(ticket,
-                  fail(ErrorCode::invalid, "the name of a hold has " + std::to_string(size) +
-                                               " bytes; it must have 1 to " + std::to_string(kMaxHoldNameBytes)));
-  } else if (call != nullptr) {
-    begin(ticket, *call);
+  if (call != nullptr) {
+    begin(*call);
   }
   return ticket;
 }
 
-void SafePoint::begin(Ticket ticket, Calls::Call& call) {
+void SafePoint::begin(Calls::Call& call) {
   call.is_paused = false;
-  oracle_.ask(1, 0, call.deadline, TimestampTo::to<&SafePoint::on_timestamp>(this, ticket));
+  oracle_.ask(1, 0, call.deadline, TimestampTo::to<&SafePoint::on_timestamp>(this, call.ticket));
 }
 
 void SafePoint::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now) {
@@ -92,20 +92,15 @@ Result<mvcc::Timestamp> SafePoint::result_of(const Wish& wish) const {
                                    " may exist, or it has expired or was replaced at once");
 }
 
-void SafePoint::on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late) {
-  if (is_late) {
-    calls_.finish(ticket,
-                  fail(ErrorCode::busy, shared_.is_stopped
+void SafePoint::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
+  if (status != CallStatus::pending) {
+    calls_.finish(call,
+                  fail(ErrorCode::busy, status == CallStatus::stopped
                                             ? "this node stops"
                                             : "the directory has no leader or no majority, or too many calls wait"));
   } else if (call.is_paused) {
-    begin(ticket, call);
+    begin(call);
   }
-}
-
-void SafePoint::shut_down() {
-  round_.reset();
-  calls_.shut_down();
 }
 
 // ---- the directory's leader ---------------------------------------------------------------------------------

@@ -24,9 +24,6 @@ class SafePoint {
   Ticket raise(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to);
   Ticket hold(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
   [[nodiscard]] SafePointStatus status() const;
-  void abandon(Ticket ticket) { calls_.abandon(ticket); }
-  void shut_down();
-  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
   /// See Extension.
   void on_directory_changed();
 
@@ -37,13 +34,13 @@ class SafePoint {
     Duration ttl{};
     bool is_paused = false;
   };
-  using Calls = Pending<Wish, Result<mvcc::Timestamp>>;
+  using Calls = service::PendingCalls<Wish, Result<mvcc::Timestamp>>;
 
-  void begin(Ticket ticket, Calls::Call& call);
+  void begin(Calls::Call& call);
   void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
   void on_wish_written(std::uint64_t ticket, const service::Answer& answer);
   [[nodiscard]] Result<mvcc::Timestamp> result_of(const Wish& wish) const;
-  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
 
   void look(std::uint64_t);
   void look_soon(std::uint64_t) { timer_.arm_no_later_than(context_.now()); }
@@ -54,7 +51,7 @@ class SafePoint {
   Context& context_;
   Oracle& oracle_;
   Resolver& resolver_;
-  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&SafePoint::on_swept>(this)};
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&SafePoint::on_sweep>(this)};
   std::unique_ptr<FenceRound> round_;
   bool is_writing_ = false;
   mvcc::Timestamp seen_fence_ = 0;

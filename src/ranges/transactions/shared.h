@@ -24,12 +24,21 @@ struct Shared : Extensible {
   /// A page begins with the last key of the page before, so it needs room for another.
   [[nodiscard]] std::uint32_t locks_per_page() const { return std::max(options.locks_per_page, 2U); }
   /// No new work begins that nobody has asked for.
-  [[nodiscard]] bool is_ending() const { return is_stopped || context.is_stopping; }
+  [[nodiscard]] bool is_ending() const { return context.pending_calls.is_stopped() || context.is_stopping; }
+  /// For the table of each part.
+  [[nodiscard]] service::CallOptions call_options() const {
+    return context.client_call_options(/*max_bytes=*/64U << 20);
+  }
 
   KeySpace& key_space;
   const TransactionOptions options;
   TransactionCounts counts{};
-  bool is_stopped = false;
 };
+
+/// The reply to a request that a part's table has not accepted.
+[[nodiscard]] inline Reply rejection_of(CallStatus status) {
+  return status == CallStatus::stopped ? Reply{.verdict = Verdict::unavailable, .why = "this node stops"}
+                                       : Reply{.verdict = Verdict::busy, .why = "too many requests wait on this node"};
+}
 
 }  // namespace quorate::ranges

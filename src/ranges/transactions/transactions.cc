@@ -56,29 +56,6 @@ struct Transactions::Parts final : Extension {
     collector.on_range_changed(range);
     lock_watch.watch(range.id);
   }
-  void abandon(Ticket ticket) override {
-    for_parts_with_calls(*this, [ticket](auto& part) { part.abandon(ticket); });
-  }
-  [[nodiscard]] bool is_answering() const override {
-    bool is_answering = false;
-    for_parts_with_calls(*this, [&](const auto& part) { is_answering |= part.is_answering(); });
-    return is_answering;
-  }
-  void shut_down() override {
-    shared.is_stopped = true;
-    for_parts_with_calls(*this, [](auto& part) { part.shut_down(); });
-  }
-
-  /// Callers come before the parts that they call.
-  template <class Self, class Visit>
-  static void for_parts_with_calls(Self& self, Visit visit) {
-    visit(self.safe_point);
-    visit(self.resolver);
-    visit(self.admission);
-    visit(self.lock_waits);
-    visit(self.one_phase);
-    visit(self.oracle);
-  }
 
   Shared shared;
   Oracle oracle{shared};
@@ -121,8 +98,6 @@ Ticket Transactions::raise_safe_point(mvcc::Timestamp safe_point, Instant deadli
 Ticket Transactions::hold(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to) {
   return parts_->safe_point.hold(std::move(name), at, ttl, deadline, to);
 }
-
-void Transactions::abandon(Ticket ticket) { key_space().abandon(ticket); }
 
 KeySpace& Transactions::key_space() const { return parts_->shared.key_space; }
 const TransactionOptions& Transactions::options() const { return parts_->shared.options; }

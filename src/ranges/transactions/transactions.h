@@ -98,8 +98,6 @@ class Transactions {
   /// It replaces a hold of the same name. A `ttl` of 0 releases it. The answer is `at`; or the fence if that is
   /// greater, and then nothing has changed. Afterwards state() has the result.
   Ticket hold(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
-  /// The client went away: no answer will be given.
-  void abandon(Ticket ticket);
 
   // ---- what this node knows
   [[nodiscard]] KeySpace& key_space() const;

@@ -4,16 +4,12 @@
 #include <iterator>
 #include <utility>
 
-#include "base/match.h"
-
 namespace quorate::ranges {
 namespace {
 
-constexpr int kLooksAtRecoveriesPerElectionTimeout = 100;
 constexpr int kSurveysPerElectionTimeout = 10;
 /// For a range that may still elect a leader, and for a child: a follower reports it after two, once it is flushed.
 constexpr int kElectionTimeoutsOfAWatch = 10;
-constexpr std::size_t kMaxRecoveries = 256;
 
 std::string subject_text(const Descriptor& subject) {
   return subject.id.is_none() ? "a range that was never reported" : "range " + std::to_string(subject.id.value());
@@ -57,43 +53,33 @@ Recoveries::Recoveries(Context& context, DirectoryService& directory, const Clus
     : context_(context),
       directory_(directory),
       cluster_(cluster),
-      timer_(context.loop, Callback<>::to<&Recoveries::look>(this)) {}
+      running_(context.order_options(), Table::OnSweep::to<&Recoveries::on_sweep>(this)) {}
 
-Ticket Recoveries::add(RecoverOrder order, Instant deadline, AnswerTo to) {
-  const Ticket ticket = context_.new_ticket();
-  running_.emplace(ticket, Running{std::move(order), running_.size() < kMaxRecoveries ? deadline : Instant(), to});
-  timer_.arm_no_later_than(context_.now());
+Ticket Recoveries::add_order(RecoverOrder order, Instant deadline, Callback<const Status&> to) {
+  return add({std::move(order)}, deadline,
+             [to](const Result<RecoveryPlan>& end) { to(end ? Status() : std::unexpected(end.error())); });
+}
+
+Ticket Recoveries::add_plan(RecoverOrder order, Instant deadline, Callback<const Result<RecoveryPlan>&> to) {
+  return add({.order = std::move(order), .is_plan = true}, deadline, to);
+}
+
+Ticket Recoveries::add(Running running, Instant deadline, AnswerTo to) {
+  const Ticket ticket = running_.add(std::move(running), deadline, std::move(to)).ticket;
+  running_.sweep_at(context_.now());
   return ticket;
 }
 
-void Recoveries::shut_down() {
-  is_stopped_ = true;
-  look(0);
-}
-
-void Recoveries::look(std::uint64_t) {
-  std::vector<std::pair<Ticket, Result<RecoveryPlan>>> ended;
-  for (auto& [ticket, running] : running_) {
-    if (is_stopped_ || context_.now() >= running.deadline) {
-      ended.emplace_back(ticket, fail(ErrorCode::busy, is_stopped_ ? "this node stops" : running.waits_for));
-    } else if (End end = running.is_writing ? End() : advance(ticket, running)) {
-      ended.emplace_back(ticket, std::move(*end));
-    }
-  }
-  for (const auto& one : ended) {
-    const Result<RecoveryPlan>& plan = one.second;
-    if (const auto running = running_.extract(one.first)) {
-      std::visit(Match{[&](Callback<const Status&> to) { to(plan ? Status() : std::unexpected(plan.error())); },
-                       [&](Callback<const Result<RecoveryPlan>&> to) { to(plan); }},
-                 running.mapped().to);
-    }
-  }
-  if (!running_.empty()) {
-    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksAtRecoveriesPerElectionTimeout);
+void Recoveries::on_sweep(std::uint64_t, Table::Call& running, CallStatus status) {
+  if (status != CallStatus::pending) {
+    running_.finish(running,
+                    fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops" : running.waits_for));
+  } else if (End end = running.is_writing ? End() : advance(running)) {
+    running_.finish(running, std::move(*end));
   }
 }
 
-Recoveries::End Recoveries::advance(Ticket ticket, Running& running) {
+Recoveries::End Recoveries::advance(Table::Call& running) {
   const RecoverOrder& order = running.order;
   const Directory& directory = directory_.directory();
   const RangeEntry* entry = directory.find(order.range);
@@ -114,8 +100,7 @@ Recoveries::End Recoveries::advance(Ticket ticket, Running& running) {
   if (const Status valid = check_silent_nodes(order, &subject); !valid) {
     return std::unexpected(valid.error());
   }
-  const bool is_plan = running.to.index() == 1;
-  if (!is_plan && !has_leader && !is_left_settled(running, listed)) {
+  if (!running.is_plan && !has_leader && !is_left_settled(running, listed)) {
     running.survey = {};
     return std::nullopt;
   }
@@ -140,17 +125,16 @@ Recoveries::End Recoveries::advance(Ticket ticket, Running& running) {
       !valid) {
     return std::unexpected(valid.error());
   }
-  if (is_plan) {
+  if (running.is_plan) {
     return plan;
   }
   if ((has_leader || !lacks_majority(listed, is_gone)) && !has_watched(running)) {
     return std::nullopt;
   }
   const NodeId first = plan.copies.front().node;
-  write(ticket, running,
-        has_leader          ? DirectoryCommand(FillGap{listed, first, further_heirs(plan.copies)})
-        : merged != subject ? DirectoryCommand(Report{{merged}})
-                            : DirectoryCommand(Replace{listed, first, further_heirs(plan.copies)}));
+  write(running, has_leader          ? DirectoryCommand(FillGap{listed, first, further_heirs(plan.copies)})
+                 : merged != subject ? DirectoryCommand(Report{{merged}})
+                                     : DirectoryCommand(Replace{listed, first, further_heirs(plan.copies)}));
   return std::nullopt;
 }
 
@@ -232,11 +216,11 @@ std::optional<std::vector<Copy>> Recoveries::ask_nodes(Running& running, const D
 }
 
 void Recoveries::on_copies(NodeId from, TellCopies told) {
-  for (auto& [ticket, running] : running_) {
+  running_.for_each([&](Running& running) {
     if (told.incarnation == context_.incarnation && told.number == running.survey.number) {
       running.survey.answers[from] = std::exchange(told.copies, {});
     }
-  }
+  });
 }
 
 // ---- the change ---------------------------------------------------------------------------------------------
@@ -273,15 +257,15 @@ bool Recoveries::has_watched(Running& running) {
   return now >= watch.since + kElectionTimeoutsOfAWatch * context_.election_timeout;
 }
 
-void Recoveries::write(Ticket ticket, Running& running, const DirectoryCommand& command) {
+void Recoveries::write(Table::Call& running, const DirectoryCommand& command) {
   running.is_writing = true;
   running.waits_for = "the directory has no leader, or no majority";
-  directory_.execute(command, service::AnswerTo::to<&Recoveries::on_written>(this, ticket));
+  directory_.execute(command, service::AnswerTo::to<&Recoveries::on_written>(this, running.ticket));
 }
 
 void Recoveries::on_written(std::uint64_t ticket, const service::Answer& /*answer*/) {
-  if (const auto found = running_.find(ticket); found != running_.end()) {
-    found->second.is_writing = false;
+  if (Running* running = running_.find(ticket); running != nullptr) {
+    running->is_writing = false;
   }
 }
 

@@ -6,10 +6,10 @@
 // Owned by the key space, on the loop.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "ranges/service/cluster_view.h"
@@ -18,14 +18,11 @@ namespace quorate::ranges {
 
 class Recoveries {
  public:
-  /// An order with a callback for the plan changes nothing.
-  using AnswerTo = std::variant<Callback<const Status&>, Callback<const Result<RecoveryPlan>&>>;
-
   Recoveries(Context& context, DirectoryService& directory, const ClusterView& cluster);
 
-  Ticket add(RecoverOrder order, Instant deadline, AnswerTo to);
-  void abandon(Ticket ticket) { running_.erase(ticket); }
-  void shut_down();
+  // See KeySpace::order() and plan_recovery().
+  Ticket add_order(RecoverOrder order, Instant deadline, Callback<const Status&> to);
+  Ticket add_plan(RecoverOrder order, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
   void on_copies(NodeId from, TellCopies told);
 
  private:
@@ -38,8 +35,7 @@ class Recoveries {
   };
   struct Running {
     RecoverOrder order;
-    Instant deadline;
-    AnswerTo to;
+    bool is_plan = false;  ///< it changes nothing
     Survey survey{};
     bool is_writing = false;  ///< a command to the directory has no answer yet
     std::optional<Instant> left_leads_since{};
@@ -50,11 +46,14 @@ class Recoveries {
     Instant since{};
     Instant seen_at{};
   };
+  using AnswerTo = std::function<void(const Result<RecoveryPlan>&)>;
+  using Table = service::PendingCalls<Running, Result<RecoveryPlan>, AnswerTo>;
   /// Nothing: the order goes on.
   using End = std::optional<Result<RecoveryPlan>>;
 
-  void look(std::uint64_t);
-  [[nodiscard]] End advance(Ticket ticket, Running& running);
+  Ticket add(Running running, Instant deadline, AnswerTo to);
+  void on_sweep(std::uint64_t, Table::Call& running, CallStatus status);
+  [[nodiscard]] End advance(Table::Call& running);
   [[nodiscard]] std::string end_of(const Descriptor& range) const;
   [[nodiscard]] Status check_silent_nodes(const RecoverOrder& order, const Descriptor* voters_of) const;
   [[nodiscard]] bool is_lost(const RecoverOrder& order, NodeId node) const;
@@ -62,16 +61,14 @@ class Recoveries {
   [[nodiscard]] RecoveryPlan plan_of(const Descriptor& subject, const std::vector<Copy>& copies) const;
   [[nodiscard]] bool is_left_settled(Running& running, const Descriptor& range) const;
   [[nodiscard]] bool has_watched(Running& running);
-  void write(Ticket ticket, Running& running, const DirectoryCommand& command);
+  void write(Table::Call& running, const DirectoryCommand& command);
   void on_written(std::uint64_t ticket, const service::Answer& answer);
 
   Context& context_;
   DirectoryService& directory_;
   const ClusterView& cluster_;
-  std::map<Ticket, Running> running_;
+  Table running_;
   std::map<std::string, Watch> watches_;  ///< by their first keys
-  bool is_stopped_ = false;
-  env::Timer timer_;
 };
 
 }  // namespace quorate::ranges

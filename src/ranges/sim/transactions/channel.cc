@@ -176,7 +176,7 @@ void Channel::give_up(std::uint64_t number) {
   tell_client(call, {});
   const Server& server = cluster_.server(call.server);
   if (call.ticket != 0 && !cluster_.is_paused(server.number()) && random_.chance(1, 2)) {
-    server.transactions().abandon(call.ticket);
+    server.transactions().key_space().abandon(call.ticket);
     calls_.erase(found);
   }
 }

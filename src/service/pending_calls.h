@@ -1,0 +1,326 @@
+#pragma once
+// A table of calls that a component has accepted and not answered yet. Each call has a ticket, the component's state, a
+// completion callback and a deadline. One timer sweeps the table, and runs only while calls wait.
+//
+//   add() --> pending --finish()--> answered --end of the loop iteration--> callback
+//                +------pass()--------------------------------------------> callback
+//
+// Invariants:
+//   1. A callback is called at most once, and never after abandon().
+//   2. The owner ends every call. The table tells it when a call has timed out, exceeds a limit, or meets a shutdown.
+//   3. A call stays at its address until it leaves the table.
+// Owned by its component, on the loop. After finish() it must outlive the loop iteration, or the loop must end with it.
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/assert.h"
+#include "base/callback.h"
+#include "base/time.h"
+#include "env/clock.h"
+#include "env/timer.h"
+#include "service/answer.h"
+#include "service/request_budget.h"
+
+namespace quorate::service {
+
+/// Several tables whose tickets go to the same callers. The low bits of a ticket name its table.
+class CallRegistry {
+ public:
+  class Table {
+   public:
+    virtual ~Table() = default;
+    virtual void abandon(Ticket ticket) = 0;
+    [[nodiscard]] virtual bool delays_stop() const = 0;
+    virtual void shut_down() = 0;
+  };
+  static constexpr Ticket kMaxTables = 16;
+
+  /// Returns the table's number. A table registers after the tables that its owner calls.
+  [[nodiscard]] Ticket add(Table& table) {
+    QUORATE_ASSERT(last_table_ + 1 < kMaxTables, "a ticket has room for the number of its table", last_table_);
+    tables_[++last_table_] = &table;
+    return last_table_;
+  }
+  void remove(Ticket any_of_table) { tables_[any_of_table % kMaxTables] = nullptr; }
+  /// A number that differs from all tickets, and from all earlier results.
+  [[nodiscard]] std::uint64_t new_id() { return last_id_ += kMaxTables; }
+
+  void abandon(Ticket ticket) {
+    if (Table* table = tables_[ticket % kMaxTables]; table != nullptr) {
+      table->abandon(ticket);
+    }
+  }
+  [[nodiscard]] bool delays_stop() const {
+    return std::ranges::any_of(tables_, [](const Table* table) { return table != nullptr && table->delays_stop(); });
+  }
+  /// Shuts down the last table first, so that callers stop before the components that they call.
+  void shut_down() {
+    is_stopped_ = true;
+    for (Ticket number = last_table_; number > 0; --number) {
+      if (tables_[number] != nullptr) {
+        tables_[number]->shut_down();
+      }
+    }
+  }
+  [[nodiscard]] bool is_stopped() const { return is_stopped_; }
+
+ private:
+  std::array<Table*, kMaxTables> tables_{};  ///< number 0 is for new_id()
+  Ticket last_table_ = 0;
+  std::uint64_t last_id_ = 0;
+  bool is_stopped_ = false;
+};
+
+/// The objects outlive the table.
+struct CallOptions {
+  const env::Clock& clock;
+  env::Loop& loop;
+  std::optional<Duration> timeout{};  ///< shortens the deadlines that are later
+  Duration sweep_interval{};          ///< 0: only sweep_at() starts the timer
+  /// True: a call times out in the last sweep before its deadline. False: in the first sweep at or after it.
+  bool times_out_early = false;
+  std::size_t max_calls = SIZE_MAX;
+  std::size_t max_bytes = SIZE_MAX;
+  RequestBudget* budget = nullptr;  ///< a further limit, shared with other tables
+  CallRegistry* registry = nullptr;
+  bool delays_stop = false;  ///< an orderly stop waits for these calls: CallRegistry::delays_stop()
+};
+
+enum class CallStatus : std::uint8_t {
+  pending,
+  timed_out,
+  rejected,  ///< the new call exceeds a limit
+  stopped,   ///< the table is shut down
+};
+
+/// `To` is called with a `const Answer&`. It may be empty.
+template <class State, class Answer, class To = Callback<const Answer&>>
+class PendingCalls final : public CallRegistry::Table {
+ public:
+  struct Call : State {
+    Ticket ticket = 0;
+    To to{};
+    Instant began{};
+    Instant deadline{};
+    std::size_t bytes = 0;
+    bool is_answered = false;
+  };
+  struct Added {
+    Ticket ticket;
+    Call* call;  ///< null if it was not accepted
+  };
+  using OnSweep = Callback<Call&, CallStatus>;
+  using OnAbandon = Callback<Call&>;
+
+  /// `on_sweep` gets each pending call in each sweep, the oldest first. It also gets a call that add() does not accept,
+  /// and must end that one. Without `on_abandon`, an abandoned call is erased. With it, the owner ends the call.
+  PendingCalls(const CallOptions& options, OnSweep on_sweep, OnAbandon on_abandon = {})
+      : options_(options),
+        on_sweep_(on_sweep),
+        on_abandon_(on_abandon),
+        timer_(options.loop, Callback<>::to<&PendingCalls::sweep>(this)) {
+    if (options_.registry != nullptr) {
+      last_ticket_ = options_.registry->add(*this);
+    }
+    if (options_.budget != nullptr) {
+      ++options_.budget->groups;
+    }
+  }
+  ~PendingCalls() override {
+    if (options_.registry != nullptr) {
+      options_.registry->remove(last_ticket_);
+    }
+    if (options_.budget != nullptr) {
+      --options_.budget->groups;
+      options_.budget->bytes -= bytes_;
+    }
+  }
+
+  // ---- new calls
+
+  /// `bytes`: the call's memory, for the limits.
+  Added add(State state, Instant deadline, To to, std::size_t bytes = 0) {
+    const bool fits = calls_.size() < options_.max_calls && bytes_ + bytes <= options_.max_bytes &&
+                      (options_.budget == nullptr || options_.budget->admits(bytes_, bytes));
+    Call& call = insert(std::move(state), deadline, std::move(to));
+    const Ticket ticket = call.ticket;
+    if (is_stopped_ || !fits) {
+      on_sweep_(call, is_stopped_ ? CallStatus::stopped : CallStatus::rejected);
+      return {ticket, nullptr};
+    }
+    add_bytes(call, bytes);
+    sweep_later(call.began);
+    return {ticket, &call};
+  }
+  /// Answers a call that is not begun, at the end of this loop iteration.
+  Ticket refuse(To to, Answer answer) {
+    Call& call = insert(State(), Instant::max(), std::move(to));
+    finish(call, std::move(answer));
+    return call.ticket;
+  }
+  /// Counts more memory for the call, without a check of the limits.
+  void add_bytes(Call& call, std::size_t bytes) {
+    call.bytes += bytes;
+    bytes_ += bytes;
+    if (options_.budget != nullptr) {
+      options_.budget->bytes += bytes;
+    }
+  }
+
+  // ---- pending calls
+
+  /// Null if it has ended.
+  [[nodiscard]] Call* find(Ticket ticket) {
+    const auto found = calls_.find(ticket);
+    return found == calls_.end() || found->second.is_answered ? nullptr : &found->second;
+  }
+  [[nodiscard]] Call& at(Ticket ticket) {
+    Call* call = find(ticket);
+    QUORATE_ASSERT(call != nullptr, "the call is pending", ticket);
+    return *call;
+  }
+  template <class Predicate>
+  [[nodiscard]] bool any_of(Predicate is_so) const {
+    return std::ranges::any_of(calls_, [&](const auto& one) { return !one.second.is_answered && is_so(one.second); });
+  }
+  /// The oldest first. `visit` may end any call, and may add calls; those are not visited.
+  template <class Visit>
+  void for_each(Visit visit) {
+    const Ticket last = last_ticket_;
+    for (auto one = calls_.begin(); one != calls_.end() && one->first <= last;) {
+      const Ticket ticket = one->first;
+      const std::uint64_t removals = removals_;
+      if (!one->second.is_answered) {
+        visit(one->second);
+      }
+      one = removals == removals_ ? std::next(one) : calls_.upper_bound(ticket);
+    }
+  }
+  /// These two include the calls whose answers wait for the end of the loop iteration.
+  [[nodiscard]] std::size_t size() const { return calls_.size(); }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] bool has_undelivered_answers() const { return !answers_.empty(); }
+  [[nodiscard]] bool delays_stop() const override { return options_.delays_stop && !calls_.empty(); }
+
+  // ---- the end of a call. Each function does nothing if the call has ended.
+
+  /// Answers at the end of this loop iteration, so never inside the caller's own call. Answers keep their order.
+  void finish(Call& call, Answer answer) {
+    if (!std::exchange(call.is_answered, true)) {
+      if (answers_.empty()) {
+        options_.loop.defer(Callback<>::to<&PendingCalls::deliver>(this));
+      }
+      answers_.emplace_back(call.ticket, std::move(answer));
+    }
+  }
+  /// Answers at once. Only where the caller's own call cannot be running, or where the caller allows that.
+  void pass(Ticket ticket, const Answer& answer) {
+    if (const auto found = calls_.find(ticket); found != calls_.end() && !found->second.is_answered) {
+      call_back(found, answer);
+    }
+  }
+  /// The caller went away: its callback will not be called, even if its answer waits already.
+  void abandon(Ticket ticket) override {
+    if (Call* call = on_abandon_ ? find(ticket) : nullptr; call != nullptr) {
+      call->to = To();
+      on_abandon_(*call);
+    } else {
+      erase(ticket);
+    }
+  }
+  /// Removes the call without an answer.
+  void erase(Ticket ticket) {
+    if (const auto found = calls_.find(ticket); found != calls_.end()) {
+      extract(found);
+    }
+  }
+  /// Sweeps with CallStatus::stopped, and gives all answers now. No call is accepted afterwards.
+  void shut_down() override {
+    is_stopped_ = true;
+    sweep();
+    while (!answers_.empty()) {
+      deliver(0);
+    }
+  }
+
+  // ---- sweeps
+
+  void sweep(std::uint64_t = 0) {
+    const Instant now = options_.clock.now();
+    for_each([&](Call& call) {
+      const bool is_late =
+          options_.times_out_early ? call.deadline < now + options_.sweep_interval : call.deadline <= now;
+      on_sweep_(call, is_stopped_ ? CallStatus::stopped : is_late ? CallStatus::timed_out : CallStatus::pending);
+    });
+    sweep_later(now);
+  }
+  /// The next sweep comes no later than `time`, and never inside this call.
+  void sweep_at(Instant time) {
+    if (!calls_.empty()) {
+      timer_.arm_no_later_than(time);
+    }
+  }
+
+ private:
+  using Calls = std::map<Ticket, Call>;
+
+  Call& insert(State&& state, Instant deadline, To&& to) {
+    const Instant now = options_.clock.now();
+    last_ticket_ += CallRegistry::kMaxTables;
+    Call call{std::move(state), last_ticket_, std::move(to), now,
+              options_.timeout ? std::min(deadline, now + *options_.timeout) : deadline};
+    return calls_.emplace_hint(calls_.end(), last_ticket_, std::move(call))->second;
+  }
+  typename Calls::node_type extract(typename Calls::iterator call) {
+    ++removals_;
+    bytes_ -= call->second.bytes;
+    if (options_.budget != nullptr) {
+      options_.budget->bytes -= call->second.bytes;
+    }
+    return calls_.extract(call);
+  }
+  /// The call leaves the table first, because its callback may make new calls. `answer` may be a part of its state.
+  void call_back(typename Calls::iterator call, const Answer& answer) {
+    if (auto ended = extract(call); ended.mapped().to) {
+      ended.mapped().to(answer);
+    }
+  }
+  void deliver(std::uint64_t) {
+    std::vector<std::pair<Ticket, Answer>> answers = std::exchange(answers_, {});
+    for (const auto& [ticket, answer] : answers) {
+      if (const auto found = calls_.find(ticket); found != calls_.end()) {
+        call_back(found, answer);
+      }
+    }
+    if (answers_.empty()) {
+      answers.clear();
+      answers_ = std::move(answers);  // keeps its memory
+    }
+  }
+  void sweep_later(Instant now) {
+    if (options_.sweep_interval > Duration()) {
+      sweep_at(now + options_.sweep_interval);
+    }
+  }
+
+  const CallOptions options_;
+  const OnSweep on_sweep_;
+  const OnAbandon on_abandon_;
+  Calls calls_;
+  std::vector<std::pair<Ticket, Answer>> answers_;
+  Ticket last_ticket_ = 0;  ///< its low bits are the table's number in the registry
+  std::size_t bytes_ = 0;
+  std::uint64_t removals_ = 0;  ///< tells for_each() that its iterator may be invalid
+  bool is_stopped_ = false;
+  env::Timer timer_;
+};
+
+}  // namespace quorate::service
