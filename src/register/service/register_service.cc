@@ -1,6 +1,9 @@
 #include "register/service/register_service.h"
 
+#include <chrono>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/assert.h"
 
@@ -8,7 +11,13 @@ namespace quorate::service {
 
 using RegisterOutcome = RegisterAnswer::Outcome;
 
-RegisterService::~RegisterService() { loop_.cancel(timer_); }
+RegisterService::RegisterService(RegisterConfig config, const env::Clock& clock, env::Loop& loop)
+    : config_(config),
+      requests_({.clock = clock,
+                 .loop = loop,
+                 .sweep_interval = std::chrono::milliseconds(10),
+                 .max_calls = config.max_pending_requests},
+                Table::OnSweep::to<&RegisterService::on_sweep>(this)) {}
 
 void RegisterService::attach(group::CellReplica& replica, const write_once::Register& keys) {
   replica_ = &replica;
@@ -18,116 +27,70 @@ void RegisterService::attach(group::CellReplica& replica, const write_once::Regi
 // ---- requests -------------------------------------------------------------------------------------------
 
 void RegisterService::propose(Buffer key, Buffer value, Instant deadline, RegisterAnswerTo to) {
-  const std::optional<RegisterOutcome> objection = objection_to(key.view(), value.size());
-  const RequestId request_id = add({.key = key, .is_proposal = true, .deadline = deadline, .to = to, .refusal = {}});
-  if (objection) {
-    refuse(request_id, *objection);
-  } else if (replica_->propose(request_id, key, std::move(value))) {
-    proposals_[std::string(key.view())].insert(request_id);
+  Table::Call* request = add({.key = key, .is_proposal = true}, value.size(), deadline, to);
+  if (request == nullptr) {
+    return;
+  }
+  const Ticket ticket = request->ticket;
+  if (replica_->propose(RequestId(ticket), key, std::move(value))) {
+    proposals_.emplace(key.view(), ticket);
   } else {
-    refuse(request_id, RegisterOutcome::busy);
+    requests_.finish(*request, {RegisterOutcome::busy, {}});
   }
 }
 
 void RegisterService::learn(Buffer key, Instant deadline, RegisterAnswerTo to) {
-  const std::optional<RegisterOutcome> objection = objection_to(key.view(), 0);
-  const RequestId request_id = add({.key = key, .is_proposal = false, .deadline = deadline, .to = to, .refusal = {}});
-  if (objection) {
-    refuse(request_id, *objection);
-  } else {
-    replica_->read(request_id, std::move(key));
+  if (const Table::Call* request = add({.key = key}, 0, deadline, to); request != nullptr) {
+    replica_->read(RequestId(request->ticket), std::move(key));
   }
 }
 
-std::optional<RegisterOutcome> RegisterService::objection_to(ByteView key, std::size_t value_bytes) const {
-  if (key.empty() || key.size() > config_.max_key_bytes || value_bytes > config_.max_value_bytes) {
-    return RegisterOutcome::refused;
-  }
-  return requests_.size() >= config_.max_pending_requests ? std::optional(RegisterOutcome::busy) : std::nullopt;
-}
-
-RequestId RegisterService::add(Request request) {
+RegisterService::Table::Call* RegisterService::add(State request, std::size_t value_bytes, Instant deadline,
+                                                   RegisterAnswerTo to) {
   QUORATE_ASSERT(replica_ != nullptr, "a service is attached before it is asked", request.key.size());
-  const RequestId request_id(++last_request_id_);
-  deadlines_.insert({request.deadline, request_id});
-  requests_.emplace(request_id, std::move(request));
-  arm();
-  return request_id;
+  if (request.key.empty() || request.key.size() > config_.max_key_bytes || value_bytes > config_.max_value_bytes) {
+    requests_.refuse(to, {RegisterOutcome::refused, {}});
+    return nullptr;
+  }
+  return requests_.add(std::move(request), deadline, to).call;
 }
 
-/// Answers later, because the caller may not be ready for an answer inside its call.
-void RegisterService::refuse(RequestId request_id, RegisterOutcome why) {
-  requests_.at(request_id).refusal = why;
-  loop_.defer(Callback<>::to<&RegisterService::tell_refused>(this, request_id.value()));
+void RegisterService::answer(Ticket ticket, const RegisterAnswer& answer) {
+  if (const State* request = requests_.find(ticket); request != nullptr && request->is_proposal) {
+    proposals_.erase({std::string(request->key.view()), ticket});
+  }
+  requests_.pass(ticket, answer);
 }
 
-void RegisterService::tell_refused(std::uint64_t request_id) {
-  if (const auto request = requests_.find(RequestId(request_id)); request != requests_.end()) {
-    answer(RequestId(request_id), {*request->second.refusal, {}});
+void RegisterService::on_sweep(std::uint64_t, Table::Call& request, CallStatus status) {
+  if (status == CallStatus::timed_out) {
+    answer(request.ticket, {RegisterOutcome::timed_out, {}});
+  } else if (status != CallStatus::pending) {
+    requests_.finish(request, {RegisterOutcome::busy, {}});
   }
-}
-
-void RegisterService::answer(RequestId request_id, const RegisterAnswer& answer) {
-  const auto found = requests_.find(request_id);
-  if (found == requests_.end()) {
-    return;
-  }
-  const Request request = std::move(found->second);
-  requests_.erase(found);
-  deadlines_.erase({request.deadline, request_id});
-  if (const auto waiting = proposals_.find(request.key.view()); request.is_proposal && waiting != proposals_.end()) {
-    waiting->second.erase(request_id);
-    if (waiting->second.empty()) {
-      proposals_.erase(waiting);
-    }
-  }
-  request.to(answer);
 }
 
 // ---- events of the replica --------------------------------------------------------------------------------
 
 void RegisterService::on_decided(const Buffer& key, const Buffer& value) {
-  const auto waiting = proposals_.find(key.view());
-  if (waiting == proposals_.end()) {
-    return;
+  std::vector<Ticket> waiting;
+  for (auto one = proposals_.lower_bound({std::string(key.view()), 0});
+       one != proposals_.end() && one->first == key.view(); ++one) {
+    waiting.push_back(one->second);
   }
-  for (const RequestId request_id : std::exchange(waiting->second, {})) {
-    answer(request_id, {RegisterOutcome::decided, value});
-  }
-  if (const auto left = proposals_.find(key.view()); left != proposals_.end() && left->second.empty()) {
-    proposals_.erase(left);
+  for (const Ticket ticket : waiting) {
+    answer(ticket, {RegisterOutcome::decided, value});
   }
 }
 
 void RegisterService::on_read_ready(RequestId request_id) {
-  const auto request = requests_.find(request_id);
-  if (request == requests_.end()) {
-    return;
+  if (const State* request = requests_.find(request_id.value()); request != nullptr) {
+    const std::optional<Buffer> value = keys_->find(request->key.view());
+    answer(request_id.value(),
+           {value ? RegisterOutcome::decided : RegisterOutcome::not_decided, value.value_or(Buffer())});
   }
-  const std::optional<Buffer> value = keys_->find(request->second.key.view());
-  answer(request_id,
-         value ? RegisterAnswer{RegisterOutcome::decided, *value} : RegisterAnswer{RegisterOutcome::not_decided, {}});
 }
 
-void RegisterService::on_refused(RequestId request_id) { answer(request_id, {RegisterOutcome::busy, {}}); }
-
-// ---- deadlines --------------------------------------------------------------------------------------------
-
-void RegisterService::arm() {
-  if (deadlines_.empty() || (timer_ != 0 && armed_for_ <= deadlines_.begin()->first)) {
-    return;
-  }
-  loop_.cancel(timer_);
-  armed_for_ = deadlines_.begin()->first;
-  timer_ = loop_.arm(armed_for_, Callback<>::to<&RegisterService::on_deadline>(this));
-}
-
-void RegisterService::on_deadline(std::uint64_t) {
-  timer_ = 0;
-  while (!deadlines_.empty() && deadlines_.begin()->first <= clock_.now()) {
-    answer(deadlines_.begin()->second, {RegisterOutcome::timed_out, {}});
-  }
-  arm();
-}
+void RegisterService::on_refused(RequestId request_id) { answer(request_id.value(), {RegisterOutcome::busy, {}}); }
 
 }  // namespace quorate::service

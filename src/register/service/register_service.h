@@ -3,18 +3,18 @@
 // asked proposes.
 //
 // Invariants:
-//   1. Every accepted request is answered exactly once, by its deadline at the latest, never inside the call.
+//   1. Every accepted request is answered exactly once, at most 10 ms after its deadline, never inside the call.
 //   2. `decided` is answered only with the value that a quorum has chosen and that this node has learned.
 //   3. Waiting requests are bounded; when there are too many, requests get `busy`.
 // A proposal that timed out may still be chosen, so `timed_out` means unknown. Proposing again is harmless, because a
 // key is decided once.
 // Owned by `server` or `sim`, on the node's loop.
 
+#include <cstddef>
 #include <cstdint>
-#include <map>
-#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/callback.h"
@@ -24,6 +24,7 @@
 #include "env/loop.h"
 #include "group/replica/cell_replica.h"
 #include "register/store/register.h"
+#include "service/pending_calls.h"
 
 namespace quorate::service {
 
@@ -48,11 +49,7 @@ struct RegisterConfig {
 
 class RegisterService final : public group::CellEvents, public write_once::RegisterObserver {
  public:
-  RegisterService(RegisterConfig config, const env::Clock& clock, env::Loop& loop)
-      : config_(config), clock_(clock), loop_(loop) {}
-  ~RegisterService() override;
-  RegisterService(const RegisterService&) = delete;
-  RegisterService& operator=(const RegisterService&) = delete;
+  RegisterService(RegisterConfig config, const env::Clock& clock, env::Loop& loop);
 
   /// Connects the service to its replica and state machine. Call before Host::start().
   void attach(group::CellReplica& replica, const write_once::Register& keys);
@@ -71,33 +68,23 @@ class RegisterService final : public group::CellEvents, public write_once::Regis
   void on_decided(const Buffer& key, const Buffer& value) override;
 
  private:
-  struct Request {
-    Buffer key;
+  struct State {
+    Buffer key{};
     bool is_proposal = false;
-    Instant deadline;
-    RegisterAnswerTo to;
-    std::optional<RegisterAnswer::Outcome> refusal;  ///< answered at the end of the loop iteration
   };
+  /// A request's ticket is also its RequestId.
+  using Table = PendingCalls<State, RegisterAnswer>;
 
-  [[nodiscard]] RequestId add(Request request);
-  [[nodiscard]] std::optional<RegisterAnswer::Outcome> objection_to(ByteView key, std::size_t value_bytes) const;
-  void refuse(RequestId request_id, RegisterAnswer::Outcome why);
-  void answer(RequestId request_id, const RegisterAnswer& answer);
-  void arm();
-  void on_deadline(std::uint64_t);
-  void tell_refused(std::uint64_t request_id);
+  /// Null if the request is refused.
+  [[nodiscard]] Table::Call* add(State request, std::size_t value_bytes, Instant deadline, RegisterAnswerTo to);
+  void answer(Ticket ticket, const RegisterAnswer& answer);
+  void on_sweep(std::uint64_t, Table::Call& request, CallStatus status);
 
   RegisterConfig config_;
-  const env::Clock& clock_;
-  env::Loop& loop_;
   group::CellReplica* replica_ = nullptr;
   const write_once::Register* keys_ = nullptr;
-  std::uint64_t last_request_id_ = 0;
-  std::map<RequestId, Request> requests_;
-  std::set<std::pair<Instant, RequestId>> deadlines_;
-  std::map<std::string, std::set<RequestId>, std::less<>> proposals_;  ///< waiting proposals by key
-  env::TimerId timer_ = 0;
-  Instant armed_for_;
+  Table requests_;
+  std::set<std::pair<std::string, Ticket>> proposals_;  ///< waiting proposals by key
 };
 
 }  // namespace quorate::service
