@@ -33,7 +33,7 @@ class MemberGroup final : public Service,
   [[nodiscard]] bool keeps_members() const override { return true; }
   [[nodiscard]] Status open() override;
   [[nodiscard]] health::ServiceReport health() const override;
-  [[nodiscard]] bool is_answering() const override { return parts_.requests.size() > 0; }
+  [[nodiscard]] bool is_answering() const override { return engine_.pending() > 0; }
   void shut_down() override { engine_.shut_down(); }
 
   [[nodiscard]] const ListedGroups& listed_groups() const { return machine_.table().groups(); }
@@ -58,7 +58,6 @@ class MemberGroup final : public Service,
   [[nodiscard]] bool is_linked(NodeId member) const override;
 
   // ServiceState
-  void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] bool has_started(NodeId member) const override { return machine_.table().published().contains(member); }

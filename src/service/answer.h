@@ -77,6 +77,9 @@ struct Answer {
   Buffer body;                ///< the encoded response, without its header
   Duration took{};            ///< time since the request came; the clock is read once per loop iteration
   bool is_read = false;       ///< nothing went through the log
+  /// Only for a write. False: its command is in no log and never will be, so a failed write may be sent again.
+  /// True for a write that timed out or was stopped: its outcome is unknown.
+  bool may_be_appended = false;
   /// Only for a large response: it makes the response piece by piece, and `body` is empty
   std::shared_ptr<state::LongReply> long_reply;
 };

@@ -13,13 +13,13 @@ namespace {
 /// ones. If such a renewal times out, its client has nearly a full TTL to send another one.
 ///
 /// This needs no confirmed leadership: it answers nobody, and only gives more time.
-void renew_waiting(Parts& parts, ExpiryTimes& times, Instant now) {
-  for (const Ticket number : parts.requests.all()) {
-    const Request& request = *parts.requests.find(number);
+void renew_waiting(const RequestTable& requests, const ServiceState& state, ExpiryTimes& times, Instant now) {
+  for (const Ticket number : requests.all()) {
+    const Request& request = *requests.find(number);
     if (request.kind != RequestKind::renew || request.stage != Stage::reading) {
       continue;
     }
-    if (const std::optional<std::int64_t> id = parts.state.id_in(request.bytes.view())) {
+    if (const std::optional<std::int64_t> id = state.id_in(request.bytes.view())) {
       times.renew(*id, now);
     }
   }
@@ -232,7 +232,7 @@ void Expiry::check(std::uint64_t) {
   if (!ending_.empty()) {
     writes_.retry_waiting();  // the replica may have been busy, and without clients no other timer runs
   }
-  renew_waiting(parts_, times_, now);
+  renew_waiting(parts_.requests, parts_.state, times_, now);
   const std::size_t limit = parts_.config.expiries_per_check;
   std::vector<std::int64_t> expired;
   times_.take_expired(now, limit - std::min(limit, ending_.size()), expired);

@@ -21,6 +21,7 @@ void Parts::finish(Request& request, Answer answer) {
     requests.release(request);
     return;
   }
+  answer.may_be_appended = request.may_be_appended();
   request.result = std::move(answer);
   answers.add(request);
 }

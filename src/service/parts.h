@@ -1,5 +1,6 @@
 #pragma once
-// Shared by the classes of one group's service: configuration, clock, loop, replica, waiting requests and answers.
+// Shared by the classes of one group's service: configuration, clock, loop, replica and the known leader. The waiting
+// requests and their answers are here too, but only the request engine's classes can use them.
 //
 // Invariant: every answer goes through finish(), and the answer queue then frees the request's slot. So each request is
 // answered once.
@@ -36,9 +37,9 @@ struct Parts {
         loop(the_loop),
         traces(the_traces),
         state(the_state),
+        leadership(the_self, the_config.election_timeout),
         requests(the_config.max_pending_requests, the_config.max_pending_bytes, the_config.request_budget),
         answers(the_clock, the_loop, requests, stats),
-        leadership(the_self, the_config.election_timeout),
         catch_up(the_clock.now() + kCatchUpTimeouts * the_config.election_timeout) {}
 
   void trace(TracePoint point, std::uint64_t a = 0, std::uint64_t b = 0) {
@@ -48,15 +49,6 @@ struct Parts {
   /// Answers `request` at the end of the loop iteration and frees its slot.
   void finish(Request& request, Answer answer);
   void finish(Request& request, Outcome outcome) { finish(request, Answer{.outcome = outcome}); }
-  /// Answers the request and returns true if ServiceState::check_caller() refuses it.
-  [[nodiscard]] bool refuse_without_right(Request& request);
-  /// Adds a request that another node's service forwarded here. Null if there is no room.
-  [[nodiscard]] Request* take_question(RequestKind kind, NodeId from, Incarnation from_incarnation, const Item& item,
-                                       const Buffer& message);
-  /// Tells that service that nothing was done.
-  void refuse_question(NodeId from, Incarnation from_incarnation, const Item& item, Refusal why);
-  /// Answers a request that is not even begun. The ticket can be used to abandon it.
-  Ticket answer(AnswerTo to, Answer answer);
   /// True if programs of this version can execute the command.
   [[nodiscard]] bool knows_command(std::uint8_t kind, ByteView request, Version version) const {
     const std::optional<Version> first = state.first_version_of(kind, request);
@@ -70,11 +62,6 @@ struct Parts {
   }
   /// `ok`, or the reason why this member does not show its own state yet.
   [[nodiscard]] Outcome catch_up_state() const;
-  /// True if this member has been catching up for so long that a request for its newest state would time out: after a
-  /// start, or while it receives a snapshot because it fell behind.
-  [[nodiscard]] bool is_far_behind() const;
-  /// The latest time at which a request that came now with this deadline is answered.
-  [[nodiscard]] Instant latest_answer(Instant deadline, bool waits_for_catch_up) const;
 
   const ServiceConfig config;
   const GroupId group;
@@ -85,14 +72,38 @@ struct Parts {
   TraceSink& traces;
   ServiceState& state;
   group::Replica* replica = nullptr;  ///< set by attach()
-  Forwarder* forwarder = nullptr;     ///< for answers to requests of other nodes
-  RequestTable requests;
   RequestStats stats;
-  AnswerQueue answers;
   Leadership leadership;
+  bool is_stopped = false;
+
+ protected:
+  friend class Expiry;
+  friend class LeadershipTransfer;
+  friend class Members;
+  friend class Reads;
+  friend class RequestEngine;
+  friend class Writes;
+
+  /// Answers the request and returns true if ServiceState::check_caller() refuses it.
+  [[nodiscard]] bool refuse_without_right(Request& request);
+  /// Adds a request that another node's service forwarded here. Null if there is no room.
+  [[nodiscard]] Request* take_question(RequestKind kind, NodeId from, Incarnation from_incarnation, const Item& item,
+                                       const Buffer& message);
+  /// Tells that service that nothing was done.
+  void refuse_question(NodeId from, Incarnation from_incarnation, const Item& item, Refusal why);
+  /// Answers a request that is not even begun. The ticket can be used to abandon it.
+  Ticket answer(AnswerTo to, Answer answer);
+  /// True if this member has been catching up for so long that a request for its newest state would time out: after a
+  /// start, or while it receives a snapshot because it fell behind.
+  [[nodiscard]] bool is_far_behind() const;
+  /// The latest time at which a request that came now with this deadline is answered.
+  [[nodiscard]] Instant latest_answer(Instant deadline, bool waits_for_catch_up) const;
+
+  Forwarder* forwarder = nullptr;  ///< for answers to requests of other nodes
+  RequestTable requests;
+  AnswerQueue answers;
   CatchUp catch_up;
   std::size_t local_readers = 0;
-  bool is_stopped = false;
 };
 
 }  // namespace quorate::service

@@ -186,12 +186,22 @@ bool RequestEngine::is_learner() const {
   return own == member_urls.end() || !own->will_vote;
 }
 
-void RequestEngine::abandon(Ticket ticket) {
-  if (Request* request = parts_.requests.find(ticket); request != nullptr) {
-    parts_.trace(TracePoint::abandoned, static_cast<std::uint64_t>(request->stage));
-    parts_.stats.on_abandoned(*request);
-    parts_.requests.release(*request);
+bool RequestEngine::abandon(Ticket ticket) {
+  Request* request = parts_.requests.find(ticket);
+  if (request == nullptr) {
+    return false;
   }
+  const bool may_be_appended = request->may_be_appended();
+  parts_.trace(TracePoint::abandoned, static_cast<std::uint64_t>(request->stage));
+  parts_.stats.on_abandoned(*request);
+  parts_.requests.release(*request);
+  return may_be_appended;
+}
+
+bool RequestEngine::may_be_lost(Ticket ticket) const {
+  const Request* request = parts_.requests.find(ticket);
+  return request != nullptr && request->may_be_appended() &&
+         !(request->stage == Stage::proposed && parts_.leadership.is_leader());
 }
 
 void RequestEngine::shut_down() {

@@ -6,7 +6,8 @@
 //   - Linearizable reads take a read-index round. Local reads are answered at once.
 //   - Leases and sessions are renewed at the leader, without a log entry.
 //   - Membership changes are planned and appended by the leader.
-// A write that may have been appended is never sent again. Its outcome is unknown, and the client is told so.
+// A write that may have been appended is never sent again. Its outcome is unknown, and the answer says so
+// (Answer::may_be_appended).
 //
 // Invariants:
 //   1. Every accepted request is answered exactly once, by its deadline at the latest, and never inside the call.
@@ -15,6 +16,7 @@
 // Timers run only while something waits, so an idle group costs nothing.
 // Owned by the group's service, on the node's loop.
 
+#include <cstddef>
 #include <vector>
 
 #include "env/timer.h"
@@ -56,18 +58,27 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   Ticket ask_expiry(RequestKind how, Buffer question, Instant deadline, AnswerTo to);
   /// Asks `member` about its own state. Fails at once if this node has no session with it yet.
   Ticket ask_member(NodeId member, Buffer question, Instant deadline, AnswerTo to);
+  /// True if this node has a session with `member`. Otherwise it asks for one.
+  [[nodiscard]] bool can_ask(NodeId member) { return forwarder_.can_send(member); }
   /// A read round without a read.
   Ticket barrier_read(ReadFrom from, Instant deadline, AnswerTo to);
   Ticket move_leader(NodeId to, Instant deadline, AnswerTo to_whom);
   Ticket change_members(MemberChange change, Instant deadline, AnswerTo to);
   /// Answers a request that is not begun.
   Ticket refuse(Outcome outcome, FailureCode failure, AnswerTo to);
-  /// The client went away: no answer will be given. A proposed command may still be executed.
-  void abandon(Ticket ticket);
+  /// The client went away: no answer will be given. Returns Answer::may_be_appended; false for an unknown ticket.
+  bool abandon(Ticket ticket);
   /// Answers all waiting requests with `stopped`, and refuses new ones.
   void shut_down();
 
   [[nodiscard]] RequestStats stats() const;
+  /// A request is pending until its callback is called, or until it is abandoned.
+  [[nodiscard]] bool is_pending(Ticket ticket) const { return parts_.requests.find(ticket) != nullptr; }
+  [[nodiscard]] std::size_t pending() const { return parts_.requests.size(); }
+  [[nodiscard]] std::size_t pending_bytes() const { return parts_.requests.bytes(); }
+  /// True if the write may have been lost with a leader or a link. The engine never sends it again. A caller whose
+  /// command is idempotent may abandon it and write it again.
+  [[nodiscard]] bool may_be_lost(Ticket ticket) const;
 
   // ---- the state machine tells what it has executed
   /// True if a request here waits for the result of this command.
@@ -76,6 +87,8 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   /// complete(), now or later.
   [[nodiscard]] Request* on_applied(const state::RequestOrigin& origin);
   void complete(Request& request, Answer answer) { writes_.on_applied(request, std::move(answer)); }
+  /// For a read that the service answers later. Null if it has been answered or abandoned meanwhile.
+  [[nodiscard]] Request* find_waiting(Ticket ticket) { return parts_.requests.find_waiting(ticket); }
   void on_state_replaced() { writes_.on_state_replaced(); }
   [[nodiscard]] Expiry& expiry() { return expiry_; }
   [[nodiscard]] const Expiry& expiry() const { return expiry_; }

@@ -79,6 +79,11 @@ struct Request {
   std::uint64_t origin_attempt = 0;
   Answer result;  ///< set in the stages `applied` and `answered`
 
+  /// See Answer::may_be_appended.
+  [[nodiscard]] bool may_be_appended() const {
+    return stage == Stage::answered ? result.may_be_appended : kind == RequestKind::write && stage != Stage::waiting;
+  }
+
  private:
   friend class RequestTable;
   std::uint32_t next = 0;  ///< next slot in its bucket, or in the list of free slots; 0: none

@@ -30,8 +30,9 @@ class ServiceState {
   /// The revision of the executed state, for response headers. 0 if the service counts none.
   [[nodiscard]] virtual std::int64_t revision() const { return 0; }
 
-  /// Answers a read, whose read round has succeeded: calls Parts::finish() now or later.
-  virtual void serve(Request& read) = 0;
+  /// Answers a read, whose read round has succeeded: calls Parts::finish() now or later. A service that never calls
+  /// RequestEngine::read() does not need it.
+  virtual void serve(Request& read) { QUORATE_UNREACHABLE("this service has no reads", read.number); }
 
   /// Answers another member's question about the state of this one: calls Parts::finish() now or later. False if there
   /// are no such questions.

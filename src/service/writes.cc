@@ -199,6 +199,7 @@ bool Writes::on_dropped(RequestId request_id, Dropped::Outcome outcome) {
       return true;
     }
     parts_.trace(TracePoint::write_dropped, request_id.value());
+    request->stage = Stage::waiting;
     // Does not propose it again at once: the core might drop it again immediately, for the same reason.
     request->local_only ? parts_.finish(*request, Outcome::no_leader) : wait(*request);
     return true;

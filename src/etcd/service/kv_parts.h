@@ -26,6 +26,9 @@ struct KvParts : Parts {
             .long_reply = std::move(reply.long_reply)};
   }
 
+  /// Reads from disk, large reads and physical compactions keep their requests for many loop iterations.
+  using Parts::requests;
+
   const KvConfig settings;
   kv::Store* store = nullptr;  ///< set by attach()
   KvStats kv_stats;            ///< without its RequestStats, which are in `stats`

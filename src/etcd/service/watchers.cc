@@ -90,7 +90,7 @@ void Watchers::on_auth_changed() {
 // ---- creating and cancelling --------------------------------------------------------------------------------
 
 WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
-  QUORATE_ASSERT(parts_.catch_up.is_done(), "a watch shows this member's own state", parts_.group);
+  QUORATE_ASSERT(parts_.catch_up_state() == Outcome::ok, "a watch shows this member's own state", parts_.group);
   QUORATE_ASSERT(check(spec) == auth::Refusal::none, "the client may read the keys", parts_.group);
   std::size_t slot = slots_.size();
   if (free_.empty()) {

@@ -94,6 +94,7 @@ TEST(Writes, WithoutALeaderUntilTheDeadlineTheyTimeOut) {
   cluster.pass(200ms);
   ASSERT_EQ(put.answers, 1);
   EXPECT_EQ(put.answer.outcome, Outcome::timed_out);
+  EXPECT_FALSE(put.answer.may_be_appended);
 }
 
 TEST(Writes, ADeadlineOfTheClientComesFirst) {
@@ -386,6 +387,7 @@ TEST(Writes, TimeOutsNameTheLikelyCause) {
   Asked& plain = cluster.put(1, "a", "1");
   cluster.pass(8s);
   EXPECT_EQ(plain.answer.outcome, Outcome::timed_out);
+  EXPECT_TRUE(plain.answer.may_be_appended);
 
   cluster.elect(2);
   cluster.settle();

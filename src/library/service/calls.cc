@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-#include <vector>
 
+#include "base/assert.h"
 #include "base/injected_bug.h"
 #include "library/state/group_number.h"
 
@@ -19,7 +19,15 @@ constexpr int kTicksPerTimeout = 10;
 
 Calls::Calls(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine,
              std::function<void(std::shared_ptr<Queries>)> run_queries)
-    : config_(config), parts_(parts), engine_(engine), run_queries_(std::move(run_queries)) {}
+    : config_(config),
+      parts_(parts),
+      engine_(engine),
+      run_queries_(std::move(run_queries)),
+      waiting_({.clock = parts.clock,
+                .loop = parts.loop,
+                .timeout = config.timeout,
+                .sweep_interval = std::min(config.timeout, parts.config.election_timeout) / kTicksPerTimeout},
+               Table::OnSweep::to<&Calls::on_sweep>(this)) {}
 
 // ---- batches ------------------------------------------------------------------------------------------------
 
@@ -49,10 +57,10 @@ void Calls::query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable
 }
 
 bool Calls::has_room(std::size_t bytes) {
-  if (bytes_ + bytes > config_.max_waiting_bytes) {
+  if (waiting_.bytes() + bytes > config_.max_waiting_bytes) {
     forget_finished();
   }
-  return bytes_ == 0 || bytes_ + bytes <= config_.max_waiting_bytes;
+  return waiting_.bytes() == 0 || waiting_.bytes() + bytes <= config_.max_waiting_bytes;
 }
 
 v1::Error Calls::no_room() const {
@@ -60,33 +68,29 @@ v1::Error Calls::no_room() const {
                                        std::to_string(config_.max_waiting_bytes) + " bytes"};
 }
 
-Calls::Waiting& Calls::open_batch(Kind kind, std::size_t bytes) {
-  Open& open = open_[std::to_underlying(kind)];
-  if (open.id == 0) {
-    open.id = ++last_id_;
+Calls::Callers& Calls::open_batch(Kind kind, std::size_t bytes) {
+  Waiting*& batch = open_[std::to_underlying(kind)].batch;
+  if (batch == nullptr) {
     const bool is_read = kind == Kind::linearizable || kind == Kind::local;
-    waiting_[open.id] = {.kind = kind,
-                         .replies = is_read ? nullptr : std::make_shared<Replies>(),
-                         .queries = is_read ? std::make_shared<Queries>() : nullptr,
-                         .deadline = parts_.clock.now() + config_.timeout};
+    Callers callers{.replies = is_read ? nullptr : std::make_shared<Replies>(),
+                    .queries = is_read ? std::make_shared<Queries>() : nullptr};
+    batch = waiting_.add({.kind = kind}, Instant::max(), std::move(callers)).call;
+    QUORATE_ASSERT(batch != nullptr, "the table has no limits of its own", parts_.group);
     if (!std::exchange(is_closing_scheduled_, true)) {
       parts_.loop.defer(Callback<>::to<&Calls::close_batches>(this));
     }
   }
-  Waiting& batch = open.id == last_id_ ? waiting_.rbegin()->second : waiting_.at(open.id);
-  batch.bytes += bytes;
-  bytes_ += bytes;
-  return batch;
+  waiting_.add_bytes(*batch, bytes);
+  return batch->to;
 }
 
 void Calls::close_batch(Open& open) {
-  if (const std::uint64_t id = std::exchange(open.id, 0); id != 0) {
-    Waiting& batch = waiting_.at(id);
-    batch.is_closed = true;
-    if (batch.replies != nullptr) {
-      batch.request = open.operations.take_buffer();
+  if (Waiting* batch = std::exchange(open.batch, nullptr); batch != nullptr) {
+    batch->is_closed = true;
+    if (batch->to.replies != nullptr) {
+      batch->request = open.operations.take_buffer();
     }
-    send(id, batch);
+    send(*batch);
   }
 }
 
@@ -96,39 +100,47 @@ void Calls::close_batches(std::uint64_t) {
   for (Open& open : open_) {
     close_batch(open);
   }
-  keep_timer();
 }
 
 // ---- attempts -----------------------------------------------------------------------------------------------
 
 bool Calls::is_held(const Waiting& batch, Instant now) const {
-  const Duration waited = config_.timeout - (batch.deadline - now);
-  return must_hold_ && must_hold_() && waited < std::min(2 * parts_.config.election_timeout, config_.timeout / 2);
+  return must_hold_ && must_hold_() &&
+         now - batch.began < std::min(2 * parts_.config.election_timeout, config_.timeout / 2);
 }
 
-/// A write gets no deadline in the engine, because its time-out would not say whether the write has left this member.
-void Calls::send(std::uint64_t id, Waiting& batch) {
-  const auto to = service::AnswerTo::to<&Calls::on_answer>(this, id);
+void Calls::send(Waiting& batch) {
   batch.sent = parts_.clock.now();
   if (batch.kind == Kind::local) {
     parts_.replica->note_local_read();
-    note_queued(id, batch);
+    note_queued(batch);
   } else if (batch.kind == Kind::linearizable) {
-    batch.ticket = engine_.barrier_read(service::RequestEngine::ReadFrom::newest, batch.deadline, to);
+    batch.attempt = engine_.barrier_read(service::RequestEngine::ReadFrom::newest, batch.deadline,
+                                         service::AnswerTo::to<&Calls::on_read_answered>(this, batch.ticket));
   } else if (!is_held(batch, batch.sent)) {
-    batch.ticket = engine_.write(kOperationsKind, batch.request, batch.deadline, to, /*while_behind=*/true);
-    if (const service::Request* request = parts_.requests.find_waiting(batch.ticket); request != nullptr) {
-      parts_.requests.forget_deadline(*request);
+    while (!writes_.empty() && !engine_.is_pending(writes_.front().attempt)) {
+      writes_.pop_front();
     }
+    batch.attempt =
+        engine_.write(kOperationsKind, batch.request, batch.deadline,
+                      service::AnswerTo::to<&Calls::on_write_answered>(this, batch.ticket), /*while_behind=*/true);
+    writes_.push_back({batch.attempt, batch.ticket});
   }
 }
 
-/// A write is answered here only if the engine has refused it. The timer tries again after each failure.
-void Calls::on_answer(std::uint64_t id, const service::Answer& answer) {
-  Waiting& batch = waiting_.at(id);
-  batch.ticket = 0;
+/// The next sweep tries again after a failure.
+void Calls::on_read_answered(std::uint64_t ticket, const service::Answer& answer) {
+  Waiting& batch = waiting_.at(ticket);
+  batch.attempt = 0;
   if (answer.outcome == service::Outcome::ok) {
-    note_queued(id, batch);
+    note_queued(batch);
+  }
+}
+
+/// on_committed() has handled a success already.
+void Calls::on_write_answered(std::uint64_t ticket, const service::Answer& answer) {
+  if (answer.outcome != service::Outcome::ok) {
+    end_attempt(waiting_.at(ticket), answer.may_be_appended);
   }
 }
 
@@ -137,127 +149,102 @@ std::shared_ptr<Replies> Calls::on_committed(const state::RequestOrigin& origin)
   if (request == nullptr) {
     return nullptr;
   }
-  const std::uint64_t id = std::exchange(request->to, {}).token();
   engine_.complete(*request, {});
-  if (id == 0) {
+  const auto write = std::ranges::lower_bound(writes_, origin.number, {}, &Write::attempt);
+  if (write == writes_.end() || write->attempt != origin.number) {
     return nullptr;  // a write of the service itself
   }
-  Waiting& batch = waiting_.at(id);
-  batch.ticket = 0;
+  Waiting& batch = waiting_.at(write->batch);
+  batch.attempt = 0;
   batch.may_be_logged = true;
   batch.request = {};
-  note_queued(id, batch);
-  return batch.replies;
+  note_queued(batch);
+  return batch.to.replies;
 }
 
-void Calls::note_queued(std::uint64_t id, Waiting& batch) {
+void Calls::note_queued(Waiting& batch) {
   batch.is_queued = true;
-  queued_.push_back(id);
-  if (batch.queries != nullptr) {
-    run_queries_(batch.queries);
+  queued_.push_back(batch.ticket);
+  if (batch.to.queries != nullptr) {
+    run_queries_(batch.to.queries);
   }
 }
 
-void Calls::abandon(Waiting& batch) {
-  if (const service::Ticket ticket = std::exchange(batch.ticket, 0); ticket != 0) {
-    const service::Request* request = parts_.requests.find_waiting(ticket);
-    batch.may_be_logged |= batch.replies != nullptr && request != nullptr &&
-                           request->stage != service::Stage::waiting &&
-                           !QUORATE_INJECTED_BUG(library_unknown_is_not_done);
-    engine_.abandon(ticket);
-  }
+void Calls::end_attempt(Waiting& batch, bool may_be_appended) {
+  batch.attempt = 0;
+  batch.may_be_logged |= may_be_appended && !QUORATE_INJECTED_BUG(library_unknown_is_not_done);
 }
 
-/// True if the attempt may have been lost with a leader, a link or a snapshot. It is not lost while this member still
-/// leads, and it may be among the committed entries that wait for the machine.
-bool Calls::must_repeat(const Waiting& batch, Instant now) const {
+/// True if the batch has no attempt, or if its attempt may have been lost with a leader, a link or a snapshot. The
+/// attempt may also be among the committed entries that wait for the machine.
+bool Calls::must_send_again(const Waiting& batch, Instant now) const {
+  if (batch.attempt == 0) {
+    return batch.is_closed && !batch.is_queued && (batch.kind == Kind::repeatable || !batch.may_be_logged);
+  }
   if (batch.kind != Kind::repeatable || now - batch.sent < parts_.config.election_timeout) {
     return false;
   }
-  const service::Request* request = parts_.requests.find(batch.ticket);
-  const bool is_safe = request == nullptr || request->stage == service::Stage::waiting ||
-                       (request->stage == service::Stage::proposed && parts_.leadership.is_leader());
   const bool has_backlog = parts_.replica->applied() < parts_.replica->committed();
-  return !is_safe && (!has_backlog || now - batch.sent >= config_.timeout / 2);
+  return engine_.may_be_lost(batch.attempt) && (!has_backlog || now - batch.sent >= config_.timeout / 2);
+}
+
+void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) {
+  if (batch.to.is_finished()) {
+    waiting_.erase(batch.ticket);
+  } else if (status == service::CallStatus::timed_out) {
+    const std::string_view reason = batch.is_queued                  ? ": its machine is busy"
+                                    : parts_.leadership.has_leader() ? ""
+                                                                     : ": it has no leader";
+    fail(batch, v1::ErrorCode::not_done,
+         "no result from " + group_text(parts_.group) + " within " +
+             std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms" + std::string(reason));
+  } else if (must_send_again(batch, parts_.clock.now())) {
+    end_attempt(batch, engine_.abandon(batch.attempt));
+    send(batch);
+  }
 }
 
 // ---- ends ---------------------------------------------------------------------------------------------------
 
-/// The batch is forgotten first, because a callback may make new calls.
-void Calls::fail(std::uint64_t id, v1::ErrorCode code_without_effect, const std::string& why) {
-  auto found = waiting_.extract(id);
-  if (found.empty()) {
-    return;
-  }
-  Waiting& batch = found.mapped();
+void Calls::fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& why) {
   if (!batch.is_closed) {
     open_[std::to_underlying(batch.kind)] = {};
   }
-  abandon(batch);
-  bytes_ -= batch.bytes;
-  const v1::Error error = batch.may_be_logged ? v1::Error{v1::ErrorCode::unknown, why + "; the command may be applied"}
-                                              : v1::Error{code_without_effect, why + "; the call had no effect"};
-  if (batch.replies != nullptr) {
-    for (Done<std::string>& done : batch.replies->take_rest()) {
+  end_attempt(batch, engine_.abandon(batch.attempt));
+  waiting_.pass(batch.ticket, batch.may_be_logged
+                                  ? v1::Error{v1::ErrorCode::unknown, why + "; the command may be applied"}
+                                  : v1::Error{code_without_effect, why + "; the call had no effect"});
+}
+
+void Calls::Callers::operator()(const v1::Error& error) const {
+  if (replies != nullptr) {
+    for (Done<std::string>& done : replies->take_rest()) {
       done(error);
     }
   } else {
-    for (const auto& query : batch.queries->take_rest()) {
+    for (const auto& query : queries->take_rest()) {
       query->fail(error);
     }
   }
 }
 
 void Calls::fail_all(const std::string& why) {
-  while (!waiting_.empty()) {
-    fail(waiting_.begin()->first, v1::ErrorCode::stopped, why);
-  }
+  waiting_.for_each([&](Waiting& batch) { fail(batch, v1::ErrorCode::stopped, why); });
   queued_.clear();
 }
 
 bool Calls::is_empty() const {
-  return std::ranges::all_of(waiting_, [](const auto& one) { return one.second.is_finished(); });
+  return !waiting_.any_of([](const Waiting& batch) { return !batch.to.is_finished(); });
 }
 
 /// The machine's thread does not report its results to the loop, which saves a thread switch for each batch.
 void Calls::forget_finished() {
   for (; !queued_.empty(); queued_.pop_front()) {
-    if (const auto found = waiting_.find(queued_.front()); found != waiting_.end()) {
-      if (!found->second.is_finished()) {
-        return;
-      }
-      bytes_ -= found->second.bytes;
-      waiting_.erase(found);
+    if (const Waiting* batch = waiting_.find(queued_.front()); batch != nullptr && !batch->to.is_finished()) {
+      return;
     }
+    waiting_.erase(queued_.front());
   }
-}
-
-void Calls::keep_timer() {
-  if (timer_ == 0 && !waiting_.empty()) {
-    const Duration tick = std::min(config_.timeout, parts_.config.election_timeout) / kTicksPerTimeout;
-    timer_ = parts_.loop.arm(parts_.clock.now() + tick, Callback<>::to<&Calls::on_timer>(this));
-  }
-}
-
-void Calls::on_timer(std::uint64_t) {
-  timer_ = 0;
-  forget_finished();
-  const Instant now = parts_.clock.now();
-  while (!waiting_.empty() && waiting_.begin()->second.deadline <= now) {
-    const std::string_view reason = waiting_.begin()->second.is_queued ? ": its machine is busy"
-                                    : parts_.leadership.has_leader()   ? ""
-                                                                       : ": it has no leader";
-    fail(waiting_.begin()->first, v1::ErrorCode::not_done,
-         "no result from " + group_text(parts_.group) + " within " +
-             std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms" + std::string(reason));
-  }
-  for (auto& [id, batch] : waiting_) {
-    if (batch.is_closed && !batch.is_queued && (batch.ticket == 0 || must_repeat(batch, now))) {
-      abandon(batch);
-      send(id, batch);
-    }
-  }
-  keep_timer();
 }
 
 }  // namespace quorate::library

@@ -13,7 +13,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 
@@ -21,6 +20,7 @@
 #include "library/service/batch.h"
 #include "library/service/entry.h"
 #include "library/service/group_config.h"
+#include "service/pending_calls.h"
 #include "service/request_engine.h"
 
 namespace quorate::library {
@@ -30,9 +30,6 @@ class Calls {
   /// `run_queries` puts reads into the machine's queue, after all entries that are there.
   Calls(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine,
         std::function<void(std::shared_ptr<Queries>)> run_queries);
-  ~Calls() { parts_.loop.cancel(timer_); }
-  Calls(const Calls&) = delete;
-  Calls& operator=(const Calls&) = delete;
 
   void submit(const Operation& operation, Done<std::string> done);
   void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable);
@@ -40,7 +37,7 @@ class Calls {
   void hold_commands_while(std::function<bool()> is_so) { must_hold_ = std::move(is_so); }
   /// This entry goes into the machine's queue. Returns the calls that wait for it; null: none.
   [[nodiscard]] std::shared_ptr<Replies> on_committed(const state::RequestOrigin& origin);
-  /// Ends all calls, because the group or the node has stopped.
+  /// Ends all calls, because the group or the node has stopped. Their callbacks must not reach submit() or query().
   void fail_all(const std::string& why);
   [[nodiscard]] bool is_empty() const;
 
@@ -48,57 +45,63 @@ class Calls {
   enum class Kind : std::uint8_t { plain, repeatable, linearizable, local };
   static constexpr std::size_t kKinds = 4;
 
-  struct Waiting {
-    Kind kind = Kind::plain;
+  /// The calls of one batch. As its completion callback, it fails the calls that the machine has not answered.
+  struct Callers {
     std::shared_ptr<Replies> replies{};  ///< either this or `queries`
     std::shared_ptr<Queries> queries{};
-    Instant deadline{};
-    std::size_t bytes = 0;
-    Buffer request{};            ///< the operations, once the batch is closed
-    service::Ticket ticket = 0;  ///< of the present attempt; 0: there is none
-    Instant sent{};
-    bool is_closed = false;
-    bool is_queued = false;      ///< it is in the machine's queue
-    bool may_be_logged = false;  ///< by an attempt that has no ticket any more
 
+    explicit operator bool() const { return replies != nullptr || queries != nullptr; }
+    void operator()(const v1::Error& error) const;
     [[nodiscard]] bool is_finished() const {
       return replies != nullptr ? replies->is_finished() : queries->is_finished();
     }
   };
+  struct State {
+    Kind kind = Kind::plain;
+    Buffer request{};             ///< the operations, once the batch is closed
+    service::Ticket attempt = 0;  ///< the engine's present request; 0: there is none
+    Instant sent{};
+    bool is_closed = false;
+    bool is_queued = false;      ///< it is in the machine's queue
+    bool may_be_logged = false;  ///< by an attempt that has ended
+  };
+  using Table = service::PendingCalls<State, v1::Error, Callers>;
+  using Waiting = Table::Call;
   struct Open {
-    std::uint64_t id = 0;  ///< 0: none
+    Waiting* batch = nullptr;
     codec::Writer operations;
+  };
+  struct Write {
+    service::Ticket attempt = 0;
+    service::Ticket batch = 0;
   };
 
   [[nodiscard]] bool has_room(std::size_t bytes);
   [[nodiscard]] v1::Error no_room() const;
-  [[nodiscard]] Waiting& open_batch(Kind kind, std::size_t bytes);
+  [[nodiscard]] Callers& open_batch(Kind kind, std::size_t bytes);
   void close_batch(Open& open);
   void close_batches(std::uint64_t);
   [[nodiscard]] bool is_held(const Waiting& batch, Instant now) const;
-  void send(std::uint64_t id, Waiting& batch);
-  void on_answer(std::uint64_t id, const service::Answer& answer);
-  void note_queued(std::uint64_t id, Waiting& batch);
-  /// Ends the present attempt.
-  void abandon(Waiting& batch);
-  [[nodiscard]] bool must_repeat(const Waiting& batch, Instant now) const;
-  void fail(std::uint64_t id, v1::ErrorCode code_without_effect, const std::string& why);
+  void send(Waiting& batch);
+  void on_read_answered(std::uint64_t ticket, const service::Answer& answer);
+  void on_write_answered(std::uint64_t ticket, const service::Answer& answer);
+  void note_queued(Waiting& batch);
+  static void end_attempt(Waiting& batch, bool may_be_appended);
+  [[nodiscard]] bool must_send_again(const Waiting& batch, Instant now) const;
+  void fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& why);
   void forget_finished();
-  void keep_timer();
-  void on_timer(std::uint64_t);
+  void on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status);
 
   const GroupConfig& config_;
   service::Parts& parts_;
   service::RequestEngine& engine_;
   const std::function<void(std::shared_ptr<Queries>)> run_queries_;
   std::function<bool()> must_hold_;
-  std::map<std::uint64_t, Waiting> waiting_;  ///< by id, which rises with the deadline
+  Table waiting_;
   Open open_[kKinds];
-  Fifo<std::uint64_t> queued_;  ///< in the machine's order
-  std::uint64_t last_id_ = 0;
-  std::size_t bytes_ = 0;
+  Fifo<Write> writes_;            ///< sorted by attempt; includes every write that the engine still has
+  Fifo<service::Ticket> queued_;  ///< in the machine's order
   bool is_closing_scheduled_ = false;
-  env::TimerId timer_ = 0;
 };
 
 }  // namespace quorate::library

@@ -72,7 +72,6 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
 
  private:
   // service::ServiceState
-  void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
   bool answer_member(service::Request& question) override {
     leading_.answer(question);
     return true;
@@ -111,9 +110,8 @@ void GroupServiceImpl::on_group_changed() {
 
 void GroupServiceImpl::shut_down() {
   if (!std::exchange(is_shut_down_, true)) {
-    const v1::Error why{v1::ErrorCode::stopped, "the node has stopped"};
-    leading_.shut_down(why);
-    feeder_.shut_down(why);
+    leading_.shut_down();
+    feeder_.shut_down({v1::ErrorCode::stopped, "the node has stopped"});
     engine_.shut_down();
   }
 }

@@ -16,9 +16,19 @@ constexpr int kLooksPerElection = 10;
 
 }  // namespace
 
+Leading::Leading(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine, const Feeder& feeder)
+    : config_(config),
+      parts_(parts),
+      engine_(engine),
+      feeder_(feeder),
+      transfers_({.clock = parts.clock,
+                  .loop = parts.loop,
+                  .timeout = config.timeout,
+                  .sweep_interval = parts.config.election_timeout / kLooksPerElection},
+                 Transfers::OnSweep::to<&Leading::advance>(this)) {}
+
 void Leading::transfer(NodeId to, Done<void> done) {
-  const Instant now = parts_.clock.now();
-  transfers_.push_back({.to = to, .deadline = now + config_.timeout, .next_attempt = now, .done = std::move(done)});
+  transfers_.add({.target = to}, Instant::max(), std::move(done));
   on_changed();
 }
 
@@ -28,15 +38,14 @@ bool Leading::must_survey() const {
 
 /// Acts in the next loop iteration, because the core may be running now.
 void Leading::on_changed() {
-  if (!is_stopped_ && (!transfers_.empty() || must_survey())) {
-    parts_.loop.cancel(timer_);
-    timer_ = parts_.loop.arm(parts_.clock.now(), Callback<>::to<&Leading::on_timer>(this));
+  if (!is_stopped_ && must_survey()) {
+    survey_timer_.arm(parts_.clock.now());
   }
+  transfers_.sweep_at(parts_.clock.now());
 }
 
-void Leading::on_timer(std::uint64_t) {
+void Leading::survey(std::uint64_t) {
   const Instant now = parts_.clock.now();
-  timer_ = 0;
   if (must_survey() && now >= next_survey_) {
     next_survey_ = now + parts_.config.election_timeout / 2;
     versions_.clear();
@@ -46,46 +55,41 @@ void Leading::on_timer(std::uint64_t) {
     }
     raise_version();
   }
-  advance_transfers();
-  if (timer_ == 0 && !is_stopped_ && (!transfers_.empty() || must_survey())) {
-    const Instant due = transfers_.empty() ? next_survey_ : now + parts_.config.election_timeout / kLooksPerElection;
-    timer_ = parts_.loop.arm(due, Callback<>::to<&Leading::on_timer>(this));
+  if (must_survey()) {
+    survey_timer_.arm_no_later_than(next_survey_);
   }
 }
 
-void Leading::advance_transfers() {
+void Leading::advance(std::uint64_t, Transfers::Call& transfer, service::CallStatus status) {
   const Instant now = parts_.clock.now();
   const NodeId leader = parts_.leadership.leader();
-  const std::string group = group_text(parts_.group);
-  for (Transfer& transfer : std::exchange(transfers_, {})) {
-    if (leader == transfer.to) {
-      transfer.done({});
-    } else if (!transfer.was_asked && !leader.is_none() && !parts_.replica->status().membership.is_voter(transfer.to)) {
-      transfer.done(v1::Error{v1::ErrorCode::refused, "that member is not a voter of " + group});
-    } else if (now >= transfer.deadline) {
-      transfer.done(v1::Error{transfer.was_asked ? v1::ErrorCode::unknown : v1::ErrorCode::not_done,
-                              "that member did not become the leader of " + group + " within " +
-                                  std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms"});
-    } else {
-      // The leader takes no commands during an attempt, which lasts one election time-out. So leave as much between
-      // two.
-      if (now >= transfer.next_attempt && !leader.is_none() &&
-          (leader == parts_.self || parts_.forwarder->can_send(leader))) {
-        transfer.was_asked = true;
-        transfer.next_attempt = now + 2 * parts_.config.election_timeout;
-        leader == parts_.self ? parts_.replica->transfer_leadership(transfer.to) : ask(leader, transfer.to);
-      }
-      transfers_.push_back(std::move(transfer));
-    }
+  const auto fail_with = [&](v1::ErrorCode code_without_effect, std::string why) {
+    transfers_.pass(transfer.ticket,
+                    v1::Error{transfer.was_asked ? v1::ErrorCode::unknown : code_without_effect, std::move(why)});
+  };
+  if (status == service::CallStatus::stopped) {
+    fail_with(v1::ErrorCode::stopped, "the node has stopped");
+  } else if (leader == transfer.target) {
+    transfers_.pass(transfer.ticket, {});
+  } else if (!transfer.was_asked && !leader.is_none() &&
+             !parts_.replica->status().membership.is_voter(transfer.target)) {
+    fail_with(v1::ErrorCode::refused, "that member is not a voter of " + group_text(parts_.group));
+  } else if (status == service::CallStatus::timed_out) {
+    fail_with(v1::ErrorCode::not_done, "that member did not become the leader of " + group_text(parts_.group) +
+                                           " within " + std::to_string(config_.timeout / std::chrono::milliseconds(1)) +
+                                           " ms");
+  } else if (now >= transfer.next_attempt && !leader.is_none() && (leader == parts_.self || engine_.can_ask(leader))) {
+    // The leader takes no commands during an attempt, which lasts one election time-out. So leave as much between two.
+    transfer.was_asked = true;
+    transfer.next_attempt = now + 2 * parts_.config.election_timeout;
+    leader == parts_.self ? parts_.replica->transfer_leadership(transfer.target) : ask(leader, transfer.target);
   }
 }
 
-void Leading::shut_down(const v1::Error& why) {
+void Leading::shut_down() {
   is_stopped_ = true;
-  parts_.loop.cancel(std::exchange(timer_, 0));
-  for (Transfer& transfer : std::exchange(transfers_, {})) {
-    transfer.done(v1::Error{transfer.was_asked ? v1::ErrorCode::unknown : why.code, why.text});
-  }
+  survey_timer_.cancel();
+  transfers_.shut_down();
 }
 
 // ---- questions between members --------------------------------------------------------------------------------

@@ -7,24 +7,21 @@
 //   - A leader whose machine has a higher version than the group asks all members for theirs. When all have a higher
 //     one, it logs the lowest.
 //
-// A timer runs only while one of these is open. Owned by the group's service, on the loop.
+// Timers run only while one of these is open. Owned by the group's service, on the loop.
 
 #include <cstdint>
 #include <map>
-#include <vector>
 
+#include "env/timer.h"
 #include "library/service/feeder.h"
+#include "service/pending_calls.h"
 #include "service/request_engine.h"
 
 namespace quorate::library {
 
 class Leading {
  public:
-  Leading(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine, const Feeder& feeder)
-      : config_(config), parts_(parts), engine_(engine), feeder_(feeder) {}
-  ~Leading() { parts_.loop.cancel(timer_); }
-  Leading(const Leading&) = delete;
-  Leading& operator=(const Leading&) = delete;
+  Leading(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine, const Feeder& feeder);
 
   /// The version of this program's machine.
   void set_version(std::uint32_t version) { version_ = version; }
@@ -34,20 +31,19 @@ class Leading {
   /// See service::ServiceState::answer_member().
   void answer(service::Request& question);
   [[nodiscard]] std::size_t transfers() const { return transfers_.size(); }
-  void shut_down(const v1::Error& why);
+  void shut_down();
 
  private:
   struct Transfer {
-    NodeId to;
-    Instant deadline;
-    Instant next_attempt;
+    NodeId target{};
+    Instant next_attempt{};
     bool was_asked = false;
-    Done<void> done;
   };
+  using Transfers = service::PendingCalls<Transfer, v1::Result<void>, Done<void>>;
 
   [[nodiscard]] bool must_survey() const;
-  void on_timer(std::uint64_t);
-  void advance_transfers();
+  void survey(std::uint64_t);
+  void advance(std::uint64_t, Transfers::Call& transfer, service::CallStatus status);
   void ask(NodeId member, NodeId successor);
   void on_answer(std::uint64_t member, const service::Answer& answer);
   void raise_version();
@@ -57,12 +53,12 @@ class Leading {
   service::RequestEngine& engine_;
   const Feeder& feeder_;
   std::uint32_t version_ = 1;
-  std::vector<Transfer> transfers_;
+  Transfers transfers_;
   std::map<NodeId, std::uint32_t> versions_;  ///< the answers since the last survey; 0: no machine runs there
   Instant next_survey_;
   bool has_acted_ = false;  ///< on the answers of this survey
   bool is_stopped_ = false;
-  env::TimerId timer_ = 0;
+  env::Timer survey_timer_{parts_.loop, Callback<>::to<&Leading::survey>(this)};
 };
 
 }  // namespace quorate::library

@@ -26,21 +26,24 @@ std::string why_not_changed(const service::Answer& answer) {
 
 }  // namespace
 
-MemberChanges::~MemberChanges() {
-  for (const auto& [id, change] : changes_) {
-    node_.surroundings().loop.cancel(change.timer);
-  }
-}
+MemberChanges::MemberChanges(node::Node& node, Duration timeout)
+    : node_(node),
+      changes_({.clock = node.surroundings().clock,
+                .loop = node.surroundings().loop,
+                .timeout = timeout,
+                .sweep_interval = node.options().core.heartbeat_interval,
+                .max_calls = kMostAtOnce},
+               Table::OnSweep::to<&MemberChanges::on_sweep>(this)) {}
 
 void MemberChanges::add(v1::Member member, Done<void> done, NodeId id) {
   if (const Status checked = check_member(member, "member"); !checked) {
     done(public_error(checked.error()));
     return;
   }
-  begin({std::move(member), std::move(done), id});
+  begin({std::move(member), id}, std::move(done));
 }
 
-void MemberChanges::remove(std::string name, Done<void> done) { begin({{std::move(name), ""}, std::move(done)}); }
+void MemberChanges::remove(std::string name, Done<void> done) { begin({{std::move(name), ""}}, std::move(done)); }
 
 void MemberChanges::check_stop(const std::string& name, Done<void> done) {
   const std::map<NodeId, v1::Member> members = committed_members();
@@ -59,45 +62,42 @@ void MemberChanges::check_stop(const std::string& name, Done<void> done) {
   }
 }
 
-void MemberChanges::begin(Change change) {
+void MemberChanges::begin(State state, Done<void> done) {
   if (node_.is_stopping()) {
-    change.done(v1::Error{v1::ErrorCode::stopped, "the node has stopped"});
-  } else if (changes_.size() >= kMostAtOnce) {
-    change.done(v1::Error{v1::ErrorCode::not_done, std::to_string(kMostAtOnce) + " changes of the members wait"});
-  } else {
-    change.deadline = node_.surroundings().clock.now() + timeout_;
-    changes_.emplace(++last_id_, std::move(change));
-    attempt(last_id_);
+    done(v1::Error{v1::ErrorCode::stopped, "the node has stopped"});
+  } else if (Change* change = changes_.add(std::move(state), Instant::max(), std::move(done)).call; change != nullptr) {
+    attempt(*change);
   }
 }
 
-void MemberChanges::attempt(std::uint64_t id) {
-  Change& change = changes_.at(id);
-  change.timer = 0;
-  const auto comes_first = [&own = change.member](const auto& earlier) {
-    const v1::Member& other = earlier.second.member;
-    return other.name == own.name || other.address.empty() != own.address.empty();  // a removal has no address
+void MemberChanges::attempt(Change& change) {
+  const auto comes_first = [&change](const Change& other) {
+    const bool is_other_kind =
+        other.member.address.empty() != change.member.address.empty();  // a removal has no address
+    return other.ticket < change.ticket && (other.member.name == change.member.name || is_other_kind);
   };
-  if (std::any_of(changes_.begin(), changes_.find(id), comes_first)) {
-    try_again(id, "an earlier change of the members has not ended");
+  if (changes_.any_of(comes_first)) {
+    try_again(change, "an earlier change of the members has not ended");
     return;
   }
-  node_.roster().members().confirm(change.deadline, service::AnswerTo::to<&MemberChanges::on_confirmed>(this, id));
+  node_.roster().members().confirm(change.deadline,
+                                   service::AnswerTo::to<&MemberChanges::on_confirmed>(this, change.ticket));
 }
 
-void MemberChanges::on_confirmed(std::uint64_t id, const service::Answer& answer) {
-  if (!changes_.contains(id)) {
+void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Answer& answer) {
+  Change* change = changes_.find(ticket);
+  if (change == nullptr) {
     return;
   }
   const service::ClusterMembers& members = node_.roster().members();
   if (answer.outcome != service::Outcome::ok) {
-    try_again(id, why_not_changed(answer));
+    try_again(*change, why_not_changed(answer));
   } else if (!members.published_name(node_.identity().self)) {  // until then the table may lack the first members
-    try_again(id, "the cluster does not know yet that this member runs");
-  } else if (changes_.at(id).member.address.empty()) {
-    try_to_remove(id);
+    try_again(*change, "the cluster does not know yet that this member runs");
+  } else if (change->member.address.empty()) {
+    try_to_remove(*change);
   } else {
-    try_to_add(id);
+    try_to_add(*change);
   }
 }
 
@@ -111,37 +111,37 @@ std::map<NodeId, v1::Member> MemberChanges::committed_members() const {
   return members;
 }
 
-void MemberChanges::try_to_add(std::uint64_t id) {
-  const v1::Member& wanted = changes_.at(id).member;
+void MemberChanges::try_to_add(Change& change) {
+  const v1::Member& wanted = change.member;
   for (const auto& [node, member] : committed_members()) {
     if (member.name == wanted.name && member.address == wanted.address) {
-      end(id, {});
+      changes_.pass(change.ticket, {});
       return;
     }
     if (member.name == wanted.name || member.address == wanted.address) {
-      end(id, v1::Error{v1::ErrorCode::refused, "the cluster has the member '" + member.name + "' at " +
-                                                    member.address + "; each needs its own name and address"});
+      changes_.pass(change.ticket,
+                    v1::Error{v1::ErrorCode::refused, "the cluster has the member '" + member.name + "' at " +
+                                                          member.address + "; each needs its own name and address"});
       return;
     }
   }
-  ask_leader(id, {.kind = service::MemberChange::Kind::add, .node = changes_.at(id).joining, .urls = urls_of(wanted)});
+  ask_leader(change, {.kind = service::MemberChange::Kind::add, .node = change.joining, .urls = urls_of(wanted)});
 }
 
-void MemberChanges::try_to_remove(std::uint64_t id) {
-  Change& change = changes_.at(id);
+void MemberChanges::try_to_remove(Change& change) {
   const std::map<NodeId, v1::Member> members = committed_members();
   for (const auto& [node, member] : members) {
     change.leaving = change.leaving.is_none() && member.name == change.member.name ? node : change.leaving;
   }
   if (!members.contains(change.leaving) && do_groups_need_former_members()) {
     change.may_have_happened = true;
-    try_again(id, "a group still needs a removed member for its majority");
+    try_again(change, "a group still needs a removed member for its majority");
   } else if (!members.contains(change.leaving)) {
-    end(id, {});
+    changes_.pass(change.ticket, {});
   } else if (members.size() == 1) {
-    end(id, v1::Error{v1::ErrorCode::refused, "'" + change.member.name + "' is the last member"});
+    changes_.pass(change.ticket, v1::Error{v1::ErrorCode::refused, "'" + change.member.name + "' is the last member"});
   } else {
-    ask_leader(id, {.kind = service::MemberChange::Kind::remove, .node = change.leaving});
+    ask_leader(change, {.kind = service::MemberChange::Kind::remove, .node = change.leaving});
   }
 }
 
@@ -155,24 +155,25 @@ bool MemberChanges::do_groups_need_former_members() const {
   });
 }
 
-void MemberChanges::ask_leader(std::uint64_t id, service::MemberChange wanted) {
-  Change& change = changes_.at(id);
+void MemberChanges::ask_leader(Change& change, service::MemberChange wanted) {
   change.is_with_leader = true;
   node_.roster().members().change(std::move(wanted), change.deadline,
-                                  service::AnswerTo::to<&MemberChanges::on_answer>(this, id));
+                                  service::AnswerTo::to<&MemberChanges::on_answer>(this, change.ticket));
 }
 
-void MemberChanges::on_answer(std::uint64_t id, const service::Answer& answer) {
+void MemberChanges::on_answer(std::uint64_t ticket, const service::Answer& answer) {
   using service::Outcome;
-  if (!changes_.contains(id)) {
+  if (changes_.find(ticket) == nullptr) {
     return;
   }
-  changes_.at(id).is_with_leader = false;
+  Change& change = changes_.at(ticket);
+  change.is_with_leader = false;
   switch (answer.outcome) {
-    case Outcome::ok: end(id, {}); return;
+    case Outcome::ok: changes_.pass(change.ticket, {}); return;
     case Outcome::too_many_members:
-      end(id, v1::Error{v1::ErrorCode::refused,
-                        "a cluster has at most " + std::to_string(consensus::kMaxMembers) + " members"});
+      changes_.pass(change.ticket,
+                    v1::Error{v1::ErrorCode::refused,
+                              "a cluster has at most " + std::to_string(consensus::kMaxMembers) + " members"});
       return;
     case Outcome::no_leader:
     case Outcome::catching_up:
@@ -182,42 +183,42 @@ void MemberChanges::on_answer(std::uint64_t id, const service::Answer& answer) {
     case Outcome::not_enough_started:
     case Outcome::unhealthy_cluster:
     case Outcome::member_is_needed: break;
-    default: changes_.at(id).may_have_happened = true;
+    default: change.may_have_happened = true;
   }
-  try_again(id, why_not_changed(answer));
+  try_again(change, why_not_changed(answer));
 }
 
-void MemberChanges::try_again(std::uint64_t id, const std::string& why) {
-  Change& change = changes_.at(id);
-  const node::Surroundings& around = node_.surroundings();
-  const Instant next = around.clock.now() + node_.options().core.heartbeat_interval;
-  if (next < change.deadline) {
-    change.timer = around.loop.arm(next, Callback<>::to<&MemberChanges::attempt>(this, id));
-    return;
+void MemberChanges::try_again(Change& change, const std::string& why) {
+  change.is_paused = node_.surroundings().clock.now() + node_.options().core.heartbeat_interval < change.deadline;
+  if (!change.is_paused) {
+    changes_.pass(change.ticket,
+                  v1::Error{change.may_have_happened ? v1::ErrorCode::unknown : v1::ErrorCode::not_done,
+                            "the change of member '" + change.member.name + "' has not ended in time: " + why});
   }
-  end(id, v1::Error{change.may_have_happened ? v1::ErrorCode::unknown : v1::ErrorCode::not_done,
-                    "the change of member '" + change.member.name + "' has not ended in time: " + why});
 }
 
-void MemberChanges::end(std::uint64_t id, v1::Result<void> result) {
-  Change change = std::move(changes_.extract(id).mapped());
-  node_.surroundings().loop.cancel(change.timer);
-  change.done(std::move(result));
+/// A change does not time out here. Its attempt ends by the same deadline, and try_again() then has the reason.
+void MemberChanges::on_sweep(std::uint64_t, Change& change, service::CallStatus status) {
+  if (status == service::CallStatus::rejected) {
+    changes_.pass(change.ticket,
+                  v1::Error{v1::ErrorCode::not_done, std::to_string(kMostAtOnce) + " changes of the members wait"});
+  } else if (status == service::CallStatus::stopped) {
+    const bool is_done =
+        is_removed_ && change.member.address.empty() && change.member.name == node_.options().published.name;
+    const bool is_unknown = change.is_with_leader || change.may_have_happened;
+    const v1::Error stopped{is_unknown ? v1::ErrorCode::unknown : v1::ErrorCode::stopped, "the node has stopped"};
+    changes_.pass(change.ticket, is_done ? v1::Result<void>() : stopped);
+  } else if (std::exchange(change.is_paused, false)) {
+    attempt(change);
+  }
 }
 
 void MemberChanges::shut_down(bool is_removed) {
   for (auto& [id, done] : std::exchange(stop_checks_, {})) {
     done(v1::Error{v1::ErrorCode::stopped, "the node has stopped"});
   }
-  while (!changes_.empty()) {
-    const auto& [id, change] = *changes_.begin();
-    const bool is_unknown = change.is_with_leader || change.may_have_happened;
-    if (is_removed && change.member.address.empty() && change.member.name == node_.options().published.name) {
-      end(id, {});
-    } else {
-      end(id, v1::Error{is_unknown ? v1::ErrorCode::unknown : v1::ErrorCode::stopped, "the node has stopped"});
-    }
-  }
+  is_removed_ = is_removed;
+  changes_.shut_down();
 }
 
 }  // namespace quorate::library

@@ -17,6 +17,7 @@
 #include "library/service/group_service.h"
 #include "node/node.h"
 #include "quorate/options.h"
+#include "service/pending_calls.h"
 
 namespace quorate::library {
 
@@ -24,10 +25,7 @@ class MemberChanges {
  public:
   static constexpr std::size_t kMostAtOnce = 256;
 
-  MemberChanges(node::Node& node, Duration timeout) : node_(node), timeout_(timeout) {}
-  ~MemberChanges();
-  MemberChanges(const MemberChanges&) = delete;
-  MemberChanges& operator=(const MemberChanges&) = delete;
+  MemberChanges(node::Node& node, Duration timeout);
 
   /// `id`: none lets the cluster choose one.
   void add(v1::Member member, Done<void> done, NodeId id = {});
@@ -38,35 +36,35 @@ class MemberChanges {
   void shut_down(bool is_removed);
 
  private:
-  struct Change {
+  struct State {
     v1::Member member;  ///< without an address: a removal
-    Done<void> done;
     NodeId joining{};
-    Instant deadline{};
     NodeId leaving{};
+    bool is_paused = false;  ///< the next sweep makes another attempt
     bool is_with_leader = false;
     bool may_have_happened = false;  ///< an earlier attempt had no answer
-    env::TimerId timer = 0;
   };
+  using Table = service::PendingCalls<State, v1::Result<void>, Done<void>>;
+  using Change = Table::Call;
 
-  void begin(Change change);
-  void attempt(std::uint64_t id);
-  void on_confirmed(std::uint64_t id, const service::Answer& answer);
-  void try_to_add(std::uint64_t id);
-  void try_to_remove(std::uint64_t id);
-  void ask_leader(std::uint64_t id, service::MemberChange wanted);
-  void on_answer(std::uint64_t id, const service::Answer& answer);
-  void try_again(std::uint64_t id, const std::string& why);
-  void end(std::uint64_t id, v1::Result<void> result);
+  void begin(State state, Done<void> done);
+  void attempt(Change& change);
+  void on_confirmed(std::uint64_t ticket, const service::Answer& answer);
+  void try_to_add(Change& change);
+  void try_to_remove(Change& change);
+  void ask_leader(Change& change, service::MemberChange wanted);
+  void on_answer(std::uint64_t ticket, const service::Answer& answer);
+  void try_again(Change& change, const std::string& why);
+  void on_sweep(std::uint64_t, Change& change, service::CallStatus status);
   /// The members as this node has executed them.
   [[nodiscard]] std::map<NodeId, v1::Member> committed_members() const;
   [[nodiscard]] bool do_groups_need_former_members() const;
 
   node::Node& node_;
-  const Duration timeout_;
-  std::map<std::uint64_t, Change> changes_;
+  Table changes_;
   std::map<std::uint64_t, Done<void>> stop_checks_;
   std::uint64_t last_id_ = 0;
+  bool is_removed_ = false;  ///< see shut_down()
 };
 
 }  // namespace quorate::library

@@ -15,7 +15,14 @@ v1::Error stopped_member_error() { return {v1::ErrorCode::stopped, "the node has
 }  // namespace
 
 MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
-    : node_(node), config_(std::move(config)), hooks_(std::move(hooks)) {}
+    : node_(node),
+      config_(std::move(config)),
+      hooks_(std::move(hooks)),
+      held_({.clock = node.surroundings().clock,
+             .loop = node.surroundings().loop,
+             .timeout = config_.timeout,
+             .sweep_interval = node.options().core.heartbeat_interval},
+            HeldCalls::OnSweep::to<&MemberGroups::release>(this)) {}
 
 // ---- replicas -------------------------------------------------------------------------------------------
 
@@ -56,15 +63,12 @@ std::optional<std::string> MemberGroups::needs(NodeId /*member*/) const {
 }
 
 void MemberGroups::look_after(Duration delay) {
-  const node::Surroundings& around = node_.surroundings();
-  if (!is_stopped_ && (timer_ == 0 || delay == Duration())) {
-    around.loop.cancel(timer_);
-    timer_ = around.loop.arm(around.clock.now() + delay, Callback<>::to<&MemberGroups::look>(this));
+  if (!is_stopped_) {
+    timer_.arm_no_later_than(node_.surroundings().clock.now() + delay);
   }
 }
 
 void MemberGroups::look(std::uint64_t) {
-  timer_ = 0;
   if (const Status started = start_listed(); !started) {
     node_.stop_with(started.error());
     return;
@@ -77,15 +81,7 @@ void MemberGroups::look(std::uint64_t) {
       node_.member_group()->list_group(group_of(number), now + node_.surroundings().election_timeout,
                                        service::AnswerTo::to<&MemberGroups::on_listing_ended>(this, number));
     }
-    if (!group.held.empty()) {
-      release(
-          group, now,
-          v1::Error{v1::ErrorCode::not_done,
-                    "group " + std::to_string(number) + " has not started in time: " +
-                        (group.type ? "its first start needs a majority that accepts this member; see Options::on_log"
-                                    : "its machine loads")});
-    }
-    if (group.type || !group.held.empty()) {
+    if (group.type) {
       look_after(node_.options().core.heartbeat_interval);
     }
   }
@@ -129,12 +125,11 @@ void MemberGroups::on_machine_opened(v1::GroupNumber number, const v1::Result<vo
   if (opened) {
     group.has_machine = true;
     on_changed(number);
-    release(group, Instant::max(), group.service.get());
   } else {
     group.failure = {v1::ErrorCode::stopped, opened.error().text};
     tell_stop(number);
-    release(group, Instant::max(), *group.failure);
   }
+  held_.sweep();
 }
 
 void MemberGroups::tell_stop(v1::GroupNumber number) {
@@ -169,8 +164,7 @@ void MemberGroups::tell_backlogs(std::uint64_t) {
                      {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
     }
   }
-  backlog_timer_ = around.loop.arm(around.clock.now() + kElectionTimeoutsBetweenWarnings * around.election_timeout,
-                                   Callback<>::to<&MemberGroups::tell_backlogs>(this));
+  backlog_timer_.arm(around.clock.now() + kElectionTimeoutsBetweenWarnings * around.election_timeout);
 }
 
 void MemberGroups::on_changed(v1::GroupNumber number) {
@@ -191,21 +185,24 @@ void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<Gr
     call(group.failure.value_or(stopped_member_error()));
   } else if (group.has_machine) {
     call(group.service.get());
-  } else if (held_bytes_ > config_.max_waiting_bytes) {
+  } else if (held_.bytes() > config_.max_waiting_bytes) {
     call(v1::Error{v1::ErrorCode::not_done, "too many calls wait for the start of a group"});
   } else {
-    held_bytes_ += bytes;
-    group.held.push_back({node_.surroundings().clock.now() + config_.timeout, bytes, std::move(call)});
-    look_after(node_.options().core.heartbeat_interval);
+    held_.add({number}, Instant::max(), std::move(call), bytes);
   }
 }
 
-void MemberGroups::release(Group& group, Instant until, const v1::Result<GroupService*>& result) {
-  while (!group.held.empty() && group.held.front().deadline <= until) {
-    HeldCall held = std::move(group.held.front());
-    group.held.pop_front();
-    held_bytes_ -= held.bytes;
-    held.call(result);
+void MemberGroups::release(std::uint64_t, HeldCalls::Call& call, service::CallStatus status) {
+  const Group& group = groups_.at(call.group);
+  if (status == service::CallStatus::stopped || group.failure) {
+    held_.pass(call.ticket, group.failure.value_or(stopped_member_error()));
+  } else if (group.has_machine) {
+    held_.pass(call.ticket, group.service.get());
+  } else if (status == service::CallStatus::timed_out) {
+    const char* why = group.type ? "its first start needs a majority that accepts this member; see Options::on_log"
+                                 : "its machine loads";
+    held_.pass(call.ticket, v1::Error{v1::ErrorCode::not_done,
+                                      "group " + std::to_string(call.group) + " has not started in time: " + why});
   }
 }
 
@@ -216,8 +213,8 @@ bool MemberGroups::is_answering() const {
 
 void MemberGroups::shut_down() {
   close();
+  held_.shut_down();
   for (auto& [number, group] : groups_) {
-    release(group, Instant::max(), stopped_member_error());
     if (group.service != nullptr) {
       group.service->shut_down();
     }
@@ -225,9 +222,9 @@ void MemberGroups::shut_down() {
 }
 
 void MemberGroups::close() {
-  node_.surroundings().loop.cancel(std::exchange(backlog_timer_, 0));
+  backlog_timer_.cancel();
   is_stopped_ = true;
-  node_.surroundings().loop.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
 }
 
 // ---- status ---------------------------------------------------------------------------------------------

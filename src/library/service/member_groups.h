@@ -13,7 +13,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -21,9 +20,11 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "library/service/group_service.h"
 #include "node/node.h"
 #include "quorate/status.h"
+#include "service/pending_calls.h"
 
 namespace quorate::library {
 
@@ -60,10 +61,9 @@ class MemberGroups final : public node::Service {
 
  private:
   struct HeldCall {
-    Instant deadline;
-    std::size_t bytes = 0;
-    Done<GroupService*> call;
+    v1::GroupNumber group = 0;
   };
+  using HeldCalls = service::PendingCalls<HeldCall, v1::Result<GroupService*>, Done<GroupService*>>;
   struct Group {
     std::unique_ptr<GroupService> service;        ///< null: it is not listed yet
     std::optional<v1::detail::MachineType> type;  ///< set while the machine waits for the listing
@@ -73,7 +73,6 @@ class MemberGroups final : public node::Service {
     std::optional<v1::Error> failure;  ///< why the machine could not be opened
     bool has_told_stop = false;
     NodeId told_leader;
-    std::deque<HeldCall> held;
   };
 
   [[nodiscard]] Status start_listed();
@@ -82,8 +81,7 @@ class MemberGroups final : public node::Service {
   void on_listing_ended(std::uint64_t number, const service::Answer& answer);
   void open_machine(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done);
   void on_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened);
-  /// Ends the held calls whose deadline is not after `until`.
-  void release(Group& group, Instant until, const v1::Result<GroupService*>& result);
+  void release(std::uint64_t, HeldCalls::Call& call, service::CallStatus status);
   void on_changed(v1::GroupNumber number);
   void tell_backlogs(std::uint64_t);
   void tell_stop(v1::GroupNumber number);
@@ -93,9 +91,9 @@ class MemberGroups final : public node::Service {
   const Hooks hooks_;
   std::map<v1::GroupNumber, Group> groups_;
   std::size_t replicas_ = 0;
-  std::size_t held_bytes_ = 0;
-  env::TimerId timer_ = 0;
-  env::TimerId backlog_timer_ = 0;
+  HeldCalls held_;
+  env::Timer timer_{node_.surroundings().loop, Callback<>::to<&MemberGroups::look>(this)};
+  env::Timer backlog_timer_{node_.surroundings().loop, Callback<>::to<&MemberGroups::tell_backlogs>(this)};
   bool is_stopped_ = false;
 };
 

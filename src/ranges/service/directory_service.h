@@ -53,12 +53,11 @@ class DirectoryService final : public service::ReplicatedService,
   void attach(group::Replica& replica) override { engine_.attach(replica); }
   service::Ticket change_members(service::MemberChange change, Instant deadline, service::AnswerTo to) override;
   void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
-  [[nodiscard]] std::size_t pending() const override { return parts_.requests.size(); }
+  [[nodiscard]] std::size_t pending() const override { return engine_.pending(); }
   void shut_down() override { engine_.shut_down(); }
 
  private:
   // service::ServiceState
-  void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
   void on_group_changed() override;
 

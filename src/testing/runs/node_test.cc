@@ -41,7 +41,7 @@ class Sum final : public service::ReplicatedService, private service::ServiceSta
     return engine_.change_members(std::move(change), deadline, to);
   }
   void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
-  std::size_t pending() const override { return parts_.requests.size(); }
+  std::size_t pending() const override { return engine_.pending(); }
   void shut_down() override { engine_.shut_down(); }
 
  private:
@@ -55,7 +55,6 @@ class Sum final : public service::ReplicatedService, private service::ServiceSta
     return Buffer::adopt(std::string(state::RecordSpace{parts_.group, generation_}.first().view()) + "sum");
   }
 
-  void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
   std::optional<Version> first_version_of(std::uint8_t, ByteView) const override { return 0; }
 
   Result<LogIndex> recover(Generation generation) override {

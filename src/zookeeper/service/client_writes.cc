@@ -33,9 +33,9 @@ bool ClientWrites::allows_batches() const {
 bool ClientWrites::is_busy() const {
   const Parts& parts = tree_.parts();
   const ZnodeConfig& config = tree_.config();
-  return parts.requests.size() > config.max_pending_requests / 2 ||
+  return tree_.engine().pending() > config.max_pending_requests / 2 ||
          std::cmp_greater(in_log_, config.max_pending_requests / 2) ||
-         parts.requests.bytes() > config.max_pending_bytes / 2 ||
+         tree_.engine().pending_bytes() > config.max_pending_bytes / 2 ||
          parts.replica->committed().value() > parts.replica->applied().value() + config.max_unapplied_entries / 2;
 }
 
@@ -101,7 +101,7 @@ Ticket ClientWrites::send_batch(const Sender& sender, std::span<ClientRequest* c
 }
 
 Ticket ClientWrites::submit(std::uint64_t connection, CommandKind kind, Buffer command) {
-  while (!sent_.empty() && tree_.parts().requests.find(sent_.front().ticket) == nullptr) {
+  while (!sent_.empty() && !tree_.engine().is_pending(sent_.front().ticket)) {
     sent_.pop_front();
   }
   if (kind == CommandKind::write_batch) {

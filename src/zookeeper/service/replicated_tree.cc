@@ -117,7 +117,7 @@ void ReplicatedTree::serve(Request& read) {
 
 void ReplicatedTree::resume_queries() {
   for (const Ticket ticket : std::exchange(paused_queries_, {})) {
-    if (Request* const read = parts_.requests.find_waiting(ticket)) {
+    if (Request* const read = engine_.find_waiting(ticket)) {
       serve(*read);
     }
   }

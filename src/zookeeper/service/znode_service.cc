@@ -40,7 +40,7 @@ class ZnodeServiceImpl final : public ZnodeService, private znode::StoreObserver
     return tree_.engine().change_members(std::move(change), deadline, to);
   }
   void abandon(Ticket ticket) override { tree_.engine().abandon(ticket); }
-  [[nodiscard]] std::size_t pending() const override { return tree_.parts().requests.size(); }
+  [[nodiscard]] std::size_t pending() const override { return tree_.engine().pending(); }
   void shut_down() override;
 
   // ZnodeService
