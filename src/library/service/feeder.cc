@@ -1,6 +1,5 @@
 #include "library/service/feeder.h"
 
-#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -21,7 +20,6 @@ Feeder::Feeder(const service::GroupContext& context, const GroupConfig& config, 
                Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed)
     : group_(context.group),
       config_(config),
-      clock_(context.clock),
       loop_(context.loop),
       records_(context.records),
       threads_(environment.threads),
@@ -31,7 +29,8 @@ Feeder::Feeder(const service::GroupContext& context, const GroupConfig& config, 
       files_(context.group, config.files, environment.files),
       queue_(context.loop, environment.threads, config.applies_on_loop),
       runner_(context.group, files_, environment.threads, queue_.lane(), *this),
-      snapshots_(context, files_, environment.threads, *this) {}
+      snapshots_(context, files_, environment.threads, *this),
+      policy_(config, context.clock, context.loop, Callback<>::to<&Feeder::schedule>(this)) {}
 
 // ---- start and stop -----------------------------------------------------------------------------------------
 
@@ -108,7 +107,7 @@ void Feeder::stop(const v1::Error& why) {
   if (!status_.stopped || opened_) {
     status_.stopped = why;
   }
-  loop_.cancel(std::exchange(commit_timer_, 0));
+  policy_.on_machine_stopped();
   calls_.fail_all(why.text);
   for (std::vector<Wish>* wishes : {&served_, &wishes_}) {
     for (Wish& wish : std::exchange(*wishes, {})) {
@@ -131,7 +130,7 @@ MachineStatus Feeder::status() const {
 // ---- entries and reads --------------------------------------------------------------------------------------
 
 bool Feeder::takes_entries() const {
-  return is_running() && queued_bytes_ < config_.max_queued_bytes && !is_save_due();
+  return is_running() && queued_bytes_ < config_.max_queued_bytes && !policy_.is_due();
 }
 
 state::Execution Feeder::apply(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) {
@@ -161,22 +160,15 @@ void Feeder::count(std::size_t bytes) {
       });
     });
   }
-  unsaved_bytes_ += bytes;
-  if (unsaved_bytes_ >= std::max(config_.save_after_bytes, status_.saved_bytes)) {
-    wants_save_ = true;
-    schedule();
-  }
-  if (is_on_disk_ && commit_timer_ == 0) {
-    commit_timer_ = loop_.arm(clock_.now() + config_.commit_interval, Callback<>::to<&Feeder::on_commit_timer>(this));
-  }
+  policy_.on_entry(bytes, status_.saved_bytes, is_on_disk_);
 }
 
 void Feeder::run_queries(std::shared_ptr<Queries> queries) {
   queue_.add([this, queries = std::move(queries)] { runner_.read(*queries); });
 }
 
-void Feeder::schedule() {
-  if (is_running() && (resume_ || is_save_due()) && !std::exchange(is_scheduled_, true)) {
+void Feeder::schedule(std::uint64_t) {
+  if (is_running() && (resume_ || policy_.is_due()) && !std::exchange(is_scheduled_, true)) {
     loop_.defer(Callback<>::to<&Feeder::advance>(this));
   }
 }
@@ -186,10 +178,8 @@ void Feeder::advance(std::uint64_t) {
   if (owner_ == nullptr || !is_running()) {
     return;
   }
-  if (is_save_due() && (owner_->writable() >= fed_ || QUORATE_INJECTED_BUG(library_saves_ahead_of_log))) {
-    wants_save_ = false;
-    is_saving_ = true;
-    unsaved_bytes_ = 0;
+  if (policy_.is_due() && (owner_->writable() >= fed_ || QUORATE_INJECTED_BUG(library_saves_ahead_of_log))) {
+    policy_.on_save_started();
     served_ = std::exchange(wishes_, {});
     const bool is_copied = is_on_disk_ && !served_.empty();
     queue_.add([this, index = fed_, copy = is_copied ? files_.copy_directory(++copies_) : std::filesystem::path()] {
@@ -203,26 +193,19 @@ void Feeder::advance(std::uint64_t) {
 
 // ---- saving -------------------------------------------------------------------------------------------------
 
-void Feeder::on_commit_timer(std::uint64_t) {
-  commit_timer_ = 0;
-  wants_save_ = wants_save_ || unsaved_bytes_ > 0;
-  schedule();
-}
-
 void Feeder::save_soon(Wish wish) {
   if (!is_running()) {
     wish(nullptr);
     return;
   }
   wishes_.push_back(std::move(wish));
-  wants_save_ = true;
-  schedule();
+  policy_.request_save();
 }
 
 SavedState Feeder::last_saved() const { return {.name = {generation_, mark_.index}, .is_on_disk = mark_.is_on_disk}; }
 
 void Feeder::on_state_durable(std::shared_ptr<const SavedState> state) {
-  is_saving_ = false;
+  policy_.on_save_finished();
   ++status_.saves;
   status_.saved_bytes = state->size_bytes;
   if (state->name.generation == generation_ && state->name.index > mark_.index && owner_ != nullptr) {
@@ -258,7 +241,7 @@ void Feeder::on_saved(LogIndex index) {
 void Feeder::adopt_restored() {
   std::tie(generation_, mark_) = snapshots_.take_received();
   marked_ = tidied_ = fed_ = mark_.index;
-  unsaved_bytes_ = 0;
+  policy_.on_state_replaced();
   resume_ = {};
   engine_.on_state_replaced();
   if (opened_ || is_running()) {

@@ -1,13 +1,12 @@
 #pragma once
-// The state machine of a user's group, as its replica sees it. It feeds the runner with committed entries, and decides
-// when the runner saves. An entry counts as applied once it is in the machine's queue; reads follow it there.
+// The state machine of a user's group, as its replica sees it. It feeds the runner with committed entries, and with the
+// saves that SnapshotPolicy asks for. An entry counts as applied once it is in the machine's queue; reads follow it.
 //
 //   without machine --open_machine()--> loading --> running --exception, or a failed file--> stopped
 //
 // Invariants:
 //   1. Entries enter the queue only while the machine runs and the queue has room. The others stay in the log.
 //   2. A save enters the queue only when the log is durable up to the last entry there. Until then no entry follows.
-//   3. One save is in progress at a time.
 // Owned by the group's service, on the loop.
 
 #include <cstddef>
@@ -22,6 +21,7 @@
 #include "library/service/group_service.h"
 #include "library/service/machine_queue.h"
 #include "library/service/runner.h"
+#include "library/service/snapshot_policy.h"
 #include "library/service/snapshots.h"
 #include "library/state/mark.h"
 
@@ -32,7 +32,6 @@ class Feeder final : public state::FileMachine, private RunnerEvents, private St
   /// `on_changed` is called when the machine has begun to run, and when it has stopped.
   Feeder(const service::GroupContext& context, const GroupConfig& config, const GroupEnvironment& environment,
          Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed);
-  ~Feeder() override { loop_.cancel(commit_timer_); }
 
   /// True if a machine is being loaded, or was loaded. One that could not be loaded has got no entry.
   [[nodiscard]] bool is_taken() const { return opened_ || status_.is_open; }
@@ -83,24 +82,19 @@ class Feeder final : public state::FileMachine, private RunnerEvents, private St
 
   // StateSource
   [[nodiscard]] SavedState last_saved() const override;
-  [[nodiscard]] bool is_last_saved_old() const override {
-    return is_running() && (is_saving_ || unsaved_bytes_ > config_.save_after_bytes);
-  }
+  [[nodiscard]] bool is_last_saved_old() const override { return is_running() && policy_.is_last_save_old(); }
   void save_soon(Wish wish) override;
 
   void count(std::size_t bytes);
-  [[nodiscard]] bool is_save_due() const { return wants_save_ && !is_saving_; }
   [[nodiscard]] bool takes_entries() const;
   /// Calls advance() at the end of the loop iteration, if anything waits for it.
-  void schedule();
+  void schedule(std::uint64_t = 0);
   void advance(std::uint64_t);
-  void on_commit_timer(std::uint64_t);
   void on_mark_flushed(std::uint64_t, Status);
   void stop(const v1::Error& why);
 
   const GroupId group_;
   const GroupConfig& config_;
-  const env::Clock& clock_;
   env::Loop& loop_;
   env::RecordStore& records_;
   Threads& threads_;
@@ -111,6 +105,7 @@ class Feeder final : public state::FileMachine, private RunnerEvents, private St
   MachineQueue queue_;
   Runner runner_;
   Snapshots snapshots_;
+  SnapshotPolicy policy_;
   state::FileMachineOwner* owner_ = nullptr;
   MachineStatus status_;
   Done<void> opened_;  ///< set while the machine is loaded for the first time
@@ -127,13 +122,9 @@ class Feeder final : public state::FileMachine, private RunnerEvents, private St
 
   std::size_t queued_bytes_ = 0;      ///< at least the bytes in the queue
   std::size_t unreported_bytes_ = 0;  ///< those of them that no report will cover yet
-  std::uint64_t unsaved_bytes_ = 0;
-  bool wants_save_ = false;
-  bool is_saving_ = false;
-  std::vector<Wish> wishes_;  ///< for the next save
-  std::vector<Wish> served_;  ///< by the save in progress
+  std::vector<Wish> wishes_;          ///< for the next save
+  std::vector<Wish> served_;          ///< by the save in progress
   std::uint64_t copies_ = 0;
-  env::TimerId commit_timer_ = 0;
 };
 
 }  // namespace quorate::library
