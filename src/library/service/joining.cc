@@ -27,7 +27,6 @@ Joining::Joining(const v1::Options& options, env::Loop& loop, const env::Clock& 
 }
 
 void Joining::ask(std::uint64_t) {
-  timer_ = 0;
   inquiry_ = std::make_unique<peer::Inquiry>(loop_, clock_, transport_, [this] { on_answers(); });
   inquiry_->join_as(urls_of(self_));
   inquiry_->ask(addresses_, election_timeout_);
@@ -39,7 +38,7 @@ void Joining::on_answers() {
   if (identity || as_founder_ || clock_.now() >= deadline_) {
     done_(std::move(identity));
   } else {
-    timer_ = loop_.arm(clock_.now() + election_timeout_ / 10, Callback<>::to<&Joining::ask>(this));
+    timer_.arm(clock_.now() + election_timeout_ / 10);
   }
 }
 

@@ -14,6 +14,7 @@
 
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 #include "env/transport.h"
 #include "library/service/group_service.h"
 #include "net/peer/inquiry.h"
@@ -28,9 +29,6 @@ class Joining {
   /// that call.
   Joining(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
           Done<node::ClusterIdentity> done);
-  ~Joining() { loop_.cancel(timer_); }
-  Joining(const Joining&) = delete;
-  Joining& operator=(const Joining&) = delete;
 
  private:
   void ask(std::uint64_t);
@@ -47,7 +45,7 @@ class Joining {
   Done<node::ClusterIdentity> done_;
   std::vector<std::string> addresses_;
   std::unique_ptr<peer::Inquiry> inquiry_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{loop_, Callback<>::to<&Joining::ask>(this)};
 };
 
 }  // namespace quorate::library
