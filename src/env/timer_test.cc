@@ -1,11 +1,11 @@
 #include "env/timer.h"
 
-#include <gtest/gtest.h>
-
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <vector>
+
+#include <gtest/gtest.h>
 
 #include "testing/fakes/loop.h"
 
@@ -14,7 +14,7 @@ namespace {
 
 class TimerTest : public ::testing::Test {
  protected:
-  [[nodiscard]] static Instant at(int ms) { return Instant() + std::chrono::milliseconds(ms); }
+  [[nodiscard]] Instant at(int ms) const { return start_ + std::chrono::milliseconds(ms); }
   void on_fired(std::uint64_t) {
     EXPECT_FALSE(timer_->is_armed());
     fired_.push_back(loop_.now());
@@ -25,6 +25,7 @@ class TimerTest : public ::testing::Test {
   }
 
   storage::TestLoop loop_;
+  const Instant start_ = loop_.now();
   std::optional<Timer> timer_{std::in_place, loop_, Callback<>::to<&TimerTest::on_fired>(this)};
   std::vector<Instant> fired_;
 };
