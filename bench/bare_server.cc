@@ -31,7 +31,7 @@
 namespace {
 
 /// A frame of 16 bytes. znode_load reads it as a ReplyHeader without an error, or as a session with a timeout.
-constexpr char kAnswer[] = {0, 0, 0, 16, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0};
+constexpr char kResponse[] = {0, 0, 0, 16, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0};
 
 using Request = std::array<char, 512>;
 
@@ -67,10 +67,10 @@ void watch(int epoll, int socket, std::uint32_t events) {
   checked(::epoll_ctl(epoll, EPOLL_CTL_ADD, socket, &event), "epoll_ctl");
 }
 
-void answer(int socket) {
+void respond(int socket) {
   Request request;
   if (::recv(socket, request.data(), request.size(), 0) <= 0 ||
-      ::send(socket, kAnswer, sizeof kAnswer, MSG_NOSIGNAL) < 0) {
+      ::send(socket, kResponse, sizeof kResponse, MSG_NOSIGNAL) < 0) {
     ::close(socket);
   }
 }
@@ -88,7 +88,7 @@ void answer(int socket) {
         watch(epoll, checked(::accept(listener, nullptr, nullptr), "accept"), EPOLLIN | EPOLLET);
         last_accept = std::chrono::steady_clock::now();
       } else {
-        answer(event.data.fd);
+        respond(event.data.fd);
       }
     }
     if (pause.count() > 0 && std::chrono::steady_clock::now() - last_accept > std::chrono::seconds(1)) {
@@ -169,7 +169,7 @@ int start_follower(int listener, const char* directory) {
           synced_bytes[i] += followers[i].revents != 0 ? receive(followers[i].fd, request) : 0;
         }
       }
-      checked(::send(client, kAnswer, sizeof kAnswer, MSG_NOSIGNAL), "send");
+      checked(::send(client, kResponse, sizeof kResponse, MSG_NOSIGNAL), "send");
     }
     ::close(client);
   }

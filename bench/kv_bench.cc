@@ -70,13 +70,13 @@ class MapRecords final : public env::RecordStore {
   };
 };
 
-class Waiter final : public kv::StoreObserver {
+class Waiter final : public etcd::store::StoreObserver {
  public:
   std::uint64_t replies = 0;
-  [[nodiscard]] bool wants_reply(const kv::RequestOrigin&) const override { return true; }
-  void on_reply(const kv::RequestOrigin&, kv::Reply) override { ++replies; }
-  void on_events(std::int64_t, std::span<const kv::Event>) override {}
-  void on_lease_granted(const kv::LeaseInfo&) override {}
+  [[nodiscard]] bool wants_reply(const etcd::store::RequestOrigin&) const override { return true; }
+  void on_reply(const etcd::store::RequestOrigin&, etcd::store::Reply) override { ++replies; }
+  void on_events(std::int64_t, std::span<const etcd::store::Event>) override {}
+  void on_lease_granted(const etcd::store::LeaseInfo&) override {}
   void on_lease_revoked(std::int64_t) override {}
   void on_compacted(std::int64_t) override {}
   void on_replaced(std::int64_t) override {}
@@ -125,12 +125,12 @@ void report(const char* what, double ns, std::uint64_t operations) {
 }
 
 /// Puts `count` random keys (in batches of 100 for the engine), and measures apply() and collect() separately.
-void put_all(kv::Store& store, MapRecords& records, std::uint64_t count, std::uint64_t seed, const char* what,
+void put_all(etcd::store::Store& store, MapRecords& records, std::uint64_t count, std::uint64_t seed, const char* what,
              bool registry) {
   constexpr std::uint64_t kBatch = 100;
   const std::string value(256, 'v');
   std::vector<Buffer> commands(kBatch);
-  double execute_ns = 0;
+  double apply_ns = 0;
   double collect_ns = 0;
   for (std::uint64_t done = 0; done < count; done += kBatch) {
     for (Buffer& command : commands) {
@@ -138,48 +138,48 @@ void put_all(kv::Store& store, MapRecords& records, std::uint64_t count, std::ui
       const std::string key =
           registry ? "/registry/pods/namespace-" + std::to_string(number % 50) + "/pod-" + std::to_string(number >> 20)
                    : key_of(number);
-      const Buffer put = codec::encode_request(codec::PutRequest{.key = key, .value = value});
-      command = state::encode_command(
-          {.kind = std::to_underlying(kv::CommandKind::put), .request = {NodeId(1), Incarnation(1), 1}}, put.view());
+      const Buffer put = etcd::wire::encode_request(etcd::wire::PutRequest{.key = key, .value = value});
+      command = group::encode_command(
+          {.kind = std::to_underlying(etcd::store::CommandKind::put), .request = {NodeId(1), Incarnation(1), 1}}, put.view());
     }
     const Clock clock;
     for (const Buffer& command : commands) {
-      state::Work work;
+      group::Work work;
       (void)store.apply({store.applied().next(), Term(1)}, command, work, {});
     }
-    execute_ns += clock.ns();
+    apply_ns += clock.ns();
     const Clock collecting;
     env::RecordBatch batch;
     (void)store.collect(store.applied(), batch);
     collect_ns += collecting.ns();
     (void)records.write(std::move(batch));
   }
-  report(what, execute_ns, count);
+  report(what, apply_ns, count);
   report("  collect", collect_ns, count);
 }
 
-void read_all(kv::Store& store, std::uint64_t count, std::uint64_t seed, const char* what) {
+void read_all(etcd::store::Store& store, std::uint64_t count, std::uint64_t seed, const char* what) {
   std::vector<Buffer> requests;
   for (std::uint64_t i = 0; i < 1000; ++i) {
-    requests.push_back(codec::encode_request(codec::RangeRequest{.key = key_of(next_random(seed))}));
+    requests.push_back(etcd::wire::encode_request(etcd::wire::RangeRequest{.key = key_of(next_random(seed))}));
   }
   const Clock clock;
   Never never;
   for (std::uint64_t i = 0; i < count; ++i) {
-    kv::Reply reply;
+    etcd::store::Reply reply;
     (void)store.range(requests[i % requests.size()].view(), reply, Callback<>::to<&Never::ready>(&never));
   }
   report(what, clock.ns(), count);
 }
 
-void count_all(kv::Store& store, std::uint64_t count) {
+void count_all(etcd::store::Store& store, std::uint64_t count) {
   const std::string all("\0", 1);
   const Buffer request =
-      codec::encode_request(codec::RangeRequest{.key = all, .range_end = all, .limit = 10, .keys_only = true});
+      etcd::wire::encode_request(etcd::wire::RangeRequest{.key = all, .range_end = all, .limit = 10, .keys_only = true});
   const Clock clock;
   Never never;
   for (std::uint64_t i = 0; i < count; ++i) {
-    kv::Reply reply;
+    etcd::store::Reply reply;
     (void)store.range(request.view(), reply, Callback<>::to<&Never::ready>(&never));
   }
   report("keys of everything, limit 10, with count", clock.ns(), count);
@@ -192,26 +192,26 @@ int main(int argc, char** argv) {
   Waiter waiter;
   {
     MapRecords records;
-    const auto store = kv::Store::make(GroupId(1), records, {}, waiter);
+    const auto store = etcd::store::Store::make(GroupId(1), records, {}, waiter);
     put_all(*store, records, keys, 1, "put 256 B, new random 8-byte keys", false);
     put_all(*store, records, keys, 1, "put 256 B, the same keys again", false);
     count_all(*store, 200'000);
   }
   {
     MapRecords records;
-    const auto store = kv::Store::make(GroupId(1), records, {}, waiter);
+    const auto store = etcd::store::Store::make(GroupId(1), records, {}, waiter);
     put_all(*store, records, keys, 1, "put 256 B, /registry/... keys", true);
   }
   {
     MapRecords records;
     records.keep = true;
     const std::uint64_t some = keys < 200'000 ? keys : 200'000;
-    auto store = kv::Store::make(GroupId(1), records, {}, waiter);
+    auto store = etcd::store::Store::make(GroupId(1), records, {}, waiter);
     put_all(*store, records, some, 1, "put 256 B, engine keeps them (std::map)", false);
     read_all(*store, some, 1, "get of 1000 keys");
-    store = kv::Store::make(GroupId(1), records, {}, waiter);
+    store = etcd::store::Store::make(GroupId(1), records, {}, waiter);
     const Clock clock;
-    (void)store->recover(state::kFirstGeneration);
+    (void)store->recover(group::kFirstGeneration);
     report("recover", clock.ns(), some);
   }
   return 0;

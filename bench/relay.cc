@@ -22,7 +22,7 @@ namespace {
 
 class Relay {
  public:
-  Relay(env_posix::EventLoop& loop, Duration delay) : loop_(loop), transport_(loop), delay_(delay) {}
+  Relay(posix::EventLoop& loop, Duration delay) : loop_(loop), transport_(loop), delay_(delay) {}
 
   [[nodiscard]] Status add(std::string_view listen, std::string target) {
     listeners_.push_back(std::make_unique<Listener>(*this, std::move(target)));
@@ -110,8 +110,8 @@ class Relay {
     std::erase_if(pairs_, [](const Pair& pair) { return pair.is_over; });
   }
 
-  env_posix::EventLoop& loop_;
-  env_posix::TcpTransport transport_;
+  posix::EventLoop& loop_;
+  posix::TcpTransport transport_;
   Duration delay_;
   std::list<std::unique_ptr<Listener>> listeners_;
   std::list<Pair> pairs_;
@@ -132,7 +132,7 @@ int run(int argc, char** argv) {
     std::fputs("usage: relay MICROSECONDS LISTEN TARGET [LISTEN TARGET]...\n", stderr);
     return 2;
   }
-  Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   if (!loop) {
     std::fprintf(stderr, "relay: %s\n", loop.error().text.c_str());
     return 1;

@@ -47,8 +47,8 @@ constexpr std::chrono::seconds kPingInterval{10};
 constexpr std::size_t kSessionsAtOnce = 100;
 constexpr std::uint64_t kChildrenOfOneNode = 10'000;
 
-[[noreturn]] void fail(const std::string& why) {
-  std::fprintf(stderr, "znode_load: %s\n", why.c_str());
+[[noreturn]] void fail(const std::string& reason) {
+  std::fprintf(stderr, "znode_load: %s\n", reason.c_str());
   std::exit(1);
 }
 
@@ -279,7 +279,7 @@ class Load {
     }
     while (latencies_.size() < options_.operations) {
       for (Connection* connection : wait_sockets(-1)) {
-        take_answers(*connection);
+        take_responses(*connection);
         fill(*connection);
       }
     }
@@ -299,7 +299,7 @@ class Load {
         send(connection, ping);
       }
       for (Connection* connection : wait_sockets(1)) {
-        take_answers(*connection);
+        take_responses(*connection);
       }
     }
   }
@@ -356,7 +356,7 @@ class Load {
   }
 
   /// Reads once, and takes the time of each request that was answered.
-  void take_answers(Connection& connection) {
+  void take_responses(Connection& connection) {
     receive(connection);
     const std::string& received = connection.received;
     const Clock::time_point now = Clock::now();

@@ -15,8 +15,8 @@ endmacro()
 
 # No bundle should take much longer than src/server, or a machine with many cores waits for it.
 if(QUORATE_UNITY)
-  quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/prefix_log consensus/raft
-    consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/machine)
+  quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/replicated_log consensus/raft
+    consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/state_machine)
   quorate_bundle(env/memory net/peer wal group service node/history node/health node)
   quorate_bundle(env/posix net/tls)
   quorate_bundle(library/state library/service)
@@ -26,9 +26,9 @@ if(QUORATE_UNITY)
   # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service)
   quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service register/store register/service)
-  quorate_bundle(ranges/mvcc ranges/store ranges/directory ranges/placement ranges/service ranges/transactions ranges/admin)
+  quorate_bundle(ranges/mvcc ranges/store ranges/range_table ranges/placement ranges/service ranges/transactions ranges/admin)
   quorate_bundle(etcd/api etcd/gateway etcd/http zookeeper/api register/api ranges/tikv)
-  quorate_bundle(server/command_line etcd/files etcd/hosting zookeeper/takeover zookeeper/config zookeeper/files zookeeper/hosting
+  quorate_bundle(server/command_line etcd/files etcd/hosting zookeeper/migration zookeeper/config zookeeper/files zookeeper/hosting
     register/client register/hosting ranges/hosting)
 endif()
 

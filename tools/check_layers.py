@@ -6,6 +6,8 @@ in folders that serve all, and what breaks one of the three rules of the tree:
 2. Inside a product, no folder includes a higher layer. Pure folders include only pure ones.
 3. Folders stay small, and the larger ones have a README.
 
+It also checks that each namespace in src is named after its folder.
+
     tools/check_layers.py [--root DIR]   one line per violation, exit code 1 if there is any
 """
 
@@ -18,6 +20,7 @@ import tomllib
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 TEST_FILE = re.compile(r"_test\.cc$|_for_test\.h$")  # not part of what ships
+NAMESPACE = re.compile(r"^namespace quorate((?:::\w+)*) \{$", re.M)
 SOURCE_FILE = re.compile(r"(?!test_.*\.py$|.*_test\.py$).*\.(h|cc|py)")
 COMMENT = re.compile(r'//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"', re.S)
 
@@ -71,6 +74,7 @@ class Layers:
         self.protocol_name = re.compile("|".join(neutral["names"]) or r"(?!)", re.I)
         self.products = rules.get("products", {"names": [], "layers": [], "pure": []})
         self.limits = rules.get("limits")
+        self.namespaces = rules.get("namespaces")
         self.violations = []
         self.edges = {}
 
@@ -156,6 +160,8 @@ class Layers:
             self.violations.append(f"{relative}: folder {folder} has no entry in tools/layers.toml")
             return
         is_test = bool(TEST_FILE.search(relative.name))
+        if self.namespaces is not None and relative.parts[0] == "src" and not is_test:
+            self.check_namespace(relative, folder, NAMESPACE.findall(path.read_text()))
         for number, line in enumerate(without_comments(path.read_text()).splitlines(), 1):
             where = f"{relative}:{number}"
             include = INCLUDE.match(line)
@@ -167,6 +173,17 @@ class Layers:
                 name = self.pure["names"] and self.pure_name.search(line)
                 if name:
                     self.violations.append(f"{where}: {name.group(1)} in {folder}, which is pure: it comes in through env")
+
+    def check_namespace(self, file, folder, namespaces):
+        """Only the last namespace of a file counts. The earlier ones hold forward declarations."""
+        if not namespaces:
+            return
+        names, path = namespaces[-1].split("::")[1:], file.parent.parts[1:]
+        exceptions = self.namespaces.get(folder, []) + self.namespaces.get(path[0], [])
+        remaining = iter(path)
+        is_path = names and all(name in remaining for name in names) and (names[0] == path[0] or not self.product_of(folder)[0])
+        if not is_path and "::".join(names) not in exceptions:
+            self.violations.append(f"{file}: namespace quorate{namespaces[-1]} is not named after its folder")
 
     def check_names(self, path):
         for number, line in enumerate(path.read_text().splitlines(), 1):

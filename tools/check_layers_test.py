@@ -59,6 +59,12 @@ class CheckLayers(unittest.TestCase):
     def test_rejects_an_edge_that_is_not_listed(self):
         self.one({"src/wire/w.h": '\n#include "log/b.h"\n'}, "src/wire/w.h:2", "wire may not include log")
 
+    def test_rejects_a_namespace_that_is_not_its_folder(self):
+        file = {"src/log/b.h": "namespace quorate::storage {\n"}
+        self.one(file, "quorate::storage is not named after its folder", rules=RULES | {"namespaces": {}})
+        self.assertEqual(violations(file, RULES | {"namespaces": {"log": ["storage"]}}), [])
+        self.assertEqual(violations({"src/log/b.h": "namespace quorate::log {\n"}, RULES | {"namespaces": {}}), [])
+
     def test_rejects_a_cycle(self):
         found = violations({"src/base/up.h": '#include "log/b.h"\n'})
         self.assertEqual(len(found), 2, found)

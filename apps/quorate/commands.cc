@@ -18,7 +18,7 @@
 #include "data/snapshot_command.h"
 #include "dev/command.h"
 #include "doctor/command.h"
-#include "page/command.h"
+#include "ui/command.h"
 #include "paxos_command.h"
 #include "products.h"
 #include "range/command.h"
@@ -32,11 +32,11 @@
 namespace quorate {
 namespace {
 
-int list_protocols(std::span<const std::string> words) {
+int list_protocols(std::span<const std::string> args) {
   bool all = false;
   CLI::App app("lists the consensus protocols that serve etcd's API; the first is the default", "quorate protocols");
   app.add_flag("--all", all, "also the one that serves a register");
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
   for (const consensus::Protocol* protocol : all ? protocols::all() : protocols::ordered()) {
@@ -45,16 +45,16 @@ int list_protocols(std::span<const std::string> words) {
   return 0;
 }
 
-int version_command(std::span<const std::string> words) {
+int version_command(std::span<const std::string> args) {
   CLI::App app("prints the version of this program", "quorate version");
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
   print_line(server::version_text());
   return 0;
 }
 
-int completion_command(std::span<const std::string> words) {
+int completion_command(std::span<const std::string> args) {
   std::string shell;
   CLI::App app("prints a script with which a shell completes commands, flags and values", "quorate completion");
   app.add_option("SHELL", shell, "bash, zsh or fish")->required()->check(CLI::IsMember({"bash", "zsh", "fish"}));
@@ -63,24 +63,24 @@ int completion_command(std::span<const std::string> words) {
       "~/.bashrc: `source <(quorate completion bash)`\n"
       "~/.zshrc, after compinit: `source <(quorate completion zsh)`\n"
       "~/.config/fish/config.fish: `quorate completion fish | source`");
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
   print_line(trim(completion_script(shell), "\n"));
   return 0;
 }
 
-int manual_command(std::span<const std::string> words);
+int manual_command(std::span<const std::string> args);
 
 struct MainCommand {
   std::string_view name;
-  int (*run)(std::span<const std::string> words);  ///< null: the simulator's program has it
+  int (*run)(std::span<const std::string> args);  ///< null: the simulator's program has it
   const char* summary;
 };
 
 constexpr MainCommand kMainCommands[] = {
     {"dev", dev::dev_main, "three nodes on this machine, ready to try and to break (start here)"},
-    {"serve", [](std::span<const std::string> words) { return serve_command(words, ".quorate"); },
+    {"serve", [](std::span<const std::string> args) { return serve_command(args, ".quorate"); },
      "one member of a cluster; takes etcd's flags or a zoo.cfg"},
     {"status", status_command, "the state of all members, the leader, alarms and disks"},
     {"doctor", doctor_command, "problems of a cluster, or of the data of stopped members, and what to do"},
@@ -121,25 +121,25 @@ Usage usage_of_quorate() {
 }
 
 /// The simulator's commands replace the process that runs them.
-bool succeeds_in_child(const std::vector<std::string>& words) {
+bool succeeds_in_child(const std::vector<std::string>& args) {
   const pid_t child = ::fork();
   if (child == 0) {
-    ::_exit(run_quorate(words));
+    ::_exit(run_quorate(args));
   }
   int status = 0;
   return child > 0 && ::waitpid(child, &status, 0) == child && status == 0;
 }
 
-int manual_command(std::span<const std::string> words) {
+int manual_command(std::span<const std::string> args) {
   std::string folder;
   CLI::App app("writes a manual page for each command; the packages have them already", "quorate manual");
   app.add_option("DIR", folder, "for example ~/.local/share/man/man1")->required();
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
-  const std::string word(kManualWord);
+  const std::string word(kManualCommand);
   // The overview comes first, because each command then replaces its short page by the whole one.
-  const bool is_written = answer_about_usage(usage_of_quorate(), std::vector{word, folder}) == 0 &&
+  const bool is_written = handle_usage_request(usage_of_quorate(), std::vector{word, folder}) == 0 &&
                           std::ranges::all_of(kMainCommands, [&](const MainCommand& command) {
                             return (command.run == nullptr && simulator_program().empty()) ||
                                    succeeds_in_child({std::string(command.name), word, folder});
@@ -160,19 +160,19 @@ bool is_command_of_dev(const std::string& word) {
 }
 
 /// The advice for a command line that begins with a flag.
-std::string advice_for_leading_flag(const std::vector<std::string>& words) {
-  const std::string& flag = words.front();
+std::string hint_for_leading_flag(const std::vector<std::string>& args) {
+  const std::string& flag = args.front();
   if (flag == "-v" || flag == "-V" || flag == "-version") {
     return "unknown flag `" + flag + "`; did you mean --version?";
   }
-  const auto command = std::ranges::find_if(words, find_main_command);
-  return command == words.end()
+  const auto command = std::ranges::find_if(args, find_main_command);
+  return command == args.end()
              ? "`" + flag + "` needs a command before it, such as `serve` to run a member or `status` to ask a cluster"
              : "the command comes before its flags, as in quorate " + *command + " " + flag;
 }
 
-int unknown_command(const std::vector<std::string>& words) {
-  const std::string& word = words.front();
+int unknown_command(const std::vector<std::string>& args) {
+  const std::string& word = args.front();
   std::vector<std::string> names{"help"};
   for (const MainCommand& command : kMainCommands) {
     names.emplace_back(command.name);
@@ -180,7 +180,7 @@ int unknown_command(const std::vector<std::string>& words) {
   const std::string near = nearest_name(word, names);
   std::string text = "unknown command `" + word + "`" + (near.empty() ? "" : "; did you mean `" + near + "`?");
   if (word.starts_with('-')) {
-    text = advice_for_leading_flag(words);
+    text = hint_for_leading_flag(args);
   } else if (const std::string command = serve_command_for_file(word); !command.empty()) {
     text = "unknown command `" + word + "`; to run a member with this file: " + command;
   } else if (is_command_of_dev(word)) {
@@ -194,26 +194,26 @@ int unknown_command(const std::vector<std::string>& words) {
 
 }  // namespace
 
-int run_quorate(std::vector<std::string> words) {
-  if (asks_about_usage(words)) {
-    if (words.size() == 2 || find_main_command(words[1]) == nullptr) {
-      return answer_about_usage(usage_of_quorate(), words);
+int run_quorate(std::vector<std::string> args) {
+  if (is_usage_query(args)) {
+    if (args.size() == 2 || find_main_command(args[1]) == nullptr) {
+      return handle_usage_request(usage_of_quorate(), args);
     }
-    std::swap(words[0], words[1]);  // the command answers itself
+    std::swap(args[0], args[1]);  // the command answers itself
   }
-  if (!words.empty() && words[0] == "help") {
-    words.erase(words.begin());
-    words.emplace_back("--help");
+  if (!args.empty() && args[0] == "help") {
+    args.erase(args.begin());
+    args.emplace_back("--help");
   }
-  if (words.empty() || words[0] == "--help" || words[0] == "-h" || words[0] == "help") {
-    std::fputs(help_text(usage_of_quorate()).c_str(), words.empty() ? stderr : stdout);
-    return words.empty() ? 2 : 0;
+  if (args.empty() || args[0] == "--help" || args[0] == "-h" || args[0] == "help") {
+    std::fputs(help_text(usage_of_quorate()).c_str(), args.empty() ? stderr : stdout);
+    return args.empty() ? 2 : 0;
   }
-  const MainCommand* const command = find_main_command(words[0]);
+  const MainCommand* const command = find_main_command(args[0]);
   if (command == nullptr) {
-    return unknown_command(words);
+    return unknown_command(args);
   }
-  return command->run == nullptr ? run_simulator(words) : command->run(std::span(words).subspan(1));
+  return command->run == nullptr ? run_simulator(args) : command->run(std::span(args).subspan(1));
 }
 
 }  // namespace quorate

@@ -7,6 +7,6 @@
 namespace quorate {
 
 /// Runs the command that the first word names. Returns the exit code.
-[[nodiscard]] int run_quorate(std::vector<std::string> words);
+[[nodiscard]] int run_quorate(std::vector<std::string> args);
 
 }  // namespace quorate

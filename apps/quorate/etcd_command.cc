@@ -30,22 +30,22 @@ int print_version() {
 
 bool is_called_etcd(std::string_view program) { return program.substr(program.rfind('/') + 1) == "etcd"; }
 
-int etcd_command(std::span<const std::string> words) {
-  if (!words.empty() && (words[0] == "gateway" || words[0] == "grpc-proxy")) {
+int etcd_command(std::span<const std::string> args) {
+  if (!args.empty() && (args[0] == "gateway" || args[0] == "grpc-proxy")) {
     std::fprintf(
         stderr,
         "etcd: this program is Quorate, which has no `%s`. etcd's own works in front of Quorate: run this "
         "command with etcd's program, and give it the members' client URLs as --endpoints (docs/etcd/clients.md). "
         "Or let clients use any member's URL.\n",
-        words[0].c_str());
+        args[0].c_str());
     return 1;
   }
-  for (const std::string& word : words) {
+  for (const std::string& word : args) {
     if (word == "--version" || word == "-version" || word == "--version=true") {
       return print_version();
     }
   }
-  return serve_command(words, ".etcd");
+  return serve_command(args, ".etcd");
 }
 
 }  // namespace quorate

@@ -10,6 +10,6 @@ namespace quorate {
 /// True if the program was started as `etcd`, for example through a link.
 [[nodiscard]] bool is_called_etcd(std::string_view program);
 
-[[nodiscard]] int etcd_command(std::span<const std::string> words);
+[[nodiscard]] int etcd_command(std::span<const std::string> args);
 
 }  // namespace quorate

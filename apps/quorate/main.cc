@@ -31,7 +31,7 @@ int main(int argc, char** argv) {
   // Freed pages go back to the system soon, but not at once: large blocks are freed and needed again all the time.
   mi_option_set(mi_option_decommit_delay, 10);  // ms
 #endif
-  const std::vector<std::string> words(argv + 1, argv + argc);
+  const std::vector<std::string> args(argv + 1, argv + argc);
   choose_injected_bug_of_environment();
-  return argc > 0 && quorate::is_called_etcd(argv[0]) ? quorate::etcd_command(words) : quorate::run_quorate(words);
+  return argc > 0 && quorate::is_called_etcd(argv[0]) ? quorate::etcd_command(args) : quorate::run_quorate(args);
 }

@@ -23,15 +23,15 @@ struct RegisterOptions {
   std::string value;
 };
 
-client::RegisterClient client_for(const RegisterOptions& options) {
+write_once::RegisterClient client_for(const RegisterOptions& options) {
   const std::vector<std::string_view> endpoints = split_items(options.endpoints);
-  return client::RegisterClient({endpoints.begin(), endpoints.end()});
+  return write_once::RegisterClient({endpoints.begin(), endpoints.end()});
 }
 
 int propose(const RegisterOptions& options) {
-  const Result<client::Decision> decision = client_for(options).propose(options.key, options.value);
+  const Result<write_once::Decision> decision = client_for(options).propose(options.key, options.value);
   if (!decision) {
-    return complain(kRegisterCommand, decision.error().text);
+    return print_error(kRegisterCommand, decision.error().text);
   }
   print_line(decision->value);
   if (!decision->is_yours) {
@@ -44,10 +44,10 @@ int propose(const RegisterOptions& options) {
 int learn(const RegisterOptions& options) {
   const Result<std::optional<std::string>> value = client_for(options).learn(options.key);
   if (!value) {
-    return complain(kRegisterCommand, value.error().text);
+    return print_error(kRegisterCommand, value.error().text);
   }
   if (!value->has_value()) {
-    return complain(kRegisterCommand, "`" + options.key + "` is not decided");
+    return print_error(kRegisterCommand, "`" + options.key + "` is not decided");
   }
   print_line(**value);
   return 0;

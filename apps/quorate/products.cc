@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "etcd/hosting/product.h"
-#include "page/command.h"
+#include "ui/command.h"
 #include "ranges/hosting/product.h"
 #include "register/hosting/product.h"
 #include "server/command_line/usage.h"
@@ -15,8 +15,8 @@ namespace quorate {
 namespace {
 
 std::string value_of_server_flag(const server::Flag& flag) {
-  if (flag.form != server::FlagForm::text) {
-    return flag.form == server::FlagForm::duration ? "DURATION" : "";
+  if (flag.type != server::FlagType::text) {
+    return flag.type == server::FlagType::duration ? "DURATION" : "";
   }
   return !flag.choices.empty()             ? join(flag.choices, "|")
          : parse_number(flag.default_text) ? "N"
@@ -37,14 +37,14 @@ Usage usage_of_serve(const server::Program& program) {
           "The exit code is 0 after an orderly stop, 1 if the member cannot go on, and 2 for wrong flags.",
       .flags = {{.name = "--config-file",
                  .value = "FILE",
-                 .meaning = "YAML file with flags as keys; all other flags and variables are then ignored"},
-                {.name = "--help-all", .meaning = "every flag with its default"}}};
+                 .description = "YAML file with flags as keys; all other flags and variables are then ignored"},
+                {.name = "--help-all", .description = "every flag with its default"}}};
   server::ServerOptions options;
   for (const server::Flag& flag : server::flags_of_program(program, options)) {
-    if (flag.effect == server::FlagEffect::acts) {
+    if (flag.effect == server::FlagEffect::supported) {
       usage.flags.push_back({.name = "--" + flag.name,
                              .value = value_of_server_flag(flag),
-                             .meaning = flag.meaning,
+                             .description = flag.description,
                              .default_text = flag.default_text,
                              .group = flag.is_common ? "Flags" : "More flags"});
     }
@@ -75,10 +75,10 @@ std::string serve_command_for_file(const std::string& word) {
 }
 
 int serve_command(std::span<const std::string> arguments, std::string_view data_suffix) {
-  const auto etcd = server::make_etcd_product(make_operator_page);
-  const auto zookeeper = server::make_zookeeper_product();
-  const auto ranges = server::make_ranges_products();
-  const auto write_once = server::make_register_product();
+  const auto etcd = etcd::make_etcd_product(make_web_ui);
+  const auto zookeeper = zookeeper::make_zookeeper_product();
+  const auto ranges = ranges::make_ranges_products();
+  const auto write_once = write_once::make_register_product();
   const server::Program program{
       .products = {etcd.get(), zookeeper.get(), ranges.raw.get(), ranges.transactional.get(), write_once.get()},
       .variable_prefix = "ETCD_",
@@ -90,8 +90,8 @@ int serve_command(std::span<const std::string> arguments, std::string_view data_
       .help_foot =
           "\nIn place of a ZooKeeper server: quorate serve --zookeeper-config=zoo.cfg\n"
           "Three nodes on this machine, ready to try: quorate dev\n"};
-  if (asks_about_usage(arguments)) {
-    return answer_about_usage(usage_of_serve(program), arguments);
+  if (is_usage_query(arguments)) {
+    return handle_usage_request(usage_of_serve(program), arguments);
   }
   if (const std::string command = correct_bare_file(arguments); !command.empty()) {
     std::fprintf(stderr, "quorate: a configuration file needs its flag: %s\n", command.c_str());

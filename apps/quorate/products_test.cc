@@ -25,8 +25,8 @@ class ProductsTest : public ::testing::Test {
   }
 
   ServerOptions options_;
-  std::unique_ptr<Product> etcd_ = make_etcd_product();
-  std::unique_ptr<Product> zookeeper_ = make_zookeeper_product();
+  std::unique_ptr<Product> etcd_ = etcd::make_etcd_product();
+  std::unique_ptr<Product> zookeeper_ = zookeeper::make_zookeeper_product();
   Flags flags_ = server_flags(options_);
 };
 
@@ -34,8 +34,8 @@ TEST_F(ProductsTest, EachFlagIsListedOnceWithItsMeaning) {
   std::set<std::string_view> names;
   for (const Flag& flag : flags_) {
     EXPECT_TRUE(names.insert(flag.name).second) << flag.name;
-    EXPECT_FALSE(flag.meaning.empty()) << flag.name;
-    EXPECT_EQ(flag.effect == FlagEffect::acts, flag.set != nullptr) << flag.name;
+    EXPECT_FALSE(flag.description.empty()) << flag.name;
+    EXPECT_EQ(flag.effect == FlagEffect::supported, flag.set != nullptr) << flag.name;
     EXPECT_TRUE(is_default(flag, flag.default_text)) << flag.name;
   }
 }

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "server/command_line/output.h"
-#include "server/command_line/own_program.h"
+#include "server/command_line/executable_path.h"
 
 namespace quorate {
 
@@ -17,25 +17,25 @@ const char* const kNoSimulator =
     "quorate-sim` builds it";
 
 std::string simulator_program() {
-  const std::filesystem::path program = std::filesystem::path(own_program()).replace_filename("quorate-sim");
+  const std::filesystem::path program = std::filesystem::path(executable_path()).replace_filename("quorate-sim");
   std::error_code error;
   return std::filesystem::is_regular_file(program, error) ? program.string() : std::string();
 }
 
-int run_simulator(std::span<const std::string> words) {
-  const std::string command = "quorate " + words.front();
+int run_simulator(std::span<const std::string> args) {
+  const std::string command = "quorate " + args.front();
   std::string program = simulator_program();
   if (program.empty()) {
-    return complain(command, kNoSimulator);
+    return print_error(command, kNoSimulator);
   }
-  std::vector<std::string> copies(words.begin(), words.end());
+  std::vector<std::string> copies(args.begin(), args.end());
   std::vector<char*> arguments{program.data()};
   for (std::string& word : copies) {
     arguments.push_back(word.data());
   }
   arguments.push_back(nullptr);
   ::execv(program.c_str(), arguments.data());
-  return complain(command, program + ": " + std::generic_category().message(errno));
+  return print_error(command, program + ": " + std::generic_category().message(errno));
 }
 
 }  // namespace quorate

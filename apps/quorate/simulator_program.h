@@ -15,6 +15,6 @@ extern const char* const kNoSimulator;
 
 /// Replaces this process by quorate-sim. `words` begin with the command, as in "sim --runs 10". Returns an exit code
 /// only if quorate-sim cannot be started.
-[[nodiscard]] int run_simulator(std::span<const std::string> words);
+[[nodiscard]] int run_simulator(std::span<const std::string> args);
 
 }  // namespace quorate

@@ -18,7 +18,7 @@
 namespace quorate {
 namespace {
 
-int judge(const std::string& path) {
+int check_history_file(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   std::stringstream text;
   text << file.rdbuf();
@@ -39,24 +39,24 @@ int judge(const std::string& path) {
     std::printf("VIOLATION %s\n", wrong.c_str());
     return 1;
   }
-  std::printf("clean: %zu operations, %zu revisions, %zu watches\n", history.operations.size(), history.trail.size(),
+  std::printf("clean: %zu operations, %zu revisions, %zu watches\n", history.operations.size(), history.changelog.size(),
               history.watches.size());
   return 0;
 }
 
 }  // namespace
 
-int check_history_command(std::span<const std::string> words) {
+int check_history_command(std::span<const std::string> args) {
   std::string path;
   CLI::App app(
       "checks a recorded history of what clients saw; the format is "
       "docs/internals/formats/history.md",
       "quorate check-history");
   app.add_option("FILE", path, "the recorded history")->required();
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
-  return judge(path);
+  return check_history_file(path);
 }
 
 }  // namespace quorate

@@ -7,6 +7,6 @@
 namespace quorate {
 
 /// Exit code 0: clean, 1: a violation, 2: the file is unreadable or incomplete.
-int check_history_command(std::span<const std::string> words);
+int check_history_command(std::span<const std::string> args);
 
 }  // namespace quorate

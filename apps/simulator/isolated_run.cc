@@ -21,48 +21,48 @@ constexpr char kScenario = 'S';
 constexpr char kChecker = 'C';
 constexpr char kViolation = 'V';
 
-std::FILE* g_told = nullptr;  // the pipe from the child to the parent
+std::FILE* g_report_pipe = nullptr;  // the pipe from the child to the parent
 
-void tell(char what, std::string_view text) {
+void send_to_parent(char what, std::string_view text) {
   std::string line = what + std::string(text);
   std::ranges::replace(line, '\n', ' ');
-  std::fprintf(g_told, "%s\n", line.c_str());
+  std::fprintf(g_report_pipe, "%s\n", line.c_str());
 }
 
 /// Reports only the place of the assertion, because the values differ from run to run.
 void on_assert_failed(std::string_view report) {
   const std::size_t line = report.find(':', report.find(':') + 1);
-  tell(kChecker, report.substr(0, line));
-  tell(kViolation, report.substr(0, report.find_last_not_of('\n') + 1));
-  std::fflush(g_told);
+  send_to_parent(kChecker, report.substr(0, line));
+  send_to_parent(kViolation, report.substr(0, report.find_last_not_of('\n') + 1));
+  std::fflush(g_report_pipe);
   _exit(0);
 }
 
-void be_child(sim::RunSettings settings, int out, double cpu_limit, const sim::Scenario* words) {
-  g_told = fdopen(out, "w");
+void run_child(sim::RunSettings settings, int out, double cpu_limit, const sim::TimelinePrinter* printer) {
+  g_report_pipe = fdopen(out, "w");
   const int null = open("/dev/null", O_WRONLY);
   dup2(null, STDERR_FILENO);
   const auto seconds = static_cast<rlim_t>(std::ceil(cpu_limit) + 1);
   const rlimit limit{.rlim_cur = seconds, .rlim_max = seconds};
   setrlimit(RLIMIT_CPU, &limit);
   set_assert_hook(&on_assert_failed);
-  settings.on_fault = [](const sim::FaultEvent& event) { tell(kFault, sim::to_text(event)); };
-  sim::Scenario scenario;
-  if (words != nullptr) {
-    scenario = *words;
-    scenario.print = [](std::string_view line) { tell(kScenario, line); };
+  settings.on_fault = [](const sim::FaultEvent& event) { send_to_parent(kFault, sim::to_text(event)); };
+  sim::TimelinePrinter scenario;
+  if (printer != nullptr) {
+    scenario = *printer;
+    scenario.print = [](std::string_view line) { send_to_parent(kScenario, line); };
     settings.scenario = &scenario;
   }
   const sim::RunResult result = sim::run(settings);
   if (!result.violation.empty()) {
-    tell(kChecker, result.checker);
-    tell(kViolation, result.violation);
+    send_to_parent(kChecker, result.checker);
+    send_to_parent(kViolation, result.violation);
   }
-  std::fflush(g_told);
+  std::fflush(g_report_pipe);
   _exit(0);
 }
 
-void note(IsolatedResult& result, std::string_view line, const sim::Scenario* words) {
+void note(IsolatedResult& result, std::string_view line, const sim::TimelinePrinter* printer) {
   const std::string_view text = line.substr(1);
   switch (line[0]) {
     case kFault:
@@ -70,27 +70,27 @@ void note(IsolatedResult& result, std::string_view line, const sim::Scenario* wo
         result.faults.insert(result.faults.end(), events->begin(), events->end());
       }
       break;
-    case kScenario: words->print(text); break;
+    case kScenario: printer->print(text); break;
     case kChecker: result.checker = text; break;
     case kViolation: result.violation = text; break;
     default: break;
   }
 }
 
-void read_all(int in, IsolatedResult& result, const sim::Scenario* words) {
-  std::FILE* told = fdopen(in, "r");
+void read_all(int in, IsolatedResult& result, const sim::TimelinePrinter* printer) {
+  std::FILE* reported = fdopen(in, "r");
   char* line = nullptr;
   std::size_t capacity = 0;
-  for (ssize_t size = 0; (size = getline(&line, &capacity, told)) > 0;) {
-    note(result, std::string_view(line, static_cast<std::size_t>(size - 1)), words);
+  for (ssize_t size = 0; (size = getline(&line, &capacity, reported)) > 0;) {
+    note(result, std::string_view(line, static_cast<std::size_t>(size - 1)), printer);
   }
   std::free(line);  // NOLINT(cppcoreguidelines-no-malloc): getline's
-  std::fclose(told);
+  std::fclose(reported);
 }
 
 }  // namespace
 
-IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit, const sim::Scenario* words) {
+IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit, const sim::TimelinePrinter* printer) {
   int ends[2];
   QUORATE_ASSERT(pipe2(ends, O_CLOEXEC) == 0, "a pipe to the run");
   std::fflush(stdout);
@@ -98,11 +98,11 @@ IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit, const s
   QUORATE_ASSERT(child >= 0, "a process for the run");
   if (child == 0) {
     close(ends[0]);
-    be_child(std::move(settings), ends[1], cpu_limit, words);
+    run_child(std::move(settings), ends[1], cpu_limit, printer);
   }
   close(ends[1]);
   IsolatedResult result;
-  read_all(ends[0], result, words);
+  read_all(ends[0], result, printer);
   int status = 0;
   rusage usage{};
   wait4(child, &status, 0, &usage);

@@ -22,6 +22,6 @@ struct IsolatedResult {
 /// Stops the run after `cpu_limit` seconds of CPU. If `words` is not null, it describes the events of the run, and its
 /// `print` receives the lines.
 [[nodiscard]] IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit,
-                                          const sim::Scenario* words = nullptr);
+                                          const sim::TimelinePrinter* printer = nullptr);
 
 }  // namespace quorate

@@ -10,9 +10,9 @@
 #include "sim_command.h"
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> words(argv + 1, argv + argc);
-  const std::string command = words.empty() ? "" : words.front();
-  const std::span<const std::string> rest = std::span(words).subspan(words.empty() ? 0 : 1);
+  const std::vector<std::string> args(argv + 1, argv + argc);
+  const std::string command = args.empty() ? "" : args.front();
+  const std::span<const std::string> rest = std::span(args).subspan(args.empty() ? 0 : 1);
   if (command == "sim") {
     return quorate::sim_command(rest);
   }

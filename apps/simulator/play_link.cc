@@ -65,14 +65,14 @@ std::optional<PlayLink> parse_play_link(std::string_view text) {
         link.actions.size() == kMaxPlayActions) {
       return std::nullopt;
     }
-    std::string words;
+    std::string command;
     for (const std::string_view word : parts_of(action.substr(colon + 1), '.')) {
       if (word.empty() || word.size() > kMaxWordBytes || !std::ranges::all_of(word, is_plain)) {
         return std::nullopt;
       }
-      words += (words.empty() ? "" : " ") + std::string(word);
+      command += (command.empty() ? "" : " ") + std::string(word);
     }
-    link.actions.push_back({*step, std::move(words)});
+    link.actions.push_back({*step, std::move(command)});
   }
   return link;
 }

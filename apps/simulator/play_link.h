@@ -23,7 +23,7 @@ struct PlayLink {
   std::optional<EmbeddedText> scenario;  ///< if set, `seed` and `nodes` are not used
   struct Action {
     std::uint64_t step = 0;
-    std::string words;
+    std::string command;
   };
   std::vector<Action> actions;  ///< in the order of their steps
 };

@@ -59,10 +59,10 @@ std::string result_line(const sim::RunSettings& settings, const sim::RunResult& 
 
 }  // namespace
 
-sim::Scenario scenario_of(const consensus::Protocol& protocol, PrintLine print) {
+sim::TimelinePrinter scenario_of(const consensus::Protocol& protocol, PrintLine print) {
   return {.describe_message =
-              [words = protocol.describe_message](ByteView message) {
-                std::string text = words(message);
+              [describe = protocol.describe_message](ByteView message) {
+                std::string text = describe(message);
                 return text.starts_with("heartbeat") ? std::string() : text;
               },
           .describe_state = protocol.describe_state,
@@ -70,14 +70,14 @@ sim::Scenario scenario_of(const consensus::Protocol& protocol, PrintLine print) 
           .print = std::move(print)};
 }
 
-bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool tells, const PrintLine& print) {
-  const sim::Scenario scenario = scenario_of(protocol, print);
-  settings.scenario = tells ? &scenario : nullptr;
+bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool is_verbose, const PrintLine& print) {
+  const sim::TimelinePrinter scenario = scenario_of(protocol, print);
+  settings.scenario = is_verbose ? &scenario : nullptr;
   sim::FaultSchedule faults;
   settings.on_fault = [&faults](const sim::FaultEvent& fault) { faults.push_back(fault); };
   const sim::RunResult result = sim::run(settings);
   // The other runs have printed their faults already.
-  if (tells && (settings.services == sim::Services::etcd || settings.services == sim::Services::znode)) {
+  if (is_verbose && (settings.services == sim::Services::etcd || settings.services == sim::Services::znode)) {
     print(summary_of(faults, result, protocol.keeps_log()));
   }
   print(result_line(settings, result));

@@ -9,14 +9,14 @@
 
 namespace quorate {
 
-using PrintLine = scenarios::Lanes::Print;
+using PrintLine = scenarios::SequenceDiagram::Print;
 
 /// Prints a run of the protocol line by line. Heartbeats are left out.
-[[nodiscard]] sim::Scenario scenario_of(const consensus::Protocol& protocol, PrintLine print);
+[[nodiscard]] sim::TimelinePrinter scenario_of(const consensus::Protocol& protocol, PrintLine print);
 
 /// Carries out the run and prints its result. With `tells`, first prints all events, the faults, and what was checked.
 /// Returns true if no rule was broken.
-bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool tells, const PrintLine& print);
+bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool is_verbose, const PrintLine& print);
 
 struct NamedRun {
   const consensus::Protocol* protocol = nullptr;

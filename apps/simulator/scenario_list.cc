@@ -55,7 +55,7 @@ int play_scenarios(std::string_view name_or_id, std::string_view protocol) {
       print_line("==> " + std::string(scenario.name) + ", " + std::string(scenario.folder));
     }
     const std::string_view player = protocol.empty() ? scenario.folder : protocol;
-    good = scenarios::tell_scenario(*find_simulated(player), scenario, &print_line) && good;
+    good = scenarios::build_counterexample(*find_simulated(player), scenario, &print_line) && good;
   }
   return good ? 0 : 1;
 }

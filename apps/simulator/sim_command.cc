@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "library/sim/search.h"
-#include "page_server.h"
+#include "play_server.h"
 #include "printed_run.h"
 #include "ranges/sim/summary.h"
 #include "scenario_list.h"
@@ -18,7 +18,7 @@
 #include "server/command_line/output.h"
 #include "sim_options.h"
 #include "sim_shrink.h"
-#include "testing/runs/search.h"
+#include "testing/runs/search_stats.h"
 
 namespace quorate {
 namespace {
@@ -31,11 +31,11 @@ struct {
 } g_under_way;
 
 /// Called before a failed assertion ends the process. Prints how to repeat the run, and shrinks the run.
-void tell_how_to_repeat(std::string_view /*report*/) {
+void print_how_to_repeat(std::string_view /*report*/) {
   std::printf("VIOLATION assertion failed; repeat with: %s\n",
               repeat_command(g_under_way.settings, g_under_way.injected_bug).c_str());
   if (g_under_way.shrink_cpu_seconds > 0) {
-    shrink_and_tell(g_under_way.settings, g_under_way.shrink_cpu_seconds, g_under_way.injected_bug);
+    shrink_and_print(g_under_way.settings, g_under_way.shrink_cpu_seconds, g_under_way.injected_bug);
   }
   std::fflush(stdout);
 }
@@ -43,11 +43,11 @@ void tell_how_to_repeat(std::string_view /*report*/) {
 /// One run. The same seed and flags print the same bytes.
 int repeat_one(const SimOptions& options) {
   g_under_way.settings = settings_of(options.seed, options.overrides);
-  return print_run(g_under_way.settings, *options.overrides.protocol, options.tells, &print_line) ? 0 : 1;
+  return print_run(g_under_way.settings, *options.overrides.protocol, options.is_verbose, &print_line) ? 0 : 1;
 }
 
 int search(const SimOptions& options) {
-  sim::Search search;
+  sim::SearchStats search;
   const double cpu_began = cpu_seconds();
   auto progress_due = std::chrono::steady_clock::now() + kProgressInterval;
   for (std::uint64_t i = 0; i < options.runs; ++i) {
@@ -60,7 +60,7 @@ int search(const SimOptions& options) {
                   result.violation.c_str(), static_cast<unsigned long long>(i + 1), cpu_seconds() - cpu_began,
                   repeat_command(settings, options.injected_bug).c_str());
       if (options.shrink_cpu_seconds > 0) {
-        shrink_and_tell(settings, options.shrink_cpu_seconds, options.injected_bug);
+        shrink_and_print(settings, options.shrink_cpu_seconds, options.injected_bug);
       }
       return 1;
     }
@@ -78,7 +78,7 @@ int search(const SimOptions& options) {
   }
   std::fputs(search.report().c_str(), stdout);
   const double per_run_ms = 1000 * (cpu_seconds() - cpu_began) / static_cast<double>(options.runs);
-  std::vector<std::string> missing = search.not_clean(
+  std::vector<std::string> missing = search.coverage_gaps(
       options.overrides.protocol->trace_points, options.overrides.protocol->keeps_log(), options.overrides.services);
   if (options.overrides.has_ranges()) {
     print_line(ranges::simulated::summary_of(search, options.overrides.services));
@@ -112,20 +112,20 @@ int sim_command(std::span<const std::string> arguments) {
   activate_injected_bug(options->injected_bug);
 #endif
   if (!options->serve.empty()) {
-    return serve_page(options->serve);
+    return serve_play_ui(options->serve);
   }
   if (!options->scenario.empty()) {
     return play_scenarios(options->scenario, options->protocol);
   }
   g_under_way.injected_bug = options->injected_bug;
   if (options->shrinks) {
-    return shrink_and_tell(settings_of(options->seed, options->overrides), options->shrink_cpu_seconds,
+    return shrink_and_print(settings_of(options->seed, options->overrides), options->shrink_cpu_seconds,
                            options->injected_bug)
                ? 1
                : 0;
   }
   g_under_way.shrink_cpu_seconds = options->runs > 0 ? options->shrink_cpu_seconds : 0;
-  set_assert_hook(&tell_how_to_repeat);
+  set_assert_hook(&print_how_to_repeat);
   return options->runs == 0 ? repeat_one(*options) : search(*options);
 }
 

@@ -23,14 +23,14 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::string_view kPageAddress = "127.0.0.1:7007";
+constexpr std::string_view kDefaultUiAddress = "127.0.0.1:7007";
 
 /// Such a run draws its other settings itself.
 sim::RunSettings library_settings(std::uint64_t seed, consensus::CoreFactory factory) {
   sim::RunSettings settings = sim::default_settings(seed, std::move(factory));
   settings.services = sim::Services::library;
   settings.carry_out = [](const sim::RunSettings& given) {
-    return library::simulated::run_own_machine(given.seed, given.nodes.factory.protocol, given.print());
+    return library::simulated::run_builtin_state_machine(given.seed, given.nodes.factory.protocol, given.print());
   };
   return settings;
 }
@@ -82,7 +82,7 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->type_name("[NAME]");
   app.add_option("--serve", options.serve, "serve the page Play, on which protocols and scenarios run step by step")
       ->expected(0, 1)
-      ->default_str(std::string(kPageAddress))
+      ->default_str(std::string(kDefaultUiAddress))
       ->type_name("[[HOST:]PORT]");
   app.add_flag("--shrink", options.shrinks, "find the smallest run that fails like this seed, and print it");
   app.add_option("--shrink-cpu-seconds", options.shrink_cpu_seconds,
@@ -110,7 +110,7 @@ void add_options(CLI::App& app, SimOptions& options) {
 }
 
 /// Returns what is wrong with the values, or an empty text.
-std::string objection_to(const SimOptions& options) {
+std::string validate_name(const SimOptions& options) {
   const RunOverrides& overrides = options.overrides;
   if (!options.protocol.empty() && find_simulated(options.protocol) == nullptr) {
     return "--consensus " + options.protocol + ": unknown protocol; there are " +
@@ -175,15 +175,15 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
     exit_code = *ended;
     return std::nullopt;
   }
-  options.tells = app.count("--scenario") > 0;
+  options.is_verbose = app.count("--scenario") > 0;
   if (app.count("--serve") > 0 && options.serve.empty()) {
-    options.serve = kPageAddress;
+    options.serve = kDefaultUiAddress;
   }
   options.serve = with_loopback_host(options.serve);
   options.overrides.services =
       std::ranges::find(kSimulatedServices, options.service, &SimulatedService::name)->services;
-  if (const std::string objection = objection_to(options); !objection.empty()) {
-    std::fprintf(stderr, "quorate sim: %s\n", objection.c_str());
+  if (const std::string problem = validate_name(options); !problem.empty()) {
+    std::fprintf(stderr, "quorate sim: %s\n", problem.c_str());
     exit_code = 2;
     return std::nullopt;
   }

@@ -38,7 +38,7 @@ struct SimOptions {
   std::string protocol;  ///< empty: not given
   std::string service = "etcd";
   bool list = false;
-  bool tells = false;
+  bool is_verbose = false;
   std::string scenario;
   std::string serve;  ///< "host:port" of the page; empty: not given
   bool shrinks = false;

@@ -20,10 +20,10 @@ constexpr std::size_t kScenarioLines = 120;
 unsigned long long count(std::size_t value) { return value; }
 
 /// Prints the last lines of the scenario, which end with the violation.
-void tell_end(const sim::RunSettings& settings, const std::string& command) {
+void print_end(const sim::RunSettings& settings, const std::string& command) {
   std::deque<std::string> lines;
   std::size_t total = 0;
-  const sim::Scenario scenario =
+  const sim::TimelinePrinter scenario =
       scenario_of(*find_simulated(settings.nodes.factory.protocol), [&](std::string_view line) {
         ++total;
         lines.emplace_back(line);
@@ -43,7 +43,7 @@ void tell_end(const sim::RunSettings& settings, const std::string& command) {
 
 }  // namespace
 
-bool shrink_and_tell(sim::RunSettings failing, double cpu_seconds, const std::string& injected_bug) {
+bool shrink_and_print(sim::RunSettings failing, double cpu_seconds, const std::string& injected_bug) {
   const IsolatedResult whole = run_isolated(failing, kRunCpuSeconds);
   if (whole.violation.empty()) {
     std::puts("clean: there is nothing to make smaller");
@@ -65,17 +65,17 @@ bool shrink_and_tell(sim::RunSettings failing, double cpu_seconds, const std::st
     std::puts("not made smaller: the same faults, given as a list, do not end in the same violation");
     return true;
   }
-  const sim::RunSettings least = sim::shrink(failing, fails);
-  const std::string command = repeat_command(least, injected_bug);
+  const sim::RunSettings min = sim::shrink(failing, fails);
+  const std::string command = repeat_command(min, injected_bug);
   std::printf(
       "%s with %llu runs and %.1f s of CPU: %llu of %llu faults, %u of %u groups, %u of %u clients, "
       "%u of %u watchers, %lld of %lld ms\nrepeat with: %s\n",
       spent > cpu_seconds ? "made smaller until the time was over," : "made as small as possible,", count(runs), spent,
-      count(least.faults->size()), count(failing.faults->size()), least.nodes.group_count, failing.nodes.group_count,
-      least.workload.clients, failing.workload.clients, least.watchers, failing.watchers,
-      static_cast<long long>(least.safety_phase / std::chrono::milliseconds(1)),
+      count(min.faults->size()), count(failing.faults->size()), min.nodes.group_count, failing.nodes.group_count,
+      min.workload.clients, failing.workload.clients, min.watchers, failing.watchers,
+      static_cast<long long>(min.safety_phase / std::chrono::milliseconds(1)),
       static_cast<long long>(failing.safety_phase / std::chrono::milliseconds(1)), command.c_str());
-  tell_end(least, command);
+  print_end(min, command);
   return true;
 }
 

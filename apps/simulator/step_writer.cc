@@ -30,7 +30,7 @@ std::string_view kind_name(scenarios::NodeEvent::Kind kind) {
     case Kind::wrote: return "wrote";
     case Kind::durable: return "durable";
     case Kind::role: return "role";
-    case Kind::trace_pointed: return "trace";
+    case Kind::trace_point: return "trace";
     case Kind::began: return "began";
     case Kind::ended: return "ended";
     case Kind::said: break;
@@ -57,10 +57,10 @@ std::string to_json(const scenarios::NodeEvent& one) {
 std::string content_of(const consensus::Entry& entry) {
   if (entry.kind == consensus::EntryKind::configuration) {
     if (const auto configuration = consensus::decode_configuration(entry.payload.view())) {
-      return scenarios::membership_words(configuration->membership);
+      return scenarios::format_membership(configuration->membership);
     }
   }
-  const std::string words = scenarios::words(entry);
+  const std::string words = scenarios::to_text(entry);
   return words.substr(words.find(' ') + 1);
 }
 
@@ -105,7 +105,7 @@ std::string to_json(const scenarios::Disk& disk, const consensus::Protocol& prot
     log += log.empty() ? "[" : ",[";
     log += digits(entry->first.value());
     log += ",\"";
-    log += scenarios::words(entry->second.id.term);
+    log += scenarios::to_text(entry->second.id.term);
     log += "\",";
     log += json::text(content_of(entry->second));
     log += "]";
@@ -169,7 +169,7 @@ void StepWriter::add_node(json::Object& nodes, NodeId node) {
   if (cluster.is_alive(node)) {
     const consensus::CoreStatus status = cluster.core(node).status();
     object.text("role", consensus::name_of(status.role))
-        .text("term", scenarios::words(status.term))
+        .text("term", scenarios::to_text(status.term))
         .number("leader", status.leader.value())
         .number("commit", status.commit.value())
         .flag("voter", status.membership.is_voter(node));

@@ -13,20 +13,20 @@
 
 #include "env/posix/files.h"
 #include "printed_run.h"
-#include "server/command_line/own_program.h"
+#include "server/command_line/executable_path.h"
 
 namespace quorate {
 namespace {
 
-constexpr std::size_t kMostTimelineBytes = 8U << 20;
+constexpr std::size_t kMaxTimelineBytes = 8U << 20;
 constexpr auto kTimelineTimeout = std::chrono::seconds(20);
 
 /// Reads until the end of the pipe, the limit, or the time-out.
-std::string read_told(int pipe) {
+std::string read_output(int pipe) {
   const auto deadline = std::chrono::steady_clock::now() + kTimelineTimeout;
   std::string text;
   std::array<char, 65536> block{};
-  while (text.size() < kMostTimelineBytes) {
+  while (text.size() < kMaxTimelineBytes) {
     const auto left =
         std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd ready{.fd = pipe, .events = POLLIN, .revents = 0};
@@ -44,7 +44,7 @@ std::string read_told(int pipe) {
 
 }  // namespace
 
-std::optional<std::string> tell_simulated_run(std::string_view run) {
+std::optional<std::string> timeline_of_run(std::string_view run) {
   const std::optional<NamedRun> named = parse_run_name(run);
   if (!named) {
     return std::nullopt;
@@ -53,24 +53,24 @@ std::optional<std::string> tell_simulated_run(std::string_view run) {
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
     return std::nullopt;
   }
-  const env_posix::Descriptor reading(ends[0]);
-  env_posix::Descriptor writing(ends[1]);
+  const posix::Descriptor reading(ends[0]);
+  posix::Descriptor writing(ends[1]);
   posix_spawn_file_actions_t actions{};
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, writing.get(), STDOUT_FILENO);
-  std::array<std::string, 7> words = {
-      own_program(), "sim", "--consensus", std::string(named->protocol->name()), "--seed", std::to_string(named->seed),
+  std::array<std::string, 7> args = {
+      executable_path(), "sim", "--consensus", std::string(named->protocol->name()), "--seed", std::to_string(named->seed),
       "--scenario"};
-  std::array<char*, words.size() + 1> arguments{};
-  std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+  std::array<char*, args.size() + 1> arguments{};
+  std::ranges::transform(args, arguments.begin(), [](std::string& word) { return word.data(); });
   pid_t child = 0;
-  const int error = ::posix_spawn(&child, words[0].c_str(), &actions, nullptr, arguments.data(), environ);
+  const int error = ::posix_spawn(&child, args[0].c_str(), &actions, nullptr, arguments.data(), environ);
   ::posix_spawn_file_actions_destroy(&actions);
   if (error != 0) {
     return std::nullopt;
   }
-  writing = env_posix::Descriptor(-1);  // now only the child has the pipe open, so the text ends when it exits
-  std::string text = read_told(reading.get());
+  writing = posix::Descriptor(-1);  // now only the child has the pipe open, so the text ends when it exits
+  std::string text = read_output(reading.get());
   ::kill(child, SIGKILL);  // the child has exited already, or its output is cut off
   ::waitpid(child, nullptr, 0);
   return text;

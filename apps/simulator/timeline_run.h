@@ -11,6 +11,6 @@
 namespace quorate {
 
 /// `run` is PROTOCOL/SEED. Returns nothing if there is no such run. The text is cut off at a size or time limit.
-[[nodiscard]] std::optional<std::string> tell_simulated_run(std::string_view run);
+[[nodiscard]] std::optional<std::string> timeline_of_run(std::string_view run);
 
 }  // namespace quorate

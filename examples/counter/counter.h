@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string>
 
-#include <quorate/machine.h>
+#include <quorate/state_machine.h>
 
 struct Counter {
   long value = 0;

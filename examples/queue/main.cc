@@ -35,12 +35,12 @@ void fail(Response& response, const quorate::Error& error) {
   response.set_content(error.text + "\n", "text/plain");
 }
 
-void answer(Response& response, const quorate::Result<std::string>& result) {
+void respond(Response& response, const quorate::Result<std::string>& result) {
   if (!result) return fail(response, result.error());
   response.set_content(*result, "text/plain");
 }
 
-void answer(Response& response, const quorate::Result<void>& result) {
+void respond(Response& response, const quorate::Result<void>& result) {
   if (!result) fail(response, result.error());
 }
 
@@ -54,18 +54,18 @@ quorate::Result<std::string> submit(const quorate::Group<Queue>& queue, const Re
 
 void serve_jobs(httplib::Server& http, const quorate::Group<Queue>& queue) {
   http.Post("/jobs", [queue](const Request& request, Response& response) {
-    answer(response, submit(queue, request, "add " + request.body));
+    respond(response, submit(queue, request, "add " + request.body));
   });
   http.Post("/leases",
-            [queue](const Request& request, Response& response) { answer(response, submit(queue, request, "take")); });
+            [queue](const Request& request, Response& response) { respond(response, submit(queue, request, "take")); });
   http.Delete(R"(/jobs/(\d+))", [queue](const Request& request, Response& response) {
-    answer(response, submit(queue, request, "finish " + request.matches[1].str()));
+    respond(response, submit(queue, request, "finish " + request.matches[1].str()));
   });
-  http.Get("/jobs", [queue](const Request&, Response& response) { answer(response, queue.read(&Queue::jobs).get()); });
+  http.Get("/jobs", [queue](const Request&, Response& response) { respond(response, queue.read(&Queue::jobs).get()); });
   http.Post("/sessions", [queue](const Request&, Response& response) {
     const auto session = queue.open_session().get();
     if (!session) return fail(response, session.error());
-    answer(response, std::to_string(*session) + "\n");
+    respond(response, std::to_string(*session) + "\n");
   });
 }
 
@@ -81,21 +81,21 @@ std::string describe(const quorate::NodeStatus& node, const quorate::GroupStatus
 
 void serve_operators(httplib::Server& http, const quorate::Node& node, const quorate::Group<Queue>& queue) {
   http.Put("/members/([^/]+)", [&node](const Request& request, Response& response) {
-    answer(response, node.add_member({request.matches[1].str(), request.body}).get());
+    respond(response, node.add_member({request.matches[1].str(), request.body}).get());
   });
   http.Delete("/members/([^/]+)", [&node](const Request& request, Response& response) {
-    answer(response, node.remove_member(request.matches[1].str()).get());
+    respond(response, node.remove_member(request.matches[1].str()).get());
   });
   http.Get("/status", [&node, queue](const Request&, Response& response) {
-    answer(response, describe(node.status(), queue.status()));
+    respond(response, describe(node.status(), queue.status()));
   });
-  http.Get("/metrics", [&node](const Request&, Response& response) { answer(response, node.metrics()); });
+  http.Get("/metrics", [&node](const Request&, Response& response) { respond(response, node.metrics()); });
   http.Post("/backups", [queue](const Request&, Response& response) {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     const quorate::Path file = std::filesystem::absolute("queue-" + std::to_string(now.count()) + ".backup");
     const auto index = queue.backup(file).get();
     if (!index) return fail(response, index.error());
-    answer(response, file.string() + "\n");
+    respond(response, file.string() + "\n");
   });
 }
 

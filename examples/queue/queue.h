@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include <quorate/machine.h>
+#include <quorate/state_machine.h>
 
 #include "database.h"
 

@@ -9,7 +9,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "quorate/machine.h"
+#include "quorate/state_machine.h"
 #include "quorate/pending.h"
 #include "quorate/result.h"
 #include "quorate/status.h"
@@ -30,7 +30,7 @@ namespace detail {
 class Query {
  public:
   virtual ~Query() = default;
-  virtual void run(const void* machine) = 0;
+  virtual void run(const void* state_machine) = 0;
   virtual void fail(Error error) = 0;
 };
 
@@ -42,7 +42,7 @@ class QueryOf final : public Query {
 
   QueryOf(Function function, std::shared_ptr<Promise<Value>> promise)
       : function_(std::move(function)), promise_(std::move(promise)) {}
-  void run(const void* machine) override { promise_->set(std::invoke(function_, *static_cast<const M*>(machine))); }
+  void run(const void* state_machine) override { promise_->set(std::invoke(function_, *static_cast<const M*>(state_machine))); }
   void fail(Error error) override { promise_->set(std::move(error)); }
 
  private:
@@ -87,13 +87,13 @@ class Group {
   /// machine. Errors: `not_done`, `stopped`, and `refused` if the function throws.
   template <class Function>
   [[nodiscard]] auto read(Function function) const {
-    return ask(std::move(function), true);
+    return run_query(std::move(function), true);
   }
 
   /// Like `read`, but asks no other member. So it also works without a majority, and the state may be old.
   template <class Function>
   [[nodiscard]] auto read_local(Function function) const {
-    return ask(std::move(function), false);
+    return run_query(std::move(function), false);
   }
 
   /// Opens a session, and gives its id for Once::session. It is valid on all members. See Options::session_timeout.
@@ -114,7 +114,7 @@ class Group {
 
  private:
   template <class Function>
-  auto ask(Function function, bool is_linearizable) const {
+  auto run_query(Function function, bool is_linearizable) const {
     using Query = detail::QueryOf<M, Function>;
     auto promise = std::make_shared<detail::Promise<typename Query::Value>>(group_->executor());
     group_->read(std::make_unique<Query>(std::move(function), promise), is_linearizable);

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "quorate/group.h"
-#include "quorate/machine.h"
+#include "quorate/state_machine.h"
 #include "quorate/options.h"
 #include "quorate/pending.h"
 #include "quorate/result.h"
@@ -42,7 +42,7 @@ class Node {
   /// Errors: `refused` if the group is open already or has another kind of machine, `stopped`, `io`.
   template <class M, class... Arguments>
   Result<Group<M>> group(GroupNumber number, Arguments... arguments) {
-    auto opened = open_group(number, detail::machine_type<M>(std::move(arguments)...));
+    auto opened = open_group(number, detail::state_machine_type<M>(std::move(arguments)...));
     if (!opened) return opened.error();
     return Group<M>(std::move(*opened));
   }
@@ -74,7 +74,7 @@ class Node {
   class Runtime;
 
   explicit Node(std::unique_ptr<Runtime> runtime);
-  Result<std::shared_ptr<detail::AnyGroup>> open_group(GroupNumber number, detail::MachineType type);
+  Result<std::shared_ptr<detail::AnyGroup>> open_group(GroupNumber number, detail::StateMachineType type);
 
   std::unique_ptr<Runtime> runtime_;
 };

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "quorate/machine.h"
+#include "quorate/state_machine.h"
 
 namespace quorate::v1 {
 

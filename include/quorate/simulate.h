@@ -32,7 +32,7 @@
 #include <utility>
 #include <vector>
 
-#include "quorate/machine.h"
+#include "quorate/state_machine.h"
 #include "quorate/options.h"
 
 namespace quorate::v1 {
@@ -77,24 +77,24 @@ struct Simulation {
 template <class M>
 struct SimulateOptions : Simulation {
   /// Called after each command. It returns what is wrong with the machine, or an empty string.
-  std::function<std::string(const M& machine)> invariant{};
+  std::function<std::string(const M& state_machine)> invariant{};
 };
 
 namespace detail {
 
 // A class of machines, as the simulator needs it.
 struct Subject {
-  MachineType type;
+  StateMachineType type;
   std::size_t object_bytes = 0;
   bool has_padding = true;
-  std::function<std::string(const void* machine)> invariant{};
+  std::function<std::string(const void* state_machine)> invariant{};
 };
 
 template <class M, class... Arguments>
 Subject subject(std::function<std::string(const M&)> invariant, Arguments... arguments) {
-  Subject made{machine_type<M>(std::move(arguments)...), sizeof(M), !std::has_unique_object_representations_v<M>};
+  Subject made{state_machine_type<M>(std::move(arguments)...), sizeof(M), !std::has_unique_object_representations_v<M>};
   if (invariant) {
-    made.invariant = [invariant](const void* machine) { return invariant(*static_cast<const M*>(machine)); };
+    made.invariant = [invariant](const void* state_machine) { return invariant(*static_cast<const M*>(state_machine)); };
   }
   return made;
 }

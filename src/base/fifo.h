@@ -54,8 +54,8 @@ class Fifo {
     ++head_;
     if (head_ == items_.size()) {
       clear();
-    } else if (head_ >= kTakenAtLeast && head_ >= size()) {
-      forget_taken();
+    } else if (head_ >= kMinPoppedToCompact && head_ >= size()) {
+      compact();
     }
   }
   void pop_back() {
@@ -73,18 +73,18 @@ class Fifo {
   }
   template <class Is>
   std::size_t erase_if(const Is& is) {
-    forget_taken();
+    compact();
     return std::erase_if(items_, is);
   }
 
  private:
-  static constexpr std::size_t kTakenAtLeast = 16;
+  static constexpr std::size_t kMinPoppedToCompact = 16;
 
   [[nodiscard]] std::size_t checked_head() const {
     QUORATE_ASSERT(!empty(), "the queue is not empty");
     return head_;
   }
-  void forget_taken() {
+  void compact() {
     items_.erase(items_.begin(), begin());
     head_ = 0;
   }

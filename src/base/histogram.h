@@ -34,7 +34,7 @@ inline constexpr auto kCountBounds = doubling_bounds<24>(1);
 
 class Histogram {
  public:
-  static constexpr std::size_t kMostBounds = 24;
+  static constexpr std::size_t kMaxBounds = 24;
 
   /// `bounds` are the inclusive upper bounds of the ranges, in ascending order. The array must be a constant. One more
   /// range counts the values above the last bound.
@@ -60,7 +60,7 @@ class Histogram {
 
  private:
   std::span<const std::int64_t> bounds_;
-  std::array<std::uint64_t, kMostBounds + 1> counts_{};
+  std::array<std::uint64_t, kMaxBounds + 1> counts_{};
   std::int64_t sum_ = 0;
 };
 

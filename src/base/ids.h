@@ -47,6 +47,8 @@ using ClusterId = StrongId<struct ClusterIdKind>;
 using Incarnation = StrongId<struct IncarnationKind>;
 /// One version of a group's records in the record store. Installing a snapshot starts the next.
 using Generation = StrongId<struct GenerationKind>;
+/// Identifies a pending request to a service, so that the caller can abandon it.
+using Ticket = std::uint64_t;
 
 /// Identifies an entry: two entries with equal ids are the same entry.
 struct EntryId {

@@ -38,7 +38,7 @@ std::string lower_case(std::string_view text) {
   return lower;
 }
 
-bool is_same_word(std::string_view one, std::string_view other) {
+bool equals_ignore_case(std::string_view one, std::string_view other) {
   return std::ranges::equal(one, other, {}, small_letter, small_letter);
 }
 

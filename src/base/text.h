@@ -22,7 +22,7 @@ namespace quorate {
 [[nodiscard]] std::string_view trim(std::string_view text, std::string_view spaces = " \t");
 [[nodiscard]] std::string lower_case(std::string_view text);
 /// Compares two texts, ignoring case.
-[[nodiscard]] bool is_same_word(std::string_view one, std::string_view other);
+[[nodiscard]] bool equals_ignore_case(std::string_view one, std::string_view other);
 
 /// `text_of` turns an item into text.
 template <class Items, class TextOf = std::identity>

@@ -24,8 +24,8 @@ TEST(Text, JoinSeparatesEmptyItemsToo) {
 
 TEST(Text, OnlyAsciiLettersHaveACase) {
   EXPECT_EQ(lower_case("AZ@[\xC4"), "az@[\xC4");
-  EXPECT_TRUE(is_same_word("GZip", "gzIP"));
-  EXPECT_FALSE(is_same_word("gzip", "gzip2"));
+  EXPECT_TRUE(equals_ignore_case("GZip", "gzIP"));
+  EXPECT_FALSE(equals_ignore_case("gzip", "gzip2"));
 }
 
 TEST(Text, ANumberIsTheWholeTextAndFitsItsType) {

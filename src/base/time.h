@@ -9,15 +9,15 @@ namespace quorate {
 using Duration = std::chrono::nanoseconds;
 
 /// A node's monotonic clock. Instants of different nodes cannot be compared.
-struct MonotonicTimeLine {
+struct MonotonicClock {
   using rep = Duration::rep;
   using period = Duration::period;
   using duration = Duration;
-  using time_point = std::chrono::time_point<MonotonicTimeLine>;
+  using time_point = std::chrono::time_point<MonotonicClock>;
   static constexpr bool is_steady = true;
 };
 
-using Instant = MonotonicTimeLine::time_point;
+using Instant = MonotonicClock::time_point;
 
 /// Milliseconds since 1970 by the wall clock. It may jump, so safety must not depend on it.
 struct WallTime {

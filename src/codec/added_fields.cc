@@ -41,7 +41,7 @@ std::optional<ByteView> AddedFields::find(Reader& reader, std::uint64_t number) 
 bool skip_added_fields(Reader& reader, UnknownField* unknown) {
   AddedFields fields;
   const bool is_readable = fields.finish(reader);
-  if (unknown != nullptr && fields.unknown().is_there()) {
+  if (unknown != nullptr && fields.unknown().is_present()) {
     *unknown = fields.unknown();
   }
   return is_readable;

@@ -25,7 +25,7 @@ struct UnknownField {
   std::uint64_t number = 0;   ///< the field's number; 0: no unknown critical field was found
   std::uint64_t version = 0;  ///< the version that added it
 
-  [[nodiscard]] bool is_there() const { return number != 0; }
+  [[nodiscard]] bool is_present() const { return number != 0; }
   /// For errors: "field 3, which version 2 has added; this program knows version 1".
   [[nodiscard]] std::string text() const;
 };

@@ -51,7 +51,7 @@ TEST(AddedFields, an_unknown_critical_one_is_refused_and_named) {
   AddedFields fields;
   EXPECT_EQ(fields.find(again, 7), "seven") << "a reader that knows it gets its bytes";
   EXPECT_TRUE(fields.finish(again));
-  EXPECT_FALSE(fields.unknown().is_there());
+  EXPECT_FALSE(fields.unknown().is_present());
 }
 
 TEST(AddedFields, before_free_bytes_they_have_a_size) {
@@ -82,7 +82,7 @@ TEST(AddedFields, other_bytes_are_refused) {
     Reader reader(bytes);
     UnknownField unknown;
     EXPECT_FALSE(skip_added_fields(reader, &unknown)) << testing::PrintToString(bytes);
-    EXPECT_FALSE(unknown.is_there());
+    EXPECT_FALSE(unknown.is_present());
   }
 }
 

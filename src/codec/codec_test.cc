@@ -29,7 +29,7 @@ TEST(Crc32c, HardwareAndPortableAgreeAndPartsContinue) {
     const ByteView view = bytes;
     const std::size_t cut = bytes.size() / 3;
     EXPECT_EQ(crc32c(view.substr(cut), crc32c(view.substr(0, cut))), crc32c(bytes)) << i;
-    EXPECT_EQ(crc32c_joined(crc32c(view.substr(0, cut)), crc32c(view.substr(cut)),
+    EXPECT_EQ(crc32c_combine(crc32c(view.substr(0, cut)), crc32c(view.substr(cut)),
                             static_cast<std::uint32_t>(view.size() - cut)),
               crc32c(bytes))
         << i;

@@ -106,7 +106,7 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std
 
 }  // namespace
 
-std::uint32_t crc32c_joined(std::uint32_t first, std::uint32_t second, std::uint32_t second_bytes) {
+std::uint32_t crc32c_combine(std::uint32_t first, std::uint32_t second, std::uint32_t second_bytes) {
   for (std::size_t n = 0; second_bytes != 0; ++n, second_bytes >>= 1) {
     first = (second_bytes & 1U) != 0 ? multiply(kShifts[n], first) : first;
   }

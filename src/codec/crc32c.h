@@ -15,7 +15,7 @@ namespace quorate::codec {
 [[nodiscard]] std::uint32_t crc32c(ByteView bytes, std::uint32_t seed = 0);
 
 /// The checksum of two consecutive parts, from the checksum of each. It reads no bytes again.
-[[nodiscard]] std::uint32_t crc32c_joined(std::uint32_t first, std::uint32_t second, std::uint32_t second_bytes);
+[[nodiscard]] std::uint32_t crc32c_combine(std::uint32_t first, std::uint32_t second, std::uint32_t second_bytes);
 
 /// crc32c() without the processor's instruction, for processors that do not have it.
 [[nodiscard]] std::uint32_t crc32c_portable(ByteView bytes, std::uint32_t seed = 0);

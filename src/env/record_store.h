@@ -34,7 +34,7 @@ struct RecordBatch {
   void erase(Buffer key) { ops.push_back({Op::Kind::erase, std::move(key), {}}); }
   void erase_range(Buffer from, Buffer to) { ops.push_back({Op::Kind::erase_range, std::move(from), std::move(to)}); }
   /// The records with from <= key < to, all of one space, get the 16-byte prefix `space` instead of theirs. They
-  /// replace the records of that interval there. Nothing is copied. Only MovedRecords takes this operation.
+  /// replace the records of that interval there. Nothing is copied. Only RemappingStore takes this operation.
   void move(Buffer from, const Buffer& to, const Buffer& space) {
     ops.push_back({Op::Kind::move, std::move(from), Buffer::copy_of(std::string(space.view()).append(to.view()))});
   }
@@ -73,7 +73,7 @@ class RecordCursor {
   /// Set if the scan ended early because of a damaged or unreadable record.
   [[nodiscard]] virtual Status status() const = 0;
   /// Never waits for a disk. True if the following valid() and next() will not wait either, so the loop may call them.
-  [[nodiscard]] virtual bool is_at_hand() { return false; }
+  [[nodiscard]] virtual bool is_cached() { return false; }
   /// From now on the cursor visits only `interval`, of the same pinned view. It may lie before the current record, but
   /// must lie within one interval of the Selection. Never waits for a disk.
   virtual void jump_to(const Selection::Interval& /*interval*/) { QUORATE_UNREACHABLE("this cursor cannot jump"); }

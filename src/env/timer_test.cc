@@ -24,7 +24,7 @@ class TimerTest : public ::testing::Test {
     return fired_;
   }
 
-  storage::TestLoop loop_;
+  fakes::TestLoop loop_;
   const Instant start_ = loop_.now();
   std::optional<Timer> timer_{std::in_place, loop_, Callback<>::to<&TimerTest::on_fired>(this)};
   std::vector<Instant> fired_;

@@ -192,15 +192,15 @@ inline std::unique_ptr<env::Stream> MemoryNetwork::Node::connect(std::string_vie
 }
 
 /// Stores the commands that it executes as records, by index. One more record has the last applied index.
-class JournalMachine final : public state::StateMachine {
+class JournalStateMachine final : public StateMachine {
  public:
-  JournalMachine(GroupId group, env::RecordStore& records) : group_(group), records_(records) {}
+  JournalStateMachine(GroupId group, env::RecordStore& records) : group_(group), records_(records) {}
 
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override {
     begin_restore(generation);
-    const state::RecordSpace space{group_, generation};
+    const RecordSpace space{group_, generation};
     for (auto cursor = records_.scan(space.first().view(), space.end_key().view()); cursor->valid(); cursor->next()) {
-      QUORATE_TRY(restore(cursor->key().substr(state::kSpaceBytes), cursor->value()));
+      QUORATE_TRY(restore(cursor->key().substr(kSpaceBytes), cursor->value()));
     }
     adopt_restored();
     return applied_;
@@ -224,11 +224,11 @@ class JournalMachine final : public state::StateMachine {
     abandon_restore();
   }
   void abandon_restore() override { restored_ = {}; }
-  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work&, Callback<>) override {
+  [[nodiscard]] WorkStatus apply(const EntryId& id, const Buffer& command, Work&, Callback<>) override {
     EXPECT_EQ(id.index, applied_.next());
     journal[id.index.value()] = std::string(command.view());
     applied_ = id.index;
-    return state::Execution::done;
+    return WorkStatus::done;
   }
   void skip(LogIndex index) override {
     EXPECT_EQ(index, applied_.next());
@@ -257,7 +257,7 @@ class JournalMachine final : public state::StateMachine {
  private:
   [[nodiscard]] Buffer key(std::uint64_t index) const {
     codec::Writer writer;
-    writer.bytes(state::RecordSpace{group_, generation_}.first().view());
+    writer.bytes(RecordSpace{group_, generation_}.first().view());
     for (int shift = 56; shift >= 0; shift -= 8) {
       writer.u8(static_cast<std::uint8_t>(index >> shift));
     }
@@ -279,14 +279,14 @@ class JournalMachine final : public state::StateMachine {
 
   GroupId group_;
   env::RecordStore& records_;
-  Generation generation_ = state::kFirstGeneration;
+  Generation generation_ = kFirstGeneration;
   LogIndex applied_;
   LogIndex collected_;
   Restored restored_;
 };
 
 /// Stores the decided cells of a protocol without a log.
-class DecidedCells final : public state::CellMachine, public CellEvents {
+class DecidedCells final : public CellStateMachine, public CellEvents {
  public:
   void decide(const Buffer& cell, const Buffer& value) override {
     const auto [known, is_new] = values.try_emplace(std::string(cell.view()), value.view());
@@ -310,12 +310,12 @@ class CountingService final : public GroupEvents {
   void on_peer_down(NodeId) override { ++peers_lost; }
   void on_configuration_changed(const consensus::ConfigurationChanged& change) override { last_change = change; }
   void on_reconfiguration_refused(RequestId, consensus::ReconfigureRefusal) override { ++refused; }
-  void on_snapshot_news(const SnapshotNews& told) override { news.push_back(told); }
+  void on_snapshot_event(const SnapshotEvent& snapshot_event) override { snapshot_events.push_back(snapshot_event); }
 
   int refused = 0;
   consensus::ConfigurationChanged last_change;
   consensus::Role role = consensus::Role::follower;
-  std::vector<SnapshotNews> news;
+  std::vector<SnapshotEvent> snapshot_events;
   int dropped = 0;
   int served = 0;
   int peers_lost = 0;
@@ -330,7 +330,7 @@ class Cluster {
     consensus::CoreFactory factory;
     std::uint64_t ids_after = 0;   ///< group n has the id ids_after + n
     consensus::CoreConfig core{};  ///< the node and the members are filled in
-    storage::LogOptions log{.segment_bytes = 64U << 10, .cache_bytes = 32U << 10};
+    wal::LogOptions log{.segment_bytes = 64U << 10, .cache_bytes = 32U << 10};
     Duration flush_interval = std::chrono::milliseconds(200);
     std::uint64_t tail_entries = 1'000'000;
     std::uint64_t catch_up_entries = 1'000'000;
@@ -350,20 +350,20 @@ class Cluster {
     void on_peer_rejected(NodeId, std::string_view) override {}
     void on_removed(std::string_view) override {}
 
-    storage::TestLoop loop;
+    fakes::TestLoop loop;
     MemoryNetwork::Node network;
-    storage::TestEntropy entropy;
-    std::unique_ptr<storage::TestFiles> files;
-    std::unique_ptr<storage::MemoryRecordStore> records;
-    std::vector<std::unique_ptr<JournalMachine>> machines;
+    fakes::TestEntropy entropy;
+    std::unique_ptr<fakes::TestFiles> files;
+    std::unique_ptr<env::MemoryRecordStore> records;
+    std::vector<std::unique_ptr<JournalStateMachine>> state_machines;
     std::vector<std::unique_ptr<CountingService>> services;
     std::vector<std::unique_ptr<DecidedCells>> cells;  ///< instead of both, without a log
     std::unique_ptr<Host> host;
     std::string stopped;
   };
   struct Node {
-    storage::TestDisk disk;
-    storage::MemoryRecords records;
+    fakes::TestDisk disk;
+    env::MemoryRecords records;
     std::uint64_t incarnation = 0;
     std::unique_ptr<Process> process;
     bool stands_still = false;
@@ -436,8 +436,8 @@ class Cluster {
   }
   [[nodiscard]] GroupId id_of(std::uint64_t group) const { return GroupId(options.ids_after + group); }
   [[nodiscard]] Process& process(std::uint64_t index) { return *nodes[index - 1].process; }
-  [[nodiscard]] JournalMachine& machine(std::uint64_t index, std::uint64_t group) {
-    return *process(index).machines[group - 1];
+  [[nodiscard]] JournalStateMachine& state_machine(std::uint64_t index, std::uint64_t group) {
+    return *process(index).state_machines[group - 1];
   }
   /// Proposes at the group's leader; false if there is none, or it refuses.
   bool propose(std::uint64_t group, const std::string& command) {
@@ -455,15 +455,15 @@ class Cluster {
   /// Every live node has executed the same entries of every group.
   [[nodiscard]] bool all_equal() {
     for (std::uint64_t group = 1; group <= options.groups; ++group) {
-      const JournalMachine* first = nullptr;
+      const JournalStateMachine* first = nullptr;
       for (Node& node : nodes) {
         if (node.process == nullptr) {
           continue;
         }
-        const JournalMachine* machine = node.process->machines[group - 1].get();
+        const JournalStateMachine* state_machine = node.process->state_machines[group - 1].get();
         if (first == nullptr) {
-          first = machine;
-        } else if (machine->applied() != first->applied() || machine->journal != first->journal) {
+          first = state_machine;
+        } else if (state_machine->applied() != first->applied() || state_machine->journal != first->journal) {
           return false;
         }
       }
@@ -497,7 +497,7 @@ class Cluster {
   }
   /// Completes the oldest call of the disk, if its time has come.
   bool complete_one(Node& node) {
-    storage::TestFiles& files = *node.process->files;
+    fakes::TestFiles& files = *node.process->files;
     if (node.disk_delay == Duration{} || !files.has_work()) {
       node.disk_done.reset();
       return files.complete_one();
@@ -520,9 +520,9 @@ inline Status Cluster::start(std::uint64_t index) {
   ++incarnations;
   node.process = std::make_unique<Process>(*this, index);
   Process& process = *node.process;
-  process.files = std::make_unique<storage::TestFiles>(node.disk);
+  process.files = std::make_unique<fakes::TestFiles>(node.disk);
   process.records =
-      std::make_unique<storage::MemoryRecordStore>(node.records, process.loop, process.loop, process.entropy);
+      std::make_unique<env::MemoryRecordStore>(node.records, process.loop, process.loop, process.entropy);
   HostConfig config;
   config.mesh.cluster = ClusterId(9);
   config.mesh.self = NodeId(index);
@@ -573,10 +573,10 @@ inline Status Cluster::add_group(std::uint64_t index, std::uint64_t group) {
     store(process.cells, std::move(cells));
     return {};
   }
-  auto machine = std::make_unique<JournalMachine>(id_of(group), *process.records);
+  auto state_machine = std::make_unique<JournalStateMachine>(id_of(group), *process.records);
   auto service = std::make_unique<CountingService>();
-  QUORATE_TRY(process.host->add_group(config, *machine, *service));
-  store(process.machines, std::move(machine));
+  QUORATE_TRY(process.host->add_group(config, *state_machine, *service));
+  store(process.state_machines, std::move(state_machine));
   store(process.services, std::move(service));
   return {};
 }

@@ -70,7 +70,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
           continue;
         }
         std::vector<std::string> commands;
-        for (const auto& [index, command] : cluster_.machine(node, group).journal) {
+        for (const auto& [index, command] : cluster_.state_machine(node, group).journal) {
           commands.push_back(command);
         }
         EXPECT_EQ(commands, expected_[group]) << "node " << node << ", group " << group;
@@ -86,7 +86,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
         text += "node " + std::to_string(node) + " group " + std::to_string(group) + " role " +
                 std::to_string(static_cast<int>(status.role)) + " term " + std::to_string(status.term.value()) +
                 " last " + std::to_string(status.last.value()) + " commit " + std::to_string(status.commit.value()) +
-                " executed " + std::to_string(cluster_.machine(node, group).applied().value()) + " min match " +
+                " executed " + std::to_string(cluster_.state_machine(node, group).applied().value()) + " min match " +
                 std::to_string(status.min_match.value()) + "\n";
       }
     }
@@ -95,7 +95,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
   [[nodiscard]] bool all_applied() {
     for (std::uint64_t group = 1; group <= cluster_.options.groups; ++group) {
       const std::uint64_t leader = cluster_.leader_of(group);
-      if (leader == 0 || cluster_.machine(leader, group).journal.size() < expected_[group].size()) {
+      if (leader == 0 || cluster_.state_machine(leader, group).journal.size() < expected_[group].size()) {
         return false;
       }
     }
@@ -207,7 +207,7 @@ TEST_P(ClusterTest, AnIdleGroupDoesNotPinTheLog) {
   expect_all_there();
   cluster_.run(3s);
   for (std::uint64_t node = 1; node <= 3; ++node) {
-    const storage::LogStats& stats = cluster_.process(node).host->log_stats();
+    const wal::LogStats& stats = cluster_.process(node).host->log_stats();
     EXPECT_GT(stats.bytes_written, 12 * cluster_.options.log.segment_bytes);
     // Old records move when a segment ends. The leader tells late what members have, at the latest after 256 indexes.
     EXPECT_LE(stats.live_segments, cluster_.options.log.rewrite_from_segments + 2) << "node " << node;
@@ -282,9 +282,9 @@ TEST_P(SnapshotTest, AMemberThatWasAwayForLongGetsASnapshot) {
   EXPECT_EQ(count("group.snapshot_sent"), 3);
   propose(100, "after ");
   expect_all_there();
-  ASSERT_FALSE(cluster_.process(victim).services[0]->news.empty());
-  const SnapshotNews& last = cluster_.process(victim).services[0]->news.back();
-  EXPECT_EQ(last.what, SnapshotNews::What::received);
+  ASSERT_FALSE(cluster_.process(victim).services[0]->snapshot_events.empty());
+  const SnapshotEvent& last = cluster_.process(victim).services[0]->snapshot_events.back();
+  EXPECT_EQ(last.what, SnapshotEvent::What::received);
   EXPECT_GT(last.records, 400U);
 }
 
@@ -385,8 +385,8 @@ TEST_P(SnapshotTest, AnInstalledSnapshotSurvivesEveryCrash) {
   }
   for (std::uint64_t group = 1; group <= 3; ++group) {
     const auto old =
-        cluster_.nodes[victim - 1].records.scan(state::RecordSpace{GroupId(group), Generation(1)}.first().view(),
-                                                state::RecordSpace{GroupId(group), Generation(1)}.end_key().view());
+        cluster_.nodes[victim - 1].records.scan(RecordSpace{GroupId(group), Generation(1)}.first().view(),
+                                                RecordSpace{GroupId(group), Generation(1)}.end_key().view());
     EXPECT_FALSE(old->valid()) << "records of the generation before";
   }
 }
@@ -472,10 +472,10 @@ TEST_P(SnapshotTest, TheSnapshotIsNoFasterThanAllowed) {
   std::uint64_t bytes = 0;
   for (std::uint64_t node = 1; node <= 3; ++node) {
     for (const auto& service : cluster_.process(node).services) {
-      for (const SnapshotNews& news : service->news) {
-        if (news.what == SnapshotNews::What::sent) {
-          longest = std::max(longest, news.took);
-          bytes += news.bytes;
+      for (const SnapshotEvent& event : service->snapshot_events) {
+        if (event.what == SnapshotEvent::What::sent) {
+          longest = std::max(longest, event.took);
+          bytes += event.bytes;
         }
       }
     }
@@ -488,16 +488,16 @@ TEST_P(SnapshotTest, TheSnapshotIsNoFasterThanAllowed) {
 class Backups {
  public:
   /// Asks `node` for a view, which is read at the end of the test.
-  void ask(Cluster& cluster, std::uint64_t node) {
+  void send_request(Cluster& cluster, std::uint64_t node) {
     Replica& replica = cluster.process(node).host->replica(GroupId(1));
-    asked_.push_back({replica.applied(), std::nullopt});
-    replica.pin_records(Callback<PinnedRecords>::to<&Backups::on_pinned>(this, asked_.size() - 1));
+    requested_.push_back({replica.applied(), std::nullopt});
+    replica.pin_records(Callback<PinnedRecords>::to<&Backups::on_pinned>(this, requested_.size() - 1));
   }
   /// Checks that each view is one state, the same through both cursors, with everything that was executed when it was
   /// asked for. Returns the number of views.
   std::size_t check(const std::map<std::uint64_t, std::string>& history, std::uint64_t& oldest) {
     std::size_t views = 0;
-    for (Asked& one : asked_) {
+    for (Submitted& one : requested_) {
       if (!one.records) {
         continue;
       }
@@ -508,7 +508,7 @@ class Backups {
         std::map<std::uint64_t, std::string> journal;
         for (; walk->valid(); walk->next()) {
           std::uint64_t index = 0;
-          for (const char byte : walk->key().substr(state::kSpaceBytes)) {
+          for (const char byte : walk->key().substr(kSpaceBytes)) {
             index = index << 8 | static_cast<unsigned char>(byte);
           }
           if (index == 0) {
@@ -526,12 +526,12 @@ class Backups {
   }
 
  private:
-  struct Asked {
+  struct Submitted {
     LogIndex applied;
     std::optional<PinnedRecords> records;
   };
-  void on_pinned(std::uint64_t number, PinnedRecords records) { asked_[number].records = std::move(records); }
-  std::vector<Asked> asked_;
+  void on_pinned(std::uint64_t number, PinnedRecords records) { requested_[number].records = std::move(records); }
+  std::vector<Submitted> requested_;
 };
 
 // N-04: backups at any moment of an installation, on both nodes, while the logs are discarded. Each must be one state
@@ -545,12 +545,12 @@ TEST_P(SnapshotTest, ABackupDuringAnInstallIsOfOneState) {
   // So that the new state serves requests for a while before it is durable.
   cluster_.nodes[victim - 1].disk_delay = 10ms;
   Backups backups;
-  backups.ask(cluster_, victim);
-  const std::uint64_t before = cluster_.machine(victim, 1).applied().value();
+  backups.send_request(cluster_, victim);
+  const std::uint64_t before = cluster_.state_machine(victim, 1).applied().value();
   for (int i = 0; count("group.snapshot_installed") < 3 || i % 100 != 0; ++i) {
     ASSERT_LT(i, 5000) << history();
-    backups.ask(cluster_, victim);
-    backups.ask(cluster_, cluster_.leader_of(1));
+    backups.send_request(cluster_, victim);
+    backups.send_request(cluster_, cluster_.leader_of(1));
     if (i % 10 == 0) {
       propose(1, "while " + std::to_string(i) + " ");
     }
@@ -558,7 +558,7 @@ TEST_P(SnapshotTest, ABackupDuringAnInstallIsOfOneState) {
   }
   expect_all_there();
   std::uint64_t oldest = ~0ULL;
-  EXPECT_GT(backups.check(cluster_.machine(victim, 1).journal, oldest), 100U);
+  EXPECT_GT(backups.check(cluster_.state_machine(victim, 1).journal, oldest), 100U);
   EXPECT_EQ(oldest, before) << "some are of the state before";
 }
 
@@ -612,8 +612,8 @@ TEST_P(SnapshotStormTest, ManySnapshotsAtOnceDelayNoWrite) {
   std::map<std::uint64_t, std::uint64_t> sent;
   for (std::uint64_t node = 1; node <= 5; ++node) {
     for (const auto& service : cluster_.process(node).services) {
-      for (const SnapshotNews& news : service->news) {
-        sent[node] += news.what == SnapshotNews::What::sent ? news.bytes : 0;
+      for (const SnapshotEvent& event : service->snapshot_events) {
+        sent[node] += event.what == SnapshotEvent::What::sent ? event.bytes : 0;
       }
     }
   }
@@ -684,7 +684,7 @@ TEST_P(ClusterTest, OneNodeAloneAcceptsNothingAndServesNoRead) {
   expect_all_there();
 }
 
-TEST_P(ClusterTest, KillsDuringWritesLoseNoExecutedEntry) {
+TEST_P(ClusterTest, KillsDuringWritesLoseNoAppliedEntry) {
   std::mt19937_64 random(7);
   start_all();
   // group -> every entry that some node has executed.
@@ -698,7 +698,7 @@ TEST_P(ClusterTest, KillsDuringWritesLoseNoExecutedEntry) {
     cluster_.run(Duration(1ms) * static_cast<int>(random() % 4));
     for (std::uint64_t node = 1; node <= 3; ++node) {
       for (std::uint64_t group = 1; group <= 3; ++group) {
-        for (const auto& [index, command] : cluster_.machine(node, group).journal) {
+        for (const auto& [index, command] : cluster_.state_machine(node, group).journal) {
           const auto [known, added] = applied[group].emplace(index, command);
           ASSERT_EQ(known->second, command) << "group " << group << ", index " << index;
         }
@@ -714,7 +714,7 @@ TEST_P(ClusterTest, KillsDuringWritesLoseNoExecutedEntry) {
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_equal(); })) << indexes() << history();
   for (const auto& [group, entries] : applied) {
     for (const auto& [index, command] : entries) {
-      EXPECT_EQ(cluster_.machine(1, group).journal[index], command);
+      EXPECT_EQ(cluster_.state_machine(1, group).journal[index], command);
     }
   }
 }

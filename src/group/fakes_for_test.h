@@ -13,9 +13,9 @@
 #include "consensus/contract/core.h"
 #include "env/record_store.h"
 #include "group/host/host.h"
-#include "group/machine/state_machine.h"
+#include "group/state_machine/state_machine.h"
 #include "group/message.h"
-#include "group/node_parts.h"
+#include "group/host_context.h"
 #include "net/peer/mesh.h"
 #include "testing/fakes/loop.h"
 #include "wal/log.h"
@@ -40,7 +40,7 @@ class FakeTraces final : public TraceSink {
 class FakeCore final : public consensus::Core {
  public:
   struct Script {
-    Events told;                          ///< one word per input
+    Events reported;                          ///< one word per input
     std::vector<consensus::Effect> next;  ///< taken with the next take_effects()
     std::function<void(const consensus::Input&, Script&)> on_input;
     consensus::CoreStatus status;
@@ -94,22 +94,22 @@ inline void FakeCore::step(Instant, const consensus::Input& input) {
     std::string operator()(const LocalReaders& in) { return in.any ? "readers" : "no readers"; }
     std::string operator()(const PeerDown& in) { return "down " + std::to_string(in.node.value()); }
   };
-  script_.told.push_back(std::visit(Namer{}, input));
+  script_.reported.push_back(std::visit(Namer{}, input));
   if (script_.on_input) {
     script_.on_input(input, script_);
   }
 }
 
 /// A log in memory. A test decides when writes become durable, what must be fetched, and what fails.
-class FakeLog final : public storage::Log {
+class FakeLog final : public wal::Log {
  public:
   explicit FakeLog(Events& events) : events_(events) {}
 
-  void set_events(storage::LogEvents* events) override { listener = events; }
-  void append(GroupId, WriteSeq write_seq, std::vector<storage::LogOp>&& ops) override {
+  void set_events(wal::LogEvents* events) override { listener = events; }
+  void append(GroupId, WriteSeq write_seq, std::vector<wal::LogOp>&& ops) override {
     std::string line = "append " + std::to_string(write_seq.value()) + ":";
-    for (storage::LogOp& op : ops) {
-      using Kind = storage::LogOp::Kind;
+    for (wal::LogOp& op : ops) {
+      using Kind = wal::LogOp::Kind;
       if (op.kind == Kind::put) {
         line += " put " + text(op.entry.id.index);
         entries[op.entry.id.index] = op.entry;
@@ -138,7 +138,7 @@ class FakeLog final : public storage::Log {
     return LogIndex(end - std::min<std::uint64_t>(max_entries, entries.size()));
   }
   [[nodiscard]] bool cached(GroupId, LogIndex first, LogIndex last, std::size_t max_bytes,
-                            std::vector<storage::LogEntry>& out) const override {
+                            std::vector<wal::LogEntry>& out) const override {
     std::size_t bytes = 0;
     const std::size_t before = out.size();
     for (auto at = entries.lower_bound(first); at != entries.end() && at->first <= last; ++at) {
@@ -160,11 +160,11 @@ class FakeLog final : public storage::Log {
   [[nodiscard]] Buffer state_of(GroupId) const override { return {}; }
   void end_fetches(GroupId) override {}
   void tail_settled() override { events_.push_back("settled"); }
-  void damage_noted() override { events_.push_back("damage noted"); }
+  void damage_recorded() override { events_.push_back("damage noted"); }
   [[nodiscard]] std::uint64_t added_frames() const override { return 0; }
   [[nodiscard]] std::uint64_t durable_frames() const override { return 0; }
   [[nodiscard]] std::size_t unsynced_bytes() const override { return unsynced; }
-  [[nodiscard]] const storage::LogStats& stats() const override { return statistics; }
+  [[nodiscard]] const wal::LogStats& stats() const override { return statistics; }
 
   /// Loads everything into memory, and answers the oldest fetch.
   void finish_fetch(Status status = {}) {
@@ -177,12 +177,12 @@ class FakeLog final : public storage::Log {
     entries[LogIndex(index)] = {{LogIndex(index), Term(term)}, 1, Buffer::copy_of(payload)};
   }
 
-  storage::LogEvents* listener = nullptr;
-  std::map<LogIndex, storage::LogEntry> entries;
+  wal::LogEvents* listener = nullptr;
+  std::map<LogIndex, wal::LogEntry> entries;
   LogIndex memory_from;  ///< entries below it must be fetched
   std::deque<Callback<Status>> fetches;
   std::size_t unsynced = 0;
-  storage::LogStats statistics;
+  wal::LogStats statistics;
   Buffer discard_blob;
 
  private:
@@ -194,7 +194,7 @@ class FakeMesh final : public peer::Mesh {
   void set_peer(peer::Peer peer) override { peers.push_back(std::move(peer)); }
   void retire(NodeId node) override { retired.push_back(node); }
   void set_cluster_version(Version) override {}
-  void on_incarnation_noted(NodeId) override {}
+  void on_incarnation_recorded(NodeId) override {}
   std::vector<peer::Peer> peers;
   std::vector<NodeId> retired;
 
@@ -227,9 +227,9 @@ class FakeMesh final : public peer::Mesh {
 };
 
 /// Remembers what it executed. Commands that begin with '?' are pending until a test completes them.
-class FakeMachine final : public state::StateMachine {
+class FakeStateMachine final : public StateMachine {
  public:
-  explicit FakeMachine(Events& events) : events_(events) {}
+  explicit FakeStateMachine(Events& events) : events_(events) {}
   [[nodiscard]] Result<LogIndex> recover(Generation) override { return recovered; }
   void begin_restore(Generation generation) override {
     events_.push_back("restore generation " + std::to_string(generation.value()));
@@ -244,22 +244,22 @@ class FakeMachine final : public state::StateMachine {
     done = restored;
   }
   void abandon_restore() override { events_.push_back("abandon"); }
-  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
+  [[nodiscard]] WorkStatus apply(const EntryId& id, const Buffer& command, Work& work,
                                        Callback<> ready) override {
     work.spend(1);
     if (!command.empty() && command.view().front() == '?' && is_pending) {
       waits = ready;
-      return state::Execution::pending;
+      return WorkStatus::pending;
     }
     if (parts_left > 0) {
       --parts_left;
       work.left = 0;
       events_.push_back("part of " + text(id.index));
-      return state::Execution::paused;
+      return WorkStatus::paused;
     }
     events_.push_back("execute " + text(id.index) + " " + std::string(command.view()));
     done = id.index;
-    return state::Execution::done;
+    return WorkStatus::done;
   }
   void skip(LogIndex index) override {
     events_.push_back("skip " + text(index));

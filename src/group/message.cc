@@ -9,7 +9,7 @@ namespace {
 
 using consensus::Entry;
 using consensus::EntryKind;
-using storage::LogEntry;
+using wal::LogEntry;
 
 constexpr std::size_t kMinEntryBytes = 2;  // kind and size of an empty payload
 constexpr std::uint8_t kLastKind = static_cast<std::uint8_t>(EntryKind::configuration);

@@ -28,7 +28,7 @@ struct GroupMessage {
 
 /// Appends the parts of the message on the wire to `parts`: a small header, then the payloads unchanged. The indexes of
 /// `entries` rise without gaps. `scratch` belongs to the caller, so that its memory is used again.
-void encode_message(ByteView core_bytes, std::span<const storage::LogEntry> entries, std::string& scratch,
+void encode_message(ByteView core_bytes, std::span<const wal::LogEntry> entries, std::string& scratch,
                     std::vector<Buffer>& parts);
 
 /// Decodes a received message into `out`, whose memory is used again. Returns false if the bytes break the format, or

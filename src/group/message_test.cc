@@ -10,7 +10,7 @@
 namespace quorate::group {
 namespace {
 
-using storage::LogEntry;
+using wal::LogEntry;
 
 LogEntry entry(std::uint64_t index, std::uint64_t term, std::uint8_t kind, std::string_view payload) {
   return {{LogIndex(index), Term(term)}, kind, Buffer::copy_of(payload)};
@@ -86,7 +86,7 @@ TEST(GroupMessage, SkipsAddedFieldsAndNamesACriticalOne) {
     GroupMessage message;
     codec::UnknownField unknown;
     EXPECT_TRUE(decode_message(Buffer::copy_of(writer.view()), message, &unknown));
-    EXPECT_FALSE(unknown.is_there());
+    EXPECT_FALSE(unknown.is_present());
     if (!message.entries.empty()) {
       EXPECT_EQ(message.entries.back().payload.view(), "second");
     }

@@ -31,7 +31,7 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
     Duration took{};
     const auto is_applied = [&](std::uint64_t group) {
       const std::uint64_t leader = cluster_.leader_of(group);
-      const auto& journal = cluster_.machine(leader == 0 ? 1 : leader, group).journal;
+      const auto& journal = cluster_.state_machine(leader == 0 ? 1 : leader, group).journal;
       return !journal.empty() && journal.rbegin()->second == commands[group];
     };
     while (took < 20s && !(is_applied(1) && is_applied(2) && is_applied(3))) {
@@ -52,10 +52,10 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
     return result;
   }
   /// Records everything that any node has ever executed, and checks that each index has one command.
-  void watch_execution() {
+  void watch_applied() {
     for (std::uint64_t node = 1; node <= 3; ++node) {
       for (std::uint64_t group = 1; cluster_.nodes[node - 1].process != nullptr && group <= 3; ++group) {
-        const auto& journal = cluster_.machine(node, group).journal;
+        const auto& journal = cluster_.state_machine(node, group).journal;
         for (auto at = journal.lower_bound(watched_[{node, group}]); at != journal.end(); ++at) {
           const auto [known, added] = applied_[group].emplace(*at);
           ASSERT_EQ(known->second, at->second) << "group " << group << ", index " << at->first;
@@ -67,7 +67,7 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
   void run_watched(Duration time) {
     for (Duration passed{}; passed < time && !HasFatalFailure(); passed += 5ms) {
       cluster_.run(5ms);
-      watch_execution();
+      watch_applied();
     }
   }
 
@@ -123,8 +123,8 @@ TEST_P(StallsTest, APausedFollowerDelaysNoOtherNode) {
     ASSERT_TRUE(cluster_.propose(1, command));
     bytes += command.size();
     Duration took{};
-    while (cluster_.machine(leader, 1).journal.empty() ||
-           cluster_.machine(leader, 1).journal.rbegin()->second != command) {
+    while (cluster_.state_machine(leader, 1).journal.empty() ||
+           cluster_.state_machine(leader, 1).journal.rbegin()->second != command) {
       cluster_.run(1ms);
       took += 1ms;
       ASSERT_LT(took, 10ms) << i;
@@ -174,8 +174,8 @@ TEST_P(StallsTest, DisksSlowerThanAnElectionCauseNoElectionStorm) {
       for (std::uint64_t node = 1; node <= 3; ++node) {
         for (std::uint64_t group = 1; group <= 3; ++group) {
           const consensus::Role role = cluster_.process(node).services[group - 1]->role;
-          const bool is_news = std::exchange(roles[{node, group}], role) != role;
-          campaigns[group] += is_news && role == consensus::Role::candidate ? 1 : 0;
+          const bool is_new = std::exchange(roles[{node, group}], role) != role;
+          campaigns[group] += is_new && role == consensus::Role::candidate ? 1 : 0;
         }
       }
     }
@@ -212,9 +212,9 @@ TEST_P(StallsTest, OnePowerLossAndPausesDoNotSplitTheCluster) {
     propose_some();
     run_watched(Duration(1ms) * (random() % 60));
     cluster_.kill(dark);
-    cluster_.nodes[dark - 1].disk.lose_power([&random](const storage::TestDisk::Write& write) {
+    cluster_.nodes[dark - 1].disk.lose_power([&random](const fakes::TestDisk::Write& write) {
       const std::size_t kept = random() % 3 == 0 ? write.bytes.size() : random() % 2 * (random() % write.bytes.size());
-      return storage::TestDisk::Ranges{{0, kept}};
+      return fakes::TestDisk::Ranges{{0, kept}};
     });
     cluster_.nodes[dark - 1].disk_delay = {};
     cluster_.stand_still(leader);
@@ -231,9 +231,9 @@ TEST_P(StallsTest, OnePowerLossAndPausesDoNotSplitTheCluster) {
     ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   }
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_equal(); }));
-  watch_execution();
+  watch_applied();
   for (const auto& [group, commands] : applied_) {
-    EXPECT_EQ(cluster_.machine(1, group).journal, commands) << "executed entries are never lost";
+    EXPECT_EQ(cluster_.state_machine(1, group).journal, commands) << "executed entries are never lost";
     EXPECT_GT(commands.size(), 100U);
   }
 }

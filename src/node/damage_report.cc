@@ -17,7 +17,7 @@ std::string lost_words(const consensus::Loss& loss) {
 
 }  // namespace
 
-void report_damage(const storage::Recovery& recovery, const Notify& notify) {
+void report_damage(const wal::Recovery& recovery, const Notify& notify) {
   constexpr std::string_view kDamaged = "the write-ahead log is damaged";
   notify({Severity::info,
           "log recovered",

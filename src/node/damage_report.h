@@ -3,13 +3,13 @@
 
 #include "base/ids.h"
 #include "consensus/contract/core.h"
-#include "node/surroundings.h"
+#include "node/node_context.h"
 #include "wal/log.h"
 
 namespace quorate::node {
 
 /// Reports the recovery of the log, with the first few unreadable places.
-void report_damage(const storage::Recovery& recovery, const Notify& notify);
+void report_damage(const wal::Recovery& recovery, const Notify& notify);
 /// Reports the group if it has lost data that it once had, and waits for its repair.
 void report_loss(GroupId group, const consensus::CoreStatus& status, const Notify& notify);
 

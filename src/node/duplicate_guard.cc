@@ -25,7 +25,7 @@ std::string what_to_do(const std::string& advice_for_copy) {
 
 /// It names cluster and directory, so it does not apply after --force-new-cluster or a restore.
 std::string DuplicateGuard::record() const {
-  return "cluster " + hex(mesh_.cluster.value()) + "\nbirth " + hex(mesh_.instance.birth) + "\n";
+  return "cluster " + hex(mesh_.cluster.value()) + "\nbirth " + hex(mesh_.instance.data_dir_id) + "\n";
 }
 
 Status DuplicateGuard::check_start() const {
@@ -39,22 +39,22 @@ Status DuplicateGuard::check_start() const {
   if (*stored != record() || QUORATE_INJECTED_BUG(refused_copy_starts_again)) {
     return {};
   }
-  return fail(ErrorCode::foreign, "an earlier start was refused, because member " + hex(around_.self.value()) +
+  return fail(ErrorCode::foreign, "an earlier start was refused, because member " + hex(context_.self.value()) +
                                       " ran in another process. " + what_to_do(advice_));
 }
 
-void DuplicateGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(around_.clock.now()); }
+void DuplicateGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(context_.clock.now()); }
 
 /// The original can get the same refusal, from a peer that it could not reach when the copy came. It must not stop.
-Status DuplicateGuard::on_peer_rejected(NodeId peer, std::string_view why) const {
+Status DuplicateGuard::on_peer_rejected(NodeId peer, std::string_view reason) const {
   const bool is_established =
-      first_link_at_ && around_.clock.now() - *first_link_at_ >= kElectionTimeoutsAsNewcomer * around_.election_timeout;
-  if (is_established || !peer::is_duplicate_refusal(why, around_.self, peer)) {
+      first_link_at_ && context_.clock.now() - *first_link_at_ >= kElectionTimeoutsAsNewcomer * context_.election_timeout;
+  if (is_established || !peer::is_duplicate_refusal(reason, context_.self, peer)) {
     return {};
   }
   const Status written = write_record();
   return fail(ErrorCode::foreign,
-              std::string(why) + ". " + what_to_do(advice_) +
+              std::string(reason) + ". " + what_to_do(advice_) +
                   (written ? "" : ". Do not start it again; the refusal was not stored: " + written.error().text));
 }
 

@@ -13,28 +13,28 @@
 #include "base/result.h"
 #include "env/files.h"
 #include "net/peer/mesh.h"
-#include "node/surroundings.h"
+#include "node/node_context.h"
 
 namespace quorate::node {
 
 class DuplicateGuard {
  public:
   /// All arguments outlive this object. `advice` ends each error.
-  DuplicateGuard(const Surroundings& around, const peer::MeshConfig& mesh, env::FileSystem& files,
+  DuplicateGuard(const NodeContext& context, const peer::MeshConfig& mesh, env::FileSystem& files,
                  const std::string& advice)
-      : around_(around), mesh_(mesh), files_(files), advice_(advice) {}
+      : context_(context), mesh_(mesh), files_(files), advice_(advice) {}
 
   /// Blocking. ErrorCode::foreign: this directory was refused in an earlier start.
   [[nodiscard]] Status check_start() const;
   void on_link_up();
   /// An error if the node must stop. Blocks in that case.
-  [[nodiscard]] Status on_peer_rejected(NodeId peer, std::string_view why) const;
+  [[nodiscard]] Status on_peer_rejected(NodeId peer, std::string_view reason) const;
 
  private:
   [[nodiscard]] std::string record() const;
   [[nodiscard]] Status write_record() const;
 
-  const Surroundings& around_;
+  const NodeContext& context_;
   const peer::MeshConfig& mesh_;
   env::FileSystem& files_;
   const std::string& advice_;

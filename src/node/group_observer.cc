@@ -7,8 +7,8 @@
 namespace quorate::node {
 namespace {
 
-std::string_view words_of(group::SnapshotNews::What what) {
-  using What = group::SnapshotNews::What;
+std::string_view words_of(group::SnapshotEvent::What what) {
+  using What = group::SnapshotEvent::What;
   switch (what) {
     case What::sending: return "sending a snapshot";
     case What::sent: return "snapshot sent";
@@ -30,9 +30,9 @@ std::string GroupObserver::names_of(const std::vector<NodeId>& members) const {
   return text.empty() ? "none" : text;
 }
 
-void GroupObserver::tell(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields) const {
+void GroupObserver::emit_notice(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields) const {
   fields.emplace(fields.begin(), "group", std::to_string(subject_.group.value()));
-  node_.surroundings().notify({.message = message, .fields = std::move(fields)});
+  node_.context().notify({.message = message, .fields = std::move(fields)});
 }
 
 void GroupObserver::on_role_changed(const consensus::RoleChanged& change) {
@@ -41,11 +41,11 @@ void GroupObserver::on_role_changed(const consensus::RoleChanged& change) {
     subject_.history->on_role_changed(change, change.leader.is_none() ? "" : node_.name_of(change.leader));
   }
   if (!subject_.is_quiet) {
-    tell("role changed", {{"from", std::string(name_of(change.from))},
+    emit_notice("role changed", {{"from", std::string(name_of(change.from))},
                           {"to", std::string(name_of(change.to))},
                           {"term", std::to_string(change.term.value())},
                           {"leader", change.leader.is_none() ? "none" : node_.name_of(change.leader)},
-                          {"why", std::string(change.why)}});
+                          {"why", std::string(change.reason)}});
   }
   service_.on_role_changed(change);
 }
@@ -58,14 +58,14 @@ void GroupObserver::on_configuration_changed(const consensus::ConfigurationChang
                               (members.learners.empty() ? "" : "; learners: " + names_of(members.learners)));
   }
   if (!subject_.is_quiet) {
-    tell(change.committed ? "membership committed" : "membership in use",
+    emit_notice(change.committed ? "membership committed" : "membership in use",
          {{"voters", names_of(members.voters)},
           {"leaving", names_of(members.outgoing_voters)},
           {"learners", names_of(members.learners)},
           {"index", std::to_string(change.id.index.value())}});
   }
   service_.on_configuration_changed(change);
-  if (subject_.on_members_restored && change.committed && change.id.index <= machine_.applied()) {
+  if (subject_.on_members_restored && change.committed && change.id.index <= state_machine_.applied()) {
     subject_.on_members_restored();
   }
 }
@@ -78,25 +78,25 @@ void GroupObserver::on_peer_down(NodeId node) {
 }
 
 void GroupObserver::on_loss_repaired() {
-  tell("repaired: this member has all its data again", {});
+  emit_notice("repaired: this member has all its data again", {});
   service_.on_loss_repaired();
 }
 
-void GroupObserver::on_snapshot_news(const group::SnapshotNews& news) {
-  using What = group::SnapshotNews::What;
-  snapshots_.count(news);
-  const std::string peer = node_.name_of(news.peer);
-  if (subject_.history != nullptr && news.what != What::sending && news.what != What::receiving) {
-    subject_.history->add(history::EventKind::snapshot, std::string(words_of(news.what)) + ", peer " + peer +
-                                                            (news.why.empty() ? "" : ": " + std::string(news.why)));
+void GroupObserver::on_snapshot_event(const group::SnapshotEvent& event) {
+  using What = group::SnapshotEvent::What;
+  snapshots_.count(event);
+  const std::string peer = node_.name_of(event.peer);
+  if (subject_.history != nullptr && event.what != What::sending && event.what != What::receiving) {
+    subject_.history->add(history::EventKind::snapshot, std::string(words_of(event.what)) + ", peer " + peer +
+                                                            (event.reason.empty() ? "" : ": " + std::string(event.reason)));
   }
-  tell(words_of(news.what), {{"peer", peer},
-                             {"index", std::to_string(news.index.value())},
-                             {"records", std::to_string(news.records)},
-                             {"bytes", std::to_string(news.bytes)},
-                             {"ms", std::to_string(news.took / std::chrono::milliseconds(1))},
-                             {"why", std::string(news.why)}});
-  service_.on_snapshot_news(news);
+  emit_notice(words_of(event.what), {{"peer", peer},
+                             {"index", std::to_string(event.index.value())},
+                             {"records", std::to_string(event.records)},
+                             {"bytes", std::to_string(event.bytes)},
+                             {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
+                             {"why", std::string(event.reason)}});
+  service_.on_snapshot_event(event);
 }
 
 }  // namespace quorate::node

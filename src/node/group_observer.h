@@ -29,14 +29,14 @@ class GroupObserver final : public group::GroupEvents {
     StopCheck* stop_check = nullptr;              ///< gets its messages; null: they use another group
   };
 
-  GroupObserver(const Node& node, Subject subject, const state::StateMachine& machine, group::GroupEvents& service)
-      : node_(node), subject_(std::move(subject)), machine_(machine), service_(service) {}
+  GroupObserver(const Node& node, Subject subject, const group::StateMachine& state_machine, group::GroupEvents& service)
+      : node_(node), subject_(std::move(subject)), state_machine_(state_machine), service_(service) {}
 
   void on_role_changed(const consensus::RoleChanged& change) override;
   void on_configuration_changed(const consensus::ConfigurationChanged& change) override;
   void on_peer_down(NodeId node) override;
   void on_loss_repaired() override;
-  void on_snapshot_news(const group::SnapshotNews& news) override;
+  void on_snapshot_event(const group::SnapshotEvent& event) override;
   void on_dropped(RequestId id, consensus::Dropped::Outcome outcome) override { service_.on_dropped(id, outcome); }
   void on_term_applied(Term term) override { service_.on_term_applied(term); }
   void on_read_ready(RequestId id) override { service_.on_read_ready(id); }
@@ -48,8 +48,8 @@ class GroupObserver final : public group::GroupEvents {
     }
   }
   [[nodiscard]] bool has_local_readers() const override { return service_.has_local_readers(); }
-  void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal why) override {
-    service_.on_reconfiguration_refused(id, why);
+  void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal reason) override {
+    service_.on_reconfiguration_refused(id, reason);
   }
 
   [[nodiscard]] const SnapshotCounts& snapshots() const { return snapshots_; }
@@ -58,11 +58,11 @@ class GroupObserver final : public group::GroupEvents {
 
  private:
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;
-  void tell(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields) const;
+  void emit_notice(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields) const;
 
   const Node& node_;
   const Subject subject_;
-  const state::StateMachine& machine_;
+  const group::StateMachine& state_machine_;
   group::GroupEvents& service_;
   std::uint64_t leader_changes_ = 0;
   SnapshotCounts snapshots_;

@@ -11,7 +11,7 @@
 namespace quorate::node {
 namespace {
 
-constexpr Duration kLookInterval = std::chrono::seconds(1);
+constexpr Duration kTickInterval = std::chrono::seconds(1);
 
 /// "2026-02-11T20:18:00Z"
 std::string utc_text(std::int64_t unix_ms) {
@@ -35,15 +35,15 @@ std::string span_text(Duration span) {
 HealthMonitor::HealthMonitor(Node& node, NodeEvents& owner)
     : node_(node),
       owner_(owner),
-      around_(node.surroundings()),
-      trends_(around_.election_timeout),
-      conditions_(around_.election_timeout) {
-  timer_.arm(around_.clock.now());
+      context_(node.context()),
+      trends_(context_.election_timeout),
+      conditions_(context_.election_timeout) {
+  timer_.arm(context_.clock.now());
 }
 
-void HealthMonitor::look(std::uint64_t) {
-  const Instant now = around_.clock.now();
-  timer_.arm(now + kLookInterval);
+void HealthMonitor::on_tick(std::uint64_t) {
+  const Instant now = context_.clock.now();
+  timer_.arm(now + kTickInterval);
   history::Reading reading = owner_.read_syncs();
   if (has_begun_) {  // the syncs of the start do not count
     trends_.note_sync(now, reading.longest_sync);
@@ -67,20 +67,20 @@ void HealthMonitor::look(std::uint64_t) {
 
 void HealthMonitor::announce(const health::ConditionEvent& event) {
   const health::Finding& finding = event.finding;
-  const Duration lasted = around_.clock.now() - event.since;
+  const Duration lasted = context_.clock.now() - event.since;
   if (event.is_over) {
-    around_.notify({Severity::info, finding.over, {{"after", span_text(lasted)}}});
-    node_.history().add(history::EventKind::recovery, finding.over);
+    context_.notify({Severity::info, finding.resolved_message, {{"after", span_text(lasted)}}});
+    node_.history().add(history::EventKind::recovery, finding.resolved_message);
     return;
   }
-  const std::string since = utc_text(around_.clock.wall().unix_ms - lasted / std::chrono::milliseconds(1));
-  around_.notify(
-      {Severity::warning, finding.headline, {{"since", since}, {"means", finding.means}, {"do", finding.advice}}});
+  const std::string since = utc_text(context_.clock.wall().unix_ms - lasted / std::chrono::milliseconds(1));
+  context_.notify(
+      {Severity::warning, finding.headline, {{"since", since}, {"means", finding.impact}, {"do", finding.advice}}});
   node_.history().add(history::EventKind::condition, finding.headline);
 }
 
 health::NodeReport HealthMonitor::report() {
-  health::NodeReport report{.self = around_.self,
+  health::NodeReport report{.self = context_.self,
                             .name = node_.options().published.name,
                             .cluster = node_.identity().cluster,
                             .process = node_.options().host.mesh.instance.start,
@@ -104,11 +104,11 @@ health::NodeReport HealthMonitor::report() {
   } else if (node_.is_stopping()) {
     report.not_ready = "it is stopping";
   } else if (!node_.is_ready()) {
-    const bool waits_for_votes = node_.roster().is_joining() && !report.services.front().leader.is_none();
+    const bool waits_for_votes = node_.member_sync().is_joining() && !report.services.front().leader.is_none();
     report.not_ready =
         waits_for_votes ? "it is new, and waits for its votes" : "it has started and waits for a majority";
   }
-  trends_.complete(around_.clock.now(), report);
+  trends_.complete(context_.clock.now(), report);
   return report;
 }
 
@@ -142,7 +142,7 @@ health::ServiceReport HealthMonitor::describe(const Service& service, const std:
 }
 
 void HealthMonitor::add_peers(health::NodeReport& report) const {
-  const service::PublishedMembers published = node_.roster().published();
+  const service::PublishedMembers published = node_.member_sync().published();
   const std::vector<consensus::MemberUrls> urls = node_.host().member_urls();
   for (const peer::LinkStatus& link : node_.host().links()) {
     const auto is_member = [&link](const auto& service) { return service.membership.contains(link.node); };

@@ -13,7 +13,7 @@
 #include "node/health/conditions.h"
 #include "node/health/trends.h"
 #include "node/service.h"
-#include "node/surroundings.h"
+#include "node/node_context.h"
 
 namespace quorate::node {
 
@@ -32,19 +32,19 @@ class HealthMonitor {
   [[nodiscard]] std::vector<std::string> warnings() const;
 
  private:
-  void look(std::uint64_t);
+  void on_tick(std::uint64_t);
   [[nodiscard]] health::ServiceReport describe(const Service& service, const std::vector<GroupId>& groups) const;
   void add_peers(health::NodeReport& report) const;
   void announce(const health::ConditionEvent& event);
 
   Node& node_;
   NodeEvents& owner_;
-  const Surroundings& around_;
+  const NodeContext& context_;
   health::Trends trends_;
   health::Conditions conditions_;
   std::set<const Service*> ready_;
   bool has_begun_ = false;  ///< until the first majority, the publisher says "waiting for a majority" instead
-  env::Timer timer_{around_.loop, Callback<>::to<&HealthMonitor::look>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&HealthMonitor::on_tick>(this)};
 };
 
 }  // namespace quorate::node

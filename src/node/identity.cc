@@ -25,7 +25,7 @@ const MemberIdentity* ClusterIdentity::find(NodeId id) const {
 
 consensus::Membership ClusterIdentity::first_membership() const {
   consensus::Membership membership;
-  if (founded) {
+  if (bootstrapped) {
     for (const MemberIdentity& member : members) {
       (member.votes ? membership.voters : membership.learners).push_back(member.id);
     }
@@ -41,20 +41,20 @@ std::vector<consensus::MemberUrls> ClusterIdentity::member_urls() const {
   return urls;
 }
 
-ClusterIdentity founded_identity(std::span<const Founder> founders, std::string_view own_name, std::string_view token,
+ClusterIdentity bootstrapped_identity(std::span<const BootstrapMember> initial_members, std::string_view own_name, std::string_view token,
                                  IdHash hash) {
   ClusterIdentity identity;
-  for (const Founder& founder : founders) {
-    std::vector<std::string> urls = founder.peer_urls;
+  for (const BootstrapMember& initial_member : initial_members) {
+    std::vector<std::string> urls = initial_member.peer_urls;
     std::ranges::sort(urls);
     const NodeId id(hash(join(urls, "") + std::string(token)));
-    if (founder.name == own_name) {
+    if (initial_member.name == own_name) {
       identity.self = id;
     }
-    if (founder.weight != 0) {
-      identity.weights.push_back({founder.weight_group, id, founder.weight});
+    if (initial_member.weight != 0) {
+      identity.weights.push_back({initial_member.weight_group, id, initial_member.weight});
     }
-    identity.members.push_back({id, founder.name, std::move(urls), founder.votes});
+    identity.members.push_back({id, initial_member.name, std::move(urls), initial_member.votes});
   }
   std::ranges::sort(identity.members, {}, &MemberIdentity::id);
   std::ranges::sort(identity.weights);
@@ -72,11 +72,11 @@ ClusterIdentity founded_identity(std::span<const Founder> founders, std::string_
   return identity;
 }
 
-ClusterIdentity joined_identity(const group::MembersAnswer& answer, std::string_view own_name, const NameAt& name_at) {
+ClusterIdentity joined_identity(const group::MembersReply& response, std::string_view own_name, const NameAt& name_at) {
   ClusterIdentity identity{
-      .cluster = answer.cluster, .self = {}, .members = {}, .quorum_sizes = answer.quorum_sizes, .founded = false};
-  for (const consensus::MemberUrls& member : answer.configuration.member_urls) {
-    if (answer.configuration.membership.contains(member.node)) {
+      .cluster = response.cluster, .self = {}, .members = {}, .quorum_sizes = response.quorum_sizes, .bootstrapped = false};
+  for (const consensus::MemberUrls& member : response.configuration.member_urls) {
+    if (response.configuration.membership.contains(member.node)) {
       std::vector<std::string> urls = copies_of(split_items(member.urls));
       std::string name = name_at(urls);
       if (name == own_name) {
@@ -88,13 +88,13 @@ ClusterIdentity joined_identity(const group::MembersAnswer& answer, std::string_
   return identity;
 }
 
-ClusterIdentity choose_identity(const ClusterIdentity& as_founder, const std::optional<ClusterIdentity>& told,
+ClusterIdentity choose_identity(const ClusterIdentity& as_initial_member, const std::optional<ClusterIdentity>& reported,
                                 const std::optional<ClusterIdentity>& before) {
-  if (!told) {
-    return before && !before->founded ? *before : as_founder;  // a node that has joined never founds another cluster
+  if (!reported) {
+    return before && !before->bootstrapped ? *before : as_initial_member;  // a node that has joined never founds another cluster
   }
   // A founder that starts late keeps its founder identity, so it has the same first members as the others.
-  return told->cluster == as_founder.cluster && told->self == as_founder.self ? as_founder : *told;
+  return reported->cluster == as_initial_member.cluster && reported->self == as_initial_member.self ? as_initial_member : *reported;
 }
 
 }  // namespace quorate::node

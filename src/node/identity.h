@@ -17,7 +17,7 @@
 #include "consensus/contract/entry.h"
 #include "consensus/quorum/phase_sizes.h"
 #include "consensus/quorum/weights.h"
-#include "group/host/member_url_book.h"
+#include "group/host/member_url_table.h"
 
 namespace quorate::node {
 
@@ -36,7 +36,7 @@ struct ClusterIdentity {
   quorum::PhaseSizes quorum_sizes{};  ///< fixed for the cluster's lifetime
   /// The weights of the first voters, for the groups that use weights. Empty: majorities decide in all groups.
   std::vector<quorum::VoterWeight> weights{};
-  bool founded = true;  ///< true: the cluster was created with exactly these members; false: this node joined it later
+  bool bootstrapped = true;  ///< true: the cluster was created with exactly these members; false: this node joined it later
 
   /// Null if `members` has none.
   [[nodiscard]] const MemberIdentity* find(NodeId id) const;
@@ -46,7 +46,7 @@ struct ClusterIdentity {
 };
 
 /// A member of a new cluster, as the operator lists it.
-struct Founder {
+struct BootstrapMember {
   std::string name;
   std::vector<std::string> peer_urls;
   bool votes = true;
@@ -58,21 +58,21 @@ struct Founder {
 using IdHash = std::uint64_t (*)(ByteView bytes);
 
 /// The identity of the founder `own_name`, with majorities as quorums. No two founders may have a peer URL in common.
-[[nodiscard]] ClusterIdentity founded_identity(std::span<const Founder> founders, std::string_view own_name,
+[[nodiscard]] ClusterIdentity bootstrapped_identity(std::span<const BootstrapMember> initial_members, std::string_view own_name,
                                                std::string_view token, IdHash hash);
 
 /// The name that this node's configuration has for the member at these URLs; empty if it has none.
 using NameAt = std::function<std::string(const std::vector<std::string>& peer_urls)>;
 
 /// The identity that follows from the answer of a running cluster. `self` is none if that cluster lacks `own_name`.
-[[nodiscard]] ClusterIdentity joined_identity(const group::MembersAnswer& answer, std::string_view own_name,
+[[nodiscard]] ClusterIdentity joined_identity(const group::MembersReply& response, std::string_view own_name,
                                               const NameAt& name_at);
 
-/// Chooses the identity at the end of a first start (first_start.h). `as_founder`: the identity from the operator's
-/// list. `told`: the identity from a cluster with data, if one has answered. `before`: the identity from an earlier
+/// Chooses the identity at the end of a first start (bootstrap.h). `as_initial_member`: the identity from the operator's
+/// list. `reported`: the identity from a cluster with data, if one has answered. `before`: the identity from an earlier
 /// start that got no data.
-[[nodiscard]] ClusterIdentity choose_identity(const ClusterIdentity& as_founder,
-                                              const std::optional<ClusterIdentity>& told,
+[[nodiscard]] ClusterIdentity choose_identity(const ClusterIdentity& as_initial_member,
+                                              const std::optional<ClusterIdentity>& reported,
                                               const std::optional<ClusterIdentity>& before);
 
 }  // namespace quorate::node

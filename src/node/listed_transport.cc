@@ -13,9 +13,9 @@ namespace {
 /// A connection that fails without having used the network.
 class UnlistedStream final : public env::Stream {
  public:
-  UnlistedStream(const Surroundings& around, env::StreamEvents& events)
-      : events_(events), timer_(around.loop, Callback<>::to<&UnlistedStream::report>(this)) {
-    timer_.arm(around.clock.now());
+  UnlistedStream(const NodeContext& context, env::StreamEvents& events)
+      : events_(events), timer_(context.loop, Callback<>::to<&UnlistedStream::report>(this)) {
+    timer_.arm(context.clock.now());
   }
 
   void send(std::span<const Buffer> /*chunks*/) override {}
@@ -37,7 +37,7 @@ std::string listed_address(const ListedServer& server) { return group::address_o
 std::unique_ptr<env::Stream> ListedTransport::connect(std::string_view address, env::StreamEvents& events) {
   const std::vector<std::string> candidates = candidates_for(address);
   if (candidates.empty()) {
-    return std::make_unique<UnlistedStream>(node_.surroundings(), events);
+    return std::make_unique<UnlistedStream>(node_.context(), events);
   }
   const std::size_t attempt = candidates.size() == 1 ? 0 : attempts_[std::string(address)]++;
   return inner_.connect(candidates[attempt % candidates.size()], events);
@@ -46,7 +46,7 @@ std::unique_ptr<env::Stream> ListedTransport::connect(std::string_view address, 
 std::vector<std::string> ListedTransport::candidates_for(std::string_view address) {
   const ServerList& list = others();
   const std::vector<consensus::MemberUrls> members = node_.host().member_urls();
-  const service::PublishedMembers published = node_.roster().published();
+  const service::PublishedMembers published = node_.member_sync().published();
   const auto line_of = [&](const consensus::MemberUrls& member) {
     const auto known = published.find(member.node);
     const ListedServer* const named = known == published.end() ? nullptr : find_by_name(list, known->second.name);
@@ -79,7 +79,7 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
   }
   // If clients change the members, the list may be older than the data. But it must lead to the same cluster.
   if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
-      (!node_.options().admission->list_decides_addresses && has_first_address()) ||
+      (!node_.options().auto_join->list_decides_addresses && has_first_address()) ||
       QUORATE_INJECTED_BUG(copy_dials_stored_addresses)) {
     add(address);
   }
@@ -88,10 +88,10 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
 
 /// Links that are down connect many times a second, so the file is not read each time.
 const ServerList& ListedTransport::others() {
-  const Surroundings& around = node_.surroundings();
-  if (around.clock.now() >= read_again_at_) {
-    read_again_at_ = around.clock.now() + around.election_timeout;
-    others_ = node_.options().admission->read_list();
+  const NodeContext& context = node_.context();
+  if (context.clock.now() >= read_again_at_) {
+    read_again_at_ = context.clock.now() + context.election_timeout;
+    others_ = node_.options().auto_join->read_list();
     std::erase_if(others_, [this](const ListedServer& one) { return one.name == node_.options().published.name; });
   }
   return others_;
@@ -104,15 +104,15 @@ bool ListedTransport::has_first_address() {
 }
 
 bool ListedTransport::has_only_new_addresses() {
-  const std::vector<consensus::MemberUrls> members = node_.roster().members().urls();
+  const std::vector<consensus::MemberUrls> members = node_.member_sync().members().urls();
   return members.size() > 1 && members.size() <= others().size() + 1 && !has_first_address() &&
          std::ranges::none_of(members, [this](const auto& one) { return find_by_url(others(), one.urls) != nullptr; });
 }
 
 bool ListedTransport::is_listed_alone() {
   const ClusterIdentity& identity = node_.identity();
-  const AdmissionConfig& config = *node_.options().admission;
-  const std::vector<NodeId> members = node_.roster().members().status().membership.all_nodes();
+  const AutoJoinConfig& config = *node_.options().auto_join;
+  const std::vector<NodeId> members = node_.member_sync().members().status().membership.all_nodes();
   if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
     return false;
   }
@@ -123,7 +123,7 @@ bool ListedTransport::is_listed_alone() {
   };
   const bool has_old_line =
       !config.own_urls.ends_with(":0") && (std::ranges::any_of(identity.member_urls(), is_own_line) ||
-                                           std::ranges::any_of(node_.roster().members().urls(), is_own_line));
+                                           std::ranges::any_of(node_.member_sync().members().urls(), is_own_line));
   return !has_old_line || (config.list_decides_addresses && identity.members.size() > 1);
 }
 

@@ -31,8 +31,8 @@ std::string text_of(const std::vector<NodeId>& nodes) {
 
 }  // namespace
 
-MemberFollower::MemberFollower(Surroundings around, service::ClusterMembers& members, FollowingService follower)
-    : around_(std::move(around)), members_(members), follower_(std::move(follower)) {
+MemberFollower::MemberFollower(NodeContext context, service::ClusterMembers& members, FollowingService follower)
+    : context_(std::move(context)), members_(members), follower_(std::move(follower)) {
   compare_later();
 }
 
@@ -46,7 +46,7 @@ MemberFollower::~MemberFollower() {
 }
 
 void MemberFollower::compare_later() {
-  timer_.arm(around_.clock.now() + around_.election_timeout / kComparisonsPerElectionTimeout);
+  timer_.arm(context_.clock.now() + context_.election_timeout / kComparisonsPerElectionTimeout);
 }
 
 void MemberFollower::compare(std::uint64_t) {
@@ -57,14 +57,14 @@ void MemberFollower::compare(std::uint64_t) {
     compare_later();
     return;
   }
-  confirming_ = members_.confirm(around_.clock.now() + kRequestElectionTimeouts * around_.election_timeout,
-                                 service::AnswerTo::to<&MemberFollower::on_confirmed>(this));
+  confirming_ = members_.confirm(context_.clock.now() + kRequestElectionTimeouts * context_.election_timeout,
+                                 service::ResponseCallback::to<&MemberFollower::on_confirmed>(this));
 }
 
-void MemberFollower::on_confirmed(std::uint64_t, const service::Answer& answer) {
+void MemberFollower::on_confirmed(std::uint64_t, const service::Response& response) {
   confirming_ = 0;
   const CoreStatus wanted = members_.status();
-  if (answer.outcome != service::Outcome::ok || wanted.is_changing_members || wanted.membership.is_joint()) {
+  if (response.outcome != service::Outcome::ok || wanted.is_changing_members || wanted.membership.is_joint()) {
     compare_later();
     return;
   }
@@ -73,15 +73,15 @@ void MemberFollower::on_confirmed(std::uint64_t, const service::Answer& answer) 
       follower_.service.change_members({.kind = service::MemberChange::Kind::follow,
                                         .voters = wanted.membership.voters,
                                         .learners = wanted.membership.learners},
-                                       around_.clock.now() + kRequestElectionTimeouts * around_.election_timeout,
-                                       service::AnswerTo::to<&MemberFollower::on_changed>(this));
+                                       context_.clock.now() + kRequestElectionTimeouts * context_.election_timeout,
+                                       service::ResponseCallback::to<&MemberFollower::on_changed>(this));
 }
 
-void MemberFollower::on_changed(std::uint64_t, const service::Answer& answer) {
+void MemberFollower::on_changed(std::uint64_t, const service::Response& response) {
   changing_ = 0;
   const Membership now = follower_.replica.status().membership;
-  if (answer.outcome == service::Outcome::ok && !is_same(before_, now)) {
-    around_.notify(
+  if (response.outcome == service::Outcome::ok && !is_same(before_, now)) {
+    context_.notify(
         {.message = "a service has followed a change of the members",
          .fields = {
              {"service", follower_.name}, {"voters", text_of(now.voters)}, {"learners", text_of(now.learners)}}});

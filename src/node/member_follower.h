@@ -17,7 +17,7 @@
 
 #include "env/timer.h"
 #include "group/replica/replica.h"
-#include "node/surroundings.h"
+#include "node/node_context.h"
 #include "service/cluster_members.h"
 #include "service/replicated_service.h"
 
@@ -34,7 +34,7 @@ struct FollowingService {
 
 class MemberFollower {
  public:
-  MemberFollower(Surroundings around, service::ClusterMembers& members, FollowingService follower);
+  MemberFollower(NodeContext context, service::ClusterMembers& members, FollowingService follower);
   ~MemberFollower();
   MemberFollower(const MemberFollower&) = delete;
   MemberFollower& operator=(const MemberFollower&) = delete;
@@ -43,16 +43,16 @@ class MemberFollower {
 
  private:
   void compare(std::uint64_t);
-  void on_confirmed(std::uint64_t, const service::Answer& answer);
-  void on_changed(std::uint64_t, const service::Answer& answer);
+  void on_confirmed(std::uint64_t, const service::Response& response);
+  void on_changed(std::uint64_t, const service::Response& response);
   void compare_later();
 
-  const Surroundings around_;
+  const NodeContext context_;
   service::ClusterMembers& members_;
   const FollowingService follower_;
-  env::Timer timer_{around_.loop, Callback<>::to<&MemberFollower::compare>(this)};
-  service::Ticket confirming_ = 0;
-  service::Ticket changing_ = 0;
+  env::Timer timer_{context_.loop, Callback<>::to<&MemberFollower::compare>(this)};
+  Ticket confirming_ = 0;
+  Ticket changing_ = 0;
   consensus::Membership before_;  ///< the following group's members when the change was requested
 };
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/member_machine.h"
+#include "node/member_state_machine.h"
 #include "node/service.h"
 #include "service/cluster_members.h"
 #include "service/request_engine.h"
@@ -23,23 +23,23 @@ class Node;
 class MemberGroup final : public Service,
                           private service::ClusterMembers,
                           private service::ServiceState,
-                          private MemberMachine::Observer {
+                          private MemberStateMachine::Observer {
  public:
   static constexpr GroupId kGroup{800'000};
 
   explicit MemberGroup(Node& node);
 
   [[nodiscard]] std::string name() const override { return "members"; }
-  [[nodiscard]] bool keeps_members() const override { return true; }
+  [[nodiscard]] bool owns_membership() const override { return true; }
   [[nodiscard]] Status open() override;
   [[nodiscard]] health::ServiceReport health() const override;
-  [[nodiscard]] bool is_answering() const override { return engine_.pending() > 0; }
+  [[nodiscard]] bool has_pending_requests() const override { return engine_.pending() > 0; }
   void shut_down() override { engine_.shut_down(); }
 
-  [[nodiscard]] const ListedGroups& listed_groups() const { return machine_.table().groups(); }
+  [[nodiscard]] const ListedGroups& listed_groups() const { return state_machine_.table().groups(); }
   /// Proposes to list `group`, with the present members as its first ones. Only listed_groups() tells the result: the
   /// members may have changed meanwhile. May be repeated.
-  service::Ticket list_group(GroupId group, Instant deadline, service::AnswerTo to);
+  Ticket list_group(GroupId group, Instant deadline, service::ResponseCallback to);
   /// On the leader: true while a command that is not executed yet may list a group.
   [[nodiscard]] bool may_list_more() const;
   /// `changed` is called after each change of the table, inside the state machine.
@@ -47,31 +47,31 @@ class MemberGroup final : public Service,
 
  private:
   // ClusterMembers
-  service::Ticket change(service::MemberChange wanted, Instant deadline, service::AnswerTo to) override;
-  service::Ticket confirm(Instant deadline, service::AnswerTo to) override;
-  service::Ticket publish(const service::PublishedMember& member, Instant deadline, service::AnswerTo to) override;
-  void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
-  [[nodiscard]] consensus::CoreStatus status() const override { return parts_.replica->status(); }
+  Ticket change(service::MemberChange wanted, Instant deadline, service::ResponseCallback to) override;
+  Ticket confirm(Instant deadline, service::ResponseCallback to) override;
+  Ticket publish(const service::PublishedMember& member, Instant deadline, service::ResponseCallback to) override;
+  void abandon(Ticket ticket) override { engine_.abandon(ticket); }
+  [[nodiscard]] consensus::CoreStatus status() const override { return context_.replica->status(); }
   [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override;
-  [[nodiscard]] const service::StoredUrls& stored_urls() const override { return machine_.table().urls(); }
-  [[nodiscard]] service::PublishedMembers published() const override { return machine_.table().published(); }
+  [[nodiscard]] const service::StoredUrls& stored_urls() const override { return state_machine_.table().urls(); }
+  [[nodiscard]] service::PublishedMembers published() const override { return state_machine_.table().published(); }
   [[nodiscard]] bool is_linked(NodeId member) const override;
 
   // ServiceState
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
-  [[nodiscard]] bool has_started(NodeId member) const override { return machine_.table().published().contains(member); }
+  [[nodiscard]] bool has_started(NodeId member) const override { return state_machine_.table().published().contains(member); }
 
-  // MemberMachine::Observer
-  void on_executed(const state::RequestOrigin& origin) override;
+  // MemberStateMachine::Observer
+  void on_command_applied(const group::RequestOrigin& origin) override;
   void on_replaced() override;
 
-  void tell_version();
+  void report_version();
 
   Node& node_;
-  service::Parts parts_;
-  service::RequestEngine engine_{parts_};
-  MemberMachine machine_;
+  service::EngineContext context_;
+  service::RequestEngine engine_{context_};
+  MemberStateMachine state_machine_;
   std::function<void()> changed_ = [] {};
   /// Covers the time between the proposal of a listing and its entry in the log.
   mutable Instant listing_until_{};

@@ -11,38 +11,38 @@
 namespace quorate::node {
 namespace {
 
-constexpr int kElectionTimeoutsBetweenLooks = 3;
+constexpr int kElectionTimeoutsBetweenTicks = 3;
 
 }  // namespace
 
-MemberLookup::MemberLookup(Surroundings around, ClusterId cluster, const service::ClusterMembers& members,
+MemberLookup::MemberLookup(NodeContext context, ClusterId cluster, const service::ClusterMembers& members,
                            group::Host& host, env::Transport& transport, std::function<ServerList()> read_list)
-    : around_(std::move(around)),
+    : context_(std::move(context)),
       cluster_(cluster),
       members_(members),
       host_(host),
       transport_(transport),
       read_list_(std::move(read_list)) {
-  look(0);
+  on_tick(0);
 }
 
-void MemberLookup::look(std::uint64_t) {
-  timer_.arm(around_.clock.now() + kElectionTimeoutsBetweenLooks * around_.election_timeout);
+void MemberLookup::on_tick(std::uint64_t) {
+  timer_.arm(context_.clock.now() + kElectionTimeoutsBetweenTicks * context_.election_timeout);
   const bool has_leader = !members_.status().leader.is_none();
   if (!std::exchange(had_leader_, has_leader) && !has_leader && !QUORATE_INJECTED_BUG(new_members_not_looked_up)) {
-    ask();
+    send_query();
   }
 }
 
-std::string MemberLookup::told_urls(NodeId member) const {
-  const auto told = told_urls_.find(member);
-  return told == told_urls_.end() || !members_.status().leader.is_none() ? "" : told->second;
+std::string MemberLookup::reported_urls(NodeId member) const {
+  const auto reported = reported_urls_.find(member);
+  return reported == reported_urls_.end() || !members_.status().leader.is_none() ? "" : reported->second;
 }
 
-void MemberLookup::ask() {
+void MemberLookup::send_query() {
   std::set<std::string> addresses;
   for (const consensus::MemberUrls& member : host_.member_urls()) {
-    if (member.node != around_.self) {
+    if (member.node != context_.self) {
       addresses.insert(group::address_of(member));
     }
   }
@@ -51,26 +51,26 @@ void MemberLookup::ask() {
       addresses.insert(group::address_of({NodeId(), server.urls}));
     }
   }
-  inquiry_ = std::make_unique<peer::Inquiry>(around_.loop, around_.clock, transport_, [this] { on_told(); });
-  inquiry_->ask({addresses.begin(), addresses.end()}, (kElectionTimeoutsBetweenLooks - 1) * around_.election_timeout);
+  members_query_ = std::make_unique<peer::MembersQuery>(context_.loop, context_.clock, transport_, [this] { on_server_reported(); });
+  members_query_->send_query({addresses.begin(), addresses.end()}, (kElectionTimeoutsBetweenTicks - 1) * context_.election_timeout);
 }
 
-void MemberLookup::on_told() {
-  told_urls_.clear();
-  for (const peer::Inquiry::Outcome& outcome : inquiry_->outcomes()) {
-    auto answer = group::members_answer_in(outcome.answer);
-    if (!answer || answer->cluster != cluster_) {
+void MemberLookup::on_server_reported() {
+  reported_urls_.clear();
+  for (const peer::MembersQuery::Outcome& outcome : members_query_->outcomes()) {
+    auto response = group::members_reply_in(outcome.response);
+    if (!response || response->cluster != cluster_) {
       continue;
     }
-    consensus::Configuration& told = answer->configuration;
-    for (const consensus::MemberUrls& member : told.member_urls) {
-      told_urls_[member.node] += member.urls + ",";
+    consensus::Configuration& reported = response->configuration;
+    for (const consensus::MemberUrls& member : reported.member_urls) {
+      reported_urls_[member.node] += member.urls + ",";
     }
-    std::erase_if(told.member_urls, [&, known = host_.member_urls()](const consensus::MemberUrls& member) {
-      return !told.membership.contains(member.node) ||
+    std::erase_if(reported.member_urls, [&, known = host_.member_urls()](const consensus::MemberUrls& member) {
+      return !reported.membership.contains(member.node) ||
              std::ranges::count(known, member.node, &consensus::MemberUrls::node) != 0;
     });
-    host_.learn_member_urls(told.member_urls);
+    host_.learn_member_urls(reported.member_urls);
   }
 }
 

@@ -15,9 +15,9 @@
 #include "env/timer.h"
 #include "env/transport.h"
 #include "group/host/host.h"
-#include "net/peer/inquiry.h"
+#include "net/peer/members_query.h"
 #include "node/server_list.h"
-#include "node/surroundings.h"
+#include "node/node_context.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
@@ -25,29 +25,29 @@ namespace quorate::node {
 class MemberLookup {
  public:
   /// `read_list`: more servers to ask; may be null. `transport` leads to members. All must outlive this object.
-  MemberLookup(Surroundings around, ClusterId cluster, const service::ClusterMembers& members, group::Host& host,
+  MemberLookup(NodeContext context, ClusterId cluster, const service::ClusterMembers& members, group::Host& host,
                env::Transport& transport, std::function<ServerList()> read_list);
   MemberLookup(const MemberLookup&) = delete;
   MemberLookup& operator=(const MemberLookup&) = delete;
 
   /// The URLs that other members have for `member`, while this node has no leader. Empty if there are none.
-  [[nodiscard]] std::string told_urls(NodeId member) const;
+  [[nodiscard]] std::string reported_urls(NodeId member) const;
 
  private:
-  void look(std::uint64_t);
-  void ask();
-  void on_told();
+  void on_tick(std::uint64_t);
+  void send_query();
+  void on_server_reported();
 
-  const Surroundings around_;
+  const NodeContext context_;
   const ClusterId cluster_;
   const service::ClusterMembers& members_;
   group::Host& host_;
   env::Transport& transport_;
   const std::function<ServerList()> read_list_;
   bool had_leader_ = true;  ///< at the last check
-  std::unique_ptr<peer::Inquiry> inquiry_;
-  std::map<NodeId, std::string> told_urls_;
-  env::Timer timer_{around_.loop, Callback<>::to<&MemberLookup::look>(this)};
+  std::unique_ptr<peer::MembersQuery> members_query_;
+  std::map<NodeId, std::string> reported_urls_;
+  env::Timer timer_{context_.loop, Callback<>::to<&MemberLookup::on_tick>(this)};
 };
 
 }  // namespace quorate::node

@@ -13,7 +13,7 @@ namespace quorate::node {
 namespace {
 
 // The fields of a command, and of the saved table
-constexpr std::uint32_t kFoundersField = 1;
+constexpr std::uint32_t kInitialMembersField = 1;
 constexpr std::uint32_t kMembershipField = 2;
 constexpr std::uint32_t kPublicationField = 3;
 constexpr std::uint32_t kClusterVersionField = 4;
@@ -78,18 +78,18 @@ std::pair<GroupId, consensus::Membership> decode_listed(ByteView message) {
 }  // namespace
 
 Buffer MemberTable::publication(NodeId node, Version version, const service::PublishedMember& member,
-                                std::span<const consensus::MemberUrls> founders) {
+                                std::span<const consensus::MemberUrls> initial_members) {
   codec::FieldWriter out;
-  for (const consensus::MemberUrls& founder : founders) {
-    out.bytes(kFoundersField, MemberEntry{founder.node, founder.urls}.encode());
+  for (const consensus::MemberUrls& initial_member : initial_members) {
+    out.bytes(kInitialMembersField, MemberEntry{initial_member.node, initial_member.urls}.encode());
   }
   return Buffer::adopt(out.bytes(kPublicationField, MemberEntry{node, "", member, version}.encode()).take());
 }
 
-Buffer MemberTable::command_of(std::span<const NodeId> members, std::span<const state::MemberWithUrls> urls) {
+Buffer MemberTable::command_of(std::span<const NodeId> members, std::span<const group::MemberWithUrls> urls) {
   codec::FieldWriter out;
   for (const NodeId node : members) {
-    const auto own = std::ranges::find(urls, node, &state::MemberWithUrls::node);
+    const auto own = std::ranges::find(urls, node, &group::MemberWithUrls::node);
     out.bytes(kMembershipField, MemberEntry{node, own == urls.end() ? "" : std::string(own->text)}.encode());
   }
   return Buffer::adopt(out.take());
@@ -116,11 +116,11 @@ bool MemberTable::is_member(NodeId node) const {
 
 /// The log has no entry for the founding. So the first publication brings the founders, and only a member that has
 /// published can change the membership.
-void MemberTable::execute(ByteView command) {
+void MemberTable::apply(ByteView command) {
   const bool is_first = urls_.empty();
   std::set<NodeId> staying;
   for (codec::FieldReader in(command); in.next();) {
-    if (in.is_bytes(kMembershipField) || (in.is_bytes(kFoundersField) && is_first)) {
+    if (in.is_bytes(kMembershipField) || (in.is_bytes(kInitialMembersField) && is_first)) {
       MemberEntry entry = MemberEntry::decode(in.bytes());
       staying.insert(entry.node);
       if (!entry.urls.empty()) {
@@ -181,7 +181,7 @@ Buffer MemberTable::save() const {
 /// The saved table is a command that rebuilds it from an empty table, followed by groups and version.
 bool MemberTable::load(ByteView saved) {
   *this = {};
-  execute(saved);
+  apply(saved);
   codec::FieldReader in(saved);
   while (in.next()) {
     if (in.is_varint(kClusterVersionField)) {

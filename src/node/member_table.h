@@ -15,7 +15,7 @@
 
 #include "base/version.h"
 #include "consensus/contract/entry.h"
-#include "group/machine/state_machine.h"
+#include "group/state_machine/state_machine.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
@@ -27,13 +27,13 @@ class MemberTable {
  public:
   /// The command with which `node` publishes itself. `founders`: empty if it has joined later.
   [[nodiscard]] static Buffer publication(NodeId node, Version version, const service::PublishedMember& member,
-                                          std::span<const consensus::MemberUrls> founders);
-  /// The command for a change of the membership; see state::StateMachine::configure().
-  [[nodiscard]] static Buffer command_of(std::span<const NodeId> members, std::span<const state::MemberWithUrls> urls);
+                                          std::span<const consensus::MemberUrls> initial_members);
+  /// The command for a change of the membership; see group::StateMachine::configure().
+  [[nodiscard]] static Buffer command_of(std::span<const NodeId> members, std::span<const group::MemberWithUrls> urls);
   /// The command that lists a group. It does nothing if the group is listed, or if `first` are not the members.
   [[nodiscard]] static Buffer listing(GroupId group, const consensus::Membership& first);
 
-  void execute(ByteView command);
+  void apply(ByteView command);
   [[nodiscard]] Buffer save() const;
   [[nodiscard]] bool load(ByteView saved);
 

@@ -6,19 +6,19 @@ namespace quorate::node {
 namespace {
 
 TEST(MemberTable, ListsAGroupOnceAndOnlyWithThePresentMembers) {
-  const std::vector<consensus::MemberUrls> founders{{NodeId(1), "a"}, {NodeId(2), "b"}};
+  const std::vector<consensus::MemberUrls> initial_members{{NodeId(1), "a"}, {NodeId(2), "b"}};
   const consensus::Membership both{.voters = {NodeId(1)}, .learners = {NodeId(2)}};
   const consensus::Membership second{.voters = {NodeId(2)}};
   MemberTable table;
-  table.execute(MemberTable::publication(NodeId(1), 1, {"a"}, founders).view());
-  table.execute(MemberTable::listing(GroupId(7), second).view());
+  table.apply(MemberTable::publication(NodeId(1), 1, {"a"}, initial_members).view());
+  table.apply(MemberTable::listing(GroupId(7), second).view());
   EXPECT_TRUE(table.groups().empty());
 
-  table.execute(MemberTable::listing(GroupId(7), both).view());
-  table.execute(MemberTable::command_of(second.voters, {}).view());
-  table.execute(MemberTable::listing(GroupId(7), second).view());
-  table.execute(MemberTable::listing(GroupId(8), both).view());
-  table.execute(MemberTable::listing(GroupId(9), second).view());
+  table.apply(MemberTable::listing(GroupId(7), both).view());
+  table.apply(MemberTable::command_of(second.voters, {}).view());
+  table.apply(MemberTable::listing(GroupId(7), second).view());
+  table.apply(MemberTable::listing(GroupId(8), both).view());
+  table.apply(MemberTable::listing(GroupId(9), second).view());
   const ListedGroups expected{{GroupId(7), both}, {GroupId(9), second}};
   EXPECT_EQ(table.groups(), expected);
 

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "env/moved_records.h"
+#include "env/remapping_store.h"
 #include "group/range_groups.h"
 #include "node/damage_report.h"
 #include "node/listed_transport.h"
@@ -30,13 +30,13 @@ NodeOptions completed(NodeOptions options) {
 
 health::ServiceReport NodeEvents::describe_absent(GroupId group) const {
   return {.name = "the service of group " + std::to_string(group.value()),
-          .start_with = "a program that has this service"};
+          .start_hint = "a program that has this service"};
 }
 
 Node::Node(NodeOptions options, const group::Environment& environment, NodeEvents& events)
     : options_(completed(std::move(options))),
-      records_(std::make_unique<env::MovedRecords>(environment.records)),
-      listed_transport_(options_.admission ? std::make_unique<ListedTransport>(*this, environment.transport) : nullptr),
+      records_(std::make_unique<env::RemappingStore>(environment.records)),
+      listed_transport_(options_.auto_join ? std::make_unique<ListedTransport>(*this, environment.transport) : nullptr),
       environment_{environment.clock,
                    environment.loop,
                    environment.entropy,
@@ -45,18 +45,18 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
                    *records_,
                    environment.traces},
       events_(events),
-      around_{options_.identity.self, options_.core.election_timeout, environment.clock, environment.loop,
+      context_{options_.identity.self, options_.core.election_timeout, environment.clock, environment.loop,
               [&events](const Notice& notice) { events.on_notice(notice); }},
-      duplicate_guard_(around_, options_.host.mesh, environment.files, options_.advice_for_copy),
+      duplicate_guard_(context_, options_.host.mesh, environment.files, options_.advice_for_copy),
       history_(environment.clock),
-      roster_(around_) {
-  options_.service.node_groups = &roster_;
-  roster_.set_needs([this](NodeId member) {
-    std::optional<std::string> why;
+      member_sync_(context_) {
+  options_.service.node_groups = &member_sync_;
+  member_sync_.set_needs([this](NodeId member) {
+    std::optional<std::string> reason;
     for (const auto& service : services_) {
-      why = why ? why : service->needs(member);
+      reason = reason ? reason : service->needs(member);
     }
-    return why;
+    return reason;
   });
   request_budget_.limit_bytes = options_.service.max_pending_bytes;
   options_.service.request_budget = &request_budget_;
@@ -65,12 +65,12 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
 Node::~Node() {
   health_.reset();
   publisher_.reset();
-  admission_.reset();
+  auto_join_.reset();
   lookup_.reset();
   for (const auto& service : services_) {
     service->close();
   }
-  roster_.close();
+  member_sync_.close();
   host_.reset();
   while (!services_.empty()) {
     services_.pop_back();  // later ones use the first one
@@ -81,7 +81,7 @@ Node::~Node() {
 
 Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   services_ = std::move(services);
-  const bool needs_own_group = options_.cores.keeps_log() && (services_.empty() || !services_.front()->keeps_members());
+  const bool needs_own_group = options_.cores.keeps_log() && (services_.empty() || !services_.front()->owns_membership());
   if (needs_own_group) {
     options_.host.mesh.consensus += "+members";  // so links refuse a node that keeps the members in another group
   }
@@ -89,7 +89,7 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   Result<std::unique_ptr<group::Host>> host = group::Host::open(options_.host, environment_, *this);
   QUORATE_TRY(host);
   host_ = std::move(*host);
-  QUORATE_TRY(check_keeper_of_members(needs_own_group));
+  QUORATE_TRY(check_membership_owner(needs_own_group));
   if (needs_own_group) {
     auto own = std::make_unique<MemberGroup>(*this);
     member_group_ = own.get();
@@ -99,18 +99,18 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
     QUORATE_TRY(service->open());
   }
   report_recovery();
-  if (deciding_group_.is_none()) {
+  if (membership_group_.is_none()) {
     return {};
   }
-  const std::optional<AdmissionConfig>& listed = options_.admission;
-  lookup_ = std::make_unique<MemberLookup>(around_, identity().cluster, roster_.members(), *host_,
+  const std::optional<AutoJoinConfig>& listed = options_.auto_join;
+  lookup_ = std::make_unique<MemberLookup>(context_, identity().cluster, member_sync_.members(), *host_,
                                            environment_.transport, listed ? listed->read_list : nullptr);
   const bool is_member = learn_members();
   if (listed) {
-    AdmissionConfig config = *listed;
+    AutoJoinConfig config = *listed;
     // Otherwise copies with a list of their own would tell clients the addresses of the originals.
     config.list_decides_addresses = config.list_decides_addresses || listed_transport_->has_only_new_addresses();
-    admission_ = std::make_unique<Admission>(around_, std::move(config), roster_, *host_, listed_transport_->inner());
+    auto_join_ = std::make_unique<AutoJoin>(context_, std::move(config), member_sync_, *host_, listed_transport_->inner());
   }
   if (is_member) {
     return {};
@@ -124,7 +124,7 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
 
 /// Refuses data in which another group decided about the members. A second deciding group would begin with the
 /// founders, and so bring back former members.
-Status Node::check_keeper_of_members(bool is_own_group) const {
+Status Node::check_membership_owner(bool is_own_group) const {
   const std::vector<GroupId> stored = host_->absent_groups();
   const GroupId other = is_own_group ? kFirstGroup : MemberGroup::kGroup;
   if (!std::ranges::binary_search(stored, other)) {
@@ -136,14 +136,14 @@ Status Node::check_keeper_of_members(bool is_own_group) const {
 }
 
 void Node::report_recovery() const {
-  report_damage(host_->recovery(), around_.notify);
+  report_damage(host_->recovery(), context_.notify);
   for (const auto& [id, group] : groups_) {
-    report_loss(id, host_->status(id), around_.notify);
+    report_loss(id, host_->status(id), context_.notify);
   }
 }
 
 bool Node::must_separate() const {
-  return admission_ != nullptr && !is_removed_ && options_.cores.uses_members_before_commit &&
+  return auto_join_ != nullptr && !is_removed_ && options_.cores.uses_members_before_commit &&
          listed_transport_->is_listed_alone();
 }
 
@@ -152,11 +152,11 @@ Status Node::start() {
   QUORATE_TRY(host_->start());
   health_ = std::make_unique<HealthMonitor>(*this, events_);
   waits_for_ = services_.size() + 1;
-  roster_.start([this] { on_part_ready(); });
-  if (deciding_group_.is_none()) {
+  member_sync_.start([this] { on_part_ready(); });
+  if (membership_group_.is_none()) {
     start_services();
   } else {
-    publisher_ = std::make_unique<Publisher>(*this, deciding_group_, [this] { start_services(); });
+    publisher_ = std::make_unique<Publisher>(*this, membership_group_, [this] { start_services(); });
   }
   return {};
 }
@@ -183,13 +183,13 @@ std::vector<GroupId> Node::groups_with_records() const { return records_->groups
 
 group::GroupConfig Node::config_of(const GroupSpec& group) const {
   group::GroupConfig config{group.id, group.cores.value_or(options_.cores), options_.core};
-  if (!config.factory.takes_quorum_sizes) {
+  if (!config.factory.supports_quorum_sizes) {
     config.core.quorum_sizes = {};  // the sizes belong to the cluster's protocol, and this group runs another one
   }
   if (const std::optional<consensus::Membership>& first = group.first_members) {
     // A later member learns the members from the log, like a node that has joined.
-    config.core.initial_membership = first->contains(around_.self) ? *first : consensus::Membership();
-    config.core.campaigns_at_once = first->voters.front() == around_.self;
+    config.core.initial_membership = first->contains(context_.self) ? *first : consensus::Membership();
+    config.core.campaigns_at_once = first->voters.front() == context_.self;
   }
   if (group.has_weights) {
     config.core.initial_membership.weights = identity().weights;
@@ -197,13 +197,13 @@ group::GroupConfig Node::config_of(const GroupSpec& group) const {
   return config;
 }
 
-service::GroupContext Node::place_of(const GroupSpec& group) {
+service::GroupContext Node::group_context_of(const GroupSpec& group) {
   service::ServiceConfig config = options_.service;
   config.follows_members = true;
   config.quorum_sizes = config_of(group).core.quorum_sizes;
   return {.config = config,
           .group = group.id,
-          .self = around_.self,
+          .self = context_.self,
           .incarnation = options_.host.mesh.instance.incarnation,
           .clock = environment_.clock,
           .loop = environment_.loop,
@@ -211,13 +211,13 @@ service::GroupContext Node::place_of(const GroupSpec& group) {
           .traces = environment_.traces};
 }
 
-Status Node::start_group(const Service& owner, const GroupSpec& group, state::StateMachine& machine,
+Status Node::start_group(const Service& owner, const GroupSpec& group, group::StateMachine& state_machine,
                          group::GroupEvents& events) {
   GroupObserver::Subject subject{.group = group.id, .is_quiet = group.is_quiet};
   if (group.members != nullptr) {
-    QUORATE_ASSERT(deciding_group_.is_none() && owner.keeps_members(), "one group decides about members", group.id);
-    deciding_group_ = group.id;
-    roster_.set_members(*group.members);
+    QUORATE_ASSERT(membership_group_.is_none() && owner.owns_membership(), "one group decides about members", group.id);
+    membership_group_ = group.id;
+    member_sync_.set_members(*group.members);
     subject.history = &history_;
     subject.on_members_restored = [this] { on_members_restored(); };
   }
@@ -225,31 +225,31 @@ Status Node::start_group(const Service& owner, const GroupSpec& group, state::St
     stop_check_ = std::make_unique<StopCheck>(*this, group.id);
     subject.stop_check = stop_check_.get();
   }
-  auto observer = std::make_unique<GroupObserver>(*this, std::move(subject), machine, events);
-  QUORATE_TRY(host_->add_group(config_of(group), machine, *observer));
+  auto observer = std::make_unique<GroupObserver>(*this, std::move(subject), state_machine, events);
+  QUORATE_TRY(host_->add_group(config_of(group), state_machine, *observer));
   groups_[group.id] = {
       .owner = &owner, .observer = std::move(observer), .quorum_sizes = config_of(group).core.quorum_sizes};
   return {};
 }
 
 Status Node::start_following_group(const Service& owner, const GroupSpec& group, service::ReplicatedService& service) {
-  QUORATE_TRY(start_group(owner, group, service.machine(), service.events()));
+  QUORATE_TRY(start_group(owner, group, service.state_machine(), service.events()));
   service.attach(host_->replica(group.id));
-  roster_.add({group.id, owner.name(), service, host_->replica(group.id), config_of(group).core.quorum_sizes});
+  member_sync_.add({group.id, owner.name(), service, host_->replica(group.id), config_of(group).core.quorum_sizes});
   return {};
 }
 
-Status Node::start_cells(const Service& owner, GroupId group, state::CellMachine& machine, group::CellEvents& events) {
-  QUORATE_TRY(host_->add_cells(config_of({.id = group}), machine, events));
+Status Node::start_cells(const Service& owner, GroupId group, group::CellStateMachine& state_machine, group::CellEvents& events) {
+  QUORATE_TRY(host_->add_cells(config_of({.id = group}), state_machine, events));
   groups_[group] = {.owner = &owner};
   return {};
 }
 
 Status Node::remove_group(GroupId group, Callback<> removed) {
-  if (group == deciding_group_) {
+  if (group == membership_group_) {
     return fail(ErrorCode::invalid, "group " + std::to_string(group.value()) + " decides about the cluster's members");
   }
-  roster_.remove(group);
+  member_sync_.remove(group);
   QUORATE_TRY(host_->remove_group(group, Callback<>::to<&Node::on_group_removed>(this, group.value())));
   groups_[group].removed = removed;
   groups_[group].is_being_removed = true;
@@ -283,9 +283,9 @@ bool Node::any_group(const std::function<bool(const consensus::CoreStatus&)>& is
 /// until the new members have caught up. Also, an uncommitted removal may exist only in this member's log.
 bool Node::learn_members() {
   const auto counts_self = [this](const consensus::CoreStatus& status) {
-    return status.membership.contains(around_.self) || status.is_changing_members;
+    return status.membership.contains(context_.self) || status.is_changing_members;
   };
-  return service::tell_members(roster_.members().stored_urls(), around_.self, *host_) || any_group(counts_self);
+  return service::report_members(member_sync_.members().stored_urls(), context_.self, *host_) || any_group(counts_self);
 }
 
 void Node::on_members_restored() {
@@ -296,52 +296,52 @@ void Node::on_members_restored() {
 
 Error Node::removal_error() const {
   return {ErrorCode::foreign, "the member has been permanently removed from the cluster: member " +
-                                  hex(around_.self.value()) + " was removed from cluster " +
+                                  hex(context_.self.value()) + " was removed from cluster " +
                                   hex(identity().cluster.value()) + " and cannot come back under this id" +
                                   (options_.advice_after_removal.empty() ? "" : "; " + options_.advice_after_removal)};
 }
 
-void Node::on_removed(std::string_view why) {
+void Node::on_removed(std::string_view reason) {
   if (!std::exchange(is_removed_, true)) {
-    events_.on_removed(why);
+    events_.on_removed(reason);
   }
 }
 
-void Node::on_peer_rejected(NodeId peer, std::string_view why) {
-  around_.notify({Severity::warning, "peer rejected", {{"member", name_of(peer)}, {"why", std::string(why)}}});
-  if (admission_ != nullptr) {
-    admission_->on_peer_rejected();
+void Node::on_peer_rejected(NodeId peer, std::string_view reason) {
+  context_.notify({Severity::warning, "peer rejected", {{"member", name_of(peer)}, {"why", std::string(reason)}}});
+  if (auto_join_ != nullptr) {
+    auto_join_->on_peer_rejected();
   }
-  if (const Status goes_on = duplicate_guard_.on_peer_rejected(peer, why); !goes_on) {
+  if (const Status goes_on = duplicate_guard_.on_peer_rejected(peer, reason); !goes_on) {
     events_.on_failed(goes_on.error());
   }
 }
 
-void Node::on_link_news(NodeId peer, peer::LinkNews news) {
-  if (news == peer::LinkNews::established) {
+void Node::on_link_event(NodeId peer, peer::LinkEvent event) {
+  if (event == peer::LinkEvent::established) {
     duplicate_guard_.on_link_up();
   }
-  events_.on_link_news(peer, news);
+  events_.on_link_event(peer, event);
 }
 
-group::JoinAnswer Node::on_join_asked(std::string_view question) {
-  if (is_stopping_ && options_.admission) {
-    return {.standing = group::Standing::awaited};  // another server will answer
+group::JoinResponse Node::on_join_request(std::string_view question) {
+  if (is_stopping_ && options_.auto_join) {
+    return {.join_status = group::JoinStatus::awaited};  // another server will answer
   }
-  return admission_ == nullptr ? events_.on_join_asked(question) : admission_->consider(question);
+  return auto_join_ == nullptr ? events_.on_join_request(question) : auto_join_->consider(question);
 }
 
 /// A member may have moved while this node was away, or hosts may be renamed in a zoo.cfg. The stored URLs are old
 /// then.
 std::vector<peer::MemberNames> Node::member_names() {
   std::vector<peer::MemberNames> names;
-  if (admission_ != nullptr) {
-    names = admission_->listed_names();
+  if (auto_join_ != nullptr) {
+    names = auto_join_->listed_names();
   }
   for (const consensus::MemberUrls& member : host_->member_urls()) {
     names.push_back({member.node, name_of(member.node), member.urls});
     if (lookup_ != nullptr) {
-      names.push_back({member.node, "", lookup_->told_urls(member.node)});
+      names.push_back({member.node, "", lookup_->reported_urls(member.node)});
     }
   }
   std::erase_if(names, [](const peer::MemberNames& one) { return is_wildcard(one.urls); });
@@ -349,8 +349,8 @@ std::vector<peer::MemberNames> Node::member_names() {
 }
 
 std::string Node::name_of(NodeId member) const {
-  if (!deciding_group_.is_none()) {
-    if (std::string name = roster_.members().published_name(member).value_or(""); !name.empty()) {
+  if (!membership_group_.is_none()) {
+    if (std::string name = member_sync_.members().published_name(member).value_or(""); !name.empty()) {
       return name;
     }
   }
@@ -379,13 +379,13 @@ void Node::check_stop(NodeId member, StopCheck::Done done) {
   if (stop_check_ == nullptr) {
     done("this check needs a protocol with a log");
   } else {
-    stop_check_->ask(member, std::move(done));
+    stop_check_->start_check(member, std::move(done));
   }
 }
 
-void Node::begin_to_stop() {
+void Node::begin_graceful_stop() {
   is_stopping_ = true;
-  admission_.reset();
+  auto_join_.reset();
   lookup_.reset();
   for (const auto& [id, group] : groups_) {
     if (!group.is_being_removed && host_->status(id).role == consensus::Role::leader) {
@@ -394,7 +394,7 @@ void Node::begin_to_stop() {
   }
 }
 
-bool Node::is_answering() const { return std::ranges::any_of(services_, &Service::is_answering); }
+bool Node::has_pending_requests() const { return std::ranges::any_of(services_, &Service::has_pending_requests); }
 
 bool Node::leads_others() const {
   return any_group([](const consensus::CoreStatus& status) {

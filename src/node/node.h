@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "group/host/host.h"
-#include "node/admission.h"
+#include "node/auto_join.h"
 #include "node/duplicate_guard.h"
 #include "node/group_observer.h"
 #include "node/health_monitor.h"
@@ -31,13 +31,13 @@
 #include "node/identity.h"
 #include "node/member_lookup.h"
 #include "node/publishing/publisher.h"
-#include "node/roster.h"
+#include "node/member_sync.h"
 #include "node/service.h"
 #include "service/replicated_service.h"
 #include "service/request_budget.h"
 
 namespace quorate::env {
-class MovedRecords;
+class RemappingStore;
 }  // namespace quorate::env
 
 namespace quorate::node {
@@ -55,7 +55,7 @@ struct NodeOptions {
   service::ServiceConfig service;
   std::size_t cache_bytes = 96U << 20;  ///< for the cached records of all state machines together
   /// Set if the servers of an operator's list add each other. Otherwise only operators add members.
-  std::optional<AdmissionConfig> admission{};
+  std::optional<AutoJoinConfig> auto_join{};
   std::string advice_after_removal{};  ///< ends the error of a removed member that is started again
   /// Ends the error of a node that runs on a copy of a running member's directory.
   std::string advice_for_copy = "delete it, or begin a separate cluster from a backup";
@@ -69,12 +69,12 @@ class NodeEvents {
   virtual void on_notice(const Notice& notice) = 0;
   virtual void on_ready() {}
   /// The node must not go on. It is still running: destroy it later.
-  virtual void on_failed(const Error& why) = 0;
+  virtual void on_failed(const Error& reason) = 0;
   /// This node is no longer a member. Called once.
-  virtual void on_removed(std::string_view why) = 0;
-  virtual void on_link_news(NodeId /*peer*/, peer::LinkNews /*news*/) {}
-  /// See group::HostEvents. Not called if the node has NodeOptions::admission.
-  virtual group::JoinAnswer on_join_asked(std::string_view /*urls*/) { return {}; }
+  virtual void on_removed(std::string_view reason) = 0;
+  virtual void on_link_event(NodeId /*peer*/, peer::LinkEvent /*event*/) {}
+  /// See group::HostEvents. Not called if the node has NodeOptions::auto_join.
+  virtual group::JoinResponse on_join_request(std::string_view /*urls*/) { return {}; }
 
   [[nodiscard]] virtual health::DiskReport disk_space() const { return {}; }
   /// The syncs of the log. Called once a second; the node adds the other measurements.
@@ -105,14 +105,14 @@ class Node final : private group::HostEvents {
   /// Blocking. ErrorCode::foreign: the data are those of a removed member, or of other services.
   [[nodiscard]] Status open(std::vector<std::unique_ptr<Service>> services);
   /// After open(): true if the operator's list has only this server, and the data have other members. The owner then
-  /// opens another node instead, with HostConfig::forgets_other_members and a new cluster id.
+  /// opens another node instead, with HostConfig::force_new_cluster and a new cluster id.
   [[nodiscard]] bool must_separate() const;
   /// Listens for peers, and starts the groups and the services. ErrorCode::foreign: see duplicate_guard.h.
   [[nodiscard]] Status start();
   /// The first step of an orderly stop: other members get the leadership of this one's groups.
-  void begin_to_stop();
+  void begin_graceful_stop();
   /// True while a service has not answered all requests.
-  [[nodiscard]] bool is_answering() const;
+  [[nodiscard]] bool has_pending_requests() const;
   /// True while this node leads a group that another member could lead.
   [[nodiscard]] bool leads_others() const;
   /// The second step: the services answer their remaining requests with `stopped`.
@@ -121,32 +121,32 @@ class Node final : private group::HostEvents {
   // ---- for services, in Service::open() or at any later time. Errors and lifetimes: see group::Host::add_group().
 
   /// The objects from which a service for start_following_group() is made.
-  [[nodiscard]] service::GroupContext place_of(const GroupSpec& group);
+  [[nodiscard]] service::GroupContext group_context_of(const GroupSpec& group);
   /// Starts a group that follows the cluster's members, and attaches `service` to its replica. It gets a leader only
   /// if a majority of its first members start it too.
   [[nodiscard]] Status start_following_group(const Service& owner, const GroupSpec& group,
                                              service::ReplicatedService& service);
   /// Starts a group that changes its members itself, or never.
-  [[nodiscard]] Status start_group(const Service& owner, const GroupSpec& group, state::StateMachine& machine,
+  [[nodiscard]] Status start_group(const Service& owner, const GroupSpec& group, group::StateMachine& state_machine,
                                    group::GroupEvents& events);
   /// Like start_group(), for a protocol without a log.
-  [[nodiscard]] Status start_cells(const Service& owner, GroupId group, state::CellMachine& machine,
+  [[nodiscard]] Status start_cells(const Service& owner, GroupId group, group::CellStateMachine& state_machine,
                                    group::CellEvents& events);
   /// Stops this node's replica and deletes its data; see group::Host::remove_group(). ErrorCode::invalid: the group
   /// decides about the members.
   [[nodiscard]] Status remove_group(GroupId group, Callback<> removed);
   /// A service has found that this node must not go on.
-  void stop_with(const Error& why) { events_.on_failed(why); }
+  void stop_with(const Error& reason) { events_.on_failed(reason); }
 
   // ---- for services and observers
 
   [[nodiscard]] const NodeOptions& options() const { return options_; }
   [[nodiscard]] const ClusterIdentity& identity() const { return options_.identity; }
-  /// Its record store can move the records of groups from 2^32 on (env/moved_records.h).
+  /// Its record store can move the records of groups from 2^32 on (env/remapping_store.h).
   [[nodiscard]] const group::Environment& environment() const { return environment_; }
-  [[nodiscard]] const Surroundings& surroundings() const { return around_; }
+  [[nodiscard]] const NodeContext& context() const { return context_; }
   [[nodiscard]] group::Host& host() const { return *host_; }
-  [[nodiscard]] const Roster& roster() const { return roster_; }
+  [[nodiscard]] const MemberSync& member_sync() const { return member_sync_; }
   /// From the services' open() on. Null if a service keeps the members, or if they are fixed.
   [[nodiscard]] MemberGroup* member_group() const { return member_group_; }
   [[nodiscard]] history::NodeHistory& history() { return history_; }
@@ -162,7 +162,7 @@ class Node final : private group::HostEvents {
   /// For operators: the group's service, with the group's number if the service has several; or "range 7".
   [[nodiscard]] std::string name_of(GroupId group) const;
   [[nodiscard]] quorum::PhaseSizes quorum_sizes_of(GroupId group) const;
-  /// After start(): may `member` stop now? See StopCheck::ask().
+  /// After start(): may `member` stop now? See StopCheck::start_check().
   void check_stop(NodeId member, StopCheck::Done done);
 
   /// True once the roster and every service have reported that they are ready, until the node stops.
@@ -183,15 +183,15 @@ class Node final : private group::HostEvents {
   };
 
   // group::HostEvents
-  void on_stopped(const Error& why) override { events_.on_failed(why); }
-  void on_peer_rejected(NodeId peer, std::string_view why) override;
-  void on_link_news(NodeId peer, peer::LinkNews news) override;
-  void on_removed(std::string_view why) override;
-  group::JoinAnswer on_join_asked(std::string_view question) override;
+  void on_stopped(const Error& reason) override { events_.on_failed(reason); }
+  void on_peer_rejected(NodeId peer, std::string_view reason) override;
+  void on_link_event(NodeId peer, peer::LinkEvent event) override;
+  void on_removed(std::string_view reason) override;
+  group::JoinResponse on_join_request(std::string_view question) override;
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override;
 
   [[nodiscard]] group::GroupConfig config_of(const GroupSpec& group) const;
-  [[nodiscard]] Status check_keeper_of_members(bool is_own_group) const;
+  [[nodiscard]] Status check_membership_owner(bool is_own_group) const;
   /// Gives the host the members that the deciding group has stored. False if this node has left all groups.
   [[nodiscard]] bool learn_members();
   void on_members_restored();
@@ -204,21 +204,21 @@ class Node final : private group::HostEvents {
   void on_group_removed(std::uint64_t group);
 
   NodeOptions options_;
-  const std::unique_ptr<env::MovedRecords> records_;
-  const std::unique_ptr<ListedTransport> listed_transport_;  ///< null without NodeOptions::admission
+  const std::unique_ptr<env::RemappingStore> records_;
+  const std::unique_ptr<ListedTransport> listed_transport_;  ///< null without NodeOptions::auto_join
   const group::Environment environment_;
   NodeEvents& events_;
-  const Surroundings around_;
+  const NodeContext context_;
   DuplicateGuard duplicate_guard_;
   history::NodeHistory history_;
-  Roster roster_;
+  MemberSync member_sync_;
   service::RequestBudget request_budget_;
   std::vector<std::unique_ptr<Service>> services_;
   MemberGroup* member_group_ = nullptr;  ///< the first of `services_`, or null
   std::map<GroupId, Group> groups_;
-  GroupId deciding_group_;  ///< none: the members are fixed
+  GroupId membership_group_;  ///< none: the members are fixed
   std::unique_ptr<group::Host> host_;
-  std::unique_ptr<Admission> admission_;  ///< null: only operators add members
+  std::unique_ptr<AutoJoin> auto_join_;  ///< null: only operators add members
   std::unique_ptr<MemberLookup> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<HealthMonitor> health_;

@@ -25,7 +25,7 @@ class Service {
   /// Lower-case letters and hyphens; for operators.
   [[nodiscard]] virtual std::string name() const = 0;
   /// True if its first group decides about the cluster's members (GroupSpec::members). It must be the first service.
-  [[nodiscard]] virtual bool keeps_members() const { return false; }
+  [[nodiscard]] virtual bool owns_membership() const { return false; }
   /// Starts its first groups with Node::start_group(). Blocking: that recovers them.
   [[nodiscard]] virtual Status open() = 0;
   /// Called when the cluster knows that this member runs. The service calls `ready` once, when it serves requests.
@@ -37,7 +37,7 @@ class Service {
   /// The part of its report that only the service knows. The node adds the name, and the state of its groups.
   [[nodiscard]] virtual health::ServiceReport health() const = 0;
   /// True while requests that have begun are not answered.
-  [[nodiscard]] virtual bool is_answering() const = 0;
+  [[nodiscard]] virtual bool has_pending_requests() const = 0;
   /// Answers the remaining requests with `stopped`.
   virtual void shut_down() = 0;
   /// Destroys the parts that use the service's replicas. The replicas are destroyed next, and then the service.

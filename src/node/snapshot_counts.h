@@ -21,18 +21,18 @@ class SnapshotCounts {
     Histogram times{kSnapshotBounds};
   };
 
-  void count(const group::SnapshotNews& news) {
-    using What = group::SnapshotNews::What;
-    const bool is_sent = news.what == What::sending || news.what == What::sent || news.what == What::not_sent;
-    Row& row = (is_sent ? sent_ : received_)[news.peer];
-    if (news.what == What::sending || news.what == What::receiving) {
+  void count(const group::SnapshotEvent& event) {
+    using What = group::SnapshotEvent::What;
+    const bool is_sent = event.what == What::sending || event.what == What::sent || event.what == What::not_sent;
+    Row& row = (is_sent ? sent_ : received_)[event.peer];
+    if (event.what == What::sending || event.what == What::receiving) {
       row.running = 1;
       return;
     }
-    const bool succeeded = news.what == What::sent || news.what == What::received;
+    const bool succeeded = event.what == What::sent || event.what == What::received;
     ++(succeeded ? row.successes : row.failures);
     row.running = 0;
-    row.times.add(news.took);
+    row.times.add(event.took);
   }
   [[nodiscard]] const std::map<NodeId, Row>& sent() const { return sent_; }
   [[nodiscard]] const std::map<NodeId, Row>& received() const { return received_; }

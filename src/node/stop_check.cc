@@ -15,22 +15,22 @@ namespace {
 
 constexpr char kStopCheckKind = static_cast<char>(0xC0);
 constexpr std::size_t kMaxWaitingChecks = 64;
-constexpr std::size_t kGroupsJudgedPerSlice = 1024;
-constexpr int kJudgementsPerElectionTimeout = 50;
+constexpr std::size_t kGroupsEvaluatedPerSlice = 1024;
+constexpr int kEvaluationsPerElectionTimeout = 50;
 
 }  // namespace
 
 StopCheck::StopCheck(Node& node, GroupId carrier)
-    : node_(node), carrier_(carrier), timer_(node.surroundings().loop, Callback<>::to<&StopCheck::look>(this)) {}
+    : node_(node), carrier_(carrier), timer_(node.context().loop, Callback<>::to<&StopCheck::on_tick>(this)) {}
 
 // ---- the node that asks -------------------------------------------------------------------------------------
 
-void StopCheck::ask(NodeId member, Done done) {
+void StopCheck::start_check(NodeId member, Done done) {
   if (waiting_.size() >= kMaxWaitingChecks) {
     done(std::to_string(kMaxWaitingChecks) + " checks are waiting already; try again");
   } else {
     waiting_.emplace_back(member, std::move(done));
-    look_after(Duration());
+    schedule_tick(Duration());
   }
 }
 
@@ -51,53 +51,53 @@ void StopCheck::begin_check() {
       members.insert(link.node);
     }
   }
-  begin_round(check, members, node_.surroundings().election_timeout);
+  begin_round(check, members, node_.context().election_timeout);
 }
 
 void StopCheck::begin_round(Check& check, const std::set<NodeId>& members, Duration time) {
   check.findings.process = node_.options().host.mesh.instance.start;
   check.findings.round = ++rounds_;
   check.awaited = members;
-  check.deadline = node_.surroundings().clock.now() + time;
-  const Message question = check.findings;
+  check.deadline = node_.context().clock.now() + time;
+  const Message request = check.findings;
   for (const NodeId member : members) {
-    send(member, question);
+    send(member, request);
   }
 }
 
-void StopCheck::on_answer(NodeId from, Message answer) {
-  if (!check_ || answer.process != check_->findings.process || answer.round != check_->findings.round ||
+void StopCheck::on_response(NodeId from, Message response) {
+  if (!check_ || response.process != check_->findings.process || response.round != check_->findings.round ||
       check_->awaited.erase(from) == 0) {
     return;
   }
   Message& findings = check_->findings;
-  if (check_->is_roll_call && answer.objection.empty()) {
+  if (check_->is_ping_round && response.blocker.empty()) {
     findings.alive.insert(from);
-  } else if (!check_->is_roll_call && findings.objection.empty()) {
-    findings.objection = std::move(answer.objection);
+  } else if (!check_->is_ping_round && findings.blocker.empty()) {
+    findings.blocker = std::move(response.blocker);
   }
-  findings.led.merge(answer.led);
-  findings.held.merge(answer.held);
-  look_after(Duration());
+  findings.led.merge(response.led);
+  findings.held.merge(response.held);
+  schedule_tick(Duration());
 }
 
 void StopCheck::end_round() {
-  if (check_->is_roll_call && !check_->findings.alive.empty()) {
-    check_->is_roll_call = false;
-    begin_round(*check_, check_->findings.alive, 2 * node_.surroundings().election_timeout);
+  if (check_->is_ping_round && !check_->findings.alive.empty()) {
+    check_->is_ping_round = false;
+    begin_round(*check_, check_->findings.alive, 2 * node_.context().election_timeout);
     return;
   }
   const Check ended = *std::exchange(check_, std::nullopt);
-  const std::string objection = conclude(ended);
+  const std::string blocker = conclude(ended);
   for (const Done& done : ended.done) {
-    done(objection);
+    done(blocker);
   }
 }
 
 std::string StopCheck::conclude(const Check& check) const {
   const Message& findings = check.findings;
-  if (!findings.objection.empty()) {
-    return findings.objection;
+  if (!findings.blocker.empty()) {
+    return findings.blocker;
   }
   if (!findings.alive.contains(node_.identity().self)) {
     return "the asked member is stopping; ask another one";
@@ -111,92 +111,92 @@ std::string StopCheck::conclude(const Check& check) const {
     }
   }
   // A group whose voters are all down is known only to its service.
-  return node_.roster().needs(findings.member).value_or("");
+  return node_.member_sync().needs(findings.member).value_or("");
 }
 
 // ---- the nodes that answer ----------------------------------------------------------------------------------
 
-void StopCheck::on_question(NodeId from, Message question) {
-  question.is_answer = true;
-  question.objection = node_.is_stopping() ? node_.name_of(node_.identity().self) + " is stopping" : "";
-  if (question.alive.empty() || node_.is_stopping()) {
-    send(from, question);
+void StopCheck::on_request(NodeId from, Message request) {
+  request.is_response = true;
+  request.blocker = node_.is_stopping() ? node_.name_of(node_.identity().self) + " is stopping" : "";
+  if (request.alive.empty() || node_.is_stopping()) {
+    send(from, request);
     return;
   }
-  const Surroundings& around = node_.surroundings();
-  judgements_[from] = {.answer = std::move(question),
+  const NodeContext& context = node_.context();
+  evaluations_[from] = {.response = std::move(request),
                        .unseen = node_.host().groups(),
-                       .deadline = around.clock.now() + around.election_timeout};
-  look_after(Duration());
+                       .deadline = context.clock.now() + context.election_timeout};
+  schedule_tick(Duration());
 }
 
-bool StopCheck::judge(Judgement& judgement) const {
+bool StopCheck::evaluate(Evaluation& evaluation) const {
   group::Host& host = node_.host();
-  Message& answer = judgement.answer;
-  for (std::size_t seen = 0; !judgement.unseen.empty(); ++seen, judgement.unseen.pop_back()) {
-    if (seen == kGroupsJudgedPerSlice) {
+  Message& response = evaluation.response;
+  for (std::size_t seen = 0; !evaluation.unseen.empty(); ++seen, evaluation.unseen.pop_back()) {
+    if (seen == kGroupsEvaluatedPerSlice) {
       return false;
     }
-    const GroupId group = judgement.unseen.back();
+    const GroupId group = evaluation.unseen.back();
     if (!host.has_group(group)) {
       continue;
     }
     const consensus::CoreStatus status = host.status(group);
     if (status.role == consensus::Role::leader) {
-      answer.led.insert(group);
-      if (missing_voters(group, status.last, answer)) {
-        judgement.unmet[group] = status.last;
+      response.led.insert(group);
+      if (missing_voters(group, status.last, response)) {
+        evaluation.unmet[group] = status.last;
       }
-    } else if (status.membership.voters.empty() || status.membership.is_voter(answer.member)) {
-      answer.held.insert(group);
+    } else if (status.membership.voters.empty() || status.membership.is_voter(response.member)) {
+      response.held.insert(group);
     }
   }
-  for (std::size_t seen = 0; seen < kGroupsJudgedPerSlice && !judgement.unmet.empty(); ++seen) {
-    const auto [group, index] = *judgement.unmet.begin();
+  for (std::size_t seen = 0; seen < kGroupsEvaluatedPerSlice && !evaluation.unmet.empty(); ++seen) {
+    const auto [group, index] = *evaluation.unmet.begin();
     if (!host.has_group(group) || host.status(group).role != consensus::Role::leader) {
-      answer.objection = node_.name_of(group) + " is changing its leader; try again";
+      response.blocker = node_.name_of(group) + " is changing its leader; try again";
       return true;
     }
-    if (const std::optional<std::vector<NodeId>> missing = missing_voters(group, index, answer)) {
-      const auto is_alive = [&answer](NodeId voter) { return answer.alive.contains(voter); };
+    if (const std::optional<std::vector<NodeId>> missing = missing_voters(group, index, response)) {
+      const auto is_alive = [&response](NodeId voter) { return response.alive.contains(voter); };
       const bool is_changing = host.status(group).is_changing_members;
       if ((is_changing || std::ranges::any_of(*missing, is_alive)) &&
-          node_.surroundings().clock.now() < judgement.deadline) {
+          node_.context().clock.now() < evaluation.deadline) {
         return false;
       }
       const auto explain = [&](NodeId voter) {
         return node_.name_of(voter) + (is_alive(voter) ? " lacks data" : " does not answer");
       };
-      answer.objection = is_changing
+      response.blocker = is_changing
                              ? node_.name_of(group) + " is changing its members; try again"
-                             : node_.name_of(group) + " would have no quorum without " + node_.name_of(answer.member) +
+                             : node_.name_of(group) + " would have no quorum without " + node_.name_of(response.member) +
                                    (missing->empty() ? "" : ": " + join(*missing, ", ", explain));
       return true;
     }
-    judgement.unmet.erase(group);
+    evaluation.unmet.erase(group);
   }
-  return judgement.unmet.empty();
+  return evaluation.unmet.empty();
 }
 
 /// A change of the members that is not committed may be undone. Then the former voters would count.
 std::optional<std::vector<NodeId>> StopCheck::missing_voters(GroupId group, LogIndex index,
-                                                             const Message& question) const {
-  const service::FollowingGroup judged{node_.host().status(group), node_.quorum_sizes_of(group)};
+                                                             const Message& request) const {
+  const service::FollowingGroup evaluated{node_.host().status(group), node_.quorum_sizes_of(group)};
   const std::vector<consensus::MemberProgress> progress = node_.host().replica(group).progress();
   const auto counts = [&](NodeId voter) {
     const auto known = std::ranges::find(progress, voter, &consensus::MemberProgress::node);
     const bool has_log = voter == node_.identity().self || QUORATE_INJECTED_BUG(stop_check_counts_roles) ||
                          (known != progress.end() && known->match >= index && !known->is_in_repair);
-    return voter != question.member && question.alive.contains(voter) && has_log;
+    return voter != request.member && request.alive.contains(voter) && has_log;
   };
-  const consensus::Membership& members = judged.status.membership;
-  if (!judged.status.is_changing_members &&
-      (!members.is_voter(question.member) || service::has_quorum(judged, counts))) {
+  const consensus::Membership& members = evaluated.status.membership;
+  if (!evaluated.status.is_changing_members &&
+      (!members.is_voter(request.member) || service::has_quorum(evaluated, counts))) {
     return std::nullopt;
   }
   std::vector<NodeId> missing = members.all_nodes();
   std::erase_if(missing,
-                [&](NodeId node) { return node == question.member || !members.is_voter(node) || counts(node); });
+                [&](NodeId node) { return node == request.member || !members.is_voter(node) || counts(node); });
   return missing;
 }
 
@@ -206,8 +206,8 @@ bool StopCheck::is_message(ByteView bytes) { return bytes.starts_with(kStopCheck
 
 void StopCheck::send(NodeId to, const Message& message) {
   codec::FieldWriter out;
-  out.number_if_set(1, message.is_answer).number(2, message.process).number(3, message.round);
-  out.number(4, message.member.value()).bytes_if_set(5, message.objection);
+  out.number_if_set(1, message.is_response).number(2, message.process).number(3, message.round);
+  out.number(4, message.member.value()).bytes_if_set(5, message.blocker);
   const auto add = [&out](std::uint32_t field, const auto& ids) {
     for (const auto id : ids) {
       out.number(field, id.value());
@@ -228,8 +228,8 @@ void StopCheck::on_message(NodeId from, ByteView bytes) {
   bytes.remove_prefix(1);
   Message message;
   std::uint64_t member = 0;
-  if (!codec::read_fields<1, 2, 3, 4, 5>(bytes, message.is_answer, message.process, message.round, member,
-                                         message.objection)) {
+  if (!codec::read_fields<1, 2, 3, 4, 5>(bytes, message.is_response, message.process, message.round, member,
+                                         message.blocker)) {
     return;
   }
   message.member = NodeId(member);
@@ -240,32 +240,32 @@ void StopCheck::on_message(NodeId from, ByteView bytes) {
       (field.number() == 7 ? message.led : message.held).emplace(field.value());
     }
   }
-  message.is_answer ? on_answer(from, std::move(message)) : on_question(from, std::move(message));
+  message.is_response ? on_response(from, std::move(message)) : on_request(from, std::move(message));
 }
 
-void StopCheck::look(std::uint64_t) {
-  const Surroundings& around = node_.surroundings();
+void StopCheck::on_tick(std::uint64_t) {
+  const NodeContext& context = node_.context();
   bool has_unseen = false;
-  for (auto next = judgements_.begin(); next != judgements_.end();) {
-    if (judge(next->second)) {
-      const auto ended = judgements_.extract(next++);
-      send(ended.key(), ended.mapped().answer);
+  for (auto next = evaluations_.begin(); next != evaluations_.end();) {
+    if (evaluate(next->second)) {
+      const auto ended = evaluations_.extract(next++);
+      send(ended.key(), ended.mapped().response);
     } else {
       has_unseen = has_unseen || !next->second.unseen.empty();
       ++next;
     }
   }
-  if (check_ && (check_->awaited.empty() || around.clock.now() >= check_->deadline)) {
+  if (check_ && (check_->awaited.empty() || context.clock.now() >= check_->deadline)) {
     end_round();
   }
   if (!check_ && !waiting_.empty()) {
     begin_check();
   }
-  if (!timer_.is_armed() && (check_ || !judgements_.empty())) {
-    look_after(has_unseen ? Duration() : around.election_timeout / kJudgementsPerElectionTimeout);
+  if (!timer_.is_armed() && (check_ || !evaluations_.empty())) {
+    schedule_tick(has_unseen ? Duration() : context.election_timeout / kEvaluationsPerElectionTimeout);
   }
 }
 
-void StopCheck::look_after(Duration pause) { timer_.arm(node_.surroundings().clock.now() + pause); }
+void StopCheck::schedule_tick(Duration pause) { timer_.arm(node_.context().clock.now() + pause); }
 
 }  // namespace quorate::node

@@ -30,26 +30,26 @@ class Node;
 class StopCheck {
  public:
   /// `objection` is empty if the member may stop.
-  using Done = std::function<void(const std::string& objection)>;
+  using Done = std::function<void(const std::string& blocker)>;
 
   /// The messages use the service channel of `carrier`, a group with a log that all members run.
   StopCheck(Node& node, GroupId carrier);
 
   /// Calls `done` once, unless the node is destroyed first. A check takes three election timeouts at most, and checks
   /// of different members wait for each other. The answer reserves nothing: stop one member at a time.
-  void ask(NodeId member, Done done);
+  void start_check(NodeId member, Done done);
 
   [[nodiscard]] static bool is_message(ByteView bytes);
   void on_message(NodeId from, ByteView bytes);
 
  private:
   struct Message {
-    bool is_answer = false;
+    bool is_response = false;
     std::uint64_t process = 0;  ///< of the node that asks
     std::uint64_t round = 0;
     NodeId member{};
     std::set<NodeId> alive{};  ///< empty in the roll call
-    std::string objection{};
+    std::string blocker{};
     std::set<GroupId> led{};
     std::set<GroupId> held{};  ///< the member may be a voter of these
   };
@@ -57,13 +57,13 @@ class StopCheck {
   struct Check {
     Message findings{};
     std::set<NodeId> awaited{};
-    bool is_roll_call = true;
+    bool is_ping_round = true;
     Instant deadline{};
     std::vector<Done> done{};
   };
   /// This node's part of a check.
-  struct Judgement {
-    Message answer{};
+  struct Evaluation {
+    Message response{};
     std::vector<GroupId> unseen{};
     std::map<GroupId, LogIndex> unmet{};  ///< led groups, and the index that the other voters still lack
     Instant deadline{};
@@ -73,22 +73,22 @@ class StopCheck {
   void begin_round(Check& check, const std::set<NodeId>& members, Duration time);
   void end_round();
   [[nodiscard]] std::string conclude(const Check& check) const;
-  void on_question(NodeId from, Message question);
-  void on_answer(NodeId from, Message answer);
+  void on_request(NodeId from, Message request);
+  void on_response(NodeId from, Message response);
   /// True if the answer is complete.
-  [[nodiscard]] bool judge(Judgement& judgement) const;
+  [[nodiscard]] bool evaluate(Evaluation& evaluation) const;
   /// The other voters that do not count; nothing if the group can do without the member.
   [[nodiscard]] std::optional<std::vector<NodeId>> missing_voters(GroupId group, LogIndex index,
-                                                                  const Message& question) const;
+                                                                  const Message& request) const;
   void send(NodeId to, const Message& message);
-  void look(std::uint64_t);
-  void look_after(Duration pause);
+  void on_tick(std::uint64_t);
+  void schedule_tick(Duration pause);
 
   Node& node_;
   const GroupId carrier_;
   std::deque<std::pair<NodeId, Done>> waiting_;
   std::optional<Check> check_;
-  std::map<NodeId, Judgement> judgements_;  ///< by the node that asks
+  std::map<NodeId, Evaluation> evaluations_;  ///< by the node that asks
   std::uint64_t rounds_ = 0;
   env::Timer timer_;
 };

@@ -12,9 +12,9 @@
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/join.h"
-#include "server/members/listed_start.h"
+#include "server/members/server_file_bootstrap.h"
 #include "server/members/members_port.h"
-#include "server/members/stop_calls.h"
+#include "server/members/can_stop.h"
 #include "server/metrics/node_metrics.h"
 
 namespace quorate::server {
@@ -27,9 +27,9 @@ constexpr Duration kConnectTime = std::chrono::seconds(1);              // added
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
 constexpr Duration kStopStep = std::chrono::milliseconds(10);           // between two checks during an orderly stop
 constexpr Duration kTransferTimeout = std::chrono::seconds(2);          // time for another member to become leader
-constexpr Duration kAnswerTimeout = std::chrono::seconds(5);            // time for requests that have begun
+constexpr Duration kDrainTimeout = std::chrono::seconds(5);            // time for requests that have begun
 constexpr Duration kCloseTimeout = std::chrono::seconds(1);  // time for clients without requests to close connections
-constexpr Duration kLastAnswers = std::chrono::milliseconds(100);  // time to write the last answers
+constexpr Duration kFlushTime = std::chrono::milliseconds(100);  // time to write the last answers
 
 // Exists while the last start had --force-new-cluster. It names the cluster, so it does not apply after a restore.
 constexpr std::string_view kForcedStartFile = "forced_start";
@@ -67,14 +67,14 @@ Status record_forced_start(env::FileSystem& files, ClusterId cluster) {
 // ---- start ----------------------------------------------------------------------------------------------
 
 Daemon::Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
-               ClusterIdentity identity, NodeHome home, EventLog& log)
+               ClusterIdentity identity, NodeResources resources, EventLog& log)
     : options_(options),
       products_(products),
       protocol_(protocol),
       identity_(std::move(identity)),
       log_(log),
-      home_(std::move(home)),
-      loop_(*home_.loop) {}
+      resources_(std::move(resources)),
+      loop_(*resources_.loop) {}
 
 Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::span<Product* const> products,
                                              EventLog& log) {
@@ -82,47 +82,47 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
 }
 
 Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::span<Product* const> products,
-                                             EventLog& log, bool separates) {
+                                             EventLog& log, bool forces_new_cluster) {
   const Result<const consensus::Protocol*> protocol = choose_protocol(options.member);
   QUORATE_TRY(protocol);
   Result<ClusterIdentity> identity = find_identity(options, **protocol, log);
   QUORATE_TRY(identity);
-  if (!identity->founded && !(*protocol)->keeps_log()) {
+  if (!identity->bootstrapped && !(*protocol)->keeps_log()) {
     return fail(ErrorCode::invalid, "the members of a cluster of " + std::string((*protocol)->name()) +
                                         " are fixed when it is created: a node cannot join later; create a new cluster "
                                         "with all of them in --initial-cluster");
   }
-  Result<NodeHome> home = open_home(options.member, *identity, **protocol, log);
-  QUORATE_TRY(home);
+  Result<NodeResources> resources = open_node_resources(options.member, *identity, **protocol, log);
+  QUORATE_TRY(resources);
   const bool is_forced = options.member.force_new_cluster;
-  const Result<bool> is_repeated = repeats_forced_start(*home->files, home->directory->cluster(), is_forced);
+  const Result<bool> is_repeated = repeats_forced_start(*resources->files, resources->directory->cluster(), is_forced);
   QUORATE_TRY(is_repeated);
   if (*is_repeated) {  // members may have been added since, and they would go on without this one
-    separates = false;
+    forces_new_cluster = false;
     log.warn("--force-new-cluster is ignored, because the last start had it too",
              {{"next", "remove the flag; to leave the other members again, delete '" + options.member.data_dir + "/" +
                            std::string(kForcedStartFile) + "' and restart with the flag"}});
   }
-  if (separates) {
-    identity->cluster = ClusterId(env_posix::SystemEntropy().between(1, UINT64_MAX - 1));
+  if (forces_new_cluster) {
+    identity->cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
   }
-  std::unique_ptr<Daemon> daemon(new Daemon(options, products, **protocol, *identity, std::move(*home), log));
-  daemon->separates_ = separates;
+  std::unique_ptr<Daemon> daemon(new Daemon(options, products, **protocol, *identity, std::move(*resources), log));
+  daemon->separates_ = forces_new_cluster;
   Status opened = daemon->open_node();
   if (!opened && daemon->can_replace_records()) {
     QUORATE_TRY(daemon->quarantine_records(opened.error()));
     opened = daemon->open_node();
   }
   QUORATE_TRY(opened);
-  if (!separates && !is_forced && daemon->node_->must_separate()) {
+  if (!forces_new_cluster && !is_forced && daemon->node_->must_separate()) {
     daemon.reset();
     return open(options, products, log, true);
   }
-  for (ServiceFront* front : daemon->fronts_) {
+  for (ServiceFrontend* front : daemon->frontends_) {
     QUORATE_TRY(front->listen());
   }
-  if (separates) {  // as late as possible: after a failed start the member can still return to the others
-    QUORATE_TRY(daemon->home_.directory->change_cluster(identity->cluster));
+  if (forces_new_cluster) {  // as late as possible: after a failed start the member can still return to the others
+    QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
     log.warn(is_forced ? "--force-new-cluster: this is the only member now"
                        : "zoo.cfg names no other server: this is the only member now",
              {{"cluster", hex(identity->cluster.value())},
@@ -143,60 +143,60 @@ Status Daemon::open_node() {
   QUORATE_TRY(open_records());
   faults_.reset();
   peers_.reset();
-  transport_ = std::make_unique<env_posix::TcpTransport>(loop_, kConnectTime + options->core.election_timeout);
+  transport_ = std::make_unique<posix::TcpTransport>(loop_, kConnectTime + options->core.election_timeout);
   TlsTransportOrError peers = add_peer_tls(options_.peers, options_.member.data_dir, loop_, *transport_, log_);
   QUORATE_TRY(peers);
   peers_ = std::move(*peers);
   if (const char* const path = std::getenv(FaultFile::kVariable); path != nullptr) {
-    faults_ = std::make_unique<FaultFile>(path, home_, *peers_, log_);
+    faults_ = std::make_unique<FaultFile>(path, resources_, *peers_, log_);
   }
   env::Transport& links = faults_ == nullptr ? *peers_ : faults_->transport();
-  const group::Environment environment{loop_, loop_, entropy_, *home_.files, links, *records_, *this};
+  const group::Environment environment{loop_, loop_, entropy_, *resources_.files, links, *records_, *this};
   node_ = std::make_unique<node::Node>(std::move(*options), environment, static_cast<node::NodeEvents&>(*this));
   node_->history().add(history::EventKind::start, "started, version " QUORATE_VERSION);
   return open_services();
 }
 
 Result<node::NodeOptions> Daemon::node_options() {
-  const Result<std::vector<std::string>> names = home_.files->list("");
+  const Result<std::vector<std::string>> names = resources_.files->list("");
   QUORATE_TRY(names);
   node::NodeOptions options = node_options_of(options_);
   options.identity = identity_;
   options.cores = protocol_.cores;
-  options.host.mesh.instance = home_.instance;
-  options.host.forgets_other_members = separates_;
+  options.host.mesh.instance = resources_.instance;
+  options.host.force_new_cluster = separates_;
   options.host.records_quarantined =
       std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
   if (const MemberOptions& member = options_.member; member.server_file) {
-    const auto begin_again = [this] {
-      if (asks_before_founding(options_.member) && is_unused(options_.member.data_dir)) {
+    const auto restart_bootstrap = [this] {
+      if (queries_peers_before_bootstrap(options_.member) && is_unused(options_.member.data_dir)) {
         log_.info("this server has no data, and another one refuses it: it asks again who it is");
-        sequel_ = Sequel::begin_again;
+        next_action_ = NextAction::restart_bootstrap;
       }
     };
-    options.admission = {.own_urls = urls_text(member.advertise_peer_urls),
+    options.auto_join = {.own_urls = urls_text(member.advertise_peer_urls),
                          .read_list = [&member] { return read_server_list(member); },
                          .list_decides_addresses = !member.server_file->clients_change_members,
                          .member_command = "quorate member --endpoints=" + urls_text(options_.clients.listen_urls),
-                         .begin_again = begin_again};
+                         .restart_bootstrap = restart_bootstrap};
   }
   return options;
 }
 
 Status Daemon::open_records() {
   if (options_.replication.engine == "memory" || !protocol_.keeps_log()) {  // without a log, everything is in the cells
-    records_ = std::make_unique<storage::MemoryRecordStore>(memory_records_, loop_, loop_, entropy_);
+    records_ = std::make_unique<env::MemoryRecordStore>(memory_records_, loop_, loop_, entropy_);
     return {};
   }
-  const engine_rocksdb::EngineOptions engine{.has_scattered_writes = options_.replication.has_scattered_writes};
-  engine_rocksdb::EngineHooks hooks;
-  hooks.post = [poster = loop_.shared_poster()](std::function<void()> work) { poster->post(std::move(work)); };
-  hooks.failed = [this](const Error& why) {
-    read_damaged_records_ = why.code == ErrorCode::corrupt;
-    on_failed(why);
+  const env::EngineOptions engine{.has_scattered_writes = options_.replication.has_scattered_writes};
+  env::EngineHooks hooks;
+  hooks.post = [task_runner = loop_.shared_task_runner()](std::function<void()> work) { task_runner->post(std::move(work)); };
+  hooks.failed = [this](const Error& reason) {
+    read_damaged_records_ = reason.code == ErrorCode::corrupt;
+    on_failed(reason);
   };
   Result<std::unique_ptr<env::RecordStore>> records =
-      engine_rocksdb::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, engine, std::move(hooks));
+      env::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, engine, std::move(hooks));
   if (!records) {
     read_damaged_records_ = records.error().code == ErrorCode::corrupt;
     return std::unexpected(records.error());
@@ -206,10 +206,10 @@ Status Daemon::open_records() {
 }
 
 Status Daemon::open_services() {
-  const auto page_parts = [this] {
-    ui::Parts parts;
-    for (const ServiceFront* front : fronts_) {
-      front->add_page_parts(parts);
+  const auto ui_handlers = [this] {
+    ui::ApiHandlers parts;
+    for (const ServiceFrontend* front : frontends_) {
+      front->add_ui_handlers(parts);
     }
     return parts;
   };
@@ -219,7 +219,7 @@ Status Daemon::open_services() {
         .needs_root = false,
         .serve = [this](const Buffer&, const service::OperatorCall::Done& done) { done(load_report()); }};
     calls[std::string(kCanStopCall)] = can_stop_call(*node_);
-    for (ServiceFront* front : fronts_) {
+    for (ServiceFrontend* front : frontends_) {
       front->add_operator_calls(calls);
     }
     return calls;
@@ -229,24 +229,24 @@ Status Daemon::open_services() {
                                .member = options_.member,
                                .peers = options_.peers,
                                .clients = options_.clients,
-                               .home = home_,
+                               .resources = resources_,
                                .log = log_,
                                .client_memory = client_memory_,
                                .metrics = [this] { return metrics_text(); },
-                               .page_parts = page_parts,
+                               .ui_handlers = ui_handlers,
                                .operator_calls = operator_calls};
   std::vector<std::unique_ptr<node::Service>> services;
   for (Product* product : products_) {
     Result<std::unique_ptr<HostedService>> service = product->make_service(context);
     QUORATE_TRY(service);
     if (*service != nullptr) {
-      fronts_.push_back(service->get());
+      frontends_.push_back(service->get());
       services.push_back(std::move(*service));
     }
   }
-  if (protocol_.keeps_log() && (services.empty() || !services.front()->keeps_members())) {
+  if (protocol_.keeps_log() && (services.empty() || !services.front()->owns_membership())) {
     members_port_ = make_members_port(context);
-    fronts_.push_back(members_port_.get());
+    frontends_.push_back(members_port_.get());
   }
   return node_->open(std::move(services));
 }
@@ -257,13 +257,13 @@ bool Daemon::can_replace_records() const {
          identity_.first_membership().voters != std::vector<NodeId>{identity_.self};
 }
 
-Status Daemon::quarantine_records(const Error& why) {
+Status Daemon::quarantine_records(const Error& reason) {
   close();
   read_damaged_records_ = false;
-  const std::string aside = kQuarantined + std::to_string(home_.directory->incarnation().value());
-  QUORATE_TRY(home_.files->rename(kEngineDirectory, aside));
-  QUORATE_TRY(home_.files->sync_directory(""));
-  log_.error("the record store is damaged", {{"where", why.text},
+  const std::string aside = kQuarantined + std::to_string(resources_.directory->incarnation().value());
+  QUORATE_TRY(resources_.files->rename(kEngineDirectory, aside));
+  QUORATE_TRY(resources_.files->sync_directory(""));
+  log_.error("the record store is damaged", {{"where", reason.text},
                                              {"laid_aside_as", aside},
                                              {"do",
                                               "the other members send the data; check the disk, and remove the old "
@@ -272,7 +272,7 @@ Status Daemon::quarantine_records(const Error& why) {
 }
 
 void Daemon::close() {
-  fronts_.clear();
+  frontends_.clear();
   members_port_.reset();
   node_.reset();
   records_.reset();
@@ -294,7 +294,7 @@ Status Daemon::run() {
 void Daemon::on_ready() {
   // Not earlier: a forced start that ends before the new membership is committed must be repeated.
   if (separates_ && options_.member.force_new_cluster) {
-    if (const Status recorded = record_forced_start(*home_.files, identity_.cluster); !recorded) {
+    if (const Status recorded = record_forced_start(*resources_.files, identity_.cluster); !recorded) {
       log_.warn("the use of --force-new-cluster was not recorded",
                 {{"error", recorded.error().text}, {"next", "remove the flag before the next start"}});
     }
@@ -303,26 +303,26 @@ void Daemon::on_ready() {
     log_.info("published local member to cluster through raft", {{"local-member-id", hex(identity_.self.value())}});
   }
   log_.info("ready to serve client requests", {{"clients", urls_text(options_.clients.listen_urls)}});
-  home_.systemd->ready();
+  resources_.systemd->ready();
   was_ready_ = true;
 }
 
-void Daemon::on_failed(const Error& why) {
-  log_.error("this node cannot go on", {{"error", why.text}});
-  ended_ = std::unexpected(why);
+void Daemon::on_failed(const Error& reason) {
+  log_.error("this node cannot go on", {{"error", reason.text}});
+  ended_ = std::unexpected(reason);
   loop_.stop();
 }
 
 /// Scripts wait for these texts of etcd: docs/operating/monitoring.md#log-lines-for-scripts.
-void Daemon::on_link_news(NodeId peer, peer::LinkNews news) {
+void Daemon::on_link_event(NodeId peer, peer::LinkEvent update) {
   const Field self{"local-member-id", hex(identity_.self.value())};
   const Field other{"remote-peer-id", hex(peer.value())};
-  switch (news) {
-    case peer::LinkNews::established:
+  switch (update) {
+    case peer::LinkEvent::established:
       log_.info("established TCP streaming connection with remote peer", {self, other});
       break;
-    case peer::LinkNews::taken_for_another: log_.warn("ignored streaming request; ID mismatch", {self, other}); break;
-    case peer::LinkNews::other_cluster:
+    case peer::LinkEvent::id_mismatch: log_.warn("ignored streaming request; ID mismatch", {self, other}); break;
+    case peer::LinkEvent::other_cluster:
       log_.warn("request sent was ignored by remote peer due to cluster ID mismatch",
                 {self, other, {"error", "cluster ID mismatch"}});
       break;
@@ -331,28 +331,28 @@ void Daemon::on_link_news(NodeId peer, peer::LinkNews news) {
 
 /// A listed server keeps running if clients may add it again, as in ZooKeeper. It also keeps running if it was started
 /// after its removal.
-void Daemon::on_removed(std::string_view why) {
+void Daemon::on_removed(std::string_view reason) {
   const MemberOptions& member = options_.member;
   is_removed_ = true;
   log_.warn("this member was removed from the cluster",
             {{"member", hex(identity_.self.value())},
              {"cluster", hex(identity_.cluster.value())},
              {"error", "the member has been permanently removed from the cluster"},
-             {"why", std::string(why)},
+             {"why", std::string(reason)},
              {"next", "to use this machine again, remove '" + member.data_dir +
                           "' and add it as a new member (etcdctl member add, or quorate member add)"}});
-  if (asks_before_founding(member) && (member.server_file->clients_change_members || !was_ready_)) {
-    sequel_ = Sequel::wait_until_added;
+  if (queries_peers_before_bootstrap(member) && (member.server_file->clients_change_members || !was_ready_)) {
+    next_action_ = NextAction::wait_until_added;
   }
 }
 
 health::DiskReport Daemon::disk_space() const { return disk_space_of(options_.member.data_dir); }
 
 history::Reading Daemon::read_syncs() {
-  const env_posix::FileStats& files = home_.files->stats();
+  const posix::FileStats& files = resources_.files->stats();
   return {.syncs = files.syncs.load(),
           .sync_time = Duration(files.sync_nanoseconds.load()),
-          .longest_sync = home_.files->take_longest_sync(),
+          .longest_sync = resources_.files->take_longest_sync(),
           .commit = {},
           .round_trips = {}};
 }
@@ -363,18 +363,18 @@ health::ServiceReport Daemon::describe_absent(GroupId group) const {
 
 std::string Daemon::load_report() const {
   std::vector<ServiceLoad> services;
-  for (const ServiceFront* front : fronts_) {
+  for (const ServiceFrontend* front : frontends_) {
     front->add_load(services);
   }
-  return load_as_json(ProcessUse::read(), services);
+  return load_as_json(ProcessUsage::read(), services);
 }
 
 /// At most one line a second; the metric counts all.
-void Daemon::log_cut_off(std::string_view remote, std::size_t bytes) {
-  if (loop_.now() < next_cut_off_line_) {
+void Daemon::log_evicted_client(std::string_view remote, std::size_t bytes) {
+  if (loop_.now() < next_eviction_log_) {
     return;
   }
-  next_cut_off_line_ = loop_.now() + std::chrono::seconds(1);
+  next_eviction_log_ = loop_.now() + std::chrono::seconds(1);
   log_.warn(
       "closed the connection that held the most memory, because all clients together exceeded the limit",
       {{"remote", std::string(remote)},
@@ -385,7 +385,7 @@ void Daemon::log_cut_off(std::string_view remote, std::size_t bytes) {
 
 std::string Daemon::metrics_text() const {
   Metrics metrics;
-  for (const ServiceFront* front : fronts_) {
+  for (const ServiceFrontend* front : frontends_) {
     front->add_metrics(metrics);
   }
   for (const health::ServiceReport& service : node_->health().report().services) {
@@ -401,8 +401,8 @@ std::string Daemon::metrics_text() const {
                              .version = core.version,
                              .links = host.links(),
                              .log = host.log_stats(),
-                             .files = home_.files->stats(),
-                             .write_times = home_.files->write_times(),
+                             .files = resources_.files->stats(),
+                             .write_times = resources_.files->write_times(),
                              .flush_times = host.flush_times(),
                              .heartbeat_interval = core.heartbeat_interval,
                              .election_timeout = core.election_timeout,
@@ -416,52 +416,52 @@ std::string Daemon::metrics_text() const {
 
 /// A signal handler may do almost nothing: it only sets a flag, which the loop checks.
 void Daemon::watch_for_stop(std::uint64_t) {
-  if (stop_asked_ || is_removed_ || sequel_ != Sequel::exit) {
-    begin_to_stop();
+  if (stop_requested_ || is_removed_ || next_action_ != NextAction::exit) {
+    begin_graceful_stop();
   } else {
     (void)loop_.arm(loop_.now() + kStopCheckInterval, Callback<>::to<&Daemon::watch_for_stop>(this));
   }
 }
 
-void Daemon::begin_to_stop() {
-  const bool exits = sequel() == Sequel::exit;
+void Daemon::begin_graceful_stop() {
+  const bool exits = next_action() == NextAction::exit;
   log_.info("stopping", {{"why", is_removed_ ? "removed from the cluster" : exits ? "signal" : "to begin again"}});
   if (exits) {
-    home_.systemd->stopping();
+    resources_.systemd->stopping();
   }
   stop_began_ = loop_.now();
-  for (ServiceFront* front : fronts_) {
-    front->begin_to_stop();
+  for (ServiceFrontend* front : frontends_) {
+    front->begin_graceful_stop();
   }
-  node_->begin_to_stop();
-  end_when_answered(0);
+  node_->begin_graceful_stop();
+  end_when_drained(0);
 }
 
 /// A client closes its connection after its last answer. Before that, requests may arrive that it sent before it read
 /// GOAWAY.
-void Daemon::end_when_answered(std::uint64_t) {
+void Daemon::end_when_drained(std::uint64_t) {
   const Duration passed = loop_.now() - stop_began_;
-  const bool has_clients = std::ranges::any_of(fronts_, &ServiceFront::has_clients);
-  if ((node_->leads_others() && passed < kTransferTimeout) || (node_->is_answering() && passed < kAnswerTimeout) ||
+  const bool has_clients = std::ranges::any_of(frontends_, &ServiceFrontend::has_clients);
+  if ((node_->leads_others() && passed < kTransferTimeout) || (node_->has_pending_requests() && passed < kDrainTimeout) ||
       (has_clients && passed < kCloseTimeout)) {
-    (void)loop_.arm(loop_.now() + kStopStep, Callback<>::to<&Daemon::end_when_answered>(this));
+    (void)loop_.arm(loop_.now() + kStopStep, Callback<>::to<&Daemon::end_when_drained>(this));
     return;
   }
   node_->shut_down();
-  (void)loop_.arm(loop_.now() + (has_clients ? kLastAnswers : Duration()), Callback<>::to<&Daemon::leave_loop>(this));
+  (void)loop_.arm(loop_.now() + (has_clients ? kFlushTime : Duration()), Callback<>::to<&Daemon::leave_loop>(this));
 }
 
 Result<bool> Daemon::finish(std::unique_ptr<Daemon> daemon) {
-  const Sequel sequel = daemon->sequel();
-  if (sequel == Sequel::wait_until_added) {
+  const NextAction next_action = daemon->next_action();
+  if (next_action == NextAction::wait_until_added) {
     const ServerOptions& options = daemon->options_;
     const NodeId member = daemon->identity_.self;
     EventLog& log = daemon->log_;
-    std::set<NodeId> old_ids = daemon->node_->roster().members().all_ids();
+    std::set<NodeId> old_ids = daemon->node_->member_sync().members().all_ids();
     daemon.reset();
     QUORATE_TRY(wait_until_added_again(options, member, std::move(old_ids), log));
   }
-  return sequel != Sequel::exit;
+  return next_action != NextAction::exit;
 }
 
 }  // namespace quorate::server

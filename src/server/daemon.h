@@ -33,33 +33,33 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   /// Serves until stop(). Returns an error if the node could not continue.
   [[nodiscard]] Status run();
   /// Begins an orderly stop. May be called on any thread and in a signal handler.
-  void stop() noexcept { stop_asked_ = true; }
+  void stop() noexcept { stop_requested_ = true; }
   /// Destroys a daemon after run(). Returns true if the process must open another one. A removed server of a ServerFile
   /// blocks here until it is added again.
   [[nodiscard]] static Result<bool> finish(std::unique_ptr<Daemon> daemon);
 
  private:
   /// The next step of the process after run().
-  enum class Sequel : std::uint8_t {
+  enum class NextAction : std::uint8_t {
     exit,
-    begin_again,       ///< this listed server has no data, and must ask the others again who it is
+    restart_bootstrap,       ///< this listed server has no data, and must ask the others again who it is
     wait_until_added,  ///< this listed server was removed, and may be added again
   };
 
   Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
-         ClusterIdentity identity, NodeHome home, EventLog& log);
+         ClusterIdentity identity, NodeResources resources, EventLog& log);
 
   /// `separates`: this member leaves the others for good, and begins a cluster with a new id.
   [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
                                                             std::span<Product* const> products, EventLog& log,
-                                                            bool separates);
+                                                            bool forces_new_cluster);
 
   // node::NodeEvents
-  void on_notice(const node::Notice& notice) override { log_.tell(notice); }
+  void on_notice(const node::Notice& notice) override { log_.log_notice(notice); }
   void on_ready() override;
-  void on_failed(const Error& why) override;
-  void on_removed(std::string_view why) override;
-  void on_link_news(NodeId peer, peer::LinkNews news) override;
+  void on_failed(const Error& reason) override;
+  void on_removed(std::string_view reason) override;
+  void on_link_event(NodeId peer, peer::LinkEvent update) override;
   [[nodiscard]] health::DiskReport disk_space() const override;
   [[nodiscard]] history::Reading read_syncs() override;
   [[nodiscard]] health::ServiceReport describe_absent(GroupId group) const override;
@@ -73,17 +73,17 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   /// True if damaged records are the reason why the node has failed, and other members can send their state.
   [[nodiscard]] bool can_replace_records() const;
   /// Renames the record store's directory, so that the next one to be opened is empty.
-  [[nodiscard]] Status quarantine_records(const Error& why);
+  [[nodiscard]] Status quarantine_records(const Error& reason);
   void close();
 
-  [[nodiscard]] Sequel sequel() const { return stop_asked_ ? Sequel::exit : sequel_; }
+  [[nodiscard]] NextAction next_action() const { return stop_requested_ ? NextAction::exit : next_action_; }
   void watch_for_stop(std::uint64_t);
   /// The steps of an orderly stop. First clients get GOAWAY and another member gets the leadership, while requests in
   /// progress are answered. Then the connections end, then the loop.
-  void begin_to_stop();
-  void end_when_answered(std::uint64_t);
+  void begin_graceful_stop();
+  void end_when_drained(std::uint64_t);
   void leave_loop(std::uint64_t) { loop_.stop(); }
-  void log_cut_off(std::string_view remote, std::size_t bytes);
+  void log_evicted_client(std::string_view remote, std::size_t bytes);
   [[nodiscard]] std::string metrics_text() const;
   [[nodiscard]] std::string load_report() const;
 
@@ -93,26 +93,26 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   const ClusterIdentity identity_;
   EventLog& log_;
   // The next members are constructed in this order, and destroyed in the reverse order.
-  NodeHome home_;
-  env_posix::EventLoop& loop_;
-  env_posix::SystemEntropy entropy_;
+  NodeResources resources_;
+  posix::EventLoop& loop_;
+  posix::SystemEntropy entropy_;
   TraceCounts traces_;
   rpc::ClientMemory client_memory_{options_.clients.max_memory_bytes,
-                                   [this](std::string_view remote, std::size_t bytes) { log_cut_off(remote, bytes); }};
-  storage::MemoryRecords memory_records_;
+                                   [this](std::string_view remote, std::size_t bytes) { log_evicted_client(remote, bytes); }};
+  env::MemoryRecords memory_records_;
   std::unique_ptr<env::RecordStore> records_;
-  std::unique_ptr<env_posix::TcpTransport> transport_;
+  std::unique_ptr<posix::TcpTransport> transport_;
   std::unique_ptr<tls::TlsTransport> peers_;  ///< on top of `transport_`
   std::unique_ptr<FaultFile> faults_;         ///< null, except in nodes of `quorate dev`
   std::unique_ptr<node::Node> node_;
-  std::unique_ptr<ServiceFront> members_port_;  ///< null: a product serves the client URLs
-  std::vector<ServiceFront*> fronts_;
+  std::unique_ptr<ServiceFrontend> members_port_;  ///< null: a product serves the client URLs
+  std::vector<ServiceFrontend*> frontends_;
 
   Status ended_;
-  std::atomic<bool> stop_asked_{false};
+  std::atomic<bool> stop_requested_{false};
   Instant stop_began_{};
-  Instant next_cut_off_line_{};
-  Sequel sequel_ = Sequel::exit;
+  Instant next_eviction_log_{};
+  NextAction next_action_ = NextAction::exit;
   bool separates_ = false;
   bool was_ready_ = false;
   bool is_removed_ = false;

@@ -2,7 +2,7 @@
 // A service as the server sees it: the node's part (node/service.h), and a front end with ports, metrics and a part of
 // the cluster's page.
 //
-// Order: open(), listen(), start(); then begin_to_stop(), shut_down() and close(), which ends the front end. Owned by
+// Order: open(), listen(), start(); then begin_graceful_stop(), shut_down() and close(), which ends the front end. Owned by
 // the node, on its loop.
 
 #include <functional>
@@ -13,11 +13,11 @@
 #include "net/rpc/client_memory.h"
 #include "node/node.h"
 #include "server/config/options.h"
-#include "server/data/node_home.h"
+#include "server/data/node_resources.h"
 #include "server/logging/event_log.h"
 #include "server/metrics/load.h"
 #include "server/metrics/metrics.h"
-#include "server/ui/question.h"
+#include "server/ui/api.h"
 #include "service/operator_call.h"
 
 namespace quorate::server {
@@ -29,30 +29,30 @@ struct ServiceContext {
   const MemberOptions& member;
   const PeerOptions& peers;
   const ClientOptions& clients;
-  NodeHome& home;
+  NodeResources& resources;
   EventLog& log;
   rpc::ClientMemory& client_memory;
   std::function<std::string()> metrics;                    ///< the text of /metrics
-  std::function<ui::Parts()> page_parts;                   ///< what all services add to the page
+  std::function<ui::ApiHandlers()> ui_handlers;                   ///< what all services add to the page
   std::function<service::OperatorCalls()> operator_calls;  ///< those of all services
 };
 
 /// The side of a service that its clients see.
-class ServiceFront {
+class ServiceFrontend {
  public:
-  virtual ~ServiceFront() = default;
+  virtual ~ServiceFrontend() = default;
 
   [[nodiscard]] virtual Status listen() = 0;
   /// Accepts no more connections, and asks the clients to leave.
-  virtual void begin_to_stop() = 0;
+  virtual void begin_graceful_stop() = 0;
   [[nodiscard]] virtual bool has_clients() const = 0;
   virtual void add_metrics(Metrics& metrics) const = 0;
   virtual void add_load(std::vector<ServiceLoad>& /*services*/) const {}
-  virtual void add_page_parts(ui::Parts& /*parts*/) const {}
+  virtual void add_ui_handlers(ui::ApiHandlers& /*parts*/) const {}
   /// Called after open(). The member serves them on its client port.
   virtual void add_operator_calls(service::OperatorCalls& /*calls*/) {}
 };
 
-class HostedService : public node::Service, public ServiceFront {};
+class HostedService : public node::Service, public ServiceFrontend {};
 
 }  // namespace quorate::server

@@ -31,7 +31,7 @@ void on_signal(int) {
   }
 }
 
-int complain(const Error& error, int code) {
+int print_error(const Error& error, int code) {
   std::fprintf(stderr, "quorate: %s\n", error.text.c_str());
   return code;
 }
@@ -39,7 +39,7 @@ int complain(const Error& error, int code) {
 /// Scripts that read the log wait for the level `fatal`.
 int end_with(const Error& error, EventLog& log) {
   log.write(Level::fatal, "this node ends", {{"error", error.text}});
-  return complain(error, 1);
+  return print_error(error, 1);
 }
 
 void log_flag_warnings(ParsedFlags parsed, const Program& program, const ClientOptions& clients, EventLog& log) {
@@ -55,7 +55,7 @@ void log_flag_warnings(ParsedFlags parsed, const Program& program, const ClientO
   warn("unknown " + std::string(program.variable_prefix) + "* variables are ignored", "variables",
        parsed.unknown_variables);
   warn("unknown keys of the configuration file are ignored", "keys", parsed.unknown_keys);
-  warn("ignored, since a configuration file is given", "flags", parsed.overruled);
+  warn("ignored, since a configuration file is given", "flags", parsed.overridden);
   for (const Url& url : clients.advertise_urls) {
     if (url.is_wildcard()) {
       log.warn("clients on other machines cannot connect to an advertised URL",
@@ -66,7 +66,7 @@ void log_flag_warnings(ParsedFlags parsed, const Program& program, const ClientO
 
 /// In a container, a node may start before the name server knows its name. etcd waits for the same time.
 Status complete_with_retries(const Program& program, ServerOptions& options, EventLog& log) {
-  constexpr int kMostAttempts = 30;
+  constexpr int kMaxAttempts = 30;
   if (options.member.data_dir.empty()) {
     options.member.data_dir = options.member.name + std::string(program.data_suffix);
   }
@@ -77,7 +77,7 @@ Status complete_with_retries(const Program& program, ServerOptions& options, Eve
     return complete_options(options);
   };
   Status completed = complete();
-  for (int i = 1; i < kMostAttempts && !completed && completed.error().code == ErrorCode::not_found; ++i) {
+  for (int i = 1; i < kMaxAttempts && !completed && completed.error().code == ErrorCode::not_found; ++i) {
     log.warn("waiting for a host name", {{"why", completed.error().text}});
     ::sleep(1);
     completed = complete();
@@ -146,9 +146,9 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   }
   ServerOptions options;
   const Flags flags = flags_of_program(program, options);
-  const Result<ParsedFlags> parsed = parse_flags(flags, arguments, variables_of(program.variable_prefix, environ));
+  const Result<ParsedFlags> parsed = parse_flags(flags, arguments, read_environment(program.variable_prefix, environ));
   if (!parsed) {
-    return complain(parsed.error(), 2);
+    return print_error(parsed.error(), 2);
   }
   if (parsed->help || parsed->help_all) {
     const std::string help = std::string(program.help_head) + short_help(flags) + std::string(program.help_foot);
@@ -159,11 +159,11 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   Result<LogSinks> outputs =
       open_log_outputs(wanted.outputs, wanted.rotates ? std::optional(wanted.rotation) : std::nullopt);
   if (!outputs) {
-    return complain(outputs.error(), 1);
+    return print_error(outputs.error(), 1);
   }
   EventLog log(wanted.format, wanted.level, std::move(*outputs));
   if (const Status completed = complete_with_retries(program, options, log); !completed) {
-    return complain(completed.error(), 2);
+    return print_error(completed.error(), 2);
   }
   log_flag_warnings(*parsed, program, options.clients, log);
   return serve(program, options, log);

@@ -30,11 +30,11 @@ SystemdNotifier::SystemdNotifier(const std::function<const char*(const char*)>& 
   if (!is_unix_socket || socket_name_.size() >= sizeof(sockaddr_un::sun_path)) {
     return;
   }
-  socket_ = env_posix::Descriptor(::socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  socket_ = posix::Descriptor(::socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const std::string process = value_of(variable("WATCHDOG_PID"));
-  const bool is_watched = process.empty() || number_in(process) == static_cast<std::uint64_t>(::getpid());
+  const bool has_watchdog = process.empty() || number_in(process) == static_cast<std::uint64_t>(::getpid());
   const std::uint64_t limit_us = number_in(value_of(variable("WATCHDOG_USEC")));
-  if (is_watched && limit_us > 0) {
+  if (has_watchdog && limit_us > 0) {
     watchdog_interval_ = std::chrono::microseconds(limit_us / 2);
     feed_watchdog(0);
   }

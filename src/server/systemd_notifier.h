@@ -32,7 +32,7 @@ class SystemdNotifier {
 
   const env::Clock& clock_;
   std::string socket_name_;  ///< empty: systemd expects no messages
-  env_posix::Descriptor socket_;
+  posix::Descriptor socket_;
   Duration watchdog_interval_{};
   env::Timer watchdog_;
 };

@@ -47,9 +47,9 @@ class SystemdNotifierTest : public ::testing::Test {
   }
 
   const std::string name_ = "@quorate-notifier-test-" + std::to_string(::getpid());
-  env_posix::Descriptor socket_;
+  posix::Descriptor socket_;
   std::map<std::string, std::string> variables_;
-  storage::TestLoop time_;
+  fakes::TestLoop time_;
   std::optional<SystemdNotifier> notifier_;
 };
 

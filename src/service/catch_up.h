@@ -33,16 +33,16 @@ class CatchUp {
   [[nodiscard]] Instant waits_until() const { return waits_until_; }
 
   /// True once: the caller must now request the linearizable read that ends the catch-up.
-  [[nodiscard]] bool must_ask(bool has_leader) {
-    const bool asks = has_leader && !has_asked_;
-    has_asked_ = has_asked_ || asks;
+  [[nodiscard]] bool must_query(bool has_leader) {
+    const bool asks = has_leader && !has_requested_;
+    has_requested_ = has_requested_ || asks;
     return asks;
   }
 
  private:
   const Instant waits_until_;
   bool is_done_ = false;
-  bool has_asked_ = false;
+  bool has_requested_ = false;
 };
 
 }  // namespace quorate::service

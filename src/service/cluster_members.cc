@@ -6,7 +6,7 @@
 
 namespace quorate::service {
 
-bool tell_members(const StoredUrls& stored, NodeId self, group::Host& host) {
+bool report_members(const StoredUrls& stored, NodeId self, group::Host& host) {
   std::vector<consensus::MemberUrls> member_urls;
   bool is_member = true;
   for (const auto& [node, text] : stored) {

@@ -1,6 +1,6 @@
 #pragma once
 // The members of the cluster, and its version. One group decides about them, and all other groups of a node follow it
-// (node/roster.h).
+// (node/member_sync.h).
 //
 // Implemented by the service of that group. On the node's loop.
 
@@ -12,7 +12,7 @@
 
 #include "consensus/contract/core.h"
 #include "group/host/host.h"
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/members/change.h"
 
 namespace quorate::service {
@@ -29,19 +29,19 @@ using PublishedMembers = std::map<NodeId, PublishedMember>;
 using StoredUrls = std::map<NodeId, Buffer>;
 
 /// Gives the host the present and former members. False if `self` is a former one.
-[[nodiscard]] bool tell_members(const StoredUrls& stored, NodeId self, group::Host& host);
+[[nodiscard]] bool report_members(const StoredUrls& stored, NodeId self, group::Host& host);
 
 class ClusterMembers {
  public:
   virtual ~ClusterMembers() = default;
 
-  /// Changes the members; on any node. See service/members/members.h for the meaning of success.
-  virtual Ticket change(MemberChange wanted, Instant deadline, AnswerTo to) = 0;
+  /// Changes the members; on any node. See service/members/member_changer.h for the meaning of success.
+  virtual Ticket change(MemberChange wanted, Instant deadline, ResponseCallback to) = 0;
   /// A read round. After its success status() has every change that was committed before this call.
-  virtual Ticket confirm(Instant deadline, AnswerTo to) = 0;
+  virtual Ticket confirm(Instant deadline, ResponseCallback to) = 0;
   /// Stores `member` for this node, with its running version. The cluster's version rises when all members
   /// have published a newer one (base/version.h).
-  virtual Ticket publish(const PublishedMember& member, Instant deadline, AnswerTo to) = 0;
+  virtual Ticket publish(const PublishedMember& member, Instant deadline, ResponseCallback to) = 0;
   /// No answer will be given.
   virtual void abandon(Ticket ticket) = 0;
 

@@ -29,16 +29,16 @@ void renew_waiting(const RequestTable& requests, const ServiceState& state, Expi
 
 // ---- renewals and questions -----------------------------------------------------------------------------------
 
-Ticket Expiry::ask(RequestKind kind, Buffer bytes, Instant deadline, AnswerTo to) {
-  const Instant now = parts_.clock.now();
-  const bool must_catch_up = !parts_.catch_up.is_done();
-  if (must_catch_up && now >= parts_.catch_up.waits_until()) {
-    return parts_.answer(to, Answer{.outcome = parts_.catch_up_state()});
+Ticket Expiry::submit(RequestKind kind, Buffer bytes, Instant deadline, ResponseCallback to) {
+  const Instant now = context_.clock.now();
+  const bool must_catch_up = !context_.catch_up.is_done();
+  if (must_catch_up && now >= context_.catch_up.waits_until()) {
+    return context_.respond(to, Response{.outcome = context_.catch_up_state()});
   }
   Request* added =
-      parts_.requests.add(kind, std::move(bytes), now, parts_.latest_answer(deadline, must_catch_up), false);
+      context_.requests.add(kind, std::move(bytes), now, context_.response_deadline(deadline, must_catch_up), false);
   if (added == nullptr) {
-    return parts_.answer(to, Answer{.outcome = Outcome::too_many_requests});
+    return context_.respond(to, Response{.outcome = Outcome::too_many_requests});
   }
   added->to = to;
   const Ticket ticket = added->number;
@@ -47,19 +47,19 @@ Ticket Expiry::ask(RequestKind kind, Buffer bytes, Instant deadline, AnswerTo to
 }
 
 void Expiry::route(Request& request) {
-  const NodeId leader = parts_.leadership.leader();
+  const NodeId leader = context_.leadership.leader();
   if (request.origin.is_none()) {
-    if (!parts_.catch_up.is_done()) {
+    if (!context_.catch_up.is_done()) {
       leave_outside(request, Stage::waiting);  // the response header has this member's revision
       return;
     }
-    if (parts_.refuse_without_right(request)) {
+    if (context_.refuse_if_unauthorized(request)) {
       return;
     }
-    request.revision = parts_.state.revision();
+    request.revision = context_.state.revision();
   }
-  if (is_keeping_) {
-    request.term = keeping_in_;
+  if (is_primary_) {
+    request.term = primary_term_;
     if (QUORATE_INJECTED_BUG(keepalive_by_deposed_leader)) {
       on_confirmed(request);
       return;
@@ -68,24 +68,24 @@ void Expiry::route(Request& request) {
     return;
   }
   if (!request.origin.is_none()) {
-    parts_.finish(request, Outcome::no_leader);  // a question is forwarded only once
+    context_.finish(request, Outcome::no_leader);  // a question is forwarded only once
     return;
   }
-  if (leader.is_none() || leader == parts_.self || !forwarder_.can_send(leader)) {
+  if (leader.is_none() || leader == context_.self || !forwarder_.can_send(leader)) {
     leave_outside(request, Stage::waiting);
     return;
   }
-  request.asked = leader;
-  request.tried = parts_.clock.now();
-  request.attempt = parts_.requests.new_attempt();
-  request.term = parts_.leadership.term();
-  const Question question = request.kind == RequestKind::renew ? Question::renew : Question::look;
-  forwarder_.send(leader, {.kind = ItemKind::ask,
-                           .detail = static_cast<std::uint8_t>(question),
+  request.sent_to = leader;
+  request.tried = context_.clock.now();
+  request.attempt = context_.requests.new_attempt();
+  request.term = context_.leadership.term();
+  const QueryKind query = request.kind == RequestKind::renew ? QueryKind::renew : QueryKind::time_to_live;
+  forwarder_.send(leader, {.kind = ItemKind::query,
+                           .detail = static_cast<std::uint8_t>(query),
                            .number = request.number,
                            .attempt = request.attempt,
                            .bytes = request.bytes.view()});
-  parts_.trace(TracePoint::question_forwarded, leader.value());
+  context_.trace(TracePoint::question_forwarded, leader.value());
   leave_outside(request, Stage::forwarded);
 }
 
@@ -98,10 +98,10 @@ void Expiry::leave_outside(Request& request, Stage stage) {
 
 void Expiry::retry() {
   // Asking twice is harmless: a late renewal only gives more time.
-  const Instant now = parts_.clock.now();
-  const Instant old = now - parts_.config.election_timeout / 2;
+  const Instant now = context_.clock.now();
+  const Instant old = now - context_.config.election_timeout / 2;
   for (const Ticket number : std::exchange(outside_, {})) {
-    Request* request = parts_.requests.find(number);
+    Request* request = context_.requests.find(number);
     if (request == nullptr || (request->stage != Stage::waiting && request->stage != Stage::forwarded)) {
       if (request != nullptr) {
         request->is_queued = false;
@@ -109,8 +109,8 @@ void Expiry::retry() {
       continue;
     }
     request->is_queued = false;
-    const bool is_fresh = request->stage == Stage::forwarded && request->asked == parts_.leadership.leader() &&
-                          request->term == parts_.leadership.term() && request->tried > old;
+    const bool is_fresh = request->stage == Stage::forwarded && request->sent_to == context_.leadership.leader() &&
+                          request->term == context_.leadership.term() && request->tried > old;
     if (is_fresh) {
       leave_outside(*request, Stage::forwarded);
     } else {
@@ -120,56 +120,56 @@ void Expiry::retry() {
 }
 
 void Expiry::on_confirmed(Request& request) {
-  if (!is_keeping_ || request.term != keeping_in_) {
-    parts_.trace(TracePoint::question_after_term, request.number);
+  if (!is_primary_ || request.term != primary_term_) {
+    context_.trace(TracePoint::question_after_term, request.number);
     route(request);
     return;
   }
-  if (!QUORATE_INJECTED_BUG(renewal_checked_on_old_state) && parts_.refuse_without_right(request)) {
+  if (!QUORATE_INJECTED_BUG(renewal_checked_on_old_state) && context_.refuse_if_unauthorized(request)) {
     return;
   }
-  const std::optional<std::int64_t> id = parts_.state.id_in(request.bytes.view());
+  const std::optional<std::int64_t> id = context_.state.id_in(request.bytes.view());
   QUORATE_ASSERT(id.has_value(), "the request was decoded when it arrived", request.number);
-  const Instant now = parts_.clock.now();
+  const Instant now = context_.clock.now();
   const bool renews = request.kind == RequestKind::renew;
-  const ExpiryTimes::View times = renews ? times_.renew(*id, now) : times_.look(*id, now);
+  const ExpiryTimes::View times = renews ? times_.renew(*id, now) : times_.time_to_live(*id, now);
   if (renews && times.state == ExpiryTimes::State::expiring) {
-    parts_.trace(TracePoint::renewal_waits, static_cast<std::uint64_t>(*id));
+    context_.trace(TracePoint::renewal_waits, static_cast<std::uint64_t>(*id));
     leave_outside(request, Stage::waiting);
     return;
   }
-  parts_.stats.renewals += renews && times.state == ExpiryTimes::State::live ? 1 : 0;
-  parts_.finish(request, Answer{.revision = request.revision, .body = parts_.state.describe(request, *id, times)});
+  context_.stats.renewals += renews && times.state == ExpiryTimes::State::live ? 1 : 0;
+  context_.finish(request, Response{.revision = request.revision, .body = context_.state.describe(request, *id, times)});
 }
 
 void Expiry::on_deadline(Request& request) {
-  if (!parts_.catch_up.is_done()) {
-    parts_.finish(request, parts_.catch_up_state());
+  if (!context_.catch_up.is_done()) {
+    context_.finish(request, context_.catch_up_state());
     return;
   }
-  parts_.finish(request, parts_.leadership.has_leader() ? Outcome::timed_out : Outcome::no_leader);
+  context_.finish(request, context_.leadership.has_leader() ? Outcome::timed_out : Outcome::no_leader);
 }
 
-void Expiry::on_question(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message) {
-  if (!is_keeping_) {
-    parts_.refuse_question(from, incarnation, item, Refusal::not_leader);
+void Expiry::on_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message) {
+  if (!is_primary_) {
+    context_.refuse_query(from, incarnation, item, Refusal::not_leader);
     return;
   }
-  const bool renews = item.detail == static_cast<std::uint8_t>(Question::renew);
+  const bool renews = item.detail == static_cast<std::uint8_t>(QueryKind::renew);
   Request* added = nullptr;
-  if (parts_.state.id_in(item.bytes)) {
-    added = parts_.take_question(renews ? RequestKind::renew : RequestKind::look, from, incarnation, item, message);
+  if (context_.state.id_in(item.bytes)) {
+    added = context_.accept_query(renews ? RequestKind::renew : RequestKind::time_to_live, from, incarnation, item, message);
   }
   if (added == nullptr) {
-    parts_.refuse_question(from, incarnation, item, Refusal::busy);
+    context_.refuse_query(from, incarnation, item, Refusal::busy);
     return;
   }
   route(*added);
 }
 
-void Expiry::on_answer(Request& request, const Item& item, const Buffer& message) {
+void Expiry::on_response(Request& request, const Item& item, const Buffer& message) {
   if (request.stage == Stage::forwarded && request.attempt == item.attempt) {
-    parts_.finish(request, Answer{.revision = request.revision, .body = message.slice_of(item.bytes)});
+    context_.finish(request, Response{.revision = request.revision, .body = message.slice_of(item.bytes)});
   }
 }
 
@@ -180,62 +180,62 @@ void Expiry::on_refused(Request& request, const Item& item) {
 }
 
 std::optional<std::vector<std::int64_t>> Expiry::by_expiry() const {
-  return is_keeping_ ? std::optional(times_.by_expiry()) : std::nullopt;
+  return is_primary_ ? std::optional(times_.by_expiry()) : std::nullopt;
 }
 
 std::optional<std::chrono::milliseconds> Expiry::remaining(std::int64_t id) const {
-  return is_keeping_ ? std::optional(times_.look(id, parts_.clock.now()).remaining) : std::nullopt;
+  return is_primary_ ? std::optional(times_.time_to_live(id, context_.clock.now()).remaining) : std::nullopt;
 }
 
 // ---- expiry -------------------------------------------------------------------------------------------------
 
 void Expiry::on_role_changed() {
-  const bool leads = parts_.leadership.is_leader();
-  if (leads && (!is_keeping_ || keeping_in_ != parts_.leadership.term())) {
-    is_keeping_ = true;
-    keeping_in_ = parts_.leadership.term();
-    const std::vector<Expiring> things = parts_.state.expiring();
-    parts_.trace(TracePoint::expiry_begins, things.size());
-    times_.start(things, parts_.clock.now(), parts_.config.election_timeout);
+  const bool leads = context_.leadership.is_leader();
+  if (leads && (!is_primary_ || primary_term_ != context_.leadership.term())) {
+    is_primary_ = true;
+    primary_term_ = context_.leadership.term();
+    const std::vector<Expiring> leases = context_.state.expiring();
+    context_.trace(TracePoint::expiry_begins, leases.size());
+    times_.start(leases, context_.clock.now(), context_.config.election_timeout);
     arm_check();
-  } else if (!leads && is_keeping_ && !QUORATE_INJECTED_BUG(keepalive_by_deposed_leader)) {
-    is_keeping_ = false;
+  } else if (!leads && is_primary_ && !QUORATE_INJECTED_BUG(keepalive_by_deposed_leader)) {
+    is_primary_ = false;
     times_.stop();
     check_timer_.cancel();
   }
-  if (parts_.leadership.has_leader()) {
+  if (context_.leadership.has_leader()) {
     retry();
   }
 }
 
-void Expiry::on_created(const Expiring& thing) {
-  if (is_keeping_) {
-    times_.add(thing, parts_.clock.now());
+void Expiry::on_created(const Expiring& lease) {
+  if (is_primary_) {
+    times_.add(lease, context_.clock.now());
     arm_check();
   }
 }
 
 void Expiry::arm_check() {
-  if (!check_timer_.is_armed() && times_.size() > 0 && !parts_.is_stopped) {
-    check_timer_.arm(parts_.clock.now() + parts_.config.expiry_check_interval);
+  if (!check_timer_.is_armed() && times_.size() > 0 && !context_.is_stopped) {
+    check_timer_.arm(context_.clock.now() + context_.config.expiry_check_interval);
   }
 }
 
 void Expiry::check(std::uint64_t) {
-  const Instant now = parts_.clock.now();
+  const Instant now = context_.clock.now();
   const Duration late = now - check_timer_.deadline();
-  if (late > parts_.config.expiry_check_interval) {
+  if (late > context_.config.expiry_check_interval) {
     // This process was suspended, and has not read the renewals that came meanwhile.
-    parts_.trace(TracePoint::expiry_check_late, static_cast<std::uint64_t>(late.count()));
-    times_.forgive(now, late);
+    context_.trace(TracePoint::expiry_check_late, static_cast<std::uint64_t>(late.count()));
+    times_.extend_after_pause(now, late);
   }
-  if (!ending_.empty()) {
+  if (!revoking_.empty()) {
     writes_.retry_waiting();  // the replica may have been busy, and without clients no other timer runs
   }
-  renew_waiting(parts_.requests, parts_.state, times_, now);
-  const std::size_t limit = parts_.config.expiries_per_check;
+  renew_waiting(context_.requests, context_.state, times_, now);
+  const std::size_t limit = context_.config.expiries_per_check;
   std::vector<std::int64_t> expired;
-  times_.take_expired(now, limit - std::min(limit, ending_.size()), expired);
+  times_.take_expired(now, limit - std::min(limit, revoking_.size()), expired);
   for (const std::int64_t id : expired) {
     end(id);
   }
@@ -243,27 +243,27 @@ void Expiry::check(std::uint64_t) {
 }
 
 void Expiry::end(std::int64_t id) {
-  if (QUORATE_INJECTED_BUG(lost_lease_revoke) && !ending_.empty()) {
+  if (QUORATE_INJECTED_BUG(lost_lease_revoke) && !revoking_.empty()) {
     return;  // as if commands above a limit were dropped instead of waiting
   }
-  if (!ending_.insert(id).second) {
-    times_.give_back(id);  // a command from an earlier term is still in progress
+  if (!revoking_.insert(id).second) {
+    times_.requeue(id);  // a command from an earlier term is still in progress
     return;
   }
-  parts_.trace(TracePoint::expired, static_cast<std::uint64_t>(id));
-  ++parts_.stats.expired;
-  ServiceState::OwnCommand command = parts_.state.end_of(id);
-  writes_.submit_internal(command.kind, std::move(command.request), Instant::max(), keeping_in_,
-                          AnswerTo::to<&Expiry::on_end_done>(this, static_cast<std::uint64_t>(id)));
+  context_.trace(TracePoint::expired, static_cast<std::uint64_t>(id));
+  ++context_.stats.expired;
+  ServiceState::InternalCommand command = context_.state.revoke_command(id);
+  writes_.submit_internal(command.kind, std::move(command.request), Instant::max(), primary_term_,
+                          ResponseCallback::to<&Expiry::on_revoked>(this, static_cast<std::uint64_t>(id)));
 }
 
-void Expiry::on_end_done(std::uint64_t number, const Answer& answer) {
+void Expiry::on_revoked(std::uint64_t number, const Response& response) {
   const auto id = static_cast<std::int64_t>(number);
-  ending_.erase(id);
-  if (answer.outcome != Outcome::ok) {
-    parts_.trace(TracePoint::expiry_failed, number);
+  revoking_.erase(id);
+  if (response.outcome != Outcome::ok) {
+    context_.trace(TracePoint::expiry_failed, number);
   }
-  times_.give_back(id);  // no effect if it was removed
+  times_.requeue(id);  // no effect if it was removed
 }
 
 }  // namespace quorate::service

@@ -18,7 +18,7 @@
 #include "env/timer.h"
 #include "service/expiry_times.h"
 #include "service/forwarder.h"
-#include "service/parts.h"
+#include "service/engine_context.h"
 #include "service/reads.h"
 #include "service/writes.h"
 
@@ -26,18 +26,18 @@ namespace quorate::service {
 
 class Expiry {
  public:
-  Expiry(Parts& parts, Forwarder& forwarder, Reads& reads, Writes& writes)
-      : parts_(parts), forwarder_(forwarder), reads_(reads), writes_(writes) {}
+  Expiry(EngineContext& context, Forwarder& forwarder, Reads& reads, Writes& writes)
+      : context_(context), forwarder_(forwarder), reads_(reads), writes_(writes) {}
 
   /// `kind`: renew or look. `bytes`: the service's own question, which names the id.
-  Ticket ask(RequestKind kind, Buffer bytes, Instant deadline, AnswerTo to);
+  Ticket submit(RequestKind kind, Buffer bytes, Instant deadline, ResponseCallback to);
   /// On the leader: all ids in order of their expiry. Nothing on other nodes.
   [[nodiscard]] std::optional<std::vector<std::int64_t>> by_expiry() const;
   /// On the leader: the time until `id` expires. Nothing on other nodes.
   [[nodiscard]] std::optional<std::chrono::milliseconds> remaining(std::int64_t id) const;
 
   /// The state machine created or removed something that expires.
-  void on_created(const Expiring& thing);
+  void on_created(const Expiring& lease);
   void on_removed(std::int64_t id) { times_.remove(id); }
 
   /// The read round of a question succeeded.
@@ -50,8 +50,8 @@ class Expiry {
   void shut_down() { check_timer_.cancel(); }
 
   // Messages between the services of the group's nodes.
-  void on_question(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
-  void on_answer(Request& request, const Item& item, const Buffer& message);
+  void on_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
+  void on_response(Request& request, const Item& item, const Buffer& message);
   void on_refused(Request& request, const Item& item);
 
  private:
@@ -60,17 +60,17 @@ class Expiry {
   void arm_check();
   void check(std::uint64_t);
   void end(std::int64_t id);
-  void on_end_done(std::uint64_t id, const Answer& answer);
+  void on_revoked(std::uint64_t id, const Response& response);
 
-  Parts& parts_;
+  EngineContext& context_;
   Forwarder& forwarder_;
   Reads& reads_;
   Writes& writes_;
   ExpiryTimes times_;
-  bool is_keeping_ = false;  ///< this node leads
-  Term keeping_in_;
-  std::set<std::int64_t> ending_;  ///< commands in progress, begun in this term or an earlier one
-  env::Timer check_timer_{parts_.loop, Callback<>::to<&Expiry::check>(this)};
+  bool is_primary_ = false;  ///< this node leads
+  Term primary_term_;
+  std::set<std::int64_t> revoking_;  ///< commands in progress, begun in this term or an earlier one
+  env::Timer check_timer_{context_.loop, Callback<>::to<&Expiry::check>(this)};
   std::vector<Ticket> outside_;  ///< questions that wait, or were forwarded to another node
 };
 

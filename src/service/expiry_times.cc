@@ -15,13 +15,13 @@ Instant due_after(Instant now, std::chrono::milliseconds ttl) { return now + std
 
 }  // namespace
 
-void ExpiryTimes::start(std::span<const Expiring> things, Instant now, Duration grace) {
+void ExpiryTimes::start(std::span<const Expiring> leases, Instant now, Duration grace) {
   stop();
-  heap_.reserve(things.size());
-  for (const Expiring& thing : things) {
-    const Instant due = QUORATE_INJECTED_BUG(lease_expires_early) ? now : due_after(now + grace, thing.ttl);
-    things_.emplace_hint(things_.end(), thing.id, Thing{thing.ttl, due, false});
-    heap_.push_back({due, thing.id});
+  heap_.reserve(leases.size());
+  for (const Expiring& lease : leases) {
+    const Instant due = QUORATE_INJECTED_BUG(lease_expires_early) ? now : due_after(now + grace, lease.ttl);
+    leases_.emplace_hint(leases_.end(), lease.id, Lease{lease.ttl, due, false});
+    heap_.push_back({due, lease.id});
   }
   if (heap_.size() > kMany) {
     spread();
@@ -36,13 +36,13 @@ void ExpiryTimes::spread() {
   Instant next = heap_.front().due;
   for (Due& one : heap_) {
     one.due = std::max(one.due, next);
-    things_.at(one.id).due = one.due;
+    leases_.at(one.id).due = one.due;
     next = one.due + kApart;
   }
 }
 
 void ExpiryTimes::stop() {
-  things_.clear();
+  leases_.clear();
   heap_.clear();
 }
 
@@ -51,38 +51,38 @@ void ExpiryTimes::push(Instant due, std::int64_t id) {
   std::ranges::push_heap(heap_, std::greater<>());
 }
 
-void ExpiryTimes::add(const Expiring& thing, Instant now) {
-  const Instant due = due_after(now, thing.ttl);
-  things_[thing.id] = Thing{thing.ttl, due, false};
-  push(due, thing.id);
+void ExpiryTimes::add(const Expiring& lease, Instant now) {
+  const Instant due = due_after(now, lease.ttl);
+  leases_[lease.id] = Lease{lease.ttl, due, false};
+  push(due, lease.id);
 }
 
 ExpiryTimes::View ExpiryTimes::renew(std::int64_t id, Instant now) {
-  const auto found = things_.find(id);
-  if (found != things_.end() && !found->second.is_expiring) {
+  const auto found = leases_.find(id);
+  if (found != leases_.end() && !found->second.is_expiring) {
     found->second.due = std::max(found->second.due, due_after(now, found->second.ttl));
   }
-  return look(id, now);
+  return time_to_live(id, now);
 }
 
-ExpiryTimes::View ExpiryTimes::look(std::int64_t id, Instant now) const {
-  const auto found = things_.find(id);
-  if (found == things_.end()) {
+ExpiryTimes::View ExpiryTimes::time_to_live(std::int64_t id, Instant now) const {
+  const auto found = leases_.find(id);
+  if (found == leases_.end()) {
     return {};
   }
-  const Thing& thing = found->second;
-  const auto remaining = std::chrono::duration_cast<std::chrono::milliseconds>(thing.due - now);
-  return {thing.is_expiring ? State::expiring : State::live, thing.ttl,
+  const Lease& lease = found->second;
+  const auto remaining = std::chrono::duration_cast<std::chrono::milliseconds>(lease.due - now);
+  return {lease.is_expiring ? State::expiring : State::live, lease.ttl,
           std::max(remaining, std::chrono::milliseconds())};
 }
 
-ExpiryTimes::Thing* ExpiryTimes::pop_due(Instant now, std::int64_t& id) {
+ExpiryTimes::Lease* ExpiryTimes::pop_due(Instant now, std::int64_t& id) {
   while (!heap_.empty() && heap_.front().due <= now) {
     const Due top = heap_.front();
     std::ranges::pop_heap(heap_, std::greater<>());
     heap_.pop_back();
-    const auto found = things_.find(top.id);
-    if (found == things_.end() || found->second.is_expiring) {
+    const auto found = leases_.find(top.id);
+    if (found == leases_.end() || found->second.is_expiring) {
       continue;  // this id was removed, or created again and has a second entry
     }
     if (found->second.due > now) {
@@ -97,27 +97,27 @@ ExpiryTimes::Thing* ExpiryTimes::pop_due(Instant now, std::int64_t& id) {
 
 void ExpiryTimes::take_expired(Instant now, std::size_t max, std::vector<std::int64_t>& ids) {
   std::int64_t id = 0;
-  for (Thing* thing = nullptr; max > 0 && (thing = pop_due(now, id)) != nullptr; --max) {
-    thing->is_expiring = true;
+  for (Lease* lease = nullptr; max > 0 && (lease = pop_due(now, id)) != nullptr; --max) {
+    lease->is_expiring = true;
     ids.push_back(id);
   }
 }
 
-void ExpiryTimes::forgive(Instant now, Duration lost) {
+void ExpiryTimes::extend_after_pause(Instant now, Duration lost) {
   std::vector<Due> late;
   std::int64_t id = 0;
-  while (Thing* thing = pop_due(now, id)) {
-    thing->due = std::min(thing->due + lost, due_after(now, thing->ttl));
-    late.push_back({thing->due, id});
+  while (Lease* lease = pop_due(now, id)) {
+    lease->due = std::min(lease->due + lost, due_after(now, lease->ttl));
+    late.push_back({lease->due, id});
   }
   for (const Due& due : late) {
     push(due.due, due.id);
   }
 }
 
-void ExpiryTimes::give_back(std::int64_t id) {
-  const auto found = things_.find(id);
-  if (found != things_.end() && found->second.is_expiring) {
+void ExpiryTimes::requeue(std::int64_t id) {
+  const auto found = leases_.find(id);
+  if (found != leases_.end() && found->second.is_expiring) {
     found->second.is_expiring = false;
     push(found->second.due, id);
   }
@@ -125,9 +125,9 @@ void ExpiryTimes::give_back(std::int64_t id) {
 
 std::vector<std::int64_t> ExpiryTimes::by_expiry() const {
   std::vector<Due> order;
-  order.reserve(things_.size());
-  for (const auto& [id, thing] : things_) {
-    order.push_back({thing.due, id});
+  order.reserve(leases_.size());
+  for (const auto& [id, lease] : leases_) {
+    order.push_back({lease.due, id});
   }
   std::ranges::sort(order);
   std::vector<std::int64_t> ids;

@@ -6,7 +6,7 @@
 //   1. Nothing expires before its whole time to live has passed since it was created or renewed, or since this node
 //      became leader.
 //   2. A renewal does not touch the heap. The heap is corrected when the old expiry time comes, in O(log n).
-//   3. take_expired() returns an id once, until give_back().
+//   3. take_expired() returns an id once, until requeue().
 // Owned by the group's Expiry, on the loop; reads no clock.
 
 #include <cstdint>
@@ -39,30 +39,30 @@ class ExpiryTimes {
 
   /// Call it when this node becomes leader: everything gets its full TTL plus `grace`. The times are spread so that at
   /// most kExpiriesPerSecond expire in any second. Otherwise all that were created together would expire together.
-  void start(std::span<const Expiring> things, Instant now, Duration grace);
+  void start(std::span<const Expiring> leases, Instant now, Duration grace);
   void stop();
 
-  void add(const Expiring& thing, Instant now);
-  void remove(std::int64_t id) { things_.erase(id); }
+  void add(const Expiring& lease, Instant now);
+  void remove(std::int64_t id) { leases_.erase(id); }
 
   /// Gives `id` its full TTL again, unless it has expired.
   View renew(std::int64_t id, Instant now);
-  [[nodiscard]] View look(std::int64_t id, Instant now) const;
+  [[nodiscard]] View time_to_live(std::int64_t id, Instant now) const;
 
   /// Appends up to `max` expired ids and marks them as expiring, the longest overdue first.
   void take_expired(Instant now, std::size_t max, std::vector<std::int64_t>& ids);
   /// The attempt to end `id` failed, so take_expired() may return it again.
-  void give_back(std::int64_t id);
+  void requeue(std::int64_t id);
   /// This process was suspended for `lost`, and has not read the renewals that clients sent meanwhile. Ids that expired
   /// in that time get that time again.
-  void forgive(Instant now, Duration lost);
+  void extend_after_pause(Instant now, Duration lost);
 
-  [[nodiscard]] std::size_t size() const { return things_.size(); }
+  [[nodiscard]] std::size_t size() const { return leases_.size(); }
   /// Ids in order of expiry, then of id.
   [[nodiscard]] std::vector<std::int64_t> by_expiry() const;
 
  private:
-  struct Thing {
+  struct Lease {
     std::chrono::milliseconds ttl{};
     Instant due;
     bool is_expiring = false;
@@ -76,9 +76,9 @@ class ExpiryTimes {
   void push(Instant due, std::int64_t id);
   void spread();
   /// Removes the next due id from the heap; null if none is due.
-  [[nodiscard]] Thing* pop_due(Instant now, std::int64_t& id);
+  [[nodiscard]] Lease* pop_due(Instant now, std::int64_t& id);
 
-  std::map<std::int64_t, Thing> things_;
+  std::map<std::int64_t, Lease> leases_;
   std::vector<Due> heap_;  ///< the earliest on top; an entry may be earlier than the `due` of its thing, never later
 };
 

@@ -9,12 +9,12 @@ using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): 
 
 TEST(ExpiryTimes, ANewLeaderSpreadsTheExpiriesOfMany) {
   const auto expired_within = [](std::size_t count, Duration passed) {
-    std::vector<Expiring> things;
+    std::vector<Expiring> leases;
     for (std::size_t i = 1; i <= count; ++i) {
-      things.push_back({.id = static_cast<std::int64_t>(i), .ttl = 10s});
+      leases.push_back({.id = static_cast<std::int64_t>(i), .ttl = 10s});
     }
     ExpiryTimes times;
-    times.start(things, Instant(1h), 1s);
+    times.start(leases, Instant(1h), 1s);
     std::vector<std::int64_t> expired;
     times.take_expired(Instant(1h + 11s) + passed, count, expired);
     return expired.size();
@@ -29,8 +29,8 @@ TEST(ExpiryTimes, ANewLeaderSpreadsTheExpiriesOfMany) {
 TEST(ExpiryTimes, ARenewalNeitherShortensNorRevives) {
   ExpiryTimes times;
   const Instant start(1h);
-  const Expiring thing{.id = 1, .ttl = 10s};
-  times.start({&thing, 1}, start, 5s);
+  const Expiring lease{.id = 1, .ttl = 10s};
+  times.start({&lease, 1}, start, 5s);
   EXPECT_EQ(times.renew(1, start).remaining, 15s);
   std::vector<std::int64_t> expired;
   times.take_expired(start + 20s, 10, expired);
@@ -52,18 +52,18 @@ TEST(ExpiryTimes, ASuspensionGivesAtMostTheFullTtl) {
   ExpiryTimes times;
   const Instant start(1h);
   times.add({.id = 1, .ttl = 1s}, start);
-  times.forgive(start + 2s, 100s);
-  EXPECT_EQ(times.look(1, start + 2s).remaining, 1s);
+  times.extend_after_pause(start + 2s, 100s);
+  EXPECT_EQ(times.time_to_live(1, start + 2s).remaining, 1s);
 }
 
 TEST(ExpiryTimes, SpreadingMovesNoExpiryToAnEarlierTime) {
-  std::vector<Expiring> things;
+  std::vector<Expiring> leases;
   for (std::int64_t id = 1; id <= 2000; ++id) {
-    things.push_back({.id = id, .ttl = id == 1 ? 1000s : 10s});
+    leases.push_back({.id = id, .ttl = id == 1 ? 1000s : 10s});
   }
   ExpiryTimes times;
-  times.start(things, Instant(1h), 0s);
-  EXPECT_EQ(times.look(1, Instant(1h)).remaining, 1000s);
+  times.start(leases, Instant(1h), 0s);
+  EXPECT_EQ(times.time_to_live(1, Instant(1h)).remaining, 1000s);
 }
 
 TEST(ExpiryTimes, HoldALongTimeWithoutOverflow) {
@@ -73,7 +73,7 @@ TEST(ExpiryTimes, HoldALongTimeWithoutOverflow) {
   std::vector<std::int64_t> expired;
   times.take_expired(Instant(1h + 10000h), 10, expired);
   EXPECT_TRUE(expired.empty());
-  EXPECT_GT(times.look(1, Instant(1h)).remaining, 1'000'000'000s);
+  EXPECT_GT(times.time_to_live(1, Instant(1h)).remaining, 1'000'000'000s);
 }
 
 }  // namespace

@@ -7,7 +7,7 @@ namespace quorate::service {
 bool Forwarder::can_send(NodeId node) {
   Session& session = sessions_[node];
   if (session.incarnation.is_none()) {
-    greet(node, session);
+    send_hello(node, session);
     return false;
   }
   return true;
@@ -18,27 +18,27 @@ bool Forwarder::knows_terms(NodeId node) const {
   return found != sessions_.end() && found->second.knows_terms;
 }
 
-void Forwarder::greet(NodeId node, Session& session) {
-  const Instant now = parts_.clock.now();
-  if (session.greeted != Instant() && now < session.greeted + parts_.config.election_timeout / 20) {
+void Forwarder::send_hello(NodeId node, Session& session) {
+  const Instant now = context_.clock.now();
+  if (session.greeted != Instant() && now < session.greeted + context_.config.election_timeout / 20) {
     return;
   }
   session.greeted = now;
   codec::Writer writer;
-  write_head(writer, {.from = parts_.incarnation, .to = Incarnation(), .sequence = 0});
+  write_head(writer, {.from = context_.incarnation, .to = Incarnation(), .sequence = 0});
   write_item(writer, {.kind = ItemKind::hello});
-  parts_.trace(TracePoint::greeted, node.value());
-  if (!parts_.replica->send_service_message(node, writer.take_buffer())) {
-    parts_.leadership.on_link_down(node, now);
+  context_.trace(TracePoint::greeted, node.value());
+  if (!context_.replica->send_service_message(node, writer.take_buffer())) {
+    context_.leadership.on_link_down(node, now);
   }
 }
 
 /// Sends this node's incarnation to `node`, in a message without requests.
-void Forwarder::welcome(NodeId node, Session& session) {
+void Forwarder::reply_to_hello(NodeId node, Session& session) {
   codec::Writer writer;
-  write_head(writer, {.from = parts_.incarnation, .to = session.incarnation, .sequence = session.next_sequence++});
+  write_head(writer, {.from = context_.incarnation, .to = session.incarnation, .sequence = session.next_sequence++});
   write_item(writer, {.kind = ItemKind::hello});
-  parts_.replica->send_service_message(node, writer.take_buffer());
+  context_.replica->send_service_message(node, writer.take_buffer());
 }
 
 void Forwarder::send(NodeId to, const Item& item) {
@@ -49,11 +49,11 @@ void Forwarder::send(NodeId to, const Item& item) {
   }
   if (session.batch.size() == 0) {
     write_head(session.batch,
-               {.from = parts_.incarnation, .to = session.incarnation, .sequence = session.next_sequence++});
+               {.from = context_.incarnation, .to = session.incarnation, .sequence = session.next_sequence++});
     if (!std::exchange(session.is_queued, true)) {
       queued_.push_back(to);
       if (queued_.size() == 1) {
-        parts_.loop.defer(Callback<>::to<&Forwarder::flush_all>(this));
+        context_.loop.defer(Callback<>::to<&Forwarder::flush_all>(this));
       }
     }
   }
@@ -80,9 +80,9 @@ void Forwarder::hold(NodeId to, Session& session, Incarnation incarnation, const
     session.held_for = incarnation;
   }
   session.held.push_back(refusal);
-  session.held_since = parts_.clock.now();
+  session.held_since = context_.clock.now();
   ++held_count_;
-  greet(to, session);
+  send_hello(to, session);
 }
 
 void Forwarder::drop_held(Session& session) {
@@ -95,12 +95,12 @@ void Forwarder::retry() {
     return;
   }
   // Older refusals are useless: their requests have timed out
-  const Instant old = parts_.clock.now() - parts_.config.request_timeout;
+  const Instant old = context_.clock.now() - context_.config.request_timeout;
   for (auto& [node, session] : sessions_) {
     if (session.held.empty()) {
       continue;
     }
-    session.held_since < old ? drop_held(session) : greet(node, session);
+    session.held_since < old ? drop_held(session) : send_hello(node, session);
   }
 }
 
@@ -118,10 +118,10 @@ void Forwarder::flush(NodeId node, Session& session) {
     return;
   }
   const std::vector<Item> items = std::exchange(session.items, {});
-  parts_.trace(TracePoint::batch_sent, items.size(), session.batch.size());
-  if (parts_.is_stopped || !parts_.replica->send_service_message(node, session.batch.take_buffer())) {
-    parts_.trace(TracePoint::batch_not_sent, items.size());
-    parts_.leadership.on_link_down(node, parts_.clock.now());
+  context_.trace(TracePoint::batch_sent, items.size(), session.batch.size());
+  if (context_.is_stopped || !context_.replica->send_service_message(node, session.batch.take_buffer())) {
+    context_.trace(TracePoint::batch_not_sent, items.size());
+    context_.leadership.on_link_down(node, context_.clock.now());
     for (const Item& item : items) {
       events_.on_not_sent(node, item);
     }
@@ -156,39 +156,39 @@ void Forwarder::on_message(NodeId from, const Buffer& message) {
   codec::Reader reader(message.view());
   MessageHead head;
   if (!read_head(reader, head)) {
-    parts_.trace(TracePoint::message_malformed, from.value());
+    context_.trace(TracePoint::message_malformed, from.value());
     return;
   }
   Session& session = sessions_[from];
   if (!note_incarnation(from, session, head.from, reader)) {
-    parts_.trace(TracePoint::message_from_earlier_incarnation, from.value());
+    context_.trace(TracePoint::message_from_earlier_incarnation, from.value());
     return;
   }
-  if (head.to != parts_.incarnation) {
-    parts_.trace(head.to.is_none() ? TracePoint::greeting_received : TracePoint::message_to_earlier_incarnation,
+  if (head.to != context_.incarnation) {
+    context_.trace(head.to.is_none() ? TracePoint::greeting_received : TracePoint::message_to_earlier_incarnation,
                  from.value());
-    welcome(from, session);
+    reply_to_hello(from, session);
     if (!session.knows_terms) {
-      greet(from, session);  // the answer says which items the node understands
+      send_hello(from, session);  // the answer says which items the node understands
     }
     return;
   }
   if (!session.seen.accept(head.sequence)) {
-    parts_.trace(TracePoint::message_repeated, from.value(), head.sequence);
+    context_.trace(TracePoint::message_repeated, from.value(), head.sequence);
     return;
   }
   while (!reader.at_end()) {
     Item item;
     if (!read_item(reader, item)) {
-      parts_.trace(TracePoint::message_malformed, from.value());
+      context_.trace(TracePoint::message_malformed, from.value());
       return;
     }
     if (item.unknown_field != 0) {
-      parts_.trace(TracePoint::critical_field_unknown, from.value(), item.unknown_field);
+      context_.trace(TracePoint::critical_field_unknown, from.value(), item.unknown_field);
       continue;
     }
     if (item.is_unknown) {
-      parts_.trace(TracePoint::item_unknown, from.value(), static_cast<std::uint64_t>(item.kind));
+      context_.trace(TracePoint::item_unknown, from.value(), static_cast<std::uint64_t>(item.kind));
       continue;
     }
     if (item.kind == ItemKind::hello) {

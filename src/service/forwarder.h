@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "codec/writer.h"
-#include "service/parts.h"
+#include "service/engine_context.h"
 #include "service/service_message.h"
 
 namespace quorate::service {
@@ -34,7 +34,7 @@ class Forwarder {
  public:
   static constexpr std::size_t kMaxBatchBytes = 1U << 20;  ///< a message that is larger takes no more items
 
-  Forwarder(Parts& parts, ForwarderEvents& events) : parts_(parts), events_(events) {}
+  Forwarder(EngineContext& context, ForwarderEvents& events) : context_(context), events_(events) {}
 
   /// True if items may be sent to `node`. Otherwise greets it; on_reachable may follow.
   [[nodiscard]] bool can_send(NodeId node);
@@ -69,8 +69,8 @@ class Forwarder {
   };
   static constexpr std::size_t kMaxHeld = 65'536;  ///< for all nodes together
 
-  void greet(NodeId node, Session& session);
-  void welcome(NodeId node, Session& session);
+  void send_hello(NodeId node, Session& session);
+  void reply_to_hello(NodeId node, Session& session);
   void flush(NodeId node, Session& session);
   void flush_all(std::uint64_t);
   void hold(NodeId to, Session& session, Incarnation incarnation, const Item& refusal);
@@ -79,7 +79,7 @@ class Forwarder {
   /// newer incarnation of that node is known.
   [[nodiscard]] bool note_incarnation(NodeId from, Session& session, Incarnation incarnation, codec::Reader items);
 
-  Parts& parts_;
+  EngineContext& context_;
   ForwarderEvents& events_;
   std::map<NodeId, Session> sessions_;
   std::vector<NodeId> queued_;  ///< sessions with items, in order of their first item

@@ -17,7 +17,7 @@ void Leadership::on_role_changed(const consensus::RoleChanged& change, Instant n
   role_ = change.to;
   term_ = change.term;
   set_leader(change.leader, now);
-  if (change.why == consensus::kLeaderSuspected) {
+  if (change.reason == consensus::kLeaderSuspected) {
     // At least a quarter of the time-out has passed. Clients get their errors no sooner than without the suspicion.
     lost_ = now + 3 * election_timeout_ / 4;
   }

@@ -11,7 +11,7 @@
 #include "base/time.h"
 #include "consensus/contract/core.h"
 #include "consensus/contract/effect.h"
-#include "service/answer.h"
+#include "service/response.h"
 
 namespace quorate::service {
 

@@ -13,7 +13,7 @@ TEST(Leadership, ASuspicionDoesNotHastenTheErrorsOfClients) {
   Leadership leadership(NodeId(1), 1s);
   leadership.on_role_changed({.term = Term(1), .leader = NodeId(2)}, heard);
   leadership.on_role_changed(
-      {.to = consensus::Role::pre_candidate, .term = Term(1), .why = consensus::kLeaderSuspected}, heard + 250ms);
+      {.to = consensus::Role::pre_candidate, .term = Term(1), .reason = consensus::kLeaderSuspected}, heard + 250ms);
   EXPECT_EQ(leadership.time_without_leader(heard + 2s), 1s);
 }
 

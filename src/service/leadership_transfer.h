@@ -10,20 +10,20 @@
 
 #include <vector>
 
-#include "service/parts.h"
+#include "service/engine_context.h"
 
 namespace quorate::service {
 
 class LeadershipTransfer {
  public:
-  explicit LeadershipTransfer(Parts& parts) : parts_(parts) {}
+  explicit LeadershipTransfer(EngineContext& context) : context_(context) {}
 
-  Ticket ask(NodeId to, Instant deadline, AnswerTo to_whom);
+  Ticket submit(NodeId to, Instant deadline, ResponseCallback to_whom);
   void on_role_changed();
 
  private:
-  Parts& parts_;
-  std::vector<Ticket> waiting_;  ///< the target is in each request's `asked`
+  EngineContext& context_;
+  std::vector<Ticket> waiting_;  ///< the target is in each request's `sent_to`
 };
 
 }  // namespace quorate::service

@@ -8,7 +8,7 @@
 
 #include "base/injected_bug.h"
 #include "base/version.h"
-#include "service/parts.h"
+#include "service/engine_context.h"
 #include "service/request_engine.h"
 
 namespace quorate::service {
@@ -16,24 +16,24 @@ namespace quorate::service {
 class NextVersionMark {
  public:
   /// `kind`: the service's command.
-  NextVersionMark(Parts& parts, RequestEngine& engine, std::uint8_t kind)
-      : parts_(parts), engine_(engine), kind_(kind) {}
+  NextVersionMark(EngineContext& context, RequestEngine& engine, std::uint8_t kind)
+      : context_(context), engine_(engine), kind_(kind) {}
 
   /// Call when this node has become the leader, and when the cluster's version may have risen.
-  void look() {
-    if (!parts_.leadership.is_leader() || parts_.replica->version() < kNextVersion) {
+  void maybe_propose() {
+    if (!context_.leadership.is_leader() || context_.replica->version() < kNextVersion) {
       return;
     }
     const bool may_use =
-        parts_.replica->cluster_version() >= kNextVersion || QUORATE_INJECTED_BUG(next_version_command_too_early);
-    const Term term = parts_.leadership.term();
+        context_.replica->cluster_version() >= kNextVersion || QUORATE_INJECTED_BUG(next_version_command_too_early);
+    const Term term = context_.leadership.term();
     if (may_use && std::exchange(marked_in_, term) != term) {
-      engine_.write_own(kind_, Buffer(), AnswerTo());
+      engine_.write_internal(kind_, Buffer(), ResponseCallback());
     }
   }
 
  private:
-  Parts& parts_;
+  EngineContext& context_;
   RequestEngine& engine_;
   const std::uint8_t kind_;
   Term marked_in_;  ///< the last term in which this leader used the command

@@ -26,20 +26,20 @@ void serve_operator_request(const OperatorCalls& calls, const Buffer& message, b
   }
 }
 
-std::string encode_operator_answer(const Result<std::string>& answer) {
+std::string encode_operator_response(const Result<std::string>& response) {
   codec::FieldWriter message;
-  return answer ? message.bytes(1, *answer).take()
-                : message.number(2, std::to_underlying(answer.error().code) + 1U).bytes(3, answer.error().text).take();
+  return response ? message.bytes(1, *response).take()
+                : message.number(2, std::to_underlying(response.error().code) + 1U).bytes(3, response.error().text).take();
 }
 
-Result<std::string> decode_operator_answer(ByteView message) {
-  ByteView answer;
+Result<std::string> decode_operator_response(ByteView message) {
+  ByteView response;
   std::uint8_t code = 0;
-  ByteView why;
-  if (!codec::read_fields<1, 2, 3>(message, answer, code, why)) {
+  ByteView reason;
+  if (!codec::read_fields<1, 2, 3>(message, response, code, reason)) {
     return fail(ErrorCode::invalid, "the member's answer is malformed");
   }
-  return code == 0 ? Result<std::string>(answer) : fail(static_cast<ErrorCode>(code - 1), std::string(why));
+  return code == 0 ? Result<std::string>(response) : fail(static_cast<ErrorCode>(code - 1), std::string(reason));
 }
 
 }  // namespace quorate::service

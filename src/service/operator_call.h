@@ -32,7 +32,7 @@ using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
 /// Passes an encoded request to its call. ErrorCode::foreign: this member has no such call.
 void serve_operator_request(const OperatorCalls& calls, const Buffer& message, bool is_root, OperatorCall::Done done);
 
-[[nodiscard]] std::string encode_operator_answer(const Result<std::string>& answer);
-[[nodiscard]] Result<std::string> decode_operator_answer(ByteView message);
+[[nodiscard]] std::string encode_operator_response(const Result<std::string>& response);
+[[nodiscard]] Result<std::string> decode_operator_response(ByteView message);
 
 }  // namespace quorate::service

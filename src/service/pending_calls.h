@@ -26,7 +26,7 @@
 #include "base/time.h"
 #include "env/clock.h"
 #include "env/timer.h"
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/request_budget.h"
 
 namespace quorate::service {
@@ -102,7 +102,7 @@ enum class CallStatus : std::uint8_t {
 };
 
 /// `To` is called with a `const Answer&`. It may be empty.
-template <class State, class Answer, class To = Callback<const Answer&>>
+template <class State, class Response, class To = Callback<const Response&>>
 class PendingCalls final : public CallRegistry::Table {
  public:
   struct Call : State {
@@ -111,7 +111,7 @@ class PendingCalls final : public CallRegistry::Table {
     Instant began{};
     Instant deadline{};
     std::size_t bytes = 0;
-    bool is_answered = false;
+    bool is_complete = false;
   };
   struct Added {
     Ticket ticket;
@@ -161,9 +161,9 @@ class PendingCalls final : public CallRegistry::Table {
     return {ticket, &call};
   }
   /// Answers a call that is not begun, at the end of this loop iteration.
-  Ticket refuse(To to, Answer answer) {
+  Ticket refuse(To to, Response response) {
     Call& call = insert(State(), Instant::max(), std::move(to));
-    finish(call, std::move(answer));
+    finish(call, std::move(response));
     return call.ticket;
   }
   /// Counts more memory for the call, without a check of the limits.
@@ -180,7 +180,7 @@ class PendingCalls final : public CallRegistry::Table {
   /// Null if it has ended.
   [[nodiscard]] Call* find(Ticket ticket) {
     const auto found = calls_.find(ticket);
-    return found == calls_.end() || found->second.is_answered ? nullptr : &found->second;
+    return found == calls_.end() || found->second.is_complete ? nullptr : &found->second;
   }
   [[nodiscard]] Call& at(Ticket ticket) {
     Call* call = find(ticket);
@@ -189,7 +189,7 @@ class PendingCalls final : public CallRegistry::Table {
   }
   template <class Predicate>
   [[nodiscard]] bool any_of(Predicate is_so) const {
-    return std::ranges::any_of(calls_, [&](const auto& one) { return !one.second.is_answered && is_so(one.second); });
+    return std::ranges::any_of(calls_, [&](const auto& one) { return !one.second.is_complete && is_so(one.second); });
   }
   /// The oldest first. `visit` may end any call, and may add calls; those are not visited.
   template <class Visit>
@@ -198,7 +198,7 @@ class PendingCalls final : public CallRegistry::Table {
     for (auto one = calls_.begin(); one != calls_.end() && one->first <= last;) {
       const Ticket ticket = one->first;
       const std::uint64_t removals = removals_;
-      if (!one->second.is_answered) {
+      if (!one->second.is_complete) {
         visit(one->second);
       }
       one = removals == removals_ ? std::next(one) : calls_.upper_bound(ticket);
@@ -207,24 +207,24 @@ class PendingCalls final : public CallRegistry::Table {
   /// These two include the calls whose answers wait for the end of the loop iteration.
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  [[nodiscard]] bool has_undelivered_answers() const { return !answers_.empty(); }
+  [[nodiscard]] bool has_undelivered_responses() const { return !responses_.empty(); }
   [[nodiscard]] bool delays_stop() const override { return options_.delays_stop && !calls_.empty(); }
 
   // ---- the end of a call. Each function does nothing if the call has ended.
 
   /// Answers at the end of this loop iteration, so never inside the caller's own call. Answers keep their order.
-  void finish(Call& call, Answer answer) {
-    if (!std::exchange(call.is_answered, true)) {
-      if (answers_.empty()) {
+  void finish(Call& call, Response response) {
+    if (!std::exchange(call.is_complete, true)) {
+      if (responses_.empty()) {
         options_.loop.defer(Callback<>::to<&PendingCalls::deliver>(this));
       }
-      answers_.emplace_back(call.ticket, std::move(answer));
+      responses_.emplace_back(call.ticket, std::move(response));
     }
   }
   /// Answers at once. Only where the caller's own call cannot be running, or where the caller allows that.
-  void pass(Ticket ticket, const Answer& answer) {
-    if (const auto found = calls_.find(ticket); found != calls_.end() && !found->second.is_answered) {
-      call_back(found, answer);
+  void pass(Ticket ticket, const Response& response) {
+    if (const auto found = calls_.find(ticket); found != calls_.end() && !found->second.is_complete) {
+      call_back(found, response);
     }
   }
   /// The caller went away: its callback will not be called, even if its answer waits already.
@@ -246,7 +246,7 @@ class PendingCalls final : public CallRegistry::Table {
   void shut_down() override {
     is_stopped_ = true;
     sweep();
-    while (!answers_.empty()) {
+    while (!responses_.empty()) {
       deliver(0);
     }
   }
@@ -287,22 +287,22 @@ class PendingCalls final : public CallRegistry::Table {
     }
     return calls_.extract(call);
   }
-  /// The call leaves the table first, because its callback may make new calls. `answer` may be a part of its state.
-  void call_back(typename Calls::iterator call, const Answer& answer) {
+  /// The call leaves the table first, because its callback may make new calls. `response` may be a part of its state.
+  void call_back(typename Calls::iterator call, const Response& response) {
     if (auto ended = extract(call); ended.mapped().to) {
-      ended.mapped().to(answer);
+      ended.mapped().to(response);
     }
   }
   void deliver(std::uint64_t) {
-    std::vector<std::pair<Ticket, Answer>> answers = std::exchange(answers_, {});
-    for (const auto& [ticket, answer] : answers) {
+    std::vector<std::pair<Ticket, Response>> responses = std::exchange(responses_, {});
+    for (const auto& [ticket, response] : responses) {
       if (const auto found = calls_.find(ticket); found != calls_.end()) {
-        call_back(found, answer);
+        call_back(found, response);
       }
     }
-    if (answers_.empty()) {
-      answers.clear();
-      answers_ = std::move(answers);  // keeps its memory
+    if (responses_.empty()) {
+      responses.clear();
+      responses_ = std::move(responses);  // keeps its memory
     }
   }
   void sweep_later(Instant now) {
@@ -315,7 +315,7 @@ class PendingCalls final : public CallRegistry::Table {
   const OnSweep on_sweep_;
   const OnAbandon on_abandon_;
   Calls calls_;
-  std::vector<std::pair<Ticket, Answer>> answers_;
+  std::vector<std::pair<Ticket, Response>> responses_;
   Ticket last_ticket_ = 0;  ///< its low bits are the table's number in the registry
   std::size_t bytes_ = 0;
   std::uint64_t removals_ = 0;  ///< tells for_each() that its iterator may be invalid

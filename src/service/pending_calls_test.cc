@@ -26,13 +26,13 @@ class PendingCallsTest : public ::testing::Test {
     return {options, Table::OnSweep::to<&PendingCallsTest::on_sweep>(this), on_abandon};
   }
   [[nodiscard]] Callback<const std::string&> to_me() {
-    return Callback<const std::string&>::to<&PendingCallsTest::on_answer>(this);
+    return Callback<const std::string&>::to<&PendingCallsTest::on_response>(this);
   }
   Ticket add(Table& table, const std::string& name, Duration time = 1h, std::size_t bytes = 0) {
     table_ = &table;
     return table.add({name}, loop_.now() + time, to_me(), bytes).ticket;
   }
-  void on_answer(std::uint64_t, const std::string& answer) { answers_.push_back(answer); }
+  void on_response(std::uint64_t, const std::string& response) { responses_.push_back(response); }
   void on_sweep(std::uint64_t, Table::Call& call, CallStatus status) {
     if (status != CallStatus::pending) {
       table_->finish(call, call.name + (status == CallStatus::timed_out  ? " timed out"
@@ -40,15 +40,15 @@ class PendingCallsTest : public ::testing::Test {
                                                                          : " stopped"));
     }
   }
-  void on_abandoned(std::uint64_t, Table::Call& call) { answers_.push_back(call.name + " abandoned"); }
-  [[nodiscard]] Table::OnAbandon tell_me() { return Table::OnAbandon::to<&PendingCallsTest::on_abandoned>(this); }
+  void on_abandoned(std::uint64_t, Table::Call& call) { responses_.push_back(call.name + " abandoned"); }
+  [[nodiscard]] Table::OnAbandon abandon_callback() { return Table::OnAbandon::to<&PendingCallsTest::on_abandoned>(this); }
 
-  storage::TestLoop loop_;
+  fakes::TestLoop loop_;
   Table* table_ = nullptr;  ///< the one of the last add()
-  Texts answers_;
+  Texts responses_;
 };
 
-TEST_F(PendingCallsTest, ACallIsAnsweredOnceAtTheEndOfTheLoopIteration) {
+TEST_F(PendingCallsTest, ACallCompletesOnceAtTheEndOfTheLoopIteration) {
   Table table = make({.clock = loop_, .loop = loop_});
   const Ticket first = add(table, "a");
   Table::Call& second = table.at(add(table, "b"));
@@ -58,32 +58,32 @@ TEST_F(PendingCallsTest, ACallIsAnsweredOnceAtTheEndOfTheLoopIteration) {
   table.finish(table.at(first), "for a");
   table.refuse(to_me(), "refused");
   EXPECT_EQ(table.find(first), nullptr);
-  EXPECT_TRUE(answers_.empty());
+  EXPECT_TRUE(responses_.empty());
   loop_.end_iteration();
-  EXPECT_EQ(answers_, (Texts{"for b", "for a", "refused"}));
+  EXPECT_EQ(responses_, (Texts{"for b", "for a", "refused"}));
   EXPECT_EQ(table.size(), 0U);
 }
 
-TEST_F(PendingCallsTest, AnAbandonedCallGetsNoAnswer) {
+TEST_F(PendingCallsTest, AnAbandonedCallGetsNoResponse) {
   Table table = make({.clock = loop_, .loop = loop_});
   const Ticket pending = add(table, "a");
-  const Ticket answered = add(table, "b");
-  table.finish(table.at(answered), "for b");
+  const Ticket completed = add(table, "b");
+  table.finish(table.at(completed), "for b");
   table.abandon(pending);
-  table.abandon(answered);
+  table.abandon(completed);
   table.pass(pending, "for a");
   loop_.end_iteration();
-  EXPECT_TRUE(answers_.empty());
+  EXPECT_TRUE(responses_.empty());
   EXPECT_EQ(table.size(), 0U);
 }
 
 TEST_F(PendingCallsTest, TheOwnerMayKeepAnAbandonedCall) {
-  Table table = make({.clock = loop_, .loop = loop_}, tell_me());
+  Table table = make({.clock = loop_, .loop = loop_}, abandon_callback());
   const Ticket ticket = add(table, "a");
   table.abandon(ticket);
   EXPECT_NE(table.find(ticket), nullptr);
   table.pass(ticket, "for a");
-  EXPECT_EQ(answers_, Texts{"a abandoned"});
+  EXPECT_EQ(responses_, Texts{"a abandoned"});
   EXPECT_EQ(table.size(), 0U);
 }
 
@@ -92,11 +92,11 @@ TEST_F(PendingCallsTest, ACallTimesOutAfterItsDeadlineAndAnEmptyTableHasNoTimer)
   add(table, "a", 25ms);
   add(table, "b");
   loop_.pass(29ms);
-  EXPECT_TRUE(answers_.empty());
+  EXPECT_TRUE(responses_.empty());
   loop_.pass(1ms);
-  EXPECT_EQ(answers_, Texts{"a timed out"});
+  EXPECT_EQ(responses_, Texts{"a timed out"});
   loop_.pass(40ms);
-  EXPECT_EQ(answers_, (Texts{"a timed out", "b timed out"}));
+  EXPECT_EQ(responses_, (Texts{"a timed out", "b timed out"}));
   EXPECT_FALSE(loop_.fire_next(Instant::max()));
 }
 
@@ -104,9 +104,9 @@ TEST_F(PendingCallsTest, ACallMayTimeOutInTheLastSweepBeforeItsDeadline) {
   Table table = make({.clock = loop_, .loop = loop_, .sweep_interval = 10ms, .times_out_early = true});
   add(table, "a", 25ms);
   loop_.pass(19ms);
-  EXPECT_TRUE(answers_.empty());
+  EXPECT_TRUE(responses_.empty());
   loop_.pass(1ms);
-  EXPECT_EQ(answers_, Texts{"a timed out"});
+  EXPECT_EQ(responses_, Texts{"a timed out"});
 }
 
 TEST_F(PendingCallsTest, CallsAndBytesAreBounded) {
@@ -119,7 +119,7 @@ TEST_F(PendingCallsTest, CallsAndBytesAreBounded) {
     add(table, "c", 1h, 40);
     add(table, "d");
     loop_.end_iteration();
-    EXPECT_EQ(answers_, (Texts{"b rejected", "d rejected"}));
+    EXPECT_EQ(responses_, (Texts{"b rejected", "d rejected"}));
     EXPECT_EQ(budget.bytes, 100U);
     table.erase(first);
     EXPECT_EQ(budget.bytes, 40U);
@@ -128,15 +128,15 @@ TEST_F(PendingCallsTest, CallsAndBytesAreBounded) {
   EXPECT_EQ(budget.groups, 0U);
 }
 
-TEST_F(PendingCallsTest, AShutdownAnswersAllCallsAtOnceAndAcceptsNoMore) {
+TEST_F(PendingCallsTest, AShutdownCompletesAllCallsAtOnceAndAcceptsNoMore) {
   Table table = make({.clock = loop_, .loop = loop_});
   add(table, "a");
   table.shut_down();
-  EXPECT_EQ(answers_, Texts{"a stopped"});
+  EXPECT_EQ(responses_, Texts{"a stopped"});
   add(table, "b");
-  EXPECT_EQ(answers_.size(), 1U);
+  EXPECT_EQ(responses_.size(), 1U);
   loop_.end_iteration();
-  EXPECT_EQ(answers_, (Texts{"a stopped", "b stopped"}));
+  EXPECT_EQ(responses_, (Texts{"a stopped", "b stopped"}));
 }
 
 TEST_F(PendingCallsTest, AVisitMayEndAndAddCalls) {
@@ -149,7 +149,7 @@ TEST_F(PendingCallsTest, AVisitMayEndAndAddCalls) {
     table.pass(call.ticket, call.name);
     add(table, "new");
   });
-  EXPECT_EQ(answers_, (Texts{"a", "c"}));
+  EXPECT_EQ(responses_, (Texts{"a", "c"}));
   EXPECT_EQ(table.size(), 2U);
 }
 
@@ -170,7 +170,7 @@ TEST_F(PendingCallsTest, ARegistryFindsTheTableOfATicket) {
   registry.abandon(registry.new_id());
   table_ = &background;
   registry.shut_down();
-  EXPECT_EQ(answers_, Texts{"a stopped"});
+  EXPECT_EQ(responses_, Texts{"a stopped"});
 }
 
 }  // namespace

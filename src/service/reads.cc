@@ -9,7 +9,7 @@ namespace quorate::service {
 
 void Reads::add(Request& request) {
   request.stage = Stage::reading;
-  if (request.is_local && parts_.catch_up.is_done()) {
+  if (request.is_local && context_.catch_up.is_done()) {
     serve(request);
     return;
   }
@@ -19,19 +19,19 @@ void Reads::add(Request& request) {
   }
   next_.push_back(request.number);
   if (!std::exchange(is_scheduled_, true)) {
-    parts_.loop.defer(Callback<>::to<&Reads::begin_round>(this));
+    context_.loop.defer(Callback<>::to<&Reads::begin_round>(this));
   }
 }
 
 void Reads::begin_round(std::uint64_t) {
   is_scheduled_ = false;
-  if (next_.empty() || parts_.is_stopped) {
+  if (next_.empty() || context_.is_stopped) {
     return;
   }
-  const RequestId request_id = parts_.requests.new_request_id();
-  parts_.trace(TracePoint::round_began, next_.size());
-  rounds_.push_back({request_id, parts_.clock.now(), std::exchange(next_, {})});
-  parts_.replica->read(request_id);
+  const RequestId request_id = context_.requests.new_request_id();
+  context_.trace(TracePoint::round_began, next_.size());
+  rounds_.push_back({request_id, context_.clock.now(), std::exchange(next_, {})});
+  context_.replica->read(request_id);
 }
 
 bool Reads::take_round(RequestId request_id, std::vector<Ticket>& requests) {
@@ -50,7 +50,7 @@ bool Reads::on_ready(RequestId request_id) {
     return false;
   }
   for (const Ticket number : requests) {
-    if (Request* request = parts_.requests.find(number); request != nullptr && request->stage == Stage::reading) {
+    if (Request* request = context_.requests.find(number); request != nullptr && request->stage == Stage::reading) {
       serve(*request);
     }
   }
@@ -66,24 +66,24 @@ bool Reads::on_dropped(RequestId request_id) {
   if (!take_round(request_id, requests)) {
     return false;
   }
-  parts_.trace(TracePoint::round_dropped, requests.size());
+  context_.trace(TracePoint::round_dropped, requests.size());
   dropped_.insert(dropped_.end(), requests.begin(), requests.end());
   return true;
 }
 
 void Reads::retry() {
-  if (!parts_.leadership.has_leader()) {
-    std::erase_if(dropped_, [this](Ticket number) { return parts_.requests.find(number) == nullptr; });
+  if (!context_.leadership.has_leader()) {
+    std::erase_if(dropped_, [this](Ticket number) { return context_.requests.find(number) == nullptr; });
     return;
   }
-  const Instant old = parts_.clock.now() - parts_.config.election_timeout / 2;
+  const Instant old = context_.clock.now() - context_.config.election_timeout / 2;
   while (!rounds_.empty() && rounds_.front().began <= old) {
-    parts_.trace(TracePoint::round_not_answered, rounds_.front().requests.size());
+    context_.trace(TracePoint::round_without_response, rounds_.front().requests.size());
     dropped_.insert(dropped_.end(), rounds_.front().requests.begin(), rounds_.front().requests.end());
     rounds_.pop_front();
   }
   for (const Ticket number : std::exchange(dropped_, {})) {
-    if (Request* request = parts_.requests.find(number); request != nullptr && request->stage == Stage::reading) {
+    if (Request* request = context_.requests.find(number); request != nullptr && request->stage == Stage::reading) {
       add(*request);
     }
   }
@@ -91,10 +91,10 @@ void Reads::retry() {
 
 void Reads::serve(Request& request) {
   switch (request.kind) {
-    case RequestKind::read: parts_.state.serve(request); return;
-    case RequestKind::barrier: parts_.finish(request, Answer{.revision = parts_.state.revision()}); return;
+    case RequestKind::read: context_.state.serve(request); return;
+    case RequestKind::barrier: context_.finish(request, Response{.revision = context_.state.revision()}); return;
     case RequestKind::renew:
-    case RequestKind::look:
+    case RequestKind::time_to_live:
     case RequestKind::member_change: confirmed_(request); return;
     case RequestKind::write:
     case RequestKind::transfer_leadership: QUORATE_UNREACHABLE("it reads nothing", request.number);

@@ -13,14 +13,14 @@
 #include <deque>
 #include <vector>
 
-#include "service/parts.h"
+#include "service/engine_context.h"
 
 namespace quorate::service {
 
 class Reads {
  public:
   /// `confirmed` is called for each request whose round succeeded and that does not read the state.
-  Reads(Parts& parts, Callback<Request&> confirmed) : parts_(parts), confirmed_(confirmed) {}
+  Reads(EngineContext& context, Callback<Request&> confirmed) : context_(context), confirmed_(confirmed) {}
 
   /// Joins the round of this loop iteration, unless this member may serve the read without one.
   void add(Request& request);
@@ -45,7 +45,7 @@ class Reads {
   void begin_round(std::uint64_t);
   [[nodiscard]] bool take_round(RequestId request_id, std::vector<Ticket>& requests);
 
-  Parts& parts_;
+  EngineContext& context_;
   Callback<Request&> confirmed_;
   std::vector<Ticket> next_;     ///< for the round that begins at the end of this loop iteration
   std::deque<Round> rounds_;     ///< in order of their start

@@ -12,7 +12,7 @@
 #include "env/loop.h"
 #include "env/record_store.h"
 #include "group/host/host.h"
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/members/change.h"
 #include "service/service_config.h"
 
@@ -22,14 +22,14 @@ class ReplicatedService {
  public:
   virtual ~ReplicatedService() = default;
 
-  [[nodiscard]] virtual state::StateMachine& machine() = 0;
+  [[nodiscard]] virtual group::StateMachine& state_machine() = 0;
   /// Must get the events of the group's replica.
   [[nodiscard]] virtual group::GroupEvents& events() = 0;
   /// Connects the service to its replica. Call before Host::start().
   virtual void attach(group::Replica& replica) = 0;
 
   /// As KvService::change_members().
-  virtual Ticket change_members(MemberChange change, Instant deadline, AnswerTo to) = 0;
+  virtual Ticket change_members(MemberChange change, Instant deadline, ResponseCallback to) = 0;
   /// The client went away: no answer will be given.
   virtual void abandon(Ticket ticket) = 0;
   /// Requests that wait for an answer.

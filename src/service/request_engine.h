@@ -7,7 +7,7 @@
 //   - Leases and sessions are renewed at the leader, without a log entry.
 //   - Membership changes are planned and appended by the leader.
 // A write that may have been appended is never sent again. Its outcome is unknown, and the answer says so
-// (Answer::may_be_appended).
+// (Response::may_be_appended).
 //
 // Invariants:
 //   1. Every accepted request is answered exactly once, by its deadline at the latest, and never inside the call.
@@ -21,12 +21,12 @@
 
 #include "env/timer.h"
 #include "group/host/host.h"
-#include "group/machine/command.h"
+#include "group/state_machine/command.h"
 #include "service/expiry.h"
 #include "service/forwarder.h"
 #include "service/leadership_transfer.h"
-#include "service/members/members.h"
-#include "service/parts.h"
+#include "service/members/member_changer.h"
+#include "service/engine_context.h"
 #include "service/reads.h"
 #include "service/writes.h"
 
@@ -35,13 +35,13 @@ namespace quorate::service {
 class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
  public:
   /// Where a read is answered from.
-  enum class ReadFrom : std::uint8_t {
-    newest,  ///< a state that has everything committed before the read came (linearizable)
-    here,    ///< this member's own state, once it has caught up (serializable)
+  enum class ReadConsistency : std::uint8_t {
+    linearizable,  ///< a state that has everything committed before the read came (linearizable)
+    serializable,  ///< this member's own state, once it has caught up (serializable)
   };
 
-  explicit RequestEngine(Parts& parts);
-  ~RequestEngine() override { parts_.is_stopped = true; }
+  explicit RequestEngine(EngineContext& context);
+  ~RequestEngine() override { context_.is_stopped = true; }
   RequestEngine(const RequestEngine&) = delete;
   RequestEngine& operator=(const RequestEngine&) = delete;
 
@@ -50,45 +50,45 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
 
   // ---- requests. `kind` is the service's own kind of command or read.
   /// `while_behind`: accepted even while this member is far behind the others.
-  Ticket write(std::uint8_t kind, Buffer request, Instant deadline, AnswerTo to, bool while_behind = false);
+  Ticket write(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to, bool while_behind = false);
   /// A write of the service itself, which is always accepted.
-  void write_own(std::uint8_t kind, Buffer request, AnswerTo to);
-  Ticket read(std::uint8_t kind, Buffer request, ReadFrom from, Instant deadline, AnswerTo to);
+  void write_internal(std::uint8_t kind, Buffer request, ResponseCallback to);
+  Ticket read(std::uint8_t kind, Buffer request, ReadConsistency from, Instant deadline, ResponseCallback to);
   /// `how`: RequestKind::renew or look. See ServiceState::id_in.
-  Ticket ask_expiry(RequestKind how, Buffer question, Instant deadline, AnswerTo to);
+  Ticket query_expiry(RequestKind how, Buffer query, Instant deadline, ResponseCallback to);
   /// Asks `member` about its own state. Fails at once if this node has no session with it yet.
-  Ticket ask_member(NodeId member, Buffer question, Instant deadline, AnswerTo to);
+  Ticket query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to);
   /// True if this node has a session with `member`. Otherwise it asks for one.
-  [[nodiscard]] bool can_ask(NodeId member) { return forwarder_.can_send(member); }
+  [[nodiscard]] bool can_query(NodeId member) { return forwarder_.can_send(member); }
   /// A read round without a read.
-  Ticket barrier_read(ReadFrom from, Instant deadline, AnswerTo to);
-  Ticket move_leader(NodeId to, Instant deadline, AnswerTo to_whom);
-  Ticket change_members(MemberChange change, Instant deadline, AnswerTo to);
+  Ticket barrier_read(ReadConsistency from, Instant deadline, ResponseCallback to);
+  Ticket move_leader(NodeId to, Instant deadline, ResponseCallback to_whom);
+  Ticket change_members(MemberChange change, Instant deadline, ResponseCallback to);
   /// Answers a request that is not begun.
-  Ticket refuse(Outcome outcome, FailureCode failure, AnswerTo to);
-  /// The client went away: no answer will be given. Returns Answer::may_be_appended; false for an unknown ticket.
+  Ticket refuse(Outcome outcome, FailureCode failure, ResponseCallback to);
+  /// The client went away: no answer will be given. Returns Response::may_be_appended; false for an unknown ticket.
   bool abandon(Ticket ticket);
   /// Answers all waiting requests with `stopped`, and refuses new ones.
   void shut_down();
 
   [[nodiscard]] RequestStats stats() const;
   /// A request is pending until its callback is called, or until it is abandoned.
-  [[nodiscard]] bool is_pending(Ticket ticket) const { return parts_.requests.find(ticket) != nullptr; }
-  [[nodiscard]] std::size_t pending() const { return parts_.requests.size(); }
-  [[nodiscard]] std::size_t pending_bytes() const { return parts_.requests.bytes(); }
+  [[nodiscard]] bool is_pending(Ticket ticket) const { return context_.requests.find(ticket) != nullptr; }
+  [[nodiscard]] std::size_t pending() const { return context_.requests.size(); }
+  [[nodiscard]] std::size_t pending_bytes() const { return context_.requests.bytes(); }
   /// True if the write may have been lost with a leader or a link. The engine never sends it again. A caller whose
   /// command is idempotent may abandon it and write it again.
   [[nodiscard]] bool may_be_lost(Ticket ticket) const;
 
   // ---- the state machine tells what it has executed
   /// True if a request here waits for the result of this command.
-  [[nodiscard]] bool wants_reply(const state::RequestOrigin& origin) const;
+  [[nodiscard]] bool wants_reply(const group::RequestOrigin& origin) const;
   /// The command was executed. Returns the request that waits for its answer; null: none. The service then calls
   /// complete(), now or later.
-  [[nodiscard]] Request* on_applied(const state::RequestOrigin& origin);
-  void complete(Request& request, Answer answer) { writes_.on_applied(request, std::move(answer)); }
+  [[nodiscard]] Request* on_applied(const group::RequestOrigin& origin);
+  void complete(Request& request, Response response) { writes_.on_applied(request, std::move(response)); }
   /// For a read that the service answers later. Null if it has been answered or abandoned meanwhile.
-  [[nodiscard]] Request* find_waiting(Ticket ticket) { return parts_.requests.find_waiting(ticket); }
+  [[nodiscard]] Request* find_waiting(Ticket ticket) { return context_.requests.find_waiting(ticket); }
   void on_state_replaced() { writes_.on_state_replaced(); }
   [[nodiscard]] Expiry& expiry() { return expiry_; }
   [[nodiscard]] const Expiry& expiry() const { return expiry_; }
@@ -105,10 +105,10 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   void on_service_message(NodeId from, Buffer message) override;
   void on_peer_down(NodeId node) override;
   void on_configuration_changed(const consensus::ConfigurationChanged& change) override;
-  void on_reconfiguration_refused(RequestId request_id, consensus::ReconfigureRefusal why) override;
-  [[nodiscard]] bool has_local_readers() const override { return parts_.local_readers > 0; }
-  void on_snapshot_news(const group::SnapshotNews& news) override {
-    parts_.stats.sent_snapshots += news.what == group::SnapshotNews::What::sent ? 1 : 0;
+  void on_reconfiguration_refused(RequestId request_id, consensus::ReconfigureRefusal reason) override;
+  [[nodiscard]] bool has_local_readers() const override { return context_.local_readers > 0; }
+  void on_snapshot_event(const group::SnapshotEvent& event) override {
+    context_.stats.sent_snapshots += event.what == group::SnapshotEvent::What::sent ? 1 : 0;
   }
 
  private:
@@ -119,25 +119,25 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
 
   /// Requests the linearizable read that ends the catch-up, as soon as there is a leader.
   void begin_catch_up();
-  Ticket add_read(RequestKind kind, std::uint8_t operation, Buffer request, ReadFrom from, Instant deadline,
-                  AnswerTo to);
-  void on_member_question(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
+  Ticket add_read(RequestKind kind, std::uint8_t operation, Buffer request, ReadConsistency from, Instant deadline,
+                  ResponseCallback to);
+  void on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
   /// A read round succeeded for a request that does not read the state.
   void on_confirmed(std::uint64_t, Request& request);
   /// Starts the timers if something waits for them. Call it after any step that may have made a request wait.
-  void keep_timers();
+  void arm_timers();
   void on_deadline_timer(std::uint64_t);
   void on_retry_timer(std::uint64_t);
 
-  Parts& parts_;
+  EngineContext& context_;
   Forwarder forwarder_;
   Writes writes_;
   Reads reads_;
   Expiry expiry_;
   LeadershipTransfer transfer_;
-  Members members_;
-  env::Timer deadline_timer_{parts_.loop, Callback<>::to<&RequestEngine::on_deadline_timer>(this)};
-  env::Timer retry_timer_{parts_.loop, Callback<>::to<&RequestEngine::on_retry_timer>(this)};
+  MemberChanger member_changer_;
+  env::Timer deadline_timer_{context_.loop, Callback<>::to<&RequestEngine::on_deadline_timer>(this)};
+  env::Timer retry_timer_{context_.loop, Callback<>::to<&RequestEngine::on_retry_timer>(this)};
   std::vector<Ticket> due_;  ///< kept for its memory
 };
 

@@ -18,8 +18,8 @@ struct RequestStats {
 
   static constexpr Duration kSlowRead = std::chrono::milliseconds(500);  ///< etcd asks again after this time
 
-  void on_answer(const Request& request, Duration took) {
-    const bool is_lost = is_unanswered(request.result.outcome);
+  void on_response(const Request& request, Duration took) {
+    const bool is_lost = is_unavailable(request.result.outcome);
     if (request.kind == RequestKind::write) {
       failed_writes += is_lost ? 1 : 0;
     } else if (request.kind == RequestKind::read && !request.is_local) {
@@ -29,11 +29,11 @@ struct RequestStats {
   }
   /// The client stopped waiting for `request`.
   void on_abandoned(const Request& request) {
-    failed_writes += request.kind == RequestKind::write && request.stage != Stage::answered ? 1 : 0;
+    failed_writes += request.kind == RequestKind::write && request.stage != Stage::completed ? 1 : 0;
   }
 
  private:
-  [[nodiscard]] static bool is_unanswered(Outcome outcome) {
+  [[nodiscard]] static bool is_unavailable(Outcome outcome) {
     switch (outcome) {
       case Outcome::no_leader:
       case Outcome::leader_changed:

@@ -16,11 +16,11 @@ RequestTable::RequestTable(std::size_t max_requests, std::size_t max_bytes, Requ
 RequestTable::~RequestTable() {
   if (budget_ != nullptr) {
     --budget_->groups;
-    give_back(memory());
+    release_bytes(memory());
   }
 }
 
-void RequestTable::give_back(std::size_t bytes) {
+void RequestTable::release_bytes(std::size_t bytes) {
   if (budget_ != nullptr) {
     budget_->bytes -= bytes;
   }
@@ -81,15 +81,15 @@ Request* RequestTable::find_proposal(RequestId request_id) {
 
 Request* RequestTable::find_waiting(Ticket number) {
   Request* request = find(number);
-  return request == nullptr || request->stage == Stage::answered ? nullptr : request;
+  return request == nullptr || request->stage == Stage::completed ? nullptr : request;
 }
 
 void RequestTable::settle(Request& request) {
-  QUORATE_ASSERT(request.number != 0 && request.stage != Stage::answered, "a request is answered once", request.number);
+  QUORATE_ASSERT(request.number != 0 && request.stage != Stage::completed, "a request is answered once", request.number);
   unlink(slot_of(request.number));
-  request.stage = Stage::answered;
+  request.stage = Stage::completed;
   bytes_ -= request.bytes.size();
-  give_back(request.bytes.size());
+  release_bytes(request.bytes.size());
   request.bytes = Buffer();
 }
 
@@ -99,7 +99,7 @@ void RequestTable::release(Request& request) {
   unlink(slot);
   --live_;
   bytes_ -= request.bytes.size();
-  give_back(request.bytes.size() + sizeof(Request));
+  release_bytes(request.bytes.size() + sizeof(Request));
   request = Request{};
   request.next = free_;
   free_ = slot;
@@ -117,8 +117,8 @@ void RequestTable::link(std::uint32_t slot) {
   }
   Request& request = slots_[slot];
   const std::int64_t tick = tick_of(request.deadline);
-  if (timed_ == 0 || tick < looked_until_) {
-    looked_until_ = tick;
+  if (timed_ == 0 || tick < checked_until_) {
+    checked_until_ = tick;
   }
   const auto bucket = static_cast<std::uint32_t>(static_cast<std::uint64_t>(tick) % kBuckets);
   request.bucket = bucket + 1;
@@ -154,10 +154,10 @@ void RequestTable::unlink(std::uint32_t slot) {
 
 void RequestTable::take_due(Instant now, std::vector<Ticket>& due) {
   const std::int64_t until = tick_of(now);  // only buckets whose ticks are completely over
-  const std::int64_t rounds = std::min<std::int64_t>(until - looked_until_, kBuckets);
+  const std::int64_t rounds = std::min<std::int64_t>(until - checked_until_, kBuckets);
   for (std::int64_t i = 0; i < rounds && timed_ > 0; ++i) {
     const std::size_t first = due.size();
-    const auto bucket = static_cast<std::uint64_t>(looked_until_ + i) % kBuckets;
+    const auto bucket = static_cast<std::uint64_t>(checked_until_ + i) % kBuckets;
     for (std::uint32_t slot = buckets_[bucket]; slot != 0; slot = slots_[slot].next) {
       if (tick_of(slots_[slot].deadline) < until) {
         due.push_back(slots_[slot].number);
@@ -165,7 +165,7 @@ void RequestTable::take_due(Instant now, std::vector<Ticket>& due) {
     }
     std::sort(due.begin() + static_cast<std::ptrdiff_t>(first), due.end());
   }
-  looked_until_ = std::max(looked_until_, until);
+  checked_until_ = std::max(checked_until_, until);
   for (const Ticket number : due) {
     unlink(slot_of(number));
   }
@@ -176,8 +176,8 @@ Instant RequestTable::first_bucket_end() const {
   // A bucket may contain only deadlines of later rounds of the wheel. Checking it then costs one useless call in each
   // round.
   for (std::int64_t i = 0; i < kBuckets; ++i) {
-    if (buckets_[static_cast<std::uint64_t>(looked_until_ + i) % kBuckets] != 0) {
-      return Instant((looked_until_ + i + 1) * kBucket);
+    if (buckets_[static_cast<std::uint64_t>(checked_until_ + i) % kBuckets] != 0) {
+      return Instant((checked_until_ + i + 1) * kBucket);
     }
   }
   QUORATE_UNREACHABLE("a request with a deadline is in some bucket", timed_);

@@ -21,7 +21,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/request_budget.h"
 
 namespace quorate::service {
@@ -32,8 +32,8 @@ enum class RequestKind : std::uint8_t {
   read,                 ///< answered from the state after a read round, or at once if it is local
   barrier,              ///< a read round without a read
   renew,                ///< renews a lease or session; on the leader
-  look,                 ///< asks when a lease or session expires; on the leader
-  transfer_leadership,  ///< the target is the node `asked`
+  time_to_live,                 ///< asks when a lease or session expires; on the leader
+  transfer_leadership,  ///< the target is the node `sent_to`
   member_change,        ///< on the leader
 };
 
@@ -45,9 +45,9 @@ enum class Stage : std::uint8_t {
   unknown,    ///< the command may have been appended; only its execution or the deadline ends the wait
   reading,    ///< waits for a read round
   fetching,   ///< the state machine reads records from the engine
-  walking,    ///< a large read that takes several loop iterations
+  scanning,    ///< a large read that takes several loop iterations
   applied,    ///< a write or a change of members that the service answers later
-  answered,   ///< the answer leaves at the end of the loop iteration
+  completed,   ///< the answer leaves at the end of the loop iteration
 };
 
 struct Request {
@@ -56,19 +56,19 @@ struct Request {
   Stage stage = Stage::free;
   std::uint8_t operation = 0;  ///< the kind of write or read, as the service defines it
   bool local_only = false;     ///< a write that only this leader may propose: it ends an expired lease or session
-  bool is_own = false;         ///< a write of the service itself, which has checked the cluster's version
+  bool is_internal = false;         ///< a write of the service itself, which has checked the cluster's version
   bool was_busy = false;       ///< the last refusal was `busy`
   bool is_local = false;       ///< a read that needs no leader once this member has caught up
   bool had_happened = false;   ///< a member change: the membership already matched it before it was forwarded
   bool is_queued = false;      ///< in a list of waiting requests, where it stays until that list is checked
   Buffer bytes;                ///< the client's message
-  AnswerTo to;                 ///< none for another node's request
+  ResponseCallback to;                 ///< none for another node's request
   Instant began;
   Instant deadline;
   std::int64_t revision = 0;  ///< the revision at which work of several steps began
   RequestId request_id;       ///< identifies the current proposal
   std::uint64_t attempt = 0;  ///< number of the forwarding attempt; answers to earlier ones are ignored
-  NodeId asked;               ///< the leader to which it was forwarded; `tried` says when
+  NodeId sent_to;               ///< the leader to which it was forwarded; `tried` says when
   Instant tried;
   Term term;          ///< local_only: the only term in which it may be proposed
   Term forwarded_in;  ///< a forwarded write: the only term in which it can be appended; none: not known
@@ -77,11 +77,11 @@ struct Request {
   Incarnation origin_incarnation;
   std::uint64_t origin_number = 0;
   std::uint64_t origin_attempt = 0;
-  Answer result;  ///< set in the stages `applied` and `answered`
+  Response result;  ///< set in the stages `applied` and `completed`
 
-  /// See Answer::may_be_appended.
+  /// See Response::may_be_appended.
   [[nodiscard]] bool may_be_appended() const {
-    return stage == Stage::answered ? result.may_be_appended : kind == RequestKind::write && stage != Stage::waiting;
+    return stage == Stage::completed ? result.may_be_appended : kind == RequestKind::write && stage != Stage::waiting;
   }
 
  private:
@@ -114,7 +114,7 @@ class RequestTable {
   [[nodiscard]] Request* find_proposal(RequestId request_id);
   /// Removes the deadline: the request waits for as long as its client does.
   void forget_deadline(const Request& request) { unlink(slot_of(request.number)); }
-  /// Ends the wait: removes the deadline, frees the bytes, sets the stage `answered`. The slot stays taken until
+  /// Ends the wait: removes the deadline, frees the bytes, sets the stage `completed`. The slot stays taken until
   /// release().
   void settle(Request& request);
   void release(Request& request);
@@ -142,7 +142,7 @@ class RequestTable {
   [[nodiscard]] Instant first_bucket_end() const;
   /// The bytes that count for the budget.
   [[nodiscard]] std::size_t memory() const { return bytes_ + live_ * sizeof(Request); }
-  void give_back(std::size_t bytes);
+  void release_bytes(std::size_t bytes);
   void link(std::uint32_t slot);
   void unlink(std::uint32_t slot);
 
@@ -157,7 +157,7 @@ class RequestTable {
   std::uint64_t last_attempt_ = 0;
   std::vector<std::uint32_t> buckets_;  ///< first slot of each; allocated with the first request
   std::size_t timed_ = 0;               ///< requests in buckets
-  std::int64_t looked_until_ = 0;       ///< all ticks before this one are checked
+  std::int64_t checked_until_ = 0;       ///< all ticks before this one are checked
   Instant earliest_ = Instant::max();   ///< no bucket is due earlier
 };
 

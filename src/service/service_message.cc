@@ -15,8 +15,8 @@ bool is_known(const Item& item) {
     case ItemKind::propose:
     case ItemKind::propose_in_term: return item.detail != 0;
     case ItemKind::refuse: return item.detail >= 1 && item.detail <= static_cast<std::uint8_t>(Refusal::busy);
-    case ItemKind::ask: return item.detail >= 1 && item.detail <= static_cast<std::uint8_t>(Question::own_state);
-    case ItemKind::answer: return item.detail == 0;
+    case ItemKind::query: return item.detail >= 1 && item.detail <= static_cast<std::uint8_t>(QueryKind::own_state);
+    case ItemKind::response: return item.detail == 0;
     case ItemKind::hello: return true;
   }
   return false;
@@ -64,12 +64,12 @@ bool read_item(codec::Reader& reader, Item& item) {
   codec::UnknownField unknown;
   if ((kind & kAddedFieldsFollow) != 0) {
     codec::Reader fields(reader.sized_bytes());
-    if (!codec::skip_added_fields(fields, &unknown) && !unknown.is_there()) {
+    if (!codec::skip_added_fields(fields, &unknown) && !unknown.is_present()) {
       reader.set_failed();
     }
   }
   item.unknown_field = unknown.number;
-  item.is_unknown = unknown.is_there() || !is_known(item);
+  item.is_unknown = unknown.is_present() || !is_known(item);
   return reader.ok() && item.kind != ItemKind();
 }
 

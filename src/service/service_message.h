@@ -28,15 +28,15 @@ struct MessageHead {
 enum class ItemKind : std::uint8_t {
   propose = 1,          ///< to the leader: append this write
   refuse = 2,           ///< from the leader: the write was not appended, and never will be
-  ask = 3,              ///< to the leader: a renewal, a question about an expiry, or a membership change;
+  query = 3,            ///< to the leader: a renewal, a question about an expiry, or a membership change;
                         ///< to any member: a question about its own state
-  answer = 4,           ///< from the node that was asked
+  response = 4,           ///< from the node that was asked
   propose_in_term = 5,  ///< to the leader: append this write, but only as the leader of `term`
   hello = 6,            ///< first in a greeting and its answer: the sender understands all kinds up to this one
 };
 
 enum class Refusal : std::uint8_t { not_leader = 1, busy = 2 };
-enum class Question : std::uint8_t { renew = 1, look = 2, member_change = 3, own_state = 4 };
+enum class QueryKind : std::uint8_t { renew = 1, time_to_live = 2, member_change = 3, own_state = 4 };
 
 /// One item. `kind` decides which fields are used.
 struct Item {

@@ -73,7 +73,7 @@ TEST(ServiceMessage, ItemsOfLaterVersionsAreSkipped) {
   constexpr auto kLaterKind = static_cast<ItemKind>(40);
   codec::Writer writer;
   write_item(writer, {.kind = kLaterKind, .detail = 7, .number = 300, .attempt = 5, .bytes = "what we do not know"});
-  write_item(writer, {.kind = ItemKind::ask, .detail = 200, .number = 1});
+  write_item(writer, {.kind = ItemKind::query, .detail = 200, .number = 1});
   write_item(writer, {.kind = ItemKind::refuse, .detail = 2, .number = 6, .attempt = 7});
   codec::Reader reader(writer.view());
   Item item;

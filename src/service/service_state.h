@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/version.h"
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/expiry_times.h"
 #include "service/requests.h"
 
@@ -20,7 +20,7 @@ namespace quorate::service {
 class ServiceState {
  public:
   /// A command of the service itself.
-  struct OwnCommand {
+  struct InternalCommand {
     std::uint8_t kind = 0;
     Buffer request;
   };
@@ -30,13 +30,13 @@ class ServiceState {
   /// The revision of the executed state, for response headers. 0 if the service counts none.
   [[nodiscard]] virtual std::int64_t revision() const { return 0; }
 
-  /// Answers a read, whose read round has succeeded: calls Parts::finish() now or later. A service that never calls
+  /// Answers a read, whose read round has succeeded: calls EngineContext::finish() now or later. A service that never calls
   /// RequestEngine::read() does not need it.
   virtual void serve(Request& read) { QUORATE_UNREACHABLE("this service has no reads", read.number); }
 
-  /// Answers another member's question about the state of this one: calls Parts::finish() now or later. False if there
+  /// Answers another member's question about the state of this one: calls EngineContext::finish() now or later. False if there
   /// are no such questions.
-  virtual bool answer_member(Request& /*question*/) { return false; }
+  virtual bool handle_member_query(Request& /*query*/) { return false; }
 
   /// The first version that can execute this command (base/version.h). Nothing: no version that this program knows. A
   /// client's write waits until the cluster has that version.
@@ -68,14 +68,14 @@ class ServiceState {
   // ---- things that expire unless their clients renew them (expiry.h); by default there are none
   [[nodiscard]] virtual std::vector<Expiring> expiring() const { return {}; }
   /// The id that a question (to renew or to look) names. Nothing if malformed.
-  [[nodiscard]] virtual std::optional<std::int64_t> id_in(ByteView /*question*/) const { return std::nullopt; }
+  [[nodiscard]] virtual std::optional<std::int64_t> id_in(ByteView /*query*/) const { return std::nullopt; }
   /// The answer to a question, by the leader's times.
-  [[nodiscard]] virtual Buffer describe(const Request& question, std::int64_t /*id*/,
+  [[nodiscard]] virtual Buffer describe(const Request& query, std::int64_t /*id*/,
                                         const ExpiryTimes::View& /*times*/) const {
-    QUORATE_UNREACHABLE("nothing expires here", question.number);
+    QUORATE_UNREACHABLE("nothing expires here", query.number);
   }
   /// The command that ends an expired lease or session.
-  [[nodiscard]] virtual OwnCommand end_of(std::int64_t id) const { QUORATE_UNREACHABLE("nothing expires here", id); }
+  [[nodiscard]] virtual InternalCommand revoke_command(std::int64_t id) const { QUORATE_UNREACHABLE("nothing expires here", id); }
 };
 
 }  // namespace quorate::service

@@ -25,7 +25,7 @@ QUORATE_TRACE_POINTS(
     write_refused_to_origin,  ///< a: the forwarding node, b: the reason
     round_began,              ///< a: number of reads in the round
     round_dropped,            ///< a: number of reads in the round
-    round_not_answered,       ///< a: number of reads in the round
+    round_without_response,       ///< a: number of reads in the round
     read_timed_out,           ///< a: the request
     batch_sent,               ///< a: number of items, b: size in bytes
     batch_not_sent,           ///< a: number of items that the link did not take
@@ -48,7 +48,7 @@ QUORATE_TRACE_POINTS(
     read_fetches,                      ///< a read waits for records; a: the request
     watcher_fetches,                   ///< a watcher waits for records; a: the watcher
     write_unknown,                     ///< dropped, but may have effect; a: the request id
-    unknown_executed,                  ///< a write with an unknown outcome took effect; a: the request
+    unknown_applied,                  ///< a write with an unknown outcome took effect; a: the request
     renewal_waits,                     ///< a: the id that is being ended, because it has expired
     expiry_failed,                     ///< a: the id that could not be ended; it will be tried again
     question_after_term,               ///< this node no longer leads, or leads in a later term; a: the request

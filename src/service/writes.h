@@ -24,22 +24,22 @@
 #include <vector>
 
 #include "service/forwarder.h"
-#include "service/parts.h"
+#include "service/engine_context.h"
 
 namespace quorate::service {
 
 class Writes {
  public:
-  Writes(Parts& parts, Forwarder& forwarder) : parts_(parts), forwarder_(forwarder) {}
+  Writes(EngineContext& context, Forwarder& forwarder) : context_(context), forwarder_(forwarder) {}
 
   /// A client's validated write. If it cannot be appended, the answer is queued at once.
-  Ticket submit(std::uint8_t kind, Buffer request, Instant deadline, AnswerTo to);
+  Ticket submit(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to);
   /// A write of the service itself, which is always accepted. If `term` is set, it is proposed only here, only in this
   /// term, and has no deadline.
-  void submit_internal(std::uint8_t kind, Buffer request, Instant deadline, Term term, AnswerTo to);
+  void submit_internal(std::uint8_t kind, Buffer request, Instant deadline, Term term, ResponseCallback to);
 
   /// This replica executed the write `request`.
-  void on_applied(Request& request, Answer answer);
+  void on_applied(Request& request, Response response);
   /// False if `request_id` is not that of a write.
   bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
   void on_role_changed();
@@ -59,7 +59,7 @@ class Writes {
 
  private:
   /// Another node's write that was proposed here. It is kept until it can no longer be refused.
-  struct Foreign {
+  struct ForwardedWrite {
     RequestId request_id;
     NodeId origin;
     Incarnation incarnation;
@@ -67,22 +67,22 @@ class Writes {
     std::uint64_t attempt = 0;
     Instant proposed;
   };
-  static constexpr std::size_t kMaxForeign = 65'536;
+  static constexpr std::size_t kMaxForwardedWrites = 65'536;
 
   /// True if this node's execution is too far behind to accept client writes (etcd's gap of 5,000 entries).
   [[nodiscard]] bool is_behind() const;
   [[nodiscard]] bool is_too_early(const Request& request) const;
-  void place(Request& request);
+  void route(Request& request);
   void propose(Request& request);
   void forward(Request& request, NodeId leader);
   void wait(Request& request);
-  void refuse(NodeId to, Incarnation incarnation, const Item& item, Refusal why);
-  void drop_old_foreign(Instant now);
+  void refuse(NodeId to, Incarnation incarnation, const Item& item, Refusal reason);
+  void drop_old_forwarded_writes(Instant now);
 
-  Parts& parts_;
+  EngineContext& context_;
   Forwarder& forwarder_;
   std::vector<Ticket> waiting_;  ///< in order of arrival; may contain requests that have ended
-  std::deque<Foreign> foreign_;  ///< rising request_ids
+  std::deque<ForwardedWrite> forwarded_writes_;  ///< rising request_ids
 };
 
 }  // namespace quorate::service

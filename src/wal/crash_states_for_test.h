@@ -18,7 +18,7 @@
 #include "base/hash.h"
 #include "testing/fakes/files.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 class CrashStates {
  public:
@@ -26,9 +26,9 @@ class CrashStates {
   /// Zeros that prepare a file differ only in the file's length, so larger pieces are enough.
   static constexpr std::size_t kZerosBytes = 4096;
 
-  explicit CrashStates(const TestDisk& disk) : disk_(disk) {
+  explicit CrashStates(const fakes::TestDisk& disk) : disk_(disk) {
     for (const auto& [path, content] : disk.files) {
-      for (const TestDisk::Write& write : content.unsynced) {
+      for (const fakes::TestDisk::Write& write : content.unsynced) {
         split(path, write);
       }
       if (!content.name_durable) {
@@ -43,8 +43,8 @@ class CrashStates {
   [[nodiscard]] std::size_t size() const { return choices_.size(); }
 
   /// The disk after the crash. `happened` has one value per choice.
-  [[nodiscard]] TestDisk state(const std::vector<bool>& happened) const {
-    TestDisk after;
+  [[nodiscard]] fakes::TestDisk state(const std::vector<bool>& happened) const {
+    fakes::TestDisk after;
     for (const auto& [path, content] : disk_.files) {
       if (content.name_durable) {
         after.files[path].durable = content.durable;
@@ -58,14 +58,14 @@ class CrashStates {
       if (choice.kind == Choice::Kind::created) {
         after.files[choice.path].durable = disk_.files.at(choice.path).durable;
       } else if (choice.kind == Choice::Kind::brought_back) {
-        after.files.try_emplace(choice.path, TestDisk::Content{.durable = disk_.removed.at(choice.path).durable});
+        after.files.try_emplace(choice.path, fakes::TestDisk::Content{.durable = disk_.removed.at(choice.path).durable});
       }
     }
     for (std::size_t i = 0; i < choices_.size(); ++i) {
       const Choice& choice = choices_[i];
       const auto file = after.files.find(choice.path);
       if (happened[i] && choice.kind == Choice::Kind::sector && file != after.files.end()) {
-        TestDisk::Content::put(file->second.durable, choice.piece);
+        fakes::TestDisk::Content::put(file->second.durable, choice.piece);
       }
     }
     return after;
@@ -91,10 +91,10 @@ class CrashStates {
     enum class Kind : std::uint8_t { sector, created, brought_back };
     Kind kind = Kind::sector;
     std::string path;
-    TestDisk::Write piece;
+    fakes::TestDisk::Write piece;
   };
 
-  void split(const std::string& path, const TestDisk::Write& write) {
+  void split(const std::string& path, const fakes::TestDisk::Write& write) {
     const bool zeros = write.bytes.find_first_not_of('\0') == std::string::npos;
     const std::size_t unit = zeros ? kZerosBytes : kSectorBytes;
     for (std::size_t from = 0; from < write.bytes.size();) {
@@ -118,12 +118,12 @@ class CrashStates {
     }
   }
 
-  const TestDisk& disk_;
+  const fakes::TestDisk& disk_;
   std::vector<Choice> choices_;
 };
 
 /// A hash with which the test recognises states that it has checked already.
-inline std::uint64_t hash_of(const TestDisk& disk) {
+inline std::uint64_t hash_of(const fakes::TestDisk& disk) {
   Hasher hasher;
   for (const auto& [path, content] : disk.files) {
     hasher.add(std::string_view(path));
@@ -132,4 +132,4 @@ inline std::uint64_t hash_of(const TestDisk& disk) {
   return hasher.value();
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -17,7 +17,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 struct EntrySlot {
   Term term;
@@ -118,4 +118,4 @@ class EntryWindow {
   std::unique_ptr<std::deque<EntrySlot>> slots_;  ///< null while empty, because even an empty deque allocates memory
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

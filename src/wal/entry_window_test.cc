@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 TEST(EntryWindow, HoldsWhatWasPutIntoIt) {
@@ -55,4 +55,4 @@ TEST(EntryWindow, ASlotStaysAtItsAddress) {
 }
 
 }  // namespace
-}  // namespace quorate::storage
+}  // namespace quorate::wal

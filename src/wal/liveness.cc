@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 std::size_t Liveness::index_of(std::uint64_t serial) const {
   // The wanted segment is nearly always one of the newest, so search from the end.
@@ -80,4 +80,4 @@ std::uint64_t Liveness::live_records() const {
   return sum;
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <deque>
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 class Liveness {
  public:
@@ -70,4 +70,4 @@ class Liveness {
   std::deque<Counts> unappended_;  ///< counts of the newest frames, which are not in a segment yet
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

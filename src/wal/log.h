@@ -27,7 +27,7 @@
 #include "env/files.h"
 #include "env/loop.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 /// One entry of the log. The caller defines `kind`: storage knows no protocol.
 struct LogEntry {
@@ -194,7 +194,7 @@ class Log {
   /// The losses that recovery reported are recorded in the log, so the damaged segments may be deleted. Until this call
   /// every segment from the first damaged one on stays unchanged: after a crash the next recovery must find the same
   /// damage.
-  virtual void damage_noted() = 0;
+  virtual void damage_recorded() = 0;
 
   /// Number of all frames, including those that recovery read. The first durable_frames() of them are durable.
   [[nodiscard]] virtual std::uint64_t added_frames() const = 0;
@@ -204,4 +204,4 @@ class Log {
   [[nodiscard]] virtual const LogStats& stats() const = 0;
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

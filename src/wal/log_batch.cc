@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 /// Copying fewer bytes than this is cheaper than another part in a gathered write.
@@ -31,7 +31,7 @@ std::span<const std::uint32_t> LogBatch::add(GroupId group, WriteSeq write_seq, 
       gathered_.push_back({bytes_.size(), payload});
     }
   }
-  QUORATE_ASSERT(size < kMostFrameBytes, "a frame has a bounded size", size);
+  QUORATE_ASSERT(size < kMaxFrameBytes, "a frame has a bounded size", size);
   frame.size = static_cast<std::uint32_t>(size);
   size_ += size;
   frames_.push_back(frame);
@@ -83,4 +83,4 @@ void LogBatch::gather() {
   parts_.push_back(all.substr(from));
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -17,7 +17,7 @@
 #include "wal/log.h"
 #include "wal/log_format.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 class LogBatch {
  public:
@@ -85,4 +85,4 @@ class LogBatch {
   FrameKind end_kind_ = FrameKind::batch_end;
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

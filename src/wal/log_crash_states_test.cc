@@ -18,7 +18,7 @@
 #include "wal/log_node_for_test.h"
 #include "wal/log_random_replica_for_test.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 constexpr std::size_t kAllUpTo = 10;    // up to so many choices, every combination of a crash is checked
@@ -37,7 +37,7 @@ using Promises = std::map<GroupId, Promise>;
 
 /// A moment at which the power may fail.
 struct Moment {
-  TestDisk disk;
+  fakes::TestDisk disk;
   Promises promises;
 };
 
@@ -60,7 +60,7 @@ class Examiner {
     for (const Moment& moment : moments) {
       ++counts.moments;
       promises_ = &moment.promises;
-      CrashStates(moment.disk).visit(all_up_to, samples, random_, [&](const TestDisk& disk) {
+      CrashStates(moment.disk).visit(all_up_to, samples, random_, [&](const fakes::TestDisk& disk) {
         if (is_new(disk)) {
           examine_state(disk, counts.states % every == 0);
         }
@@ -82,7 +82,7 @@ class Examiner {
     bool uncertain = false;
   };
 
-  [[nodiscard]] bool is_new(const TestDisk& disk) {
+  [[nodiscard]] bool is_new(const fakes::TestDisk& disk) {
     Hasher hasher;
     hasher.add(hash_of(disk));
     for (const auto& [group, promise] : *promises_) {
@@ -91,17 +91,17 @@ class Examiner {
     return seen_.insert(hasher.value()).second;
   }
 
-  void examine_state(const TestDisk& disk, bool with_crashes_of_recovery) {
+  void examine_state(const fakes::TestDisk& disk, bool with_crashes_of_recovery) {
     ++counts.states;
-    std::vector<TestDisk> steps;
-    TestDisk after;
+    std::vector<fakes::TestDisk> steps;
+    fakes::TestDisk after;
     const std::optional<Outcome> first = recover(disk, with_crashes_of_recovery ? &steps : nullptr, &after);
     if (!first.has_value() || !keeps_promises(first->groups)) {
       return;
     }
     const bool was_synced = CrashStates(disk).size() == 0;
-    for (const TestDisk& step : steps) {
-      CrashStates(step).visit(kFewUpTo, 16, random_, [&](const TestDisk& crashed) {
+    for (const fakes::TestDisk& step : steps) {
+      CrashStates(step).visit(kFewUpTo, 16, random_, [&](const fakes::TestDisk& crashed) {
         ++counts.in_recovery;
         const std::optional<Outcome> second = recover(crashed, nullptr, nullptr);
         if (second.has_value() && was_synced && second->groups != first->groups) {
@@ -115,7 +115,7 @@ class Examiner {
       go_on(disk, first->groups);
     }
     // The node uses the recovered data, so no later crash may remove it.
-    CrashStates(after).visit(kFewUpTo, 8, random_, [&](const TestDisk& crashed) {
+    CrashStates(after).visit(kFewUpTo, 8, random_, [&](const fakes::TestDisk& crashed) {
       const std::optional<Outcome> second = recover(crashed, nullptr, nullptr);
       if (second.has_value() && (second->groups != first->groups || second->uncertain != first->uncertain)) {
         violate("a second recovery gives something else than the first had reported", crashed);
@@ -123,7 +123,7 @@ class Examiner {
     });
   }
 
-  std::optional<Outcome> recover(const TestDisk& disk, std::vector<TestDisk>* steps, TestDisk* after) {
+  std::optional<Outcome> recover(const fakes::TestDisk& disk, std::vector<fakes::TestDisk>* steps, fakes::TestDisk* after) {
     LogNode node(options_);
     node.disk = disk;
     if (steps != nullptr) {
@@ -148,7 +148,7 @@ class Examiner {
   }
 
   /// The next incarnation of the node fills more than a segment. A crash at its end must lose nothing of it.
-  void go_on(const TestDisk& disk, Groups expected) {
+  void go_on(const fakes::TestDisk& disk, Groups expected) {
     constexpr std::uint64_t kNewGroup = 99;
     LogNode node(options_);
     node.disk = disk;
@@ -163,7 +163,7 @@ class Examiner {
       node.settle();
     }
     node.kill();
-    CrashStates(node.disk).visit(kFewUpTo, 4, random_, [&](const TestDisk& crashed) {
+    CrashStates(node.disk).visit(kFewUpTo, 4, random_, [&](const fakes::TestDisk& crashed) {
       const std::optional<Outcome> later = recover(crashed, nullptr, nullptr);
       if (later.has_value() && later->groups != expected) {
         violate("a later incarnation's confirmed writes are not there", crashed);
@@ -187,7 +187,7 @@ class Examiner {
     return true;
   }
 
-  void violate(const std::string& what, const TestDisk& disk) {
+  void violate(const std::string& what, const fakes::TestDisk& disk) {
     std::string names;
     for (const auto& [path, content] : disk.files) {
       names += " " + path + ":" + std::to_string(content.current().size());
@@ -401,7 +401,7 @@ TEST(LogCrashStates, ADiskWhoseSyncsDoNothingIsFound) {  // proves that the test
 /// The outcome of an incarnation in which one call failed.
 enum class AfterFailure : std::uint8_t { not_reached, did_not_open, stopped, went_on };
 
-AfterFailure fail_one_call(const TestFailure& failure) {
+AfterFailure fail_one_call(const fakes::TestFailure& failure) {
   Workload log(tiny_log());
   LogNode& node = log.node();
   node.failure_to_come = failure;
@@ -456,4 +456,4 @@ TEST(LogCrashStates, AFullDiskAtAnyAllocationLosesNothing) {  // C-09, F-D9
 }
 
 }  // namespace
-}  // namespace quorate::storage
+}  // namespace quorate::wal

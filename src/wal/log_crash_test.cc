@@ -11,11 +11,11 @@
 #include "wal/log_node_for_test.h"
 #include "wal/log_random_replica_for_test.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 /// The parts of an unsynced write that survive, in the ways in which disks fail.
-TestDisk::Ranges random_survivors(const TestDisk::Write& write, std::mt19937_64& random) {
+fakes::TestDisk::Ranges random_survivors(const fakes::TestDisk::Write& write, std::mt19937_64& random) {
   const std::size_t size = write.bytes.size();
   switch (random() % 5) {
     case 0: return {};
@@ -23,7 +23,7 @@ TestDisk::Ranges random_survivors(const TestDisk::Write& write, std::mt19937_64&
     case 2: return {{0, random() % (size + 1)}};     // a prefix, torn at any byte
     case 3: return {{random() % (size + 1), size}};  // a suffix
     default: {
-      TestDisk::Ranges ranges;  // any subset of the sectors
+      fakes::TestDisk::Ranges ranges;  // any subset of the sectors
       for (std::size_t from = 0; from < size;) {
         const std::size_t to = std::min<std::size_t>(size, (write.offset + from) / 512 * 512 + 512 - write.offset);
         if (random() % 2 == 0) {
@@ -86,13 +86,13 @@ void live_through_crashes(std::uint64_t seed, Met& met) {
     node.loop.end_iteration();
     node.kill();
     if (random() % 4 != 0) {
-      node.disk.lose_power([&random](const TestDisk::Write& write) { return random_survivors(write, random); });
+      node.disk.lose_power([&random](const fakes::TestDisk::Write& write) { return random_survivors(write, random); });
     }
     if (random() % 3 == 0) {
       // A crash during recovery, before anything that it wrote is durable.
       ASSERT_TRUE(node.open().has_value());
       node.kill();
-      node.disk.lose_power([&random](const TestDisk::Write& write) { return random_survivors(write, random); });
+      node.disk.lose_power([&random](const fakes::TestDisk::Write& write) { return random_survivors(write, random); });
     }
   }
 }
@@ -218,7 +218,7 @@ class DamagedLogTest : public ::testing::Test {
   }
 
   LogNode node_{{.segment_bytes = 8U << 10, .cache_bytes = 0, .rewrite_from_segments = 100}};
-  TestDisk disk_;
+  fakes::TestDisk disk_;
   std::map<GroupId, LogNode::History> histories_;
 };
 
@@ -376,7 +376,7 @@ TEST_F(DamagedLogTest, DamageIsReportedAgainUntilItsLossIsRecorded) {  // C-02
     ASSERT_TRUE(node.recovery.groups.front().state_lost);
     if (is_noted) {
       node.append(1, {reset_op(3, 1, 2, ""), state_op("voted again")});
-      node.log->damage_noted();
+      node.log->damage_recorded();
     }
     for (std::uint64_t index = 1; index <= 400; ++index) {
       node.append(2, {put_op(index, 1, std::string(200, 'x'))});
@@ -449,4 +449,4 @@ TEST_F(DamagedLogTest, AnUncertainTailStaysUncertainUntilItIsSettled) {
 }
 
 }  // namespace
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -4,7 +4,7 @@
 
 #include "base/injected_bug.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 /// The latest entry that the group is known to have had: the highest term, then the highest index.
@@ -20,12 +20,12 @@ EntryId latest_of(const RecoveredGroup& group) {
 
 }  // namespace
 
-std::vector<RecoveredGroup> LogDamage::judge(const LogTable& index) const {
+std::vector<RecoveredGroup> LogDamage::recovered_groups(const LogTable& index) const {
   std::vector<RecoveredGroup> groups = index.recovered();
   const bool all_whole = !lost_frames() || QUORATE_INJECTED_BUG(believes_frames_behind_damage);
   for (RecoveredGroup& group : groups) {
-    const LogTable::Behind whole =
-        all_whole ? LogTable::Behind{true, true} : index.stands_behind(group.group, behind_serial_);
+    const LogTable::Rewritten whole =
+        all_whole ? LogTable::Rewritten{true, true} : index.rewritten_since(group.group, serial_after_loss_);
     group.state_lost = !whole.state;
     group.log_lost |= !whole.log;
     if (group.log_lost) {
@@ -38,4 +38,4 @@ std::vector<RecoveredGroup> LogDamage::judge(const LogTable& index) const {
   return groups;
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -17,7 +17,7 @@
 #include "wal/log.h"
 #include "wal/log_table.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 class LogDamage {
  public:
@@ -27,20 +27,20 @@ class LogDamage {
     notes_.push_back(std::move(what));
   }
   /// Frames of unknown groups were lost here. `next_serial`: the serial of the next readable frame.
-  void on_lost(std::uint64_t next_serial) { behind_serial_ = next_serial; }
+  void on_lost(std::uint64_t next_serial) { serial_after_loss_ = next_serial; }
 
   [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }
   /// The oldest damaged segment; 0: none.
   [[nodiscard]] std::uint64_t first_segment() const { return first_segment_; }
-  [[nodiscard]] bool lost_frames() const { return behind_serial_ != 0; }
+  [[nodiscard]] bool lost_frames() const { return serial_after_loss_ != 0; }
 
   /// Returns the groups, marked with what they have lost. `index` is the table built from all readable frames.
-  [[nodiscard]] std::vector<RecoveredGroup> judge(const LogTable& index) const;
+  [[nodiscard]] std::vector<RecoveredGroup> recovered_groups(const LogTable& index) const;
 
  private:
   std::vector<std::string> notes_;
   std::uint64_t first_segment_ = 0;
-  std::uint64_t behind_serial_ = 0;  ///< the serial of the first frame after the last loss; 0: no loss
+  std::uint64_t serial_after_loss_ = 0;  ///< the serial of the first frame after the last loss; 0: no loss
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

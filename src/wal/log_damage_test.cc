@@ -4,7 +4,7 @@
 
 #include "wal/liveness.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 constexpr GroupId kGroup(1);
@@ -24,7 +24,7 @@ class LogDamageTest : public testing::Test {
     const std::vector<std::uint32_t> checksums(ops.size());
     index_.apply(kGroup, ops, liveness_.new_frame(), checksums);
   }
-  [[nodiscard]] bool is_lost() { return damage_.judge(index_).front().log_lost; }
+  [[nodiscard]] bool is_lost() { return damage_.recovered_groups(index_).front().log_lost; }
 
   Liveness liveness_;
   LogTable index_{liveness_, 1 << 20};
@@ -78,4 +78,4 @@ TEST_F(LogDamageTest, AnOldEntryBelowALongTailIsKept) {
 }
 
 }  // namespace
-}  // namespace quorate::storage
+}  // namespace quorate::wal

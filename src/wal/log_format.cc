@@ -10,7 +10,7 @@
 #include "codec/varint.h"
 #include "codec/writer.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 constexpr ByteView kMagic = "quorlog\n";
@@ -140,7 +140,7 @@ LogOp read_op(codec::Reader& in, std::uint32_t& payload_size, std::uint32_t& pay
   if (op.kind == Kind::put) {
     op.entry.kind = in.u8();
     const std::uint64_t size = in.varint();
-    if (size > kMostFrameBytes) {
+    if (size > kMaxFrameBytes) {
       in.set_failed();
     }
     payload_size = static_cast<std::uint32_t>(size);
@@ -265,4 +265,4 @@ std::optional<Frame> decode_frame(ByteView bytes, codec::UnknownField* unknown) 
   return frame;
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

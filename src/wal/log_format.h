@@ -20,7 +20,7 @@
 #include "codec/added_fields.h"
 #include "wal/log.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 inline constexpr std::uint32_t kLogFormatVersion = 1;
 inline constexpr std::uint64_t kSegmentHeaderBytes = 4096;  ///< frames begin here
@@ -61,7 +61,7 @@ inline constexpr std::size_t kTerminatorBytes = 8;  ///< zeros after a batch; no
 /// Room for an end frame and its terminator.
 inline constexpr std::size_t kEndRoom = kFrameHeadBytes + 16 + kTerminatorBytes;
 /// Upper limit for frames and batches, whatever the options say.
-inline constexpr std::uint64_t kMostFrameBytes = 1ULL << 30;
+inline constexpr std::uint64_t kMaxFrameBytes = 1ULL << 30;
 
 /// The fixed part of a frame. Its description (`meta`) follows, then the payloads.
 struct FrameHead {
@@ -113,4 +113,4 @@ struct Frame {
 /// frame's size. It also fails for an unknown critical field, which it stores in `unknown`.
 [[nodiscard]] std::optional<Frame> decode_frame(ByteView frame, codec::UnknownField* unknown = nullptr);
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

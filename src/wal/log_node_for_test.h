@@ -16,7 +16,7 @@
 #include "testing/fakes/loop.h"
 #include "wal/log.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 inline LogOp put_op(std::uint64_t index, std::uint64_t term, std::string payload, std::uint8_t kind = 1) {
   return {.kind = LogOp::Kind::put,
@@ -120,7 +120,7 @@ class LogNode : public LogEvents {
 
   /// Starts an incarnation. Returns the error if the log does not open.
   Status open() {
-    files = std::make_unique<TestFiles>(disk);
+    files = std::make_unique<fakes::TestFiles>(disk);
     files->on_step = on_step;
     files->failure = failure_to_come;
     files->lies_about_names = lies_about_names;
@@ -209,10 +209,10 @@ class LogNode : public LogEvents {
   };
 
   LogOptions options;
-  TestDisk disk;
-  TestLoop loop;
-  TestEntropy entropy;
-  std::unique_ptr<TestFiles> files;
+  fakes::TestDisk disk;
+  fakes::TestLoop loop;
+  fakes::TestEntropy entropy;
+  std::unique_ptr<fakes::TestFiles> files;
   std::unique_ptr<Log> log;
   Recovery recovery;
   std::map<GroupId, History> histories;
@@ -224,7 +224,7 @@ class LogNode : public LogEvents {
   bool failed_before = false;
   // Settings for the files of the next incarnation.
   std::function<void()> on_step;
-  TestFailure failure_to_come;
+  fakes::TestFailure failure_to_come;
   bool lies_about_names = false;
   bool lies_about_writes = false;
 };
@@ -234,4 +234,4 @@ inline LogOptions small_log() {
   return {.segment_bytes = 16U << 10, .spare_segments = 1, .max_batch_bytes = 1U << 20, .cache_bytes = 4U << 10};
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -12,7 +12,7 @@
 
 #include "wal/log_node_for_test.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 class RandomReplica {
  public:
@@ -67,8 +67,8 @@ class RandomReplica {
     const auto found = node_.histories.find(GroupId(group_));
     return found == node_.histories.end() || found->second.states.empty() ? GroupModel{} : found->second.states.back();
   }
-  std::string random_bytes(std::uint64_t most) {
-    std::string bytes(random_() % (most + 1), '\0');
+  std::string random_bytes(std::uint64_t max) {
+    std::string bytes(random_() % (max + 1), '\0');
     for (char& byte : bytes) {
       byte = static_cast<char>(random_());
     }
@@ -82,4 +82,4 @@ class RandomReplica {
   std::uint64_t term_ = 1;
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -11,7 +11,7 @@
 #include "wal/log_damage.h"
 #include "wal/segment_scan.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 /// A new log starts with a small segment, so that the first start does not wait for a large one.
@@ -116,7 +116,7 @@ class LogRecovery {
       segments_.adopt_spare(std::move(spare));
     }
     recovery_.uncertain_tail = uncertain_;
-    recovery_.groups = damage_.judge(index_);
+    recovery_.groups = damage_.recovered_groups(index_);
     note_missing_entries();
     recovery_.damage = damage_.notes();
     recovery_.damage_is_repaired = std::ranges::none_of(recovery_.groups, [](const RecoveredGroup& group) {
@@ -136,7 +136,7 @@ class LogRecovery {
   [[nodiscard]] Status create(env::Entropy& entropy);
   [[nodiscard]] Status choose_segments();
   [[nodiscard]] Status replay_segments();
-  [[nodiscard]] Status judge(std::uint64_t sequence, const ScanEnd& end);
+  [[nodiscard]] Status handle_scan_end(std::uint64_t sequence, const ScanEnd& end);
   [[nodiscard]] Result<bool> goes_on_behind(std::uint64_t sequence);
   [[nodiscard]] Status check_log_ends(std::uint64_t sequence);
   [[nodiscard]] Status make_durable(SegmentFile& segment, ByteView bytes, const ScanEnd& end);
@@ -328,7 +328,7 @@ Status LogRecovery::replay_segments() {
       return std::unexpected(goes_on.error());
     }
     const SegmentBounds bounds{.cut_at = next == by_sequence_.end() ? 0 : next->second.header.previous_cut_at,
-                               .log_goes_on = *goes_on};
+                               .has_later_frames = *goes_on};
     liveness_.open_segment(sequence);
     if (segment.header.previous_cut_at != 0) {
       replay_.set_end({.first_live = segment.header.first_live, .uncertain_tail = segment.header.uncertain_tail});
@@ -348,7 +348,7 @@ Status LogRecovery::replay_segments() {
     }
     first_live_ = std::max(first_live_, replay_.end().first_live);
     uncertain_ = replay_.end().uncertain_tail;
-    QUORATE_TRY(judge(sequence, end));
+    QUORATE_TRY(handle_scan_end(sequence, end));
     QUORATE_TRY(make_durable(segment, *bytes, end));
   }
   // If frames were lost, a missing segment is no error: a lost frame may have said that it is not needed.
@@ -371,7 +371,7 @@ Status LogRecovery::make_durable(SegmentFile& segment, ByteView bytes, const Sca
 }
 
 /// Decides what the end of a segment means, by looking at the later segments.
-Status LogRecovery::judge(std::uint64_t sequence, const ScanEnd& end) {
+Status LogRecovery::handle_scan_end(std::uint64_t sequence, const ScanEnd& end) {
   SegmentFile& segment = by_sequence_.at(sequence);
   const std::string path = segments_.path_of(segment.number);
   const auto next = by_sequence_.find(sequence + 1);
@@ -385,7 +385,7 @@ Status LogRecovery::judge(std::uint64_t sequence, const ScanEnd& end) {
       return {};
     case ScanEnd::Kind::cut: return {};
     case ScanEnd::Kind::foreign:
-      if (end.unknown.is_there()) {
+      if (end.unknown.is_present()) {
         return fail(ErrorCode::newer_format, "A newer program wrote the write-ahead log: " + path + ", offset " +
                                                  std::to_string(end.offset) + ": there is " + end.unknown.text() +
                                                  ". Start this node with the newer program.");
@@ -495,4 +495,4 @@ Result<LogTail> recover_log(env::FileSystem& files, env::Entropy& entropy, const
   return LogRecovery(files, directory, options, segments, liveness, index, recovery).run(entropy);
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

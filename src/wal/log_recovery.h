@@ -20,7 +20,7 @@
 #include "wal/log_table.h"
 #include "wal/segment_files.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 /// Where appending continues.
 struct LogTail {
@@ -35,4 +35,4 @@ struct LogTail {
                                           const LogOptions& options, SegmentFiles& segments, Liveness& liveness,
                                           LogTable& index, Recovery& recovery);
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

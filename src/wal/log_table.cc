@@ -7,7 +7,7 @@
 #include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 constexpr std::size_t kEntryOverhead = 16;  // approximate size of an entry in the log without its payload
@@ -421,7 +421,7 @@ RewritePlan LogTable::plan_group(GroupId id, const Group& group, LogIndex from, 
   return plan;
 }
 
-LogTable::Behind LogTable::stands_behind(GroupId id, std::uint64_t serial) const {
+LogTable::Rewritten LogTable::rewritten_since(GroupId id, std::uint64_t serial) const {
   const Group* found = find(id);
   if (found == nullptr) {
     return {};
@@ -462,4 +462,4 @@ std::vector<RecoveredGroup> LogTable::recovered() const {
   return result;
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -23,7 +23,7 @@
 #include "wal/liveness.h"
 #include "wal/log.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 /// One read that loads payloads: a range of one segment, and the entries in it.
 struct FetchPlan {
@@ -93,12 +93,12 @@ class LogTable {
                                                         std::uint64_t max_bytes) const;
 
   /// Says which parts of a group were completely rewritten since frame `serial`, and so depend on no earlier frame.
-  struct Behind {
+  struct Rewritten {
     /// The state was rewritten, and so was the cell with the empty key, where the runtime records losses.
     bool state = false;
     bool log = false;  ///< the log was emptied; appending alone does not replace lost entries
   };
-  [[nodiscard]] Behind stands_behind(GroupId group, std::uint64_t serial) const;
+  [[nodiscard]] Rewritten rewritten_since(GroupId group, std::uint64_t serial) const;
 
   [[nodiscard]] std::vector<RecoveredGroup> recovered() const;
 
@@ -152,4 +152,4 @@ class LogTable {
   std::uint64_t cached_count_ = 0;
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

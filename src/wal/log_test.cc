@@ -10,7 +10,7 @@
 #include "wal/log_format.h"
 #include "wal/log_node_for_test.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 using std::chrono::milliseconds;
@@ -382,17 +382,17 @@ TEST(Log, ALogOfSteadySizeNeedsThreeFiles) {
   LogNode node(options);
   ASSERT_TRUE(node.open().has_value());
   node.append(2, {state_op("idle vote")});
-  std::size_t most_files = 0;
+  std::size_t max_files = 0;
   for (std::uint64_t i = 1; i <= 3000; ++i) {
     node.append(1, {put_op(i, 1, std::string(200, 'x'))});
     if (i % 10 == 0 && i > 100) {
       node.append(1, {discard_op(i - 100, 1, "m")});
     }
     node.settle();
-    most_files = std::max(most_files, node.disk.files.size());
+    max_files = std::max(max_files, node.disk.files.size());
   }
   EXPECT_GT(node.log->stats().recycled_segments, 10U);
-  EXPECT_EQ(most_files, 3U);
+  EXPECT_EQ(max_files, 3U);
   node.kill();
   ASSERT_TRUE(node.open().has_value());
   node.check_recovered();
@@ -407,8 +407,8 @@ TEST(Log, AnIdleGroupWithManyEntriesDoesNotPinTheLog) {
     node.append(2, {put_op(i, 2, std::string(500, static_cast<char>('a' + i % 26)))});
     node.settle();
   }
-  std::uint64_t most_segments = 0;
-  std::uint64_t most_unsynced = 0;
+  std::uint64_t max_segments = 0;
+  std::uint64_t max_unsynced = 0;
   for (std::uint64_t i = 1; i <= 6000; ++i) {
     node.append(1, {put_op(i, 1, std::string(200, 'x'))});
     if (i % 10 == 0) {
@@ -416,13 +416,13 @@ TEST(Log, AnIdleGroupWithManyEntriesDoesNotPinTheLog) {
     }
     node.loop.end_iteration();
     while (node.files->complete_one()) {
-      most_unsynced = std::max<std::uint64_t>(most_unsynced, node.log->unsynced_bytes());
+      max_unsynced = std::max<std::uint64_t>(max_unsynced, node.log->unsynced_bytes());
       node.loop.end_iteration();
     }
-    most_segments = std::max(most_segments, node.log->stats().live_segments);
+    max_segments = std::max(max_segments, node.log->stats().live_segments);
   }
-  EXPECT_LE(most_segments, 24U);
-  EXPECT_LE(most_unsynced, 3000U) << "old entries are moved in small frames";
+  EXPECT_LE(max_segments, 24U);
+  EXPECT_LE(max_unsynced, 3000U) << "old entries are moved in small frames";
   EXPECT_LE(node.log->stats().rewritten_bytes, node.log->stats().bytes_written / 3);
   for (int incarnation = 0; incarnation < 2; ++incarnation) {
     node.kill();
@@ -591,4 +591,4 @@ TEST(Log, DoesNotOpenWithAnUnknownCriticalOperationAndNamesIt) {
 }
 
 }  // namespace
-}  // namespace quorate::storage
+}  // namespace quorate::wal

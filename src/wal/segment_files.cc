@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 constexpr std::string_view kPrefix = "segment-";
@@ -64,12 +64,12 @@ Status SegmentFiles::write_header_blocking(SegmentFile& segment) {
 void SegmentFiles::adopt_spare(SegmentFile segment) {
   // Delete files that a crash left half prepared, the small first segment, and spares above the limit. If the option
   // for the segment size was lowered, delete the large files too.
-  const std::uint64_t most = std::max<std::uint64_t>(
+  const std::uint64_t max = std::max<std::uint64_t>(
       options_.spare_segments + 1,
       std::min<std::uint64_t>(options_.kept_segments, options_.kept_bytes / options_.segment_bytes));
   const bool has_right_size =
       segment.size >= options_.segment_bytes && segment.size <= kLargestSpare * options_.segment_bytes;
-  if (!has_right_size || spares_.size() >= most) {
+  if (!has_right_size || spares_.size() >= max) {
     const std::string path = path_of(segment.number);
     segment.file.reset();
     (void)files_.remove(path);  // if that fails, it is a spare again after the next start
@@ -109,9 +109,9 @@ void SegmentFiles::prepare(std::uint64_t first_live, bool needed) {
 /// segment soon after it begins a new one. Waiting for that saves creating a file and filling it with zeros. A log with
 /// more segments is growing, so it must prepare its next file at once.
 bool SegmentFiles::expects_spare() const {
-  constexpr std::size_t kLeastSegments = 3;
+  constexpr std::size_t kMinSegments = 3;
   const SegmentFile& active = *live_.back();
-  return live_.size() >= kLeastSegments && live_.size() <= options_.rewrite_from_segments &&
+  return live_.size() >= kMinSegments && live_.size() <= options_.rewrite_from_segments &&
          active.end < active.size / 4;
 }
 
@@ -170,4 +170,4 @@ std::size_t SegmentFiles::release_below(std::uint64_t sequence) {
   return released;
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

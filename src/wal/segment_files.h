@@ -23,7 +23,7 @@
 #include "wal/log.h"
 #include "wal/log_format.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 /// One open file of the log.
 struct SegmentFile {
@@ -93,4 +93,4 @@ class SegmentFiles {
   bool prepare_failed_ = false;
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -6,7 +6,7 @@
 #include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 constexpr std::size_t kBlock = 4096;
@@ -60,7 +60,7 @@ bool check_payloads(Frame& frame, ByteView bytes) {
 /// No valid frame begins at `end.offset`; this function decides why. `in_batch` means that frames of the same batch
 /// come before it. Returns 0 if the segment's frames end here. If a later frame proves that these bytes were durable,
 /// they are damaged, and that frame's offset is returned.
-std::uint64_t judge_end(ByteView segment, const SegmentIdentity& identity, bool in_batch, ScanEnd& end) {
+std::uint64_t classify_end(ByteView segment, const SegmentIdentity& identity, bool in_batch, ScanEnd& end) {
   std::uint64_t budget = 16 * segment.size();
   std::uint64_t reach = end.offset;
   bool batch_complete = false;  // false also if the limited search cannot tell
@@ -156,10 +156,10 @@ class Scan {
 
   /// True if these bytes were once written completely, so they are damaged. Otherwise the scan ends, and end_ says how.
   bool is_damage() {
-    if (bounds_.cut_at != 0 || bounds_.log_goes_on) {
+    if (bounds_.cut_at != 0 || bounds_.has_later_frames) {
       return true;
     }
-    proof_ = judge_end(segment_, identity_, batch_start_ != end_.offset, end_);
+    proof_ = classify_end(segment_, identity_, batch_start_ != end_.offset, end_);
     if (QUORATE_INJECTED_BUG(damage_taken_for_torn_tail) && proof_ != 0) {
       end_.kind = ScanEnd::Kind::torn;
       return false;
@@ -189,4 +189,4 @@ bool holds_frames(ByteView segment, const SegmentIdentity& identity) {
   return next_valid_head(segment, identity, kSegmentHeaderBytes, budget) < segment.size();
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "wal/log_format.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 /// Where and why the scan ended.
 struct ScanEnd {
@@ -35,7 +35,7 @@ struct ScanEnd {
 /// Facts about this segment that are known from other segments.
 struct SegmentBounds {
   std::uint64_t cut_at = 0;  ///< not 0: the next segment's header says that recovery has cut this one here
-  bool log_goes_on = false;  ///< later segments contain frames, so an unreadable end of this one is damage
+  bool has_later_frames = false;  ///< later segments contain frames, so an unreadable end of this one is damage
 };
 
 class FrameVisitor {
@@ -54,4 +54,4 @@ class FrameVisitor {
 /// True if the segment contains a valid frame of its own anywhere.
 [[nodiscard]] bool holds_frames(ByteView segment, const SegmentIdentity& identity);
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -7,7 +7,7 @@
 #include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 namespace {
 
 /// A batch takes at most 1/4 of a segment, so that little space is wasted at a segment's end.
@@ -17,7 +17,7 @@ constexpr std::uint64_t kNearlyFull = 16;
 /// The live records of the oldest segment are moved if they fill at most 1/8 of a segment.
 constexpr std::uint64_t kFewRecords = 8;
 /// They are also moved if their size is at most 1/24 of the log's wasted space. So the log wastes at most 24 segments.
-constexpr std::uint64_t kMostWasted = 24;
+constexpr std::uint64_t kMaxWasted = 24;
 /// Records that fill at most 1/256 of a segment, such as the vote of an idle group, are moved one segment earlier.
 constexpr std::uint64_t kVeryFewRecords = 256;
 /// Records are moved in frames of at most 1/4 of a batch, so that other writes do not wait long.
@@ -69,7 +69,7 @@ Status WriteAheadLog::recover(env::FileSystem& files, env::Entropy& entropy, con
 void WriteAheadLog::set_events(LogEvents* events) {
   events_ = events;
   if (failure_.has_value()) {
-    loop_.defer(Callback<>::to<&WriteAheadLog::on_tell_failure>(this));
+    loop_.defer(Callback<>::to<&WriteAheadLog::on_report_failure>(this));
   }
 }
 
@@ -269,10 +269,10 @@ void WriteAheadLog::fail_log(const Error& error) {
   }
   failure_ = error;
   quiet_timer_.cancel();
-  on_tell_failure(0);
+  on_report_failure(0);
 }
 
-void WriteAheadLog::on_tell_failure(std::uint64_t) {
+void WriteAheadLog::on_report_failure(std::uint64_t) {
   if (events_ != nullptr) {
     events_->on_log_failed(*failure_);
   }
@@ -507,7 +507,7 @@ std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   for (auto segment = oldest; segment != segments.end(); ++segment) {
     wasted -= std::min(wasted, segment->live.bytes);
   }
-  const std::uint64_t few = std::max(options_.segment_bytes / kFewRecords, wasted / kMostWasted);
+  const std::uint64_t few = std::max(options_.segment_bytes / kFewRecords, wasted / kMaxWasted);
   return oldest->live.bytes <= few ? std::optional(segments.size() - count) : std::nullopt;
 }
 
@@ -556,4 +556,4 @@ Result<std::unique_ptr<Log>> Log::open(env::FileSystem& files, env::Loop& loop, 
   return log;
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -23,7 +23,7 @@
 #include "wal/log_table.h"
 #include "wal/segment_files.h"
 
-namespace quorate::storage {
+namespace quorate::wal {
 
 class WriteAheadLog final : public Log {
  public:
@@ -47,7 +47,7 @@ class WriteAheadLog final : public Log {
   void end_fetches(GroupId group) override;
   void verify(Callback<Status> done) override;
   void tail_settled() override;
-  void damage_noted() override { pinned_from_ = kNoSegment; }
+  void damage_recorded() override { pinned_from_ = kNoSegment; }
   [[nodiscard]] std::uint64_t added_frames() const override { return liveness_.last_serial(); }
   [[nodiscard]] std::uint64_t durable_frames() const override { return durable_serial_; }
   [[nodiscard]] std::size_t unsynced_bytes() const override { return unsynced_bytes_; }
@@ -86,7 +86,7 @@ class WriteAheadLog final : public Log {
   void on_written(std::uint64_t, Status status);
   void confirm(const LogBatch& batch);
   void fail_log(const Error& error);
-  void on_tell_failure(std::uint64_t);
+  void on_report_failure(std::uint64_t);
   void on_segments_changed(std::uint64_t, Status status);
 
   // Idle marks.
@@ -125,7 +125,7 @@ class WriteAheadLog final : public Log {
   bool uncertain_ = false;
   std::uint64_t first_live_ = 1;            ///< the oldest segment that is needed, as the last durable batch says
   std::uint64_t kept_from_ = 1;             ///< the oldest segment that is needed even if that batch is damaged
-  std::uint64_t pinned_from_ = kNoSegment;  ///< the first damaged segment, until damage_noted()
+  std::uint64_t pinned_from_ = kNoSegment;  ///< the first damaged segment, until damage_recorded()
   std::uint64_t durable_serial_ = 0;
   std::size_t unsynced_bytes_ = 0;
 
@@ -146,4 +146,4 @@ class WriteAheadLog final : public Log {
   bool moving_ = false;                     ///< payloads that must be moved are being read
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::wal

@@ -72,7 +72,7 @@ std::string build_frames(std::string_view input) {
   return bytes;
 }
 
-void answer_held(rpc::testing::TestHandler& handler) {
+void respond_to_held(rpc::testing::TestHandler& handler) {
   while (!handler.held.empty()) {
     rpc::Call* call = handler.held.back();
     handler.held.pop_back();
@@ -103,7 +103,7 @@ void run(ByteView input) {
       now += std::chrono::milliseconds(1);
       const bool goes_on = connection->receive(Buffer::copy_of(part), now);
       if ((mode & 2U) != 0) {
-        answer_held(handler);
+        respond_to_held(handler);
       }
       if (!connection->flush() || !goes_on) {
         break;

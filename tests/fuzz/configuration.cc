@@ -10,7 +10,7 @@
 #include "server/logging/log_outputs.h"
 #include "target.h"
 #include "zookeeper/config/config.h"
-#include "zookeeper/config/java_logins.h"
+#include "zookeeper/config/jaas_config.h"
 #include "zookeeper/config/shell_script.h"
 
 /// No name server is asked for the names that the fuzzer invents.
@@ -24,17 +24,17 @@ void run(ByteView input) {
   const std::string myid = write_file("myid", "1");
   const std::string data_dir = myid.substr(0, myid.rfind('/'));
   ServerOptions options;
-  ZookeeperSettings settings;
-  (void)apply_zookeeper_config(write_file("zoo.cfg", text(input) + "\n\ndataDir=" + data_dir), input,
+  zookeeper::ZookeeperSettings settings;
+  (void)zookeeper::apply_zookeeper_config(write_file("zoo.cfg", text(input) + "\n\ndataDir=" + data_dir), input,
                                {options, settings});
-  (void)parse_java_logins(input, "Server");
-  (void)run_assignments(input, {}, [](const std::string& name) { return std::optional(name); });
+  (void)zookeeper::parse_jaas_config(input, "Server");
+  (void)zookeeper::run_assignments(input, {}, [](const std::string& name) { return std::optional(name); });
   (void)parse_duration(input);
   (void)parse_urls("flag", input);
   (void)parse_initial_cluster(input);
   (void)parse_log_rotation(input);
-  (void)parse_auth_token(input);
-  (void)parse_srv_answer(input);
+  (void)etcd::parse_auth_token(input);
+  (void)etcd::parse_srv_response(input);
 }
 
 Seeds seeds() {

@@ -10,12 +10,12 @@
 #include "etcd/hosting/jwt.h"
 #include "etcd/hosting/otlp_traces.h"
 #include "etcd/service/simple_tokens.h"
-#include "net/tls/certificate_maker.h"
+#include "net/tls/certificate_generator.h"
 #include "net/tls/jks.h"
 #include "target.h"
 #include "testing/fakes/loop.h"
-#include "zookeeper/api/logins/digest_md5.h"
-#include "zookeeper/api/logins/kerberos_names.h"
+#include "zookeeper/api/auth/digest_md5.h"
+#include "zookeeper/api/auth/kerberos_names.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::fuzz::credentials {
@@ -49,22 +49,22 @@ std::string signed_key_store(ByteView content) {
 }
 
 void run(ByteView input) {
-  static const storage::TestLoop clock;
+  static const fakes::TestLoop clock;
   static const auto jwt =
-      server::Jwt::open({.is_jwt = true, .method = "HS256", .private_key = write_file("secret", kSecret)}, clock)
+      etcd::Jwt::open({.is_jwt = true, .method = "HS256", .private_key = write_file("secret", kSecret)}, clock)
           .value();
   (void)jwt->verify(input);
   if (const std::vector<Buffer> parts = split(input); parts.size() == 2) {
     (void)jwt->verify(signed_token(parts[0].view(), parts[1].view()));
   }
-  (void)service::index_of_token(input);
-  (void)server::parse_trace_parent(input);
+  (void)etcd::index_of_token(input);
+  (void)etcd::parse_trace_parent(input);
   (void)tls::read_jks(signed_key_store(input), "");
   (void)zookeeper::KerberosNames{.removes_host = true}.user_of(text(input), "REALM");
   const zookeeper::SaslUsers users{{"alice", "secret"}};
   zookeeper::DigestMd5 login("nonce");
-  (void)login.answer("", users);
-  (void)login.answer(input, users);
+  (void)login.respond("", users);
+  (void)login.respond(input, users);
 }
 
 /// One authority, and one key that cannot be decrypted.
@@ -74,7 +74,7 @@ std::string key_store() {
   unsigned char* end = raw(der);
   i2d_X509(made.certificate.get(), &end);
   const std::string name_and_time = std::string("\0\1a", 3) + std::string(8, '\0');
-  codec::JuteWriter out;  // big-endian, as JKS
+  zookeeper::tree::JuteWriter out;  // big-endian, as JKS
   out.encoded("\xFE\xED\xFE\xED");
   out.int32(/*version=*/1);
   out.int32(/*entries=*/2);

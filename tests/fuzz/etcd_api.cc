@@ -34,16 +34,16 @@ class FakeCall final : public rpc::Call {
   const rpc::Method& method_;
 };
 
-struct BusyPasswords final : etcd::Passwords {
+struct BusyPasswords final : etcd::PasswordHasher {
   bool hash(std::string, Callback<std::string>) override { return false; }
   bool check(std::string, std::string, Callback<bool>) override { return false; }
 };
 
 void run(ByteView input) {
-  service::testing::FakeTime time;
-  service::testing::FakeService service;
+  etcd::testing::FakeTime time;
+  etcd::testing::FakeService service;
   BusyPasswords passwords;
-  storage::TestEntropy entropy(1);
+  fakes::TestEntropy entropy(1);
   etcd::Api api({.cluster = ClusterId(1), .self = NodeId(1), .passwords = &passwords, .entropy = &entropy}, service,
                 time, time);
   const auto rows = api.method_stats();

@@ -8,7 +8,7 @@
 #include "codec/writer.h"
 #include "etcd/files/backup/command.h"
 #include "etcd/files/backup/importer.h"
-#include "etcd/files/backup/log.h"
+#include "etcd/files/backup/etcd_wal.h"
 #include "etcd/files/bbolt/writer.h"
 #include "etcd/store/store_world_for_test.h"
 #include "target.h"
@@ -17,7 +17,7 @@ namespace quorate::fuzz::etcd_files {
 
 enum Mode : unsigned { database, items, log, modes };
 
-class Database final : public bbolt::Source {
+class Database final : public etcd::bbolt::Source {
  public:
   explicit Database(ByteView bytes) : bytes_(bytes) {}
   [[nodiscard]] std::uint64_t size_bytes() const override { return bytes_.size(); }
@@ -30,7 +30,7 @@ class Database final : public bbolt::Source {
   ByteView bytes_;
 };
 
-struct Records final : state::RecordSink {
+struct Records final : group::RecordSink {
   Status put(Buffer key, Buffer value) override {
     batch.put(std::move(key), std::move(value));
     return {};
@@ -41,10 +41,10 @@ struct Records final : state::RecordSink {
 void import_database(ByteView bytes) {
   Database source(bytes);
   Records records;
-  backup::Importer importer({GroupId(3), state::kFirstGeneration}, LogIndex(1), &records);
-  Result<bbolt::Reader> reader = bbolt::Reader::open(source);
+  etcd::backup::Importer importer({GroupId(3), group::kFirstGeneration}, LogIndex(1), &records);
+  Result<etcd::bbolt::Reader> reader = etcd::bbolt::Reader::open(source);
   if (reader && reader->walk(importer) && importer.finish()) {
-    kv::test::World world;
+    etcd::store::test::World world;
     (void)world.records.write(std::move(records.batch));
     world.start();  // a member starts from whatever the import accepts
     world.range({.key = "a", .range_end = "z"});
@@ -57,7 +57,7 @@ std::string database_of(const std::vector<Buffer>& parts) {
   for (std::size_t at = 0; at + 2 < parts.size(); at += 3) {
     buckets[parts[at].view()][parts[at + 1].view()] = parts[at + 2].view();
   }
-  const auto write = [&buckets](bbolt::Writer& writer) {
+  const auto write = [&buckets](etcd::bbolt::Writer& writer) {
     for (const auto& [name, bucket] : buckets) {
       writer.begin_bucket(name);
       for (const auto& [key, value] : bucket) {
@@ -67,8 +67,8 @@ std::string database_of(const std::vector<Buffer>& parts) {
     }
     return writer.finish();
   };
-  bbolt::Writer counter;
-  bbolt::Writer writer(write(counter));
+  etcd::bbolt::Writer counter;
+  etcd::bbolt::Writer writer(write(counter));
   write(writer);
   return writer.take();
 }
@@ -89,13 +89,13 @@ std::string log_of(const std::vector<Buffer>& records) {
 }
 
 void import_log(ByteView file) {
-  backup::EtcdLog etcd_log(0);
+  etcd::backup::EtcdWal etcd_log(0);
   if (!etcd_log.add_file(file, /*is_last=*/true)) {
     return;
   }
   (void)etcd_log.members(file);
-  backup::EtcdCommands commands({}, [](const std::string& password, ByteView /*salt*/) { return password; });
-  for (const backup::EtcdEntry& entry : etcd_log.entries()) {
+  etcd::backup::EtcdCommands commands({}, [](const std::string& password, ByteView /*salt*/) { return password; });
+  for (const etcd::backup::EtcdEntry& entry : etcd_log.entries()) {
     (void)commands.convert(entry);
   }
 }

@@ -11,7 +11,8 @@
 
 namespace quorate::fuzz::etcd_request {
 
-using namespace codec;  // NOLINT(google-build-using-namespace)
+using namespace codec;       // NOLINT(google-build-using-namespace)
+using namespace etcd::wire;  // NOLINT(google-build-using-namespace)
 
 namespace pb = etcdserverpb;
 
@@ -25,7 +26,7 @@ void compare(std::string_view bytes) {
   const bool may_be_deep = bytes.size() >= 2 * kMaxMessageDepth;
   QUORATE_ASSERT(we_accept == they_accept || (they_accept && may_be_deep), "both accept the bytes or both refuse them",
                  we_accept, they_accept);
-  QUORATE_ASSERT(!we_accept || test::same(ours, theirs), "both find the same values", bytes.size());
+  QUORATE_ASSERT(!we_accept || etcd::wire::test::same(ours, theirs), "both find the same values", bytes.size());
 }
 
 void run(ByteView input) {

@@ -9,10 +9,10 @@ namespace quorate::fuzz::gateway_json {
 
 void run(ByteView input) {
   const google::protobuf::Descriptor& type = *etcdserverpb::TxnRequest::descriptor();
-  for (std::optional<gateway::JsonValue> value; (value = gateway::next_json_value(input)) && value->error.empty();) {
+  for (std::optional<etcd::gateway::JsonValue> value; (value = etcd::gateway::next_json_value(input)) && value->error.empty();) {
     std::string error;
-    if (const std::optional<Buffer> message = gateway::message_from_json(type, value->text, error)) {
-      (void)gateway::json_from_message(type, message->view());
+    if (const std::optional<Buffer> message = etcd::gateway::message_from_json(type, value->text, error)) {
+      (void)etcd::gateway::json_from_message(type, message->view());
     }
   }
 }

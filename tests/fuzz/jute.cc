@@ -14,10 +14,10 @@ namespace quorate::fuzz::jute {
 void run(ByteView input) {
   const std::string_view types = input.substr(0, input.size() / 2);
   const std::string_view bytes = input.substr(input.size() / 2);
-  codec::JuteReader in(bytes);
+  zookeeper::tree::JuteReader in(bytes);
   for (const char type : types) {
     const std::size_t before = in.remaining();
-    codec::JuteWriter field;
+    zookeeper::tree::JuteWriter field;
     switch (static_cast<unsigned char>(type) % 4) {
       case 0: field.int32(in.int32()); break;
       case 1: field.int64(in.int64()); break;

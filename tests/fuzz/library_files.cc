@@ -14,11 +14,11 @@ namespace quorate::fuzz::library_files {
 using namespace library;  // NOLINT(google-build-using-namespace)
 
 void read_records(ByteView file) {
-  storage::TestDisk disk;
+  fakes::TestDisk disk;
   disk.files["records.0"].durable = file;
-  storage::TestFiles files(disk);
-  storage::TestLoop loop;
-  storage::TestEntropy entropy(1);
+  fakes::TestFiles files(disk);
+  fakes::TestLoop loop;
+  fakes::TestEntropy entropy(1);
   (void)RecordFile::open(files, loop, loop, entropy);
 }
 
@@ -40,9 +40,9 @@ void run(ByteView input) {
   read_records(records.view());
   read_records(input);
 
-  storage::TestDisk disk;
+  fakes::TestDisk disk;
   disk.files["plain"].durable = input;
-  storage::TestFiles files(disk);
+  fakes::TestFiles files(disk);
   const std::atomic<bool> is_cancelled = false;
   BlockWriter summed(files.open("summed", env::OpenMode::create_new).value(), 64, is_cancelled);
   summed.write(input);

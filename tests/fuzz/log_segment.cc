@@ -13,7 +13,7 @@
 
 namespace quorate::fuzz::log_segment {
 
-using namespace storage;  // NOLINT(google-build-using-namespace)
+using namespace wal;  // NOLINT(google-build-using-namespace)
 
 void run(ByteView input) {
   // The header is valid, so that the fuzzer reaches the frames. A mutation cannot guess a frame's checksum, so it is
@@ -37,13 +37,13 @@ void run(ByteView input) {
     }
     rest.remove_prefix(2 + meta);
   }
-  TestDisk disk;
+  fakes::TestDisk disk;
   disk.files["log/segment-000001"].durable = segment;
-  TestLoop loop;
-  TestEntropy entropy(1);
+  fakes::TestLoop loop;
+  fakes::TestEntropy entropy(1);
   std::uint64_t frames = 0;
   for (int incarnation = 0; incarnation < 2; ++incarnation) {
-    TestFiles files(disk);
+    fakes::TestFiles files(disk);
     Recovery recovery;
     const auto log = Log::open(files, loop, loop, entropy, "log", {.segment_bytes = 64U << 10}, recovery);
     if (!log.has_value()) {

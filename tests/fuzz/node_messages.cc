@@ -10,7 +10,7 @@
 #include "consensus/multipaxos/wire.h"
 #include "consensus/paxos/cell.h"
 #include "consensus/paxos/wire.h"
-#include "consensus/prefix_log/hard_state.h"
+#include "consensus/replicated_log/hard_state.h"
 #include "consensus/raft/wire.h"
 #include "consensus/zab/wire.h"
 #include "etcd/service/lease_messages.h"
@@ -18,14 +18,14 @@
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/saved_index/format.h"
-#include "group/host/member_url_book.h"
+#include "group/host/member_url_table.h"
 #include "group/message.h"
 #include "group/repair/payload_repair_message.h"
 #include "group/snapshot/message.h"
 #include "net/peer/handshake.h"
 #include "net/peer/heartbeat.h"
 #include "net/peer/known_incarnations.h"
-#include "ranges/directory/commands.h"
+#include "ranges/range_table/commands.h"
 #include "ranges/service/messages.h"
 #include "ranges/transactions/messages.h"
 #include "service/members/change.h"
@@ -53,7 +53,7 @@ void decode_platform(ByteView input) {
   QUORATE_ROUND_TRIP(input, peer::decode_heartbeat, peer::encode_heartbeat);
   QUORATE_ROUND_TRIP(input, group::decode_snapshot_message, group::encode_snapshot_message);
   QUORATE_ROUND_TRIP(input, group::decode_payload_repair_message, group::encode_payload_repair_message);
-  QUORATE_ROUND_TRIP(input, group::decode_members_answer, group::encode_members_answer);
+  QUORATE_ROUND_TRIP(input, group::decode_members_reply, group::encode_members_reply);
   QUORATE_ROUND_TRIP(input, service::decode_member_change, service::encode_member_change);
   group::GroupMessage message;
   (void)group::decode_message(Buffer::copy_of(input), message);
@@ -66,18 +66,18 @@ void decode_platform(ByteView input) {
 }
 
 void decode_products(ByteView input) {
-  (void)kv::decode_command(input);
-  (void)kv::read_record(input);
-  (void)kv::decode_meta(input);
-  (void)kv::decode_index_head(input);
-  (void)kv::read_version_record(input);
-  (void)service::read_lease_question(input);
-  QUORATE_ROUND_TRIP(input, znode::decode_connect, znode::encode);
-  QUORATE_ROUND_TRIP(input, znode::decode_write, znode::encode);
-  QUORATE_ROUND_TRIP(input, znode::decode_write_batch, znode::encode);
+  (void)etcd::store::decode_command(input);
+  (void)etcd::store::read_record(input);
+  (void)etcd::store::decode_meta(input);
+  (void)etcd::store::decode_index_head(input);
+  (void)etcd::store::read_version_record(input);
+  (void)etcd::read_lease_query(input);
+  QUORATE_ROUND_TRIP(input, zookeeper::tree::decode_connect, zookeeper::tree::encode);
+  QUORATE_ROUND_TRIP(input, zookeeper::tree::decode_write, zookeeper::tree::encode);
+  QUORATE_ROUND_TRIP(input, zookeeper::tree::decode_write_batch, zookeeper::tree::encode);
   QUORATE_ROUND_TRIP(input, ranges::decode_key_space_message, ranges::encode_key_space_message);
   QUORATE_ROUND_TRIP(input, ranges::decode_transaction_message, ranges::encode_transaction_message);
-  QUORATE_ROUND_TRIP(input, ranges::decode_directory_command, ranges::encode_directory_command);
+  QUORATE_ROUND_TRIP(input, ranges::decode_range_table_command, ranges::encode_range_table_command);
   QUORATE_ROUND_TRIP(input, ranges::decode_transaction_state, ranges::encode_transaction_state);
   QUORATE_ROUND_TRIP(input, ranges::decode_request, ranges::encode_request);
   QUORATE_ROUND_TRIP(input, ranges::decode_reply, ranges::encode_reply);
@@ -92,15 +92,15 @@ void run(ByteView input) {
 Seeds seeds_of_ranges() {
   using namespace ranges;  // NOLINT(google-build-using-namespace)
   const Descriptor range{.id = RangeId(2), .start = "a", .end = "m", .version = 3, .voters = {NodeId(1), NodeId(2)}};
-  const Step step{.range = RangeId(2), .voters = {NodeId(1)}, .why = "why"};
+  const Step step{.range = RangeId(2), .voters = {NodeId(1)}, .reason = "why"};
   const Copy copy{.start = "a", .end = "m", .node = NodeId(1), .range = RangeId(2), .version = 3};
-  return {text(encode_key_space_message(Bulletin{.ranges = {{.range = RangeId(2)}}, .steps = std::vector{step}})),
-          text(encode_key_space_message(DoStep{step})),
-          text(encode_key_space_message(TellCopies{.copies = {copy}})),
-          text(encode_transaction_message(AskTimestamps{.count = 3})),
-          text(encode_transaction_message(TellDeadlock{.cycle = {mvcc::Wait{}}})),
-          text(encode_directory_command(Report{{range}})),
-          text(encode_directory_command(Replace{range, NodeId(1), {{"g", NodeId(2)}}})),
+  return {text(encode_key_space_message(NodeHeartbeat{.ranges = {{.range = RangeId(2)}}, .steps = std::vector{step}})),
+          text(encode_key_space_message(ExecuteStep{step})),
+          text(encode_key_space_message(CopiesResponse{.copies = {copy}})),
+          text(encode_transaction_message(TimestampRequest{.count = 3})),
+          text(encode_transaction_message(DeadlockDetected{.cycle = {mvcc::Wait{}}})),
+          text(encode_range_table_command(ReportDescriptors{{range}})),
+          text(encode_range_table_command(ReplaceRange{range, NodeId(1), {{"g", NodeId(2)}}})),
           text(encode_request({range.id, 3, Split{{Buffer::copy_of("g")}, RangeId(9)}})),
           text(encode_reply({.pairs = {{Buffer::copy_of("k"), Buffer::copy_of("v")}}, .ranges = {range}}))};
 }

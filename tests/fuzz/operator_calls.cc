@@ -18,16 +18,16 @@ void run(ByteView input) {
   QUORATE_ROUND_TRIP(input, decode_node_list, encode_call);
   QUORATE_ROUND_TRIP(input, decode_list_query, encode_call);
   QUORATE_ROUND_TRIP(input, decode_range_list, encode_call);
-  QUORATE_ROUND_TRIP(input, decode_order_call, encode_call);
+  QUORATE_ROUND_TRIP(input, decode_admin_command, encode_call);
   QUORATE_ROUND_TRIP(input, decode_recovery_plan, encode_call);
   QUORATE_ROUND_TRIP(input, decode_load_piece, encode_call);
   QUORATE_ROUND_TRIP(input, decode_pairs, encode_pairs);
-  QUORATE_ROUND_TRIP(input, decode_hold_order, encode_call);
+  QUORATE_ROUND_TRIP(input, decode_service_safe_point_command, encode_call);
   QUORATE_ROUND_TRIP(input, decode_page_query, encode_call);
   QUORATE_ROUND_TRIP(input, decode_transactions_report, encode_call);
   QUORATE_ROUND_TRIP(input, parse_key_text, key_text);
   (void)health::decode_report(input);
-  (void)service::decode_operator_answer(input);
+  (void)service::decode_operator_response(input);
   service::serve_operator_request({}, Buffer::copy_of(input), false, [](const Result<std::string>&) {});
   if (const std::optional<MapQuery> query = decode_map_query(input)) {
     const std::vector<RangeView> views(input.size() % 8, RangeView{.descriptor = &kRange});
@@ -36,18 +36,18 @@ void run(ByteView input) {
 }
 
 Seeds seeds() {
-  const Step step{.range = RangeId(2), .voters = {NodeId(1)}, .why = "why"};
+  const Step step{.range = RangeId(2), .voters = {NodeId(1)}, .reason = "why"};
   const std::vector<Pair> pairs{{Buffer::copy_of("key"), Buffer::copy_of("value"), 5}};
   return {encode_call(NodeList{.nodes = {NodeTotals{}}, .replicas = 3, .ranges = 2}),
           encode_call(ListQuery{.from = "a", .limit = 10}),
           encode_call(RangeList{.ranges = {{.descriptor = kRange, .step = step}}, .next = "m"}),
           encode_call(MapQuery{.first = 1, .count = 2, .columns = 3}),
-          encode_call(Order(SplitOrder{{"a", "b"}})),
-          encode_call(Order(StepOrder{step})),
-          encode_call(Order(RecoverOrder{RangeId(2), {NodeId(1)}})),
+          encode_call(AdminCommand(SplitCommand{{"a", "b"}})),
+          encode_call(AdminCommand(StepCommand{step})),
+          encode_call(AdminCommand(RecoverCommand{RangeId(2), {NodeId(1)}})),
           encode_call(RecoveryPlan{RangeId(2), {{.start = "a", .node = NodeId(1)}}}),
           encode_call(LoadPiece{.upload = 1, .bytes = encode_pairs(pairs)}),
-          encode_call(TransactionsReport{.why = "why", .holds = {Hold{}}, .old_locks = {OldLock{}}}),
+          encode_call(TransactionsReport{.reason = "why", .service_safe_points = {ServiceSafePoint{}}, .old_locks = {OldLock{}}}),
           health::encode_report({}),
           service::encode_operator_request("ranges/list", "request"),
           "a\\x00b"};

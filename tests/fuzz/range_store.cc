@@ -25,7 +25,7 @@ void run(ByteView input) {
   for (const Buffer& part : split(input.substr(1))) {
     const std::optional<Request> request = decode_request(part);
     if (request && is_of_a_client(*request) && validate(*request)) {
-      (void)(request->is_read() ? world.read(range, request->operation) : world.execute(range, request->operation));
+      (void)(request->is_read() ? world.read(range, request->operation) : world.apply(range, request->operation));
     }
   }
   world.collect(range);
@@ -42,16 +42,16 @@ Seeds seeds() {
                                                  .ttl_ms = 100,
                                                  .min_commit_ts = 11});
   const std::string commit = of(mvcc::Commit{{a, b}, 10, 20});
-  const std::string lock = of(mvcc::LockKeys{
+  const std::string lock = of(mvcc::PessimisticLock{
       .keys = {{a}}, .primary = a, .start_ts = 30, .for_update_ts = 31, .ttl_ms = 100, .returns_values = true});
   const std::string scan = of(mvcc::Scan{.snapshot = {40, {9}, {10}}, .limit = 5});
   return {tagged(0, join({of(Put{{{a, b, 5}, {b, a}}}), of(Get{{a, b}}), of(Scan{a, b, 5}), of(Checksum{a, b}),
                           of(CompareAndSwap{{a, a}, b}), of(Erase{{a}}), of(EraseRange{a, b})})),
           tagged(1, join({prewrite, scan, commit, of(mvcc::Get{{a}, {40}}), of(mvcc::EraseRange{a, b}), scan})),
-          tagged(1, join({prewrite, of(mvcc::CheckStatus{a, 10, 15, 16}), of(mvcc::Heartbeat{a, 10, 200}),
-                          of(mvcc::ScanLocks{.max_ts = 50}), of(mvcc::Resolve{{a, b}, {{10, 20}}}), scan})),
+          tagged(1, join({prewrite, of(mvcc::CheckTxnStatus{a, 10, 15, 16}), of(mvcc::TxnHeartbeat{a, 10, 200}),
+                          of(mvcc::ScanLocks{.max_ts = 50}), of(mvcc::ResolveLock{{a, b}, {{10, 20}}}), scan})),
           tagged(1, join({prewrite, of(mvcc::Cleanup{a, 10}), of(mvcc::Rollback{{b}, 10}), commit, lock,
-                          of(mvcc::Unlock{{a}, 30, 31}), of(mvcc::RaiseLimits{25, 20}), scan}))};
+                          of(mvcc::PessimisticRollback{{a}, 30, 31}), of(mvcc::RaiseSafePoints{25, 20}), scan}))};
 }
 
 const Target kTarget("range_store", seeds, run);

@@ -34,27 +34,27 @@ std::shared_ptr<const ranges::mvcc::Reply> reply_with(unsigned bits) {
 }
 
 void run(ByteView input) {
-  tikv::testing::FakeNode node(tag_of(input) < 128 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional);
+  ranges::tikv::testing::FakeNode node(tag_of(input) < 128 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional);
   node.ranges.add(2, "g", "k");  // leaves a gap, as after a split
   const auto& methods = node.api.methods();
   const rpc::Method& method =
       std::next(methods.begin(), static_cast<std::ptrdiff_t>(tag_of(input) % 128U % methods.size()))->second;
 
-  tikv::testing::FakeCall call(method);
+  ranges::tikv::testing::FakeCall call(method);
   node.api.on_call(call);
   std::string_view rest = input.substr(1);
   for (bool is_first = true; !call.code && !call.is_paused && rest.size() >= 2 && (is_first || method.client_streams);
        is_first = false) {
-    const unsigned verdict = static_cast<unsigned char>(rest[0]) % 16U;
+    const unsigned code = static_cast<unsigned char>(rest[0]) % 16U;
     const unsigned content = static_cast<unsigned char>(rest[0]) / 16U;
     const std::size_t length = std::min<std::size_t>(static_cast<unsigned char>(rest[1]), rest.size() - 2);
     node.api.on_message(call, Buffer::copy_of(rest.substr(2, length)));
     rest.remove_prefix(2 + length);
-    if (verdict <= static_cast<unsigned>(ranges::Verdict::unknown) && !node.ranges.asked.empty()) {
+    if (code <= static_cast<unsigned>(ranges::ReplyCode::unknown) && !node.ranges.requested.empty()) {
       node.ranges.reply(
-          {.verdict = static_cast<ranges::Verdict>(verdict), .pairs = {{}}, .of_transaction = reply_with(content)});
+          {.code = static_cast<ranges::ReplyCode>(code), .pairs = {{}}, .txn_reply = reply_with(content)});
     }
-    if (verdict % 2 == 0 && !node.ranges.numbers.empty()) {
+    if (code % 2 == 0 && !node.ranges.numbers.empty()) {
       node.ranges.give(content == 0 ? fail(ErrorCode::busy, "no leader") : Result<ranges::mvcc::Timestamp>(1ULL << 58));
     }
     node.loop.pass(std::chrono::milliseconds(10));
@@ -63,7 +63,7 @@ void run(ByteView input) {
     node.api.on_call_gone(call);
   }
   node.loop.pass(std::chrono::seconds(2));
-  QUORATE_ASSERT(node.ranges.asked.empty() && node.ranges.splits.empty() && node.ranges.numbers.empty(),
+  QUORATE_ASSERT(node.ranges.requested.empty() && node.ranges.splits.empty() && node.ranges.numbers.empty(),
                  "a call's requests go with it");
   QUORATE_ASSERT(node.api.commands().pending() == 0, "no command is left");
   for (const std::string& message : call.messages) {

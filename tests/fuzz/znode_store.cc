@@ -8,18 +8,18 @@
 
 namespace quorate::fuzz::znode_store {
 
-using znode::Operation;
+using zookeeper::tree::Operation;
 
 void run(ByteView input) {
-  znode::test::World world;
+  zookeeper::tree::test::World world;
   world.work_units = 1 + input.size() % 16;
-  znode::test::Client client = world.connect();
+  zookeeper::tree::test::Client client = world.connect();
   for (const Buffer& part : split(input)) {
     const auto tag = static_cast<std::int32_t>(tag_of(part.view()));
     const std::int32_t number = tag < 128 ? tag : tag - 128 + 500;
     const ByteView body = part.view().substr(1);
-    if (znode::is_read(number)) {
-      (void)execute_read(world.store->tree(), static_cast<Operation>(number), body, znode::Caller(client.identities),
+    if (zookeeper::tree::is_read(number)) {
+      (void)execute_read(world.store->tree(), static_cast<Operation>(number), body, zookeeper::tree::Caller(client.identities),
                          client.session);
     } else {
       world.write(client, static_cast<Operation>(number), body, /*decided=*/3);  // with TTL nodes and quotas
@@ -33,7 +33,7 @@ void run(ByteView input) {
 }
 
 Seeds seeds() {
-  using namespace znode::test;  // NOLINT(google-build-using-namespace)
+  using namespace zookeeper::tree::test;  // NOLINT(google-build-using-namespace)
   const auto of = [](Operation operation, const std::string& body) {
     return tagged(static_cast<unsigned>(operation), body);
   };
@@ -42,8 +42,8 @@ Seeds seeds() {
                                         {Operation::erase, erase_body("/a/m")}});
   const std::string parent = of(Operation::create, create_body({"/a"}));
   return {join({parent, of(Operation::set_data, set_data_body("/a", "data")), of(Operation::multi, multi),
-                of(Operation::create, create_body({"/a/e", "", znode::CreateMode::ephemeral_sequential})),
-                of(Operation::get_children, read_body("/a")), of(Operation::set_acl, set_access_body("/a", kOpen))}),
+                of(Operation::create, create_body({"/a/e", "", zookeeper::tree::CreateMode::ephemeral_sequential})),
+                of(Operation::get_children, read_body("/a")), of(Operation::set_acl, set_acl_body("/a", kOpen))}),
           join({parent, of(Operation::create, create_body({"/zookeeper/quota/a"})),
                 of(Operation::create, create_body({"/zookeeper/quota/a/zookeeper_limits", "count=1,bytes=9"})),
                 of(Operation::create, create_body({"/zookeeper/quota/a/zookeeper_stats"})),

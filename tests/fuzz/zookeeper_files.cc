@@ -11,7 +11,7 @@
 
 namespace quorate::fuzz::zookeeper_files {
 
-using namespace zookeeper_data;  // NOLINT(google-build-using-namespace)
+using namespace zookeeper::files;  // NOLINT(google-build-using-namespace)
 
 constexpr std::size_t kSnapshotHeaderBytes = 16;
 
@@ -25,7 +25,7 @@ void read_whole_files(ByteView input) {
 
 /// A server starts from whatever the import accepts.
 void start_from(const ServerState& state) {
-  znode::test::World world;
+  zookeeper::tree::test::World world;
   env::RecordBatch batch;
   const Status written =
       write_records(state, {GroupId(1), world.generation}, LogIndex(1), [&](Buffer key, Buffer value) {
@@ -46,8 +46,8 @@ void run(ByteView input) {
     return;
   }
   for (const Buffer& part : std::span(parts).subspan(1)) {
-    const std::optional<znode::Transaction> transaction = znode::decode_transaction(part.view());
-    std::optional<znode::LoggedDigest> digest;
+    const std::optional<zookeeper::tree::Transaction> transaction = zookeeper::tree::decode_transaction(part.view());
+    std::optional<zookeeper::tree::LoggedDigest> digest;
     if (!transaction || !state.apply(*transaction, digest)) {
       return;
     }
@@ -58,8 +58,8 @@ void run(ByteView input) {
   }
 }
 
-std::string transaction_of(std::int64_t zxid, znode::Operation operation, const std::string& body) {
-  codec::JuteWriter out;
+std::string transaction_of(std::int64_t zxid, zookeeper::tree::Operation operation, const std::string& body) {
+  zookeeper::tree::JuteWriter out;
   out.int64(/*session=*/1);
   out.int32(7);
   out.int64(zxid);
@@ -70,17 +70,17 @@ std::string transaction_of(std::int64_t zxid, znode::Operation operation, const 
 }
 
 std::string creation(std::int64_t zxid, std::string_view path, bool is_ephemeral) {
-  codec::JuteWriter out;
+  zookeeper::tree::JuteWriter out;
   out.string(path);
   out.buffer("data");
-  out.encoded(encode_access(znode::test::kOpen));
+  out.encoded(encode_acl(zookeeper::tree::test::kOpen));
   out.boolean(is_ephemeral);
   out.int32(1);
-  return transaction_of(zxid, znode::Operation::create, out.take());
+  return transaction_of(zxid, zookeeper::tree::Operation::create, out.take());
 }
 
 std::string log_of(const std::string& transaction) {
-  codec::JuteWriter out;
+  zookeeper::tree::JuteWriter out;
   out.encoded("ZKLG");
   out.int32(/*version=*/2);
   out.int64(0);
@@ -92,8 +92,8 @@ std::string log_of(const std::string& transaction) {
 
 Seeds seeds() {
   ServerState state;
-  std::optional<znode::LoggedDigest> digest;
-  (void)state.apply(*znode::decode_transaction(creation(1, "/a", false)), digest);
+  std::optional<zookeeper::tree::LoggedDigest> digest;
+  (void)state.apply(*zookeeper::tree::decode_transaction(creation(1, "/a", false)), digest);
   std::string file;
   (void)write_snapshot_file({state.tree, {{1, 4000}}, state.zxid}, [&file](ByteView bytes) {
     file += bytes;
@@ -101,10 +101,10 @@ Seeds seeds() {
   });
   return {file, log_of(creation(1, "/a", false)),
           join({file.substr(kSnapshotHeaderBytes), creation(2, "/a/b", true),
-                transaction_of(3, znode::Operation::set_data, znode::test::set_data_body("/a", "new", 1)),
-                transaction_of(INT64_MIN, znode::Operation::set_data, znode::test::set_data_body("/a", "new", 2)),
-                transaction_of(4, znode::Operation::erase, znode::test::erase_body("/a/b")),
-                transaction_of(5, znode::Operation::close_session, "")})};
+                transaction_of(3, zookeeper::tree::Operation::set_data, zookeeper::tree::test::set_data_body("/a", "new", 1)),
+                transaction_of(INT64_MIN, zookeeper::tree::Operation::set_data, zookeeper::tree::test::set_data_body("/a", "new", 2)),
+                transaction_of(4, zookeeper::tree::Operation::erase, zookeeper::tree::test::erase_body("/a/b")),
+                transaction_of(5, zookeeper::tree::Operation::close_session, "")})};
 }
 
 const Target kTarget("zookeeper_files", seeds, run);

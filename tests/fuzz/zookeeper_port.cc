@@ -26,8 +26,8 @@ void run(ByteView input) {
 
   zookeeper::testing::FakeClock clock;
   zookeeper::testing::FakeService service;
-  zookeeper::testing::FakeFacts facts;
-  zookeeper::FrontEnd front_end(service, facts, clock,
+  zookeeper::testing::FakeServerInfo info;
+  zookeeper::FrontEnd front_end(service, info, clock,
                                 {.max_frame_bytes = 5000, .max_held_bytes = 100'000, .max_unsent_bytes = 20'000});
   const auto open_session = [&service] {
     service.sessions.back()->client->on_connected({.id = 1, .timeout_ms = 4000, .password = std::string(16, 'p')});
@@ -38,7 +38,7 @@ void run(ByteView input) {
     if ((mode & 1U) != 0) {
       client.send_frame(FakeClient::connect_request());
       open_session();
-      service.sessions.back()->room = 10;
+      service.sessions.back()->max_pending = 10;
     }
     std::string bytes;
     while ((mode & 8U) != 0 && !rest.empty()) {
@@ -52,7 +52,7 @@ void run(ByteView input) {
       if ((mode & 2U) != 0 && !service.sessions.empty()) {
         auto& session = *service.sessions.back();
         while (!session.requests.empty() && session.client != nullptr) {
-          session.answer("answer");
+          session.respond("answer");
         }
       }
       client.flush();
@@ -72,7 +72,7 @@ void run(ByteView input) {
 Seeds seeds() {
   const auto whole = [](unsigned mode, ByteView bytes) { return tagged(mode, tagged(0, bytes)); };
   const auto request = [](std::int32_t operation) {
-    codec::JuteWriter out;
+    zookeeper::tree::JuteWriter out;
     out.int32(/*xid=*/1);
     out.int32(operation);
     out.int32(0);

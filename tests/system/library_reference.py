@@ -4,7 +4,9 @@ import pathlib
 import re
 
 INCLUDE = pathlib.Path(__file__).resolve().parents[2] / "include" / "quorate"
-ORDER = ["machine.h", "node.h", "options.h", "group.h", "pending.h", "result.h", "status.h", "simulate.h"]
+ORDER = ["state_machine.h", "node.h", "options.h", "group.h", "pending.h", "result.h", "status.h", "simulate.h"]
+#: Former names of headers. Each only includes the new one.
+ALIASES = ["machine.h"]
 #: These need no comment: constructors for the library, moves, overloads for constants, and the protocol of co_await.
 SELF_EVIDENT = re.compile(r"detail::|operator(=|\*|->)|&&( other)?\) noexcept|const&$|await_(suspend|resume)")
 
@@ -53,5 +55,5 @@ def header(name):
 
 
 def parts():
-    assert sorted(ORDER) == sorted(path.name for path in INCLUDE.iterdir())
+    assert sorted(ORDER + ALIASES) == sorted(path.name for path in INCLUDE.iterdir())
     return [part for name in ORDER for part in header(name)]

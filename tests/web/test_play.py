@@ -181,7 +181,7 @@ def test_every_decision_of_a_protocol_has_a_sentence(page):
     sentences = page.tab.evaluate("import('./words/why.js').then((why) => why.SENTENCES)")
     assert sentences
     for protocol, known in sentences.items():
-        folders = [protocol, "prefix_log"] if protocol in ("raft", "zab") else [protocol]
+        folders = [protocol, "replicated_log"] if protocol in ("raft", "zab") else [protocol]
         headers = "".join((ROOT / f"src/consensus/{one}/trace_points.h").read_text() for one in folders)
         assert set(re.findall(r"^ +([a-z0-9_]+)[,)]? *(?:///<.*)?$", headers, re.M)) == set(known)
 

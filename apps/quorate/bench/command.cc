@@ -27,7 +27,7 @@ namespace quorate {
 namespace {
 
 constexpr int kTimeoutMs = 5000;
-constexpr int kReadyLooks = 3000;
+constexpr int kReadyPolls = 3000;
 constexpr auto kPause = std::chrono::milliseconds(10);
 
 struct BenchOptions {
@@ -77,8 +77,8 @@ class OwnCluster {
     for (const dev::NodePlan& node : cluster_->nodes()) {
       int looks = 0;
       while (!cluster_->is_ready(node, 100)) {
-        if (++looks > kReadyLooks || cluster_->running_pid(node) == 0) {
-          return fail(ErrorCode::io, node.name + " did not become ready: " + cluster_->last_words(node));
+        if (++looks > kReadyPolls || cluster_->running_pid(node) == 0) {
+          return fail(ErrorCode::io, node.name + " did not become ready: " + cluster_->last_output(node));
         }
         std::this_thread::sleep_for(kPause);
       }
@@ -98,16 +98,16 @@ class OwnCluster {
   std::optional<dev::Cluster> cluster_;
 };
 
-Result<std::vector<StageFigures>> read_stages(const std::vector<client::Endpoint>& endpoints) {
-  std::vector<StageFigures> all;
+Result<std::vector<StageStats>> read_stages(const std::vector<client::Endpoint>& endpoints) {
+  std::vector<StageStats> all;
   for (const client::Endpoint& endpoint : endpoints) {
-    const std::optional<HttpAnswer> answer = http_get(endpoint, "/metrics", kTimeoutMs);
-    if (!answer || answer->status != 200) {
+    const std::optional<HttpResult> response = http_get(endpoint, "/metrics", kTimeoutMs);
+    if (!response || response->status != 200) {
       const Result<client::Socket> socket = client::connect_to(endpoint, kTimeoutMs);
       return fail(ErrorCode::io,
                   socket ? endpoint.text() + " does not answer /metrics as a Quorate node does" : socket.error().text);
     }
-    all.push_back(StageFigures::parse(answer->body));
+    all.push_back(StageStats::parse(response->body));
   }
   return all;
 }
@@ -140,9 +140,9 @@ Result<std::vector<Duration>> put_all(client::RpcClient& client, std::uint64_t c
 }
 
 Status measure(const BenchOptions& options, const std::vector<client::Endpoint>& endpoints) {
-  const Result<std::vector<StageFigures>> roles = read_stages(endpoints);
+  const Result<std::vector<StageStats>> roles = read_stages(endpoints);
   QUORATE_TRY(roles);
-  const auto leads = std::ranges::find_if(*roles, &StageFigures::is_leader);
+  const auto leads = std::ranges::find_if(*roles, &StageStats::is_leader);
   if (leads == roles->end()) {
     return fail(ErrorCode::io, "none of the endpoints is the leader: name all members");
   }
@@ -152,9 +152,9 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
   client::RpcClient client(std::move(*socket), endpoints[leader]);
   std::mt19937_64 random(1);
   QUORATE_TRY(put_all(client, options.warm_up, options.value_bytes, random));
-  const Result<std::vector<StageFigures>> before = read_stages(endpoints);
+  const Result<std::vector<StageStats>> before = read_stages(endpoints);
   const Result<std::vector<Duration>> took = put_all(client, options.total, options.value_bytes, random);
-  const Result<std::vector<StageFigures>> after = read_stages(endpoints);
+  const Result<std::vector<StageStats>> after = read_stages(endpoints);
   if (!before || !took || !after) {
     return std::unexpected(!before ? before.error() : !took ? took.error() : after.error());
   }
@@ -167,10 +167,10 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
   return {};
 }
 
-int carry_out(const BenchOptions& options) {
-  if (const std::string objection = protocols::objection_to(options.consensus);
-      !options.consensus.empty() && !objection.empty()) {
-    std::cerr << "quorate bench: --consensus " << options.consensus << ": " << objection << '\n';
+int run_benchmark(const BenchOptions& options) {
+  if (const std::string problem = protocols::validate_name(options.consensus);
+      !options.consensus.empty() && !problem.empty()) {
+    std::cerr << "quorate bench: --consensus " << options.consensus << ": " << problem << '\n';
     return 2;
   }
   std::vector<client::Endpoint> endpoints;
@@ -198,7 +198,7 @@ int carry_out(const BenchOptions& options) {
 
 }  // namespace
 
-int bench_command(std::span<const std::string> words) {
+int bench_command(std::span<const std::string> args) {
   BenchOptions options;
   CLI::App app("how long one client's requests take, and in which stage", "quorate bench");
   app.require_subcommand(1);
@@ -211,10 +211,10 @@ int bench_command(std::span<const std::string> words) {
       ->type_name(join(protocols::ordered(), "|", &consensus::Protocol::name));
   put.add_option("--total", options.total, "puts that are measured")->check(CLI::Range(1, 100'000'000));
   put.add_option("--value-bytes", options.value_bytes, "bytes of a value")->check(CLI::Range(0, 1'000'000));
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
-  return carry_out(options);
+  return run_benchmark(options);
 }
 
 }  // namespace quorate

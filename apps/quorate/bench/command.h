@@ -6,6 +6,6 @@
 
 namespace quorate {
 
-[[nodiscard]] int bench_command(std::span<const std::string> words);
+[[nodiscard]] int bench_command(std::span<const std::string> args);
 
 }  // namespace quorate

@@ -9,14 +9,14 @@
 namespace quorate {
 namespace {
 
-StageFigures::Sum sum_of(std::string_view metrics, std::string_view stage) {
+StageStats::Sum sum_of(std::string_view metrics, std::string_view stage) {
   const std::string label = "{stage=\"" + std::string(stage) + "\"}";
   return {value_of_metric(metrics, "quorate_put_stage_seconds_count" + label).value_or(0),
           value_of_metric(metrics, "quorate_put_stage_seconds_sum" + label).value_or(0)};
 }
 
 /// The mean in microseconds of the times that were counted between `before` and `after`.
-double mean_us(const StageFigures::Sum& before, const StageFigures::Sum& after) {
+double mean_us(const StageStats::Sum& before, const StageStats::Sum& after) {
   const double count = after.count - before.count;
   return count == 0 ? 0 : 1e6 * (after.seconds - before.seconds) / count;
 }
@@ -34,12 +34,12 @@ std::string line(const char* name, double us, const char* where) {
 
 }  // namespace
 
-StageFigures StageFigures::parse(std::string_view metrics) {
+StageStats StageStats::parse(std::string_view metrics) {
   return {.is_leader = value_of_metric(metrics, "etcd_server_is_leader") == 1,
           .receive = sum_of(metrics, "receive"),
           .sync = sum_of(metrics, "sync"),
           .replication = sum_of(metrics, "replication"),
-          .execution = sum_of(metrics, "execution")};
+          .apply = sum_of(metrics, "execution")};
 }
 
 std::string latency_line(std::vector<Duration> took) {
@@ -54,7 +54,7 @@ std::string latency_line(std::vector<Duration> took) {
   return text.data();
 }
 
-std::string stage_table(const std::vector<StageFigures>& before, const std::vector<StageFigures>& after,
+std::string stage_table(const std::vector<StageStats>& before, const std::vector<StageStats>& after,
                         std::size_t leader, const std::vector<Duration>& took) {
   double followers_sync = 0;
   std::size_t followers = 0;
@@ -72,7 +72,7 @@ std::string stage_table(const std::vector<StageFigures>& before, const std::vect
   // A commit waits only for the faster follower. So the mean sync time of all followers can exceed the replication
   // time.
   followers_sync = std::min(followers_sync, replication);
-  const double execution = mean_us(before[leader].execution, after[leader].execution);
+  const double apply = mean_us(before[leader].apply, after[leader].apply);
   const double travel = replication - followers_sync;
   std::string text = "stages of a put, microseconds on average:\n";
   text += line("receive", receive, "leader: from the parsed request until it is appended to the log");
@@ -84,8 +84,8 @@ std::string stage_table(const std::vector<StageFigures>& before, const std::vect
   } else {
     text += line("commit", std::max(0.0, replication - sync), "after the sync");
   }
-  text += line("execution", execution, "leader: execution in the state machine");
-  text += line("client", std::max(0.0, total - receive - replication - execution),
+  text += line("execution", apply, "leader: execution in the state machine");
+  text += line("client", std::max(0.0, total - receive - replication - apply),
                "the rest: the client's own work, the network to it, gRPC");
   return text + line("all", total, "receive + send + follower's sync + response + execution + client");
 }

@@ -12,21 +12,21 @@
 namespace quorate {
 
 /// The times that a node's /metrics reports for the stages of a put.
-struct StageFigures {
+struct StageStats {
   struct Sum {
     double count = 0;
     double seconds = 0;
   };
   bool is_leader = false;
-  Sum receive, sync, replication, execution;
+  Sum receive, sync, replication, apply;
 
-  [[nodiscard]] static StageFigures parse(std::string_view metrics);
+  [[nodiscard]] static StageStats parse(std::string_view metrics);
 };
 
 [[nodiscard]] std::string latency_line(std::vector<Duration> took);
 
 /// One line for each stage, in microseconds per put. `leader` is the node that got the puts.
-[[nodiscard]] std::string stage_table(const std::vector<StageFigures>& before, const std::vector<StageFigures>& after,
+[[nodiscard]] std::string stage_table(const std::vector<StageStats>& before, const std::vector<StageStats>& after,
                                       std::size_t leader, const std::vector<Duration>& took);
 
 }  // namespace quorate

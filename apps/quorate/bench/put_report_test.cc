@@ -5,15 +5,15 @@
 namespace quorate {
 namespace {
 
-StageFigures figures(double receive, double sync, double replication, double execution) {
-  return {.receive = {1, receive}, .sync = {1, sync}, .replication = {1, replication}, .execution = {1, execution}};
+StageStats stats(double receive, double sync, double replication, double apply) {
+  return {.receive = {1, receive}, .sync = {1, sync}, .replication = {1, replication}, .apply = {1, apply}};
 }
 
 TEST(PutReportTest, StagesAddUpAlsoIfOneFollowerIsMuchSlowerThanTheOther) {
-  const std::vector<StageFigures> before(3);
+  const std::vector<StageStats> before(3);
   // Seconds. The commit took 500 us: it waited for the follower with 300 us only.
-  const std::vector<StageFigures> after = {figures(10e-6, 400e-6, 500e-6, 20e-6), figures(0, 300e-6, 0, 0),
-                                           figures(0, 900e-6, 0, 0)};
+  const std::vector<StageStats> after = {stats(10e-6, 400e-6, 500e-6, 20e-6), stats(0, 300e-6, 0, 0),
+                                           stats(0, 900e-6, 0, 0)};
   EXPECT_EQ(stage_table(before, after, 0, {std::chrono::microseconds(600)}),
             "stages of a put, microseconds on average:\n"
             "  receive               10   leader: from the parsed request until it is appended to the log\n"

@@ -15,43 +15,43 @@ namespace {
 
 constexpr std::string_view kDescribe = "/quorate.v1.Membership/Describe";
 constexpr int kChangeTimeoutMs = 10'000;
-constexpr auto kFreshAnswer = std::chrono::seconds(1);
+constexpr auto kMaxResponseAge = std::chrono::seconds(1);
 
 Result<MembershipView> describe(const std::string& endpoint, const client::Security& security, int timeout_ms,
                                 const std::string& request) {
-  const Result<std::string> answer = client::call_node(endpoint, kDescribe, request, timeout_ms, security);
-  QUORATE_TRY(answer);
-  std::optional<MembershipView> view = read_membership_view(*answer);
+  const Result<std::string> response = client::call_node(endpoint, kDescribe, request, timeout_ms, security);
+  QUORATE_TRY(response);
+  std::optional<MembershipView> view = read_membership_view(*response);
   if (!view) {
     return fail(ErrorCode::invalid, endpoint + " does not answer as a Quorate node");
   }
   return std::move(*view);
 }
 
-std::vector<NodeAnswer> ask_at_once(const std::vector<std::string>& endpoints, const client::Security& security,
+std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endpoints, const client::Security& security,
                                     int timeout_ms, const std::string& request) {
   std::vector<std::future<Result<MembershipView>>> waiting;
   for (const std::string& endpoint : endpoints) {
     waiting.push_back(std::async(std::launch::async, describe, endpoint, security, timeout_ms, request));
   }
-  std::vector<NodeAnswer> answers;
+  std::vector<NodeResponse> responses;
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
-    answers.push_back({endpoints[i], waiting[i].get()});
+    responses.push_back({endpoints[i], waiting[i].get()});
   }
-  return answers;
+  return responses;
 }
 
 /// Endpoints of members that have not answered yet.
-std::vector<std::string> unasked_endpoints(const std::vector<NodeAnswer>& answers) {
+std::vector<std::string> remaining_endpoints(const std::vector<NodeResponse>& responses) {
   std::vector<std::string> endpoints;
-  const MembershipView* view = best_view(answers);
+  const MembershipView* view = best_view(responses);
   for (const v1::MemberDescription& member : view == nullptr ? std::vector<v1::MemberDescription>() : view->members) {
-    const auto knows = [&](const NodeAnswer& answer) { return answer.view && answer.view->node.id() == member.id(); };
-    if (std::ranges::any_of(answers, knows) || member.client_urls().empty()) {
+    const auto knows = [&](const NodeResponse& response) { return response.view && response.view->node.id() == member.id(); };
+    if (std::ranges::any_of(responses, knows) || member.client_urls().empty()) {
       continue;
     }
     const std::string endpoint = endpoint_of_url(member.client_urls(0));
-    if (std::ranges::find(answers, endpoint, &NodeAnswer::endpoint) == answers.end()) {
+    if (std::ranges::find(responses, endpoint, &NodeResponse::endpoint) == responses.end()) {
       endpoints.push_back(endpoint);
     }
   }
@@ -68,16 +68,16 @@ std::string endpoint_of_url(const std::string& url) {
   return (url.starts_with("unix") ? url.substr(0, scheme + 1) : "") + url.substr(scheme + 3);
 }
 
-const MembershipView* best_view(const std::vector<NodeAnswer>& answers) {
+const MembershipView* best_view(const std::vector<NodeResponse>& responses) {
   const auto rank = [](const MembershipView& view) {
     const auto linked = std::ranges::count(view.members, false, &v1::MemberDescription::unreachable);
     return std::tuple(!view.members.empty(), view.told_by_leader, view.node.term(), view.leader != 0, view.commit,
                       linked);
   };
   const MembershipView* best = nullptr;
-  for (const NodeAnswer& answer : answers) {
-    if (answer.view && (best == nullptr || rank(*answer.view) > rank(*best))) {
-      best = &*answer.view;
+  for (const NodeResponse& response : responses) {
+    if (response.view && (best == nullptr || rank(*response.view) > rank(*best))) {
+      best = &*response.view;
     }
   }
   return best;
@@ -91,74 +91,74 @@ ClusterClient::ClusterClient(std::string_view endpoints, client::Security securi
   }
 }
 
-std::vector<NodeAnswer> ClusterClient::ask_all(const v1::DescribeRequest& wanted) {
+std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wanted) {
   const std::string request = wanted.SerializeAsString();
   const auto began = std::chrono::steady_clock::now();
-  std::vector<NodeAnswer> answers = ask_at_once(endpoints_, security_, timeout_ms_, request);
+  std::vector<NodeResponse> responses = query_in_parallel(endpoints_, security_, timeout_ms_, request);
   // After a timeout the node may be frozen, and the probes would only time out too.
-  if (best_view(answers) == nullptr &&
+  if (best_view(responses) == nullptr &&
       std::chrono::steady_clock::now() - began < std::chrono::milliseconds(timeout_ms_)) {
-    for (NodeAnswer& answer : answers) {
-      answer.view = std::unexpected(explain_wrong_port(answer.endpoint, security_, answer.view.error()));
+    for (NodeResponse& response : responses) {
+      response.view = std::unexpected(explain_wrong_port(response.endpoint, security_, response.view.error()));
     }
   }
-  std::vector<NodeAnswer> more = ask_at_once(unasked_endpoints(answers), security_, timeout_ms_, request);
-  std::ranges::move(more, std::back_inserter(answers));
-  if (std::chrono::steady_clock::now() - began > kFreshAnswer) {
+  std::vector<NodeResponse> more = query_in_parallel(remaining_endpoints(responses), security_, timeout_ms_, request);
+  std::ranges::move(more, std::back_inserter(responses));
+  if (std::chrono::steady_clock::now() - began > kMaxResponseAge) {
     // A frozen node made us wait, so ask again. The early answers are stale, and may name that node as the leader.
-    for (NodeAnswer& answer : answers) {
-      if (answer.view) {
-        answer.view = describe(answer.endpoint, security_, timeout_ms_, request);
+    for (NodeResponse& response : responses) {
+      if (response.view) {
+        response.view = describe(response.endpoint, security_, timeout_ms_, request);
       }
     }
   }
-  if (const MembershipView* best = best_view(answers); best != nullptr && best->members.empty()) {
-    for (NodeAnswer& answer : answers) {  // members that catch up tell nothing about the cluster
-      if (answer.view) {
-        answer.view = fail(ErrorCode::io, answer.endpoint + " is not ready: " + answer.view->node.not_ready());
+  if (const MembershipView* best = best_view(responses); best != nullptr && best->members.empty()) {
+    for (NodeResponse& response : responses) {  // members that catch up tell nothing about the cluster
+      if (response.view) {
+        response.view = fail(ErrorCode::io, response.endpoint + " is not ready: " + response.view->node.not_ready());
       }
     }
   }
-  return answers;
+  return responses;
 }
 
-Result<MembershipView> ClusterClient::look() {
-  std::vector<NodeAnswer> answers = ask_all();
-  const MembershipView* best = best_view(answers);
+Result<MembershipView> ClusterClient::fetch_view() {
+  std::vector<NodeResponse> responses = query_all();
+  const MembershipView* best = best_view(responses);
   if (best == nullptr) {
-    std::string why = answers.empty() ? "no endpoint given" : "no node answers";
-    for (const NodeAnswer& answer : answers) {
-      why += "; " + answer.view.error().text;
+    std::string reason = responses.empty() ? "no endpoint given" : "no node answers";
+    for (const NodeResponse& response : responses) {
+      reason += "; " + response.view.error().text;
     }
-    return fail(ErrorCode::io, why);
+    return fail(ErrorCode::io, reason);
   }
   MembershipView result = *best;
-  std::ranges::stable_partition(answers, [&result](const NodeAnswer& answer) {
-    return answer.view && answer.view->node.id() != 0 && answer.view->node.id() == result.leader;
+  std::ranges::stable_partition(responses, [&result](const NodeResponse& response) {
+    return response.view && response.view->node.id() != 0 && response.view->node.id() == result.leader;
   });
   endpoints_.clear();
-  for (const NodeAnswer& answer : answers) {
-    endpoints_.push_back(answer.endpoint);
+  for (const NodeResponse& response : responses) {
+    endpoints_.push_back(response.endpoint);
   }
   return result;
 }
 
 Result<std::string> ClusterClient::inspect(const std::string& request) {
-  Result<std::string> answer = fail(ErrorCode::invalid, "--endpoints is empty");
-  for (auto endpoint = endpoints_.begin(); !answer && endpoint != endpoints_.end(); ++endpoint) {
-    answer = client::call_node(*endpoint, service::kInspectMethod, request, timeout_ms_, security_);
+  Result<std::string> response = fail(ErrorCode::invalid, "--endpoints is empty");
+  for (auto endpoint = endpoints_.begin(); !response && endpoint != endpoints_.end(); ++endpoint) {
+    response = client::call_node(*endpoint, service::kInspectMethod, request, timeout_ms_, security_);
   }
-  return answer;
+  return response;
 }
 
 Result<std::string> ClusterClient::change(std::string_view path, const google::protobuf::Message& request) {
-  Result<std::string> answer = fail(ErrorCode::io, "no endpoint given");
+  Result<std::string> response = fail(ErrorCode::io, "no endpoint given");
   for (const std::string& endpoint : endpoints_) {
     const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, security_);
     Result<client::Socket> socket =
         where ? client::connect_to(*where, kChangeTimeoutMs) : std::unexpected(where.error());
     if (!socket) {
-      answer = std::unexpected(socket.error());
+      response = std::unexpected(socket.error());
       continue;
     }
     std::string last;
@@ -169,7 +169,7 @@ Result<std::string> ClusterClient::change(std::string_view path, const google::p
                             });
     return done ? Result<std::string>(std::move(last)) : std::unexpected(done.error());
   }
-  return answer;
+  return response;
 }
 
 }  // namespace quorate

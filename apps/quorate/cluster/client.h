@@ -13,7 +13,7 @@
 
 namespace quorate {
 
-struct NodeAnswer {
+struct NodeResponse {
   std::string endpoint;  ///< host:port
   Result<MembershipView> view;
 };
@@ -27,10 +27,10 @@ class ClusterClient {
   [[nodiscard]] const client::Security& security() const { return security_; }
   [[nodiscard]] int timeout_ms() const { return timeout_ms_; }  ///< the timeout for each node
   /// The answers of all nodes at the endpoints, and of the other members that they name.
-  [[nodiscard]] std::vector<NodeAnswer> ask_all(const v1::DescribeRequest& wanted = {});
+  [[nodiscard]] std::vector<NodeResponse> query_all(const v1::DescribeRequest& wanted = {});
   /// Returns the leader's view, or else the view of the best informed node. Fails if no node answered.
-  [[nodiscard]] Result<MembershipView> look();
-  /// Sends a change to one node: the leader, if look() has found it. Tries the next node only if the first is
+  [[nodiscard]] Result<MembershipView> fetch_view();
+  /// Sends a change to one node: the leader, if fetch_view() has found it. Tries the next node only if the first is
   /// unreachable, because a request that was sent may have been carried out.
   [[nodiscard]] Result<std::string> change(std::string_view path, const google::protobuf::Message& request);
   /// Sends an encoded operator call that changes nothing to the first node that answers.
@@ -43,7 +43,7 @@ class ClusterClient {
 };
 
 /// The leader's view, or else the view of the best informed node. Null if no node answered.
-[[nodiscard]] const MembershipView* best_view(const std::vector<NodeAnswer>& answers);
+[[nodiscard]] const MembershipView* best_view(const std::vector<NodeResponse>& responses);
 
 /// "host:port", or "unix:PATH".
 [[nodiscard]] std::string endpoint_of_url(const std::string& url);

@@ -18,14 +18,14 @@ bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endp
 
 /// Builds a report for a node that sent none: it has an older version, or still catches up. Covers only etcd's API.
 health::NodeReport report_of_older(const MembershipView& view) {
-  health::ServiceReport etcd = server::etcd_health(view.node.revision());
+  health::ServiceReport etcd = etcd::etcd_health(view.node.revision());
   etcd.first_group = GroupId(1);
   etcd.leader = NodeId(view.leader);
   etcd.term = Term(view.node.term());
   etcd.commit = LogIndex(view.commit);
   etcd.quorum_sizes = view.quorum_sizes;
   for (const v1::Alarm& alarm : view.node.alarms()) {
-    etcd.alarms.push_back(server::etcd_alarm(alarm.name() == "NOSPACE", view.label(alarm.member())));
+    etcd.alarms.push_back(etcd::etcd_alarm(alarm.name() == "NOSPACE", view.label(alarm.member())));
   }
   health::NodeReport report{.self = NodeId(view.node.id()),
                             .name = view.label(view.node.id()),
@@ -59,23 +59,23 @@ bool is_foreign(const MembershipView& view, const MembershipView& other) {
 }
 
 /// True if two processes answer as one member. Clusters that were founded with the same flags have the same ids.
-bool are_twins(const MembershipView& one, const MembershipView& other) {
+bool are_duplicate_members(const MembershipView& one, const MembershipView& other) {
   return one.node.id() == other.node.id() && one.health && other.health && one.health->process != other.health->process;
 }
 
 /// Returns one report for each member that answered. The report from `view` comes first.
-std::vector<health::NodeReport> reports_of(const MembershipView& view, const std::vector<NodeAnswer>& answers) {
+std::vector<health::NodeReport> reports_of(const MembershipView& view, const std::vector<NodeResponse>& responses) {
   std::vector<health::NodeReport> reports;
   for (const bool is_best : {true, false}) {
-    for (const NodeAnswer& answer : answers) {
-      if (!answer.view || (&*answer.view == &view) != is_best || is_foreign(view, *answer.view) ||
-          std::ranges::find(reports, NodeId(answer.view->node.id()), &health::NodeReport::self) != reports.end()) {
+    for (const NodeResponse& response : responses) {
+      if (!response.view || (&*response.view == &view) != is_best || is_foreign(view, *response.view) ||
+          std::ranges::find(reports, NodeId(response.view->node.id()), &health::NodeReport::self) != reports.end()) {
         continue;
       }
-      reports.push_back(answer.view->health ? *answer.view->health : report_of_older(*answer.view));
-      reports.back().endpoint = answer.endpoint;
-      if (answer.view->members.empty()) {
-        reports.back().name = view.label(answer.view->node.id());
+      reports.push_back(response.view->health ? *response.view->health : report_of_older(*response.view));
+      reports.back().endpoint = response.endpoint;
+      if (response.view->members.empty()) {
+        reports.back().name = view.label(response.view->node.id());
       }
     }
   }
@@ -83,105 +83,105 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
 }
 
 /// The health rules see only the links between members. This function adds why the member did not answer this command.
-void judge_silent_member(const v1::MemberDescription& member, const std::vector<NodeAnswer>& answers,
+void check_silent_member(const v1::MemberDescription& member, const std::vector<NodeResponse>& responses,
                          ClusterHealth& health) {
   const auto failed = std::ranges::find_if(
-      answers, [&member](const NodeAnswer& answer) { return !answer.view && is_endpoint_of(member, answer.endpoint); });
-  std::string why;
-  if (failed != answers.end()) {
+      responses, [&member](const NodeResponse& response) { return !response.view && is_endpoint_of(member, response.endpoint); });
+  std::string reason;
+  if (failed != responses.end()) {
     const std::string& text = failed->view.error().text;
-    why = ": " + text.substr(0, text.find(';'));  // without the advice on --endpoints
+    reason = ": " + text.substr(0, text.find(';'));  // without the advice on --endpoints
   }
   const std::string silent = "member " + member.name() + " does not answer";
-  if (health.survey.is_up(NodeId(member.id()))) {
+  if (health.summary.is_up(NodeId(member.id()))) {
     health.findings.push_back({.kind = "client_url_unreachable",
-                               .headline = silent + why + " (but other members are connected to it)",
-                               .means = "the member runs, but clients that use this address fail",
+                               .headline = silent + reason + " (but other members are connected to it)",
+                               .impact = "the member runs, but clients that use this address fail",
                                .advice = "check --advertise-client-urls of " + member.name() +
                                          ", and the network from here to that address"});
   }
   for (Finding& finding : health.findings) {
-    if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != answers.end()) {
+    if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != responses.end()) {
       const std::string link = finding.headline.substr(finding.headline.find(" does not answer") + 16);
-      finding.headline = silent + why + (link.empty() ? "" : " (its peer URL" + link + ")");
+      finding.headline = silent + reason + (link.empty() ? "" : " (its peer URL" + link + ")");
     }
   }
 }
 
-void judge_endpoint(const MembershipView& view, const std::vector<NodeAnswer>& answers, const NodeAnswer& answer,
+void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>& responses, const NodeResponse& response,
                     std::vector<Finding>& findings) {
-  if (!answer.view) {
-    const auto is_known = [&](const v1::MemberDescription& member) { return is_endpoint_of(member, answer.endpoint); };
+  if (!response.view) {
+    const auto is_known = [&](const v1::MemberDescription& member) { return is_endpoint_of(member, response.endpoint); };
     if (std::ranges::none_of(view.members, is_known)) {
       findings.push_back({.urgency = Urgency::later,
                           .kind = "wrong_endpoint",
                           // The endpoint may also be another address of a member.
-                          .headline = answer.view.error().text,
-                          .means = "clients with this address cannot use it",
+                          .headline = response.view.error().text,
+                          .impact = "clients with this address cannot use it",
                           .advice = "correct --endpoints"});
     }
     return;
   }
-  const NodeAnswer& first = *answer_of(answers, answer.view->node.id());
-  const std::optional<health::NodeReport>& its = answer.view->health;
-  if (is_foreign(view, *answer.view) && its && view.health && its->cluster == view.health->cluster) {
+  const NodeResponse& first = *response_of(responses, response.view->node.id());
+  const std::optional<health::NodeReport>& its = response.view->health;
+  if (is_foreign(view, *response.view) && its && view.health && its->cluster == view.health->cluster) {
     findings.push_back({.kind = "former_member",
-                        .headline = answer.endpoint + " (" + its->name + ") is no longer a member of the cluster",
-                        .means = "its data are old, and its clients cannot write",
+                        .headline = response.endpoint + " (" + its->name + ") is no longer a member of the cluster",
+                        .impact = "its data are old, and its clients cannot write",
                         .advice = "take it out of the clients' endpoints. It stops when no service needs it"});
-  } else if (is_foreign(view, *answer.view)) {
+  } else if (is_foreign(view, *response.view)) {
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "foreign_endpoint",
-         .headline = answer.endpoint + " is no member of the cluster of " + view.label(view.node.id()),
-         .means = "clients with all these endpoints write to different clusters, and do not see each other's data",
+         .headline = response.endpoint + " is no member of the cluster of " + view.label(view.node.id()),
+         .impact = "clients with all these endpoints write to different clusters, and do not see each other's data",
          .advice = "if they should be one cluster, each needs the same --initial-cluster, with all members, and the "
                    "same --initial-cluster-token. Keep the one with the right data, and add the others to it with "
                    "empty data directories: `quorate member add`. Else correct --endpoints"});
-  } else if (are_twins(*first.view, *answer.view)) {
+  } else if (are_duplicate_members(*first.view, *response.view)) {
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "same_member",
-         .headline = first.endpoint + " and " + answer.endpoint + " are two processes that both answer as member " +
-                     view.label(answer.view->node.id()),
-         .means = "one runs on a copy, or each has founded its own cluster. Their clients do not see the same data",
+         .headline = first.endpoint + " and " + response.endpoint + " are two processes that both answer as member " +
+                     view.label(response.view->node.id()),
+         .impact = "one runs on a copy, or each has founded its own cluster. Their clients do not see the same data",
          .advice = "keep the one with the right data. Add the other to it with an empty data directory, and its own "
                    "--name and --initial-advertise-peer-urls: `quorate member add`"});
   }
   if (its) {
     return;
   }
-  for (const std::string& warning : answer.view->node.warnings()) {
+  for (const std::string& warning : response.view->node.warnings()) {
     findings.push_back({.kind = "warning",
-                        .headline = "member " + view.label(answer.view->node.id()) + " says: " + warning,
-                        .means = "it runs an older version, which explains this only in its log",
+                        .headline = "member " + view.label(response.view->node.id()) + " says: " + warning,
+                        .impact = "it runs an older version, which explains this only in its log",
                         .advice = "look at its log"});
   }
 }
 
 }  // namespace
 
-const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, std::uint64_t member) {
+const NodeResponse* response_of(const std::vector<NodeResponse>& responses, std::uint64_t member) {
   const auto found = std::ranges::find_if(
-      answers, [member](const NodeAnswer& answer) { return answer.view && answer.view->node.id() == member; });
-  return found == answers.end() ? nullptr : &*found;
+      responses, [member](const NodeResponse& response) { return response.view && response.view->node.id() == member; });
+  return found == responses.end() ? nullptr : &*found;
 }
 
-bool can_be_asked(const v1::MemberDescription& member) {
+bool can_be_queried(const v1::MemberDescription& member) {
   return !std::ranges::all_of(member.client_urls(), [](const std::string& url) { return url.starts_with("unix"); });
 }
 
-ClusterHealth judge_health(const std::vector<NodeAnswer>& answers) {
-  const MembershipView& view = *best_view(answers);
-  ClusterHealth health{.survey = health::Survey(reports_of(view, answers)), .findings = {}};
-  health.findings = health::judge(health.survey);
+ClusterHealth evaluate_health(const std::vector<NodeResponse>& responses) {
+  const MembershipView& view = *best_view(responses);
+  ClusterHealth health{.summary = health::ClusterSummary(reports_of(view, responses)), .findings = {}};
+  health.findings = health::evaluate(health.summary);
   for (const v1::MemberDescription& member : view.members) {
-    if (answer_of(answers, member.id()) == nullptr && can_be_asked(member)) {
-      judge_silent_member(member, answers, health);
+    if (response_of(responses, member.id()) == nullptr && can_be_queried(member)) {
+      check_silent_member(member, responses, health);
     }
   }
-  for (const NodeAnswer& answer : answers) {
-    judge_endpoint(view, answers, answer, health.findings);
+  for (const NodeResponse& response : responses) {
+    check_endpoint(view, responses, response, health.findings);
   }
   sort_by_urgency(health.findings);
   return health;

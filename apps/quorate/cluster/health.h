@@ -8,21 +8,21 @@
 
 #include "cluster/client.h"
 #include "doctor/finding.h"
-#include "node/health/survey.h"
+#include "node/health/cluster_summary.h"
 
 namespace quorate {
 
 struct ClusterHealth {
-  health::Survey survey;
+  health::ClusterSummary summary;
   std::vector<Finding> findings;  ///< the most urgent first
 };
 
-/// `answers` must have at least one view.
-[[nodiscard]] ClusterHealth judge_health(const std::vector<NodeAnswer>& answers);
+/// `responses` must have at least one view.
+[[nodiscard]] ClusterHealth evaluate_health(const std::vector<NodeResponse>& responses);
 
 /// The answer of that member, or null.
-[[nodiscard]] const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, std::uint64_t member);
+[[nodiscard]] const NodeResponse* response_of(const std::vector<NodeResponse>& responses, std::uint64_t member);
 /// False if the member has no client URL that another machine could use. Then a missing answer is not a problem.
-[[nodiscard]] bool can_be_asked(const v1::MemberDescription& member);
+[[nodiscard]] bool can_be_queried(const v1::MemberDescription& member);
 
 }  // namespace quorate

@@ -8,13 +8,13 @@
 
 namespace quorate {
 
-struct HttpAnswer {
+struct HttpResult {
   int status = 0;
   std::string body;
 };
 
 /// Returns none if the node does not answer within `timeout_ms`. `headers`: extra header lines, each with its line end.
-[[nodiscard]] std::optional<HttpAnswer> http_get(const client::Endpoint& endpoint, const std::string& path,
+[[nodiscard]] std::optional<HttpResult> http_get(const client::Endpoint& endpoint, const std::string& path,
                                                  int timeout_ms, const std::string& headers = "");
 
 }  // namespace quorate

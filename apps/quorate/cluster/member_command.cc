@@ -20,7 +20,7 @@
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/config/options.h"
-#include "server/members/stop_calls.h"
+#include "server/members/can_stop.h"
 
 namespace quorate {
 namespace {
@@ -29,7 +29,7 @@ constexpr std::string_view kMemberCommand = "quorate member";
 
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kLookPause = std::chrono::milliseconds(200);
+constexpr auto kMembershipPollInterval = std::chrono::milliseconds(200);
 constexpr const char* kSet = "/quorate.v1.Membership/Set";
 constexpr const char* kAddLearner = "/quorate.v1.Membership/AddLearner";
 constexpr const char* kRemove = "/etcdserverpb.Cluster/MemberRemove";
@@ -58,23 +58,23 @@ std::string hex_list(const std::vector<std::uint64_t>& ids) {
 /// Prints the JSON output, which all member commands share. `changed`: the member that was changed, 0 for none.
 void print_json(const MembershipView& view, std::uint64_t changed = 0) {
   const std::size_t voters = view.voters.size();
-  json::Object answer;
+  json::Object response;
   if (changed != 0) {
-    answer.text("changed", hex(changed));
+    response.text("changed", hex(changed));
   }
-  answer.text("leader", view.leader == 0 ? "" : hex(view.leader))
+  response.text("leader", view.leader == 0 ? "" : hex(view.leader))
       .add("members", members_as_json(view))
       .add("voters", hex_list(view.voters))
       .add("leaving_voters", hex_list(view.outgoing_voters))
       .number("phase_1_quorum", view.quorum_sizes.phase_1_of(voters))
       .number("phase_2_quorum", view.quorum_sizes.phase_2_of(voters));
-  std::puts(answer.done().c_str());
+  std::puts(response.done().c_str());
 }
 
 int list(ClusterClient& cluster, const MemberOptions& options) {
-  const Result<MembershipView> view = cluster.look();
+  const Result<MembershipView> view = cluster.fetch_view();
   if (!view) {
-    return complain(kMemberCommand, view.error().text);
+    return print_error(kMemberCommand, view.error().text);
   }
   if (options.is_json()) {
     print_json(*view);
@@ -90,23 +90,23 @@ int list(ClusterClient& cluster, const MemberOptions& options) {
 }
 
 int add(ClusterClient& cluster, const MemberOptions& options) {
-  const Result<MembershipView> before = cluster.look();  // finds the leader
+  const Result<MembershipView> before = cluster.fetch_view();  // finds the leader
   if (before &&
       std::ranges::find(before->members, options.name, &v1::MemberDescription::name) != before->members.end()) {
-    return complain(kMemberCommand,
+    return print_error(kMemberCommand,
                     "there is a member " + options.name + " already; choose another name, or remove that member first");
   }
   v1::AddLearnerRequest request;
   for (const std::string_view url : split_items(options.peer_urls)) {
     request.add_peer_urls(std::string(url));
   }
-  const Result<std::string> answer = before ? cluster.change(kAddLearner, request) : std::unexpected(before.error());
-  if (!answer) {
-    return complain(kMemberCommand, answer.error().text);
+  const Result<std::string> response = before ? cluster.change(kAddLearner, request) : std::unexpected(before.error());
+  if (!response) {
+    return print_error(kMemberCommand, response.error().text);
   }
-  const Result<MembershipView> view = cluster.look();
+  const Result<MembershipView> view = cluster.fetch_view();
   if (!view) {
-    return complain(kMemberCommand, "added, but the members are not known now: " + view.error().text);
+    return print_error(kMemberCommand, "added, but the members are not known now: " + view.error().text);
   }
   const std::string& url = request.peer_urls(0);
   std::uint64_t id = 0;
@@ -137,41 +137,41 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
 /// Exits with 0 only if the member may stop.
 int can_stop(ClusterClient& cluster, const MemberOptions& options) {
   const Clock::time_point end = Clock::now() + std::chrono::seconds(options.stop_wait);
-  for (;; std::this_thread::sleep_for(kLookPause)) {
-    const Result<MembershipView> view = cluster.look();
+  for (;; std::this_thread::sleep_for(kMembershipPollInterval)) {
+    const Result<MembershipView> view = cluster.fetch_view();
     const Result<const v1::MemberDescription*> member =
         view ? view->find(options.member) : std::unexpected(view.error());
     if (view && !member) {
-      return complain(kMemberCommand, member.error().text);
+      return print_error(kMemberCommand, member.error().text);
     }
     const Result<std::string> sent =
         member ? cluster.inspect(service::encode_operator_request(server::kCanStopCall, hex((*member)->id())))
                : std::unexpected(member.error());
-    const Result<std::string> objection = sent ? service::decode_operator_answer(*sent) : sent;
-    if (objection != "" && Clock::now() < end) {
+    const Result<std::string> blocker = sent ? service::decode_operator_response(*sent) : sent;
+    if (blocker != "" && Clock::now() < end) {
       continue;
     }
-    if (!objection) {
-      return complain(kMemberCommand, objection.error().text);
+    if (!blocker) {
+      return print_error(kMemberCommand, blocker.error().text);
     }
     const std::string name = view->label((*member)->id());
-    const std::string text = objection->empty() ? name + " may stop now" : name + " must not stop now: " + *objection;
+    const std::string text = blocker->empty() ? name + " may stop now" : name + " must not stop now: " + *blocker;
     std::puts(
         (options.is_json()
-             ? json::Object().text("member", name).flag("can_stop", objection->empty()).text("why", *objection).done()
+             ? json::Object().text("member", name).flag("can_stop", blocker->empty()).text("why", *blocker).done()
              : text)
             .c_str());
-    return objection->empty() ? 0 : 1;
+    return blocker->empty() ? 0 : 1;
   }
 }
 
 /// Sends one of etcd's changes of a single member. `done`: the word for the result, such as "removed".
 int change_one(ClusterClient& cluster, const MemberOptions& options, const char* path, const char* done) {
-  const Result<MembershipView> before = cluster.look();
+  const Result<MembershipView> before = cluster.fetch_view();
   const Result<const v1::MemberDescription*> member =
       before ? before->find(options.member) : std::unexpected(before.error());
   if (!member) {
-    return complain(kMemberCommand, member.error().text);
+    return print_error(kMemberCommand, member.error().text);
   }
   const std::uint64_t id = (*member)->id();
   etcdserverpb::MemberUpdateRequest request;  // also serves as a remove or promote request if it has no URLs
@@ -179,16 +179,16 @@ int change_one(ClusterClient& cluster, const MemberOptions& options, const char*
   for (const std::string_view url : split_items(options.peer_urls)) {
     request.add_peerurls(std::string(url));
   }
-  if (const Result<std::string> answer = cluster.change(path, request); !answer) {
-    return complain(kMemberCommand, answer.error().text);
+  if (const Result<std::string> response = cluster.change(path, request); !response) {
+    return print_error(kMemberCommand, response.error().text);
   }
   if (!options.is_json()) {
     std::printf("%s %s (%s)\n", done, before->label(id).c_str(), hex(id).c_str());
     return 0;
   }
-  const Result<MembershipView> view = cluster.look();
+  const Result<MembershipView> view = cluster.fetch_view();
   if (!view) {
-    return complain(kMemberCommand, std::string(done) + ", but the members are not known now: " + view.error().text);
+    return print_error(kMemberCommand, std::string(done) + ", but the members are not known now: " + view.error().text);
   }
   print_json(*view, id);
   return 0;
@@ -232,9 +232,9 @@ bool is_confirmed(const std::string& leaving) {
     return true;
   }
   std::fprintf(stderr, "Remove %s for good? Type yes: ", leaving.c_str());
-  std::string answer;
-  std::getline(std::cin, answer);
-  return answer == "yes";
+  std::string response;
+  std::getline(std::cin, response);
+  return response == "yes";
 }
 
 /// Prints the planned change, and returns the names of the voters that leave. `out` is stderr if stdout carries JSON.
@@ -261,14 +261,14 @@ bool is_done(const MembershipView& view, const std::vector<std::uint64_t>& voter
 }
 
 int set(ClusterClient& cluster, const MemberOptions& options) {
-  Result<MembershipView> view = cluster.look();
+  Result<MembershipView> view = cluster.fetch_view();
   const Result<std::vector<std::uint64_t>> voters =
       view ? resolve(*view, options.voters) : std::unexpected(view.error());
   if (!voters) {
-    return complain(kMemberCommand, voters.error().text);
+    return print_error(kMemberCommand, voters.error().text);
   }
   if (!view->quorum_sizes.fit(voters->size())) {
-    return complain(kMemberCommand,
+    return print_error(kMemberCommand,
                     "the cluster was founded with --phase-1-quorum=" + std::to_string(view->quorum_sizes.phase_1) +
                         " and --phase-2-quorum=" + std::to_string(view->quorum_sizes.phase_2) + ", which do not fit " +
                         std::to_string(voters->size()) +
@@ -287,7 +287,7 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
     return finish(options.dry_run ? "nothing was changed (--dry-run)" : "nothing to do: these members vote already");
   }
   if (!is_confirmed(leaving)) {
-    return complain(kMemberCommand, "nothing was changed");
+    return print_error(kMemberCommand, "nothing was changed");
   }
   const auto began = Clock::now();
   const auto deadline = began + std::chrono::seconds(options.timeout);
@@ -320,19 +320,19 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
       say("asking the leader to exchange the voters");
       v1::SetRequest request;
       request.mutable_voters()->Add(voters->begin(), voters->end());
-      if (const auto answer = cluster.change(kSet, request); !answer) {
+      if (const auto response = cluster.change(kSet, request); !response) {
         // It is safe to repeat the request, because it names the complete set of voters.
-        last_error = answer.error().text;
+        last_error = response.error().text;
         say("not yet: " + last_error);
       } else {
-        view = cluster.look();
+        view = cluster.fetch_view();
         continue;
       }
     }
-    std::this_thread::sleep_for(kLookPause);
-    view = cluster.look();
+    std::this_thread::sleep_for(kMembershipPollInterval);
+    view = cluster.fetch_view();
   }
-  return complain(kMemberCommand, "not done within " + std::to_string(options.timeout) + " s (" + last_error +
+  return print_error(kMemberCommand, "not done within " + std::to_string(options.timeout) + " s (" + last_error +
                                       "); `quorate member list` shows the present state");
 }
 
@@ -379,7 +379,7 @@ int member_command(std::span<const std::string> arguments) {
   options.peer_urls = join(split_items(options.peer_urls), ",");
   for (const std::string_view url : split_items(options.peer_urls)) {
     if (const Result<server::Url> parsed = server::parse_url("peer-urls", url); !parsed) {
-      complain(kMemberCommand, "PEER-URL " + parsed.error().text.substr(std::string_view("--peer-urls=").size()));
+      print_error(kMemberCommand, "PEER-URL " + parsed.error().text.substr(std::string_view("--peer-urls=").size()));
       return 2;
     }
   }

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "codec/json.h"
-#include "node/health/survey.h"
+#include "node/health/cluster_summary.h"
 
 namespace quorate {
 namespace {

@@ -5,23 +5,23 @@
 
 #include "base/text.h"
 #include "codec/json.h"
-#include "page/cluster_json.h"
+#include "ui/cluster_json.h"
 
 namespace quorate {
 namespace {
 
-std::string state_of_member(const MembershipView& view, const health::Survey& survey,
-                            const v1::MemberDescription& member, const NodeAnswer* answer) {
-  if (survey.refusal_of(NodeId(member.id())) != nullptr) {
+std::string state_of_member(const MembershipView& view, const health::ClusterSummary& summary,
+                            const v1::MemberDescription& member, const NodeResponse* response) {
+  if (summary.refusal_of(NodeId(member.id())) != nullptr) {
     return "refused";
   }
-  if (!survey.is_up(NodeId(member.id()))) {
+  if (!summary.is_up(NodeId(member.id()))) {
     return member.name().empty() ? "never started" : "down";
   }
-  if (answer == nullptr && can_be_asked(member)) {
+  if (response == nullptr && can_be_queried(member)) {
     return "no answer";
   }
-  if (answer != nullptr && !answer->view->node.not_ready().empty()) {
+  if (response != nullptr && !response->view->node.not_ready().empty()) {
     return "not ready";
   }
   const std::string role = role_of(view, member);
@@ -29,19 +29,19 @@ std::string state_of_member(const MembershipView& view, const health::Survey& su
 }
 
 /// "-" if the service has no leader.
-std::string leader_of(const health::Survey& survey, const health::ServiceState& service) {
-  return service.report->leader.is_none() ? "-" : survey.name_of(service.report->leader);
+std::string leader_of(const health::ClusterSummary& summary, const health::ServiceSummary& service) {
+  return service.report->leader.is_none() ? "-" : summary.name_of(service.report->leader);
 }
 
-std::string describe_services(const health::Survey& survey) {
+std::string describe_services(const health::ClusterSummary& summary) {
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "LEADER", "VOTERS"}};
-  for (const health::ServiceState& service : survey.services()) {
+  for (const health::ServiceSummary& service : summary.services()) {
     const bool is_hosted = service.report->is_hosted;
     rows.push_back({service.report->name,
                     !is_hosted               ? "not running"
                     : service.is_available() ? "serves"
                                              : "down",
-                    leader_of(survey, service), is_hosted ? service.count_text() : "-"});
+                    leader_of(summary, service), is_hosted ? service.count_text() : "-"});
   }
   return table_of(std::move(rows));
 }
@@ -65,30 +65,30 @@ std::string size_text(std::uint64_t bytes) {
   return text;
 }
 
-ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers) {
+ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
   ClusterStatus status;
-  status.view = best_view(answers);
+  status.view = best_view(responses);
   if (status.view == nullptr) {
-    for (const NodeAnswer& answer : answers) {
-      status.problems.push_back(answer.view.error().text);
+    for (const NodeResponse& response : responses) {
+      status.problems.push_back(response.view.error().text);
     }
-    if (answers.empty()) {
+    if (responses.empty()) {
       status.problems.emplace_back("no endpoint was given; name one with --endpoints host:port");
     }
     return status;
   }
   const MembershipView& view = *status.view;
-  ClusterHealth health = judge_health(answers);
+  ClusterHealth health = evaluate_health(responses);
   for (const v1::MemberDescription& member : view.members) {
-    const NodeAnswer* answer = answer_of(answers, member.id());
-    status.members.push_back({&member, answer, state_of_member(view, health.survey, member, answer)});
+    const NodeResponse* response = response_of(responses, member.id());
+    status.members.push_back({&member, response, state_of_member(view, health.summary, member, response)});
   }
   for (Finding& problem : health.findings) {
     if (problem.kind != "member_restarts") {  // it is about the past, and scripts wait for this command
       status.problems.push_back(std::move(problem.headline));
     }
   }
-  status.survey.emplace(std::move(health.survey));
+  status.summary.emplace(std::move(health.summary));
   return status;
 }
 
@@ -97,25 +97,25 @@ std::string describe_status(const ClusterStatus& status) {
       {"NAME", "STATE", "REVISION", "LOG", "DATABASE", "DISK FREE", "VERSION", "ENDPOINT"}};
   for (const MemberStatus& member : status.members) {
     const std::string label = status.view->label(member.member->id());
-    if (member.answer == nullptr) {
+    if (member.response == nullptr) {
       const auto& urls = member.member->client_urls();
       rows.push_back({label, member.state, "-", "-", "-", "-", "-", urls.empty() ? "-" : urls.Get(0)});
       continue;
     }
-    const v1::NodeDescription& node = member.answer->view->node;
+    const v1::NodeDescription& node = member.response->view->node;
     rows.push_back(
         {label, member.state, std::to_string(node.revision()), log_of(*status.view, member),
          size_text(node.database_bytes()) + (node.quota_bytes() == 0 ? "" : " of " + size_text(node.quota_bytes())),
          node.disk_bytes() == 0 ? "-" : size_text(node.disk_free_bytes()) + " of " + size_text(node.disk_bytes()),
-         node.version(), member.answer->endpoint});
+         node.version(), member.response->endpoint});
   }
-  std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.survey) + "\ncluster version " +
+  std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\ncluster version " +
                      std::to_string(status.view->node.cluster_version()) + "\n";
-  text += status.problems.empty() ? "all is well with " + status.survey->scope() + "\n" : "not well:\n";
+  text += status.problems.empty() ? "all is well with " + status.summary->scope() + "\n" : "not well:\n";
   for (const std::string& problem : status.problems) {
     text += "  " + problem + "\n";
   }
-  for (const std::string& gap : status.survey->gaps()) {
+  for (const std::string& gap : status.summary->gaps()) {
     text += "not looked at: " + gap + "\n";
   }
   return text;
@@ -133,9 +133,9 @@ std::string status_as_json(const ClusterStatus& status) {
     if (status.view->told_by_leader && !member.unreachable()) {
       out.number("entries_behind", status.view->commit - std::min(member.match(), status.view->commit));
     }
-    if (row.answer != nullptr) {
-      const v1::NodeDescription& node = row.answer->view->node;
-      out.text("endpoint", row.answer->endpoint)
+    if (row.response != nullptr) {
+      const v1::NodeDescription& node = row.response->view->node;
+      out.text("endpoint", row.response->endpoint)
           .text("version", node.version())
           .number("revision", node.revision())
           .number("database_bytes", node.database_bytes())
@@ -151,9 +151,9 @@ std::string status_as_json(const ClusterStatus& status) {
       .number("cluster_version", status.view == nullptr ? 0 : status.view->node.cluster_version())
       .text("leader", has_leader ? status.view->label(status.view->leader) : "")
       .add("members", json::list(members))
-      .add("services", status.survey ? services_as_json(*status.survey) : "[]")
+      .add("services", status.summary ? services_as_json(*status.summary) : "[]")
       .add("problems", json::texts(status.problems))
-      .add("not_looked_at", json::texts(status.survey ? status.survey->gaps() : std::vector<std::string>()))
+      .add("not_looked_at", json::texts(status.summary ? status.summary->gaps() : std::vector<std::string>()))
       .done();
 }
 

@@ -13,13 +13,13 @@ namespace quorate {
 /// A member in the output of `quorate status`.
 struct MemberStatus {
   const v1::MemberDescription* member = nullptr;
-  const NodeAnswer* answer = nullptr;  ///< nullptr: it did not answer
+  const NodeResponse* response = nullptr;  ///< nullptr: it did not answer
   std::string state;                   ///< "leader", "follower", "learner", "not ready", "refused", "down", ...
 };
 
 struct ClusterStatus {
   const MembershipView* view = nullptr;  ///< nullptr: no node answered
-  std::optional<health::Survey> survey;  ///< set with `view`
+  std::optional<health::ClusterSummary> summary;  ///< set with `view`
   std::vector<MemberStatus> members;
   std::vector<std::string> problems;  ///< empty: all is well
 };
@@ -27,8 +27,8 @@ struct ClusterStatus {
 /// "12 B", "1.5 MiB".
 [[nodiscard]] std::string size_text(std::uint64_t bytes);
 
-/// The result points into `answers`.
-[[nodiscard]] ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers);
+/// The result points into `responses`.
+[[nodiscard]] ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses);
 
 /// The status as text. At least one node must have answered.
 [[nodiscard]] std::string describe_status(const ClusterStatus& status);

@@ -33,16 +33,16 @@ int status_command(std::span<const std::string> arguments) {
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
-  const std::vector<NodeAnswer> answers = ClusterClient(endpoints, security, timeout * 1000).ask_all();
-  const ClusterStatus status = judge_cluster(answers);
+  const std::vector<NodeResponse> responses = ClusterClient(endpoints, security, timeout * 1000).query_all();
+  const ClusterStatus status = summarize_cluster(responses);
   if (format == "json") {
     std::puts(status_as_json(status).c_str());
   } else if (status.view == nullptr) {
-    std::string why;
+    std::string reason;
     for (const std::string& problem : status.problems) {
-      why += (why.empty() ? "" : "; ") + problem;
+      reason += (reason.empty() ? "" : "; ") + problem;
     }
-    return complain("quorate status", (answers.empty() || why.contains(" refused: ") ? "" : "no node answers: ") + why);
+    return print_error("quorate status", (responses.empty() || reason.contains(" refused: ") ? "" : "no node answers: ") + reason);
   } else {
     std::fputs(describe_status(status).c_str(), stdout);
   }

@@ -32,9 +32,9 @@ bool is_tls_port(client::Endpoint endpoint) {
 
 /// Asks for the members, like a node that wants to join.
 bool is_peer_port(const client::Endpoint& endpoint) {
-  const Buffer body = Buffer::adopt(peer::encode_question(""));
+  const Buffer body = Buffer::adopt(peer::encode_members_request(""));
   peer::Frame frame;
-  frame.type = peer::FrameType::question;
+  frame.type = peer::FrameType::members_request;
   frame.sender = Incarnation(1);
   peer::FrameBatch batch;
   batch.add(frame, {&body, 1});
@@ -47,7 +47,7 @@ bool is_peer_port(const client::Endpoint& endpoint) {
 bool is_zookeeper_port(const client::Endpoint& endpoint) { return probe_port(endpoint, "srvr").contains("eeper "); }
 
 bool is_tikv_port(const client::Endpoint& endpoint) {
-  const std::optional<HttpAnswer> response = http_get(endpoint, "/pd/api/v1/regions", kProbeTimeoutMs);
+  const std::optional<HttpResult> response = http_get(endpoint, "/pd/api/v1/regions", kProbeTimeoutMs);
   return response && response->status == 200;
 }
 

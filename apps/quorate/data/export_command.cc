@@ -11,7 +11,7 @@
 
 namespace quorate {
 
-int export_command(std::span<const std::string> words) {
+int export_command(std::span<const std::string> args) {
   std::vector<std::string> directories;
   std::string target;
   CLI::App app("gives the data to another system", "quorate export");
@@ -26,10 +26,10 @@ int export_command(std::span<const std::string> words) {
   zookeeper.add_option("--to", target, "ZooKeeper's new dataDir; every server of the ensemble gets the same files")
       ->type_name("DIR")
       ->required();
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
-  const Result<server::ExportedTree> tree = server::export_zookeeper(directories, target);
+  const Result<zookeeper::ExportedTree> tree = zookeeper::export_zookeeper(directories, target);
   if (!tree) {
     std::cerr << "quorate export: " << tree.error().text << '\n';
     return 1;

@@ -8,7 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/text.h"
-#include "data/live_move.h"
+#include "data/live_migration.h"
 #include "data/member_flags.h"
 #include "etcd/files/directory.h"
 #include "etcd/files/restore.h"
@@ -26,9 +26,9 @@ struct ImportOptions {
   std::vector<std::string> directories;
   std::string etcd_wal_dir;       ///< etcd's WAL; --wal-dir names the WAL of the new member
   std::string zookeeper_log_dir;  ///< dataLogDir
-  LiveMove live;
+  LiveMigration live;
   server::ServerOptions server;  ///< filled from zoo.cfg; only the member options are used
-  server::ZookeeperSettings zookeeper;
+  zookeeper::ZookeeperSettings zookeeper;
 };
 
 int refuse_import(const Error& error, int code) {
@@ -43,9 +43,9 @@ int import_etcd(ImportOptions& options) {
   if (const Status completed = complete_member(options.server.member); !completed) {
     return refuse_import(completed.error(), 2);
   }
-  std::vector<server::EtcdDirectory> directories;
+  std::vector<etcd::EtcdDirectory> directories;
   for (const std::string& path : options.directories) {
-    Result<server::EtcdDirectory> directory = server::read_etcd_directory(path, options.etcd_wal_dir);
+    Result<etcd::EtcdDirectory> directory = etcd::read_etcd_directory(path, options.etcd_wal_dir);
     if (!directory) {
       return refuse_import(directory.error(), 1);
     }
@@ -54,17 +54,17 @@ int import_etcd(ImportOptions& options) {
                 static_cast<unsigned long long>(directory->last_term));
     directories.push_back(std::move(*directory));
   }
-  const server::EtcdDirectory& source = newest(directories);
-  const Result<server::RestoredMember> member = server::restore_snapshot({.file = source.database,
-                                                                          .needs_sum = false,
+  const etcd::EtcdDirectory& source = most_up_to_date(directories);
+  const Result<etcd::RestoredMember> member = etcd::restore_snapshot({.file = source.database,
+                                                                          .needs_checksum = false,
                                                                           .bump_revision = 0,
-                                                                          .later = source.later,
+                                                                          .commands_to_replay = source.commands_to_replay,
                                                                           .member = options.server.member});
   if (!member) {
     return refuse_import(member.error(), 1);
   }
   std::printf("%s: revision %lld and %zu later requests imported into '%s', member %s (%s) of cluster %s\n",
-              source.path.c_str(), static_cast<long long>(member->revision), source.later.size(),
+              source.path.c_str(), static_cast<long long>(member->revision), source.commands_to_replay.size(),
               options.server.member.data_dir.c_str(), options.server.member.name.c_str(),
               hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
   if (const std::size_t members = options.server.member.initial_cluster.size(); members > 1) {
@@ -74,8 +74,8 @@ int import_etcd(ImportOptions& options) {
 }
 
 /// Prints the figures that an operator compares. ZooKeeper also prints zxids and digests as hexadecimal numbers.
-void print_tree(const server::ZookeeperDirectory& source) {
-  const zookeeper_data::ServerState& state = *source.state;
+void print_tree(const zookeeper::ZookeeperDirectory& source) {
+  const zookeeper::files::ServerState& state = *source.state;
   std::printf("%s: %zu nodes, %llu of them ephemeral, and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n",
               source.path.c_str(), state.tree.nodes().size(), static_cast<unsigned long long>(state.tree.ephemerals()),
               state.sessions.size(), static_cast<unsigned long long>(state.zxid),
@@ -92,8 +92,8 @@ void print_tree(const server::ZookeeperDirectory& source) {
 
 int import_zookeeper(ImportOptions& options) {
   server::MemberOptions& member = options.server.member;
-  const server::ImportTarget target{member, options.zookeeper.consensus, server::write_empty_store};
-  if (const auto protocol = server::choose_zookeeper_protocol(target.consensus, {}); !protocol) {
+  const zookeeper::ImportTarget target{member, options.zookeeper.consensus, etcd::write_empty_store};
+  if (const auto protocol = zookeeper::choose_zookeeper_protocol(target.consensus, {}); !protocol) {
     return refuse_import(protocol.error(), 2);
   }
   if (options.live.takes_over) {
@@ -103,7 +103,7 @@ int import_zookeeper(ImportOptions& options) {
     if (const Status completed = complete_member(member); !completed) {
       return refuse_import(completed.error(), 2);
     }
-    const Status made = server::make_zookeeper_directories(options.zookeeper);
+    const Status made = zookeeper::make_zookeeper_directories(options.zookeeper);
     return made ? follow_ensemble(options.live, target) : refuse_import(made.error(), 1);
   }
   if (options.directories.empty() && !options.zookeeper.data_dir.empty()) {
@@ -121,23 +121,23 @@ int import_zookeeper(ImportOptions& options) {
   if (const Status completed = complete_member(member); !completed) {
     return refuse_import(completed.error(), 2);
   }
-  std::vector<server::ZookeeperDirectory> directories;
+  std::vector<zookeeper::ZookeeperDirectory> directories;
   for (const std::string& path : options.directories) {
-    Result<server::ZookeeperDirectory> directory = server::read_zookeeper_directory(path, options.zookeeper_log_dir);
+    Result<zookeeper::ZookeeperDirectory> directory = zookeeper::read_zookeeper_directory(path, options.zookeeper_log_dir);
     if (!directory) {
       return refuse_import(directory.error(), 1);
     }
     print_tree(*directory);
     directories.push_back(std::move(*directory));
   }
-  const server::ZookeeperDirectory& source = newest(directories);
+  const zookeeper::ZookeeperDirectory& source = most_up_to_date(directories);
   if (const Status same = check_equally_new(source, directories); !same) {
     return refuse_import(same.error(), 1);
   }
-  if (const Status made = server::make_zookeeper_directories(options.zookeeper); !made) {
+  if (const Status made = zookeeper::make_zookeeper_directories(options.zookeeper); !made) {
     return refuse_import(made.error(), 1);
   }
-  const Result<server::ImportedMember> imported = server::import_zookeeper(target, *source.state);
+  const Result<zookeeper::ImportedMember> imported = zookeeper::import_zookeeper(target, *source.state);
   if (!imported) {
     return refuse_import(imported.error(), 1);
   }
@@ -164,11 +164,11 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
   zookeeper.add_option_function<std::string>(
       "--zookeeper-config",
       [&options](const std::string& file) {  // runs first, so that the other flags override the file
-        const Result<std::string> java_flags = server::read_java_flags(file);
+        const Result<std::string> java_flags = zookeeper::read_java_flags(file);
         if (!java_flags) {
           throw CLI::ValidationError(java_flags.error().text);
         }
-        if (const auto read = server::apply_zookeeper_config(file, *java_flags, {options.server, options.zookeeper});
+        if (const auto read = zookeeper::apply_zookeeper_config(file, *java_flags, {options.server, options.zookeeper});
             !read) {
           throw CLI::ValidationError(read.error().text);
         }
@@ -193,7 +193,7 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
 
 }  // namespace
 
-int import_command(std::span<const std::string> words) {
+int import_command(std::span<const std::string> args) {
   ImportOptions options;
   CLI::App app("takes over the data of another system", "quorate import");
   app.require_subcommand(1);
@@ -208,7 +208,7 @@ int import_command(std::span<const std::string> words) {
   etcd.add_option("--etcd-wal-dir", options.etcd_wal_dir, "etcd's --wal-dir, if it was used");
   add_member_flags(etcd, options.server.member);
   add_zookeeper(app, options);
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
   return etcd.parsed() ? import_etcd(options) : import_zookeeper(options);

@@ -7,6 +7,6 @@
 namespace quorate {
 
 /// Returns the exit code.
-[[nodiscard]] int import_command(std::span<const std::string> words);
+[[nodiscard]] int import_command(std::span<const std::string> args);
 
 }  // namespace quorate

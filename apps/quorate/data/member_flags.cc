@@ -30,7 +30,7 @@ void add_member_flags(CLI::App& command, server::MemberOptions& member) {
             throw CLI::ValidationError(set.error().text);
           }
         },
-        flag.meaning + (flag.default_text.empty() ? "" : " (default: " + flag.default_text + ")"));
+        flag.description + (flag.default_text.empty() ? "" : " (default: " + flag.default_text + ")"));
   }
 }
 

@@ -28,35 +28,35 @@ struct SnapshotOptions {
   std::string format = "simple";
   bool skip_hash_check = false;
   bool mark_compacted = false;
-  server::RestoreOptions restore;
+  etcd::RestoreOptions restore;
 };
 
-int failed(const Error& error, int exit_code) { return complain("quorate snapshot", error.text, exit_code); }
+int failed(const Error& error, int exit_code) { return print_error("quorate snapshot", error.text, exit_code); }
 
-void print_json(const server::SnapshotStatus& status) {
-  const backup::Figures& figures = status.figures;
+void print_json(const etcd::SnapshotStatus& status) {
+  const etcd::backup::ImportStats& stats = status.stats;
   // The first four fields are those that etcdctl prints.
   std::printf(
       "{\"hash\":%u,\"revision\":%lld,\"totalKey\":%llu,\"totalSize\":%llu,\"compactRevision\":%lld,\"leases\":%llu}\n",
-      figures.hash, static_cast<long long>(figures.revision), static_cast<unsigned long long>(figures.items),
-      static_cast<unsigned long long>(status.database_bytes), static_cast<long long>(figures.compact_revision),
-      static_cast<unsigned long long>(figures.leases));
+      stats.hash, static_cast<long long>(stats.revision), static_cast<unsigned long long>(stats.items),
+      static_cast<unsigned long long>(status.database_bytes), static_cast<long long>(stats.compact_revision),
+      static_cast<unsigned long long>(stats.leases));
 }
 
-void print_text(const std::string& file, const server::SnapshotStatus& status) {
-  const backup::Figures& figures = status.figures;
+void print_text(const std::string& file, const etcd::SnapshotStatus& status) {
+  const etcd::backup::ImportStats& stats = status.stats;
   std::printf("%s: complete; every record was read%s\n", file.c_str(),
-              status.has_sum ? ", and the SHA-256 is correct" : "; it has no SHA-256");
-  std::printf("hash       %08x\n", figures.hash);
-  std::printf("revision   %lld\n", static_cast<long long>(figures.revision));
-  if (figures.compact_revision > 0) {
-    std::printf("compacted  %lld\n", static_cast<long long>(figures.compact_revision));
+              status.has_checksum ? ", and the SHA-256 is correct" : "; it has no SHA-256");
+  std::printf("hash       %08x\n", stats.hash);
+  std::printf("revision   %lld\n", static_cast<long long>(stats.revision));
+  if (stats.compact_revision > 0) {
+    std::printf("compacted  %lld\n", static_cast<long long>(stats.compact_revision));
   }
-  std::printf("records    %llu, of which %llu are versions of keys\n", static_cast<unsigned long long>(figures.items),
-              static_cast<unsigned long long>(figures.revisions));
-  std::printf("leases     %llu\n", static_cast<unsigned long long>(figures.leases));
+  std::printf("records    %llu, of which %llu are versions of keys\n", static_cast<unsigned long long>(stats.items),
+              static_cast<unsigned long long>(stats.revisions));
+  std::printf("leases     %llu\n", static_cast<unsigned long long>(stats.leases));
   std::printf("size       %llu bytes\n", static_cast<unsigned long long>(status.database_bytes));
-  if (figures.auth_enabled) {
+  if (stats.auth_enabled) {
     std::puts("authentication is on in it, and stays on after a restore");
   }
 }
@@ -66,8 +66,8 @@ void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& 
   constexpr int kMetricsTimeoutMs = 5000;
   constexpr double kNodesOfNewTree = 4;
   for (const client::Endpoint& endpoint : endpoints) {
-    if (const std::optional<HttpAnswer> answer = http_get(endpoint, "/metrics", kMetricsTimeoutMs)) {
-      const double nodes = value_of_metric(answer->body, "quorate_zookeeper_znodes").value_or(0);
+    if (const std::optional<HttpResult> response = http_get(endpoint, "/metrics", kMetricsTimeoutMs)) {
+      const double nodes = value_of_metric(response->body, "quorate_zookeeper_znodes").value_or(0);
       if (nodes > kNodesOfNewTree) {
         std::fprintf(stderr,
                      "quorate snapshot: warning: '%s' has only the keys of etcd's API, and not the %.0f nodes of "
@@ -91,7 +91,7 @@ int save(const SnapshotOptions& options) {
     }
     endpoints.push_back(*endpoint);
   }
-  const Result<server::SnapshotStatus> status = save_snapshot(options.file, endpoints);
+  const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, endpoints);
   if (!status) {
     return failed(status.error(), 1);
   }
@@ -101,7 +101,7 @@ int save(const SnapshotOptions& options) {
 }
 
 int show_status(const SnapshotOptions& options) {
-  const Result<server::SnapshotStatus> status = server::read_snapshot_status(options.file, !options.skip_hash_check);
+  const Result<etcd::SnapshotStatus> status = etcd::read_snapshot_status(options.file, !options.skip_hash_check);
   if (!status) {
     return failed(status.error(), 1);
   }
@@ -110,7 +110,7 @@ int show_status(const SnapshotOptions& options) {
 }
 
 int restore(SnapshotOptions& options) {
-  server::RestoreOptions& wanted = options.restore;
+  etcd::RestoreOptions& wanted = options.restore;
   if ((wanted.bump_revision != 0) != options.mark_compacted) {
     return failed({ErrorCode::invalid,
                    "--bump-revision and --mark-compacted go together: clients that watch an old "
@@ -121,8 +121,8 @@ int restore(SnapshotOptions& options) {
     return failed(completed.error(), 2);
   }
   wanted.file = options.file;
-  wanted.needs_sum = !options.skip_hash_check;
-  const Result<server::RestoredMember> member = restore_snapshot(wanted);
+  wanted.needs_checksum = !options.skip_hash_check;
+  const Result<etcd::RestoredMember> member = restore_snapshot(wanted);
   if (!member) {
     return failed(member.error(), 1);
   }
@@ -137,7 +137,7 @@ int restore(SnapshotOptions& options) {
 
 }  // namespace
 
-int snapshot_command(std::span<const std::string> words) {
+int snapshot_command(std::span<const std::string> args) {
   SnapshotOptions options;
   CLI::App app("backups of a whole cluster in etcd's format, and new clusters from them", "quorate snapshot");
   app.require_subcommand(1);
@@ -166,7 +166,7 @@ int snapshot_command(std::span<const std::string> words) {
       ->check(CLI::Range(std::int64_t{1}, std::int64_t{1} << 62));
   restore_app.add_flag("--mark-compacted", options.mark_compacted,
                        "with --bump-revision: mark older revisions as compacted");
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
   return save_app.parsed() ? save(options) : status_app.parsed() ? show_status(options) : restore(options);

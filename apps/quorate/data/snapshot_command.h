@@ -8,6 +8,6 @@
 namespace quorate {
 
 /// Exit codes: 0 done, 1 failed, 2 wrong flags.
-int snapshot_command(std::span<const std::string> words);
+int snapshot_command(std::span<const std::string> args);
 
 }  // namespace quorate

@@ -31,7 +31,7 @@ std::unexpected<Error> refused(const std::string& what) {
 }
 
 Result<client::Socket> connect_to_any(const std::vector<client::Endpoint>& endpoints, client::Endpoint& connected) {
-  std::string whys;
+  std::string reasons;
   for (const client::Endpoint& endpoint : endpoints) {
     Result<client::Socket> socket = client::connect_to(endpoint, kConnectTimeoutMs);
     if (socket) {
@@ -39,9 +39,9 @@ Result<client::Socket> connect_to_any(const std::vector<client::Endpoint>& endpo
       socket->set_timeout(kSilenceTimeoutMs);
       return socket;
     }
-    whys += (whys.empty() ? "" : "; ") + socket.error().text;
+    reasons += (reasons.empty() ? "" : "; ") + socket.error().text;
   }
-  return fail(ErrorCode::io, whys);
+  return fail(ErrorCode::io, reasons);
 }
 
 /// Appends the file's bytes as they come.
@@ -82,13 +82,13 @@ class FileWriter {
   }
 
   std::string path_;
-  env_posix::Descriptor file_;
+  posix::Descriptor file_;
   off_t size_ = 0;
   off_t written_back_ = 0;
 };
 
 /// Lowers the priority, because nodes and clients are more important. If that fails, the backup still works.
-void give_way() { (void)::setpriority(PRIO_PROCESS, 0, kNiceness); }
+void lower_priority() { (void)::setpriority(PRIO_PROCESS, 0, kNiceness); }
 
 Status fetch(const std::string& part, const std::vector<client::Endpoint>& endpoints) {
   client::Endpoint endpoint;
@@ -98,7 +98,7 @@ Status fetch(const std::string& part, const std::vector<client::Endpoint>& endpo
   if (!writer.is_open()) {
     return refused("create '" + part + "'");
   }
-  give_way();
+  lower_priority();
   client::RpcClient client(std::move(*socket), endpoint);
   QUORATE_TRY(client.call("/etcdserverpb.Maintenance/Snapshot", "",
                           [&writer](std::string_view message) { return writer.take(message); }));
@@ -126,18 +126,18 @@ Status take_name(const std::string& part, const std::string& path) {
     return refused("rename '" + part + "' to '" + path + "'");
   }
   const std::string parent = std::filesystem::absolute(path).parent_path();
-  const env_posix::Descriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const posix::Descriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return directory.is_open() && ::fsync(directory.get()) == 0 ? Status() : refused("sync '" + parent + "'");
 }
 
 }  // namespace
 
-Result<server::SnapshotStatus> save_snapshot(const std::string& path, const std::vector<client::Endpoint>& endpoints) {
+Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, const std::vector<client::Endpoint>& endpoints) {
   const std::string part = path + ".part";
   remove_when_interrupted(part);
   Status done = fetch(part, endpoints);
-  Result<server::SnapshotStatus> status =
-      done ? server::read_snapshot_status(part, true) : std::unexpected(done.error());
+  Result<etcd::SnapshotStatus> status =
+      done ? etcd::read_snapshot_status(part, true) : std::unexpected(done.error());
   if (status) {
     done = take_name(part, path);
   }

@@ -12,7 +12,7 @@ namespace quorate {
 
 /// Uses the first endpoint that accepts a connection. The file is renamed to `path` only when it is complete, durable
 /// and fully checked. It then replaces any earlier file.
-[[nodiscard]] Result<server::SnapshotStatus> save_snapshot(const std::string& path,
+[[nodiscard]] Result<etcd::SnapshotStatus> save_snapshot(const std::string& path,
                                                            const std::vector<client::Endpoint>& endpoints);
 
 }  // namespace quorate

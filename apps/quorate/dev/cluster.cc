@@ -15,7 +15,7 @@
 #include "dev/process.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/port_owner.h"
-#include "server/command_line/own_program.h"
+#include "server/command_line/executable_path.h"
 
 namespace quorate::dev {
 namespace {
@@ -25,8 +25,8 @@ constexpr int kZookeeperPort = 2181;  // this and the next: of the first node
 constexpr int kTikvPort = 20'160;
 constexpr int kTxnPort = 21'160;
 
-env_posix::SocketAddress loopback(std::uint16_t port) {
-  env_posix::SocketAddress address;
+posix::SocketAddress loopback(std::uint16_t port) {
+  posix::SocketAddress address;
   auto& inet = *static_cast<sockaddr_in*>(static_cast<void*>(&address.storage));
   inet.sin_family = AF_INET;
   inet.sin_port = htons(port);
@@ -38,10 +38,10 @@ env_posix::SocketAddress loopback(std::uint16_t port) {
 }  // namespace
 
 bool port_is_free(std::uint16_t port) {
-  const env_posix::Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const posix::Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const int reuse = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse));
-  const env_posix::SocketAddress address = loopback(port);
+  const posix::SocketAddress address = loopback(port);
   return socket.is_open() && ::bind(socket.get(), address.get(), address.size) == 0;
 }
 
@@ -52,7 +52,7 @@ Status check_ports(const NodePlan& node, bool is_new_cluster) {
   for (const std::uint16_t port :
        {node.client_port, node.peer_port, node.zookeeper_port, node.tikv_port, node.txn_port}) {
     if (port != 0 && !port_is_free(port)) {
-      const std::string owner = env_posix::owner_of_port(loopback(port));
+      const std::string owner = posix::owner_of_port(loopback(port));
       return fail(ErrorCode::busy, "cannot start " + node.name + ": its port " + std::to_string(port) +
                                        " is in use by " + (owner.empty() ? "another program" : owner) +
                                        ". Stop that process, or " +
@@ -131,11 +131,11 @@ NodePlan plan_chosen_ports(int index, bool with_all_apis, int first_port) {
 
 /// Fails if `flags` contradict the data of an existing cluster. Nodes that are already running never see the flags.
 Status check_flags_match_data(const Cluster& cluster, const std::vector<std::string>& flags) {
-  const auto stored = env_posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
+  const auto stored = posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
   if (!stored || !stored->has_value()) {
     return {};
   }
-  const env_posix::DataIdentity& identity = (*stored)->who;
+  const posix::DataIdentity& identity = (*stored)->who;
   const std::vector<std::string> kept = {"--consensus=" + identity.protocol,
                                          "--phase-1-quorum=" + std::to_string(identity.quorum_sizes.phase_1),
                                          "--phase-2-quorum=" + std::to_string(identity.quorum_sizes.phase_2)};
@@ -165,7 +165,7 @@ std::string members_argument(const Cluster& cluster, const NodePlan& node) {
 
 std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan& node,
                                          const std::vector<std::string>& flags) {
-  std::vector<std::string> arguments = {own_program(),
+  std::vector<std::string> arguments = {executable_path(),
                                         "serve",
                                         "--name=" + node.name,
                                         "--data-dir=" + cluster.folder().data_directory(node),
@@ -177,7 +177,7 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
   if (!node.joins) {
     arguments.emplace_back("--initial-cluster-token=quorate-dev");
   } else if (const auto first =
-                 env_posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
+                 posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
              first && first->has_value() && flags.empty()) {
     arguments.push_back("--consensus=" + (*first)->who.protocol);
   }
@@ -229,7 +229,7 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
                                         (size < nodes.size() ? "shrink" : "grow") +
                                         " here; delete it with `quorate dev reset`, or choose another --data-dir");
   }
-  while (nodes.size() < std::max(size, kLeastNodes)) {
+  while (nodes.size() < std::max(size, kMinNodes)) {
     const int index = static_cast<int>(nodes.size());
     const bool with_all_apis = plan.with_all_apis || !cluster.is_new_;
     Result<NodePlan> made = first_port == 0 ? plan_usual_ports(index, with_all_apis, notes)
@@ -290,8 +290,8 @@ NodeState Cluster::state(const NodePlan& node) const {
     return state;
   }
   const auto metrics = http_get({"127.0.0.1", node.client_port}, "/metrics", kHttpTimeoutMs);
-  state.answers = metrics.has_value();
-  if (!state.answers) {
+  state.is_reachable = metrics.has_value();
+  if (!state.is_reachable) {
     state.listens = client::connect_to({"127.0.0.1", node.client_port}, kHttpTimeoutMs).has_value();
     return state;
   }
@@ -304,7 +304,7 @@ server::DevFaults Cluster::faults(const NodePlan& node) const {
   return running_pid(node) == 0 ? server::DevFaults() : server::DevFaults::read(folder_.fault_file(node));
 }
 
-bool Cluster::answers(const NodePlan& node) const {
+bool Cluster::is_reachable(const NodePlan& node) const {
   return http_get({"127.0.0.1", node.client_port}, "/metrics", kHttpTimeoutMs).has_value();
 }
 
@@ -313,7 +313,7 @@ bool Cluster::is_ready(const NodePlan& node, int timeout_ms) const {
   return health && health->status == 200;
 }
 
-std::string Cluster::last_words(const NodePlan& node) const {
+std::string Cluster::last_output(const NodePlan& node) const {
   const std::string path = folder_.log_file(node);
   std::ifstream file(path);
   if (const auto begins = log_begins_.find(node.name); begins != log_begins_.end()) {
@@ -332,8 +332,8 @@ std::string Cluster::last_words(const NodePlan& node) const {
       error = line;
     }
   }
-  const std::string& words = error.empty() ? last : error;
-  return (words.empty() ? "it printed nothing" : words) + "\n  all it printed: " + path;
+  const std::string& message = error.empty() ? last : error;
+  return (message.empty() ? "it printed nothing" : message) + "\n  all it printed: " + path;
 }
 
 }  // namespace quorate::dev

@@ -21,7 +21,7 @@ namespace quorate::dev {
 struct NodeState {
   pid_t pid = 0;         ///< 0: not running
   bool listens = false;  ///< the node's HTTP port takes connections
-  bool answers = false;  ///< the node's HTTP port answers
+  bool is_reachable = false;  ///< the node's HTTP port answers
   bool ready = false;    ///< a linearizable read works through it
   bool is_leader = false;
 };
@@ -64,14 +64,14 @@ class Cluster {
   /// None while the node is down.
   [[nodiscard]] server::DevFaults faults(const NodePlan& node) const;
   /// True if its HTTP port answers, whether it may serve clients or not.
-  [[nodiscard]] bool answers(const NodePlan& node) const;
+  [[nodiscard]] bool is_reachable(const NodePlan& node) const;
   /// True if a linearizable read through this node is answered within `timeout_ms`.
   [[nodiscard]] bool is_ready(const NodePlan& node, int timeout_ms) const;
   /// The pid if the process runs and is a node of this folder.
   [[nodiscard]] pid_t running_pid(const NodePlan& node) const;
   /// The last error or output line of a node that ended, and the path of its log. If this object started the node,
   /// output from earlier starts is ignored.
-  [[nodiscard]] std::string last_words(const NodePlan& node) const;
+  [[nodiscard]] std::string last_output(const NodePlan& node) const;
 
  private:
   DevFolder folder_;

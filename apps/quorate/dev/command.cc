@@ -73,7 +73,7 @@ Started wait_for_node(const Cluster& cluster, const NodePlan& node, Condition is
 
 std::string describe_silence(const Cluster& cluster, const NodePlan& node, const std::string& what) {
   return node.name + " runs, but " + what + " after " + std::to_string(kReadyTimeout.count()) +
-         " s. It goes on; what it printed last: " + cluster.last_words(node);
+         " s. It goes on; what it printed last: " + cluster.last_output(node);
 }
 
 /// Stops the nodes that this command started. If the cluster is new and was never ready, deletes everything but the
@@ -114,11 +114,11 @@ int start_all(Cluster& cluster, bool dies_with_parent) {
       return fail_with(describe_silence(cluster, node, "serves no reads"));
     }
     if (outcome != Started::ready) {
-      const std::string words = outcome == Started::interrupted
+      const std::string message = outcome == Started::interrupted
                                     ? "interrupted; the nodes that were starting are stopped"
-                                    : node.name + " ended at once: " + cluster.last_words(node);
+                                    : node.name + " ended at once: " + cluster.last_output(node);
       undo_start(cluster, started);
-      return outcome == Started::interrupted ? (fail_with(words), kExitInterrupted) : fail_with(words);
+      return outcome == Started::interrupted ? (fail_with(message), kExitInterrupted) : fail_with(message);
     }
   }
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
@@ -136,9 +136,9 @@ int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
     if (!pid) {
       return fail_with(pid.error().text);
     }
-    switch (wait_for_node(cluster, node, [&] { return cluster.answers(node); })) {
+    switch (wait_for_node(cluster, node, [&] { return cluster.is_reachable(node); })) {
       case Started::ready: std::printf("%s runs, pid %d\n", node.name.c_str(), static_cast<int>(*pid)); break;
-      case Started::ended: return fail_with(node.name + " ended at once: " + cluster.last_words(node));
+      case Started::ended: return fail_with(node.name + " ended at once: " + cluster.last_output(node));
       case Started::silent: return fail_with(describe_silence(cluster, node, "does not answer"));
       case Started::interrupted: return kExitInterrupted;
     }
@@ -205,9 +205,9 @@ int reset(Cluster& cluster, bool yes) {
   if (!yes) {
     std::printf("Stop the nodes in %s and delete their data? Type yes: ", path.c_str());
     std::fflush(stdout);
-    std::string answer;
-    std::getline(std::cin, answer);
-    if (answer != "yes") {
+    std::string input;
+    std::getline(std::cin, input);
+    if (input != "yes") {
       std::printf("%snothing was deleted\n", std::cin ? "" : "\n");
       return 1;
     }

@@ -20,7 +20,7 @@ using server::DevFaults;
 using server::FaultFile;
 
 template <class Condition>
-bool comes_true(Condition holds) {
+bool wait_until(Condition holds) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   while (!holds()) {
     if (std::chrono::steady_clock::now() > deadline) {
@@ -41,14 +41,14 @@ Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted
   std::ifstream log(cluster.folder().log_file(node), std::ios::ate);
   QUORATE_TRY(write_whole(path, wanted.text() + "\n"));
   std::string news;
-  const bool has_obeyed = comes_true([&] {
+  const bool took_effect = wait_until([&] {
     log.clear();
     for (std::string line; std::getline(log, line);) {
       news += line;
     }
     return news.contains(FaultFile::kChanged);
   });
-  if (!has_obeyed) {
+  if (!took_effect) {
     QUORATE_TRY(write_whole(path, before.text() + "\n"));
     return fail(ErrorCode::io,
                 node.name + " does not react: it is frozen, or of an older version; stop it and start it again");
@@ -63,10 +63,10 @@ Status break_node(const Cluster& cluster, const std::string& fault, const NodePl
   }
   if (fault == "leader") {
     if (::kill(pid, SIGKILL) != 0) {
-      return std::unexpected(env_posix::system_error("kill " + node.name, errno));
+      return std::unexpected(posix::system_error("kill " + node.name, errno));
     }
     // The kernel closes the ports a moment after the process has gone.
-    comes_true([&] { return cluster.running_pid(node) == 0 && port_is_free(node.client_port); });
+    wait_until([&] { return cluster.running_pid(node) == 0 && port_is_free(node.client_port); });
     print_line(node.name + ", the leader, is killed.");
     return {};
   }
@@ -80,7 +80,7 @@ Status break_node(const Cluster& cluster, const std::string& fault, const NodePl
 }
 
 /// The nodes that run without a fault.
-std::vector<NodePlan> sound_nodes(const Cluster& cluster) {
+std::vector<NodePlan> healthy_nodes(const Cluster& cluster) {
   std::vector<NodePlan> nodes = cluster.nodes();
   std::erase_if(nodes, [&](const NodePlan& node) {
     return cluster.running_pid(node) == 0 || cluster.faults(node) != DevFaults();
@@ -101,7 +101,7 @@ Result<NodePlan> find_leader(const Cluster& cluster) {
     return fail(ErrorCode::not_found, "this cluster's protocol has no leader; name a node: quorate dev break link n1");
   }
   auto leader = cluster.nodes().end();
-  comes_true([&] {
+  wait_until([&] {
     leader = std::ranges::find_if(cluster.nodes(), [&](const NodePlan& node) {
       return !cluster.faults(node).link && cluster.state(node).is_leader;
     });
@@ -114,7 +114,7 @@ Result<NodePlan> find_leader(const Cluster& cluster) {
 }
 
 Result<NodePlan> find_follower(const Cluster& cluster) {
-  for (const NodePlan& node : sound_nodes(cluster)) {
+  for (const NodePlan& node : healthy_nodes(cluster)) {
     if (!cluster.state(node).is_leader) {
       return node;
     }
@@ -127,8 +127,8 @@ void print_step(const std::string& what, const std::string& command) { print_lin
 void print_what_to_watch(const Cluster& cluster, const std::string& fault, const NodePlan& broken) {
   const std::string program = command_for(cluster.folder().path());
   const std::string quorate = program.substr(0, program.rfind(" dev"));
-  const std::vector<NodePlan> sound = sound_nodes(cluster);
-  const NodePlan& other = sound.empty() ? broken : sound.front();
+  const std::vector<NodePlan> healthy = healthy_nodes(cluster);
+  const NodePlan& other = healthy.empty() ? broken : healthy.front();
   const bool has_log = keeps_log(cluster);
   // etcdctl refuses --endpoints while the variable is set.
   const auto at = [](const NodePlan& node) {
@@ -138,7 +138,7 @@ void print_what_to_watch(const Cluster& cluster, const std::string& fault, const
   print_line("\nWatch:");
   if (!has_linked_majority(cluster)) {
     print_step("No majority is left, so writes fail. Nothing that was confirmed is lost:", at(other) + write);
-  } else if (2 * sound.size() <= cluster.nodes().size()) {
+  } else if (2 * healthy.size() <= cluster.nodes().size()) {
     print_step("Every majority has a slow disk now, so each write waits:", "time " + at(other) + write);
   } else if (fault == "disk") {
     print_step("Writes stay fast, because a majority has fast disks. Break more disks, and they wait:",

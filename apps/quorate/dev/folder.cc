@@ -38,11 +38,11 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
   std::istringstream lines(text);
   std::string line;
   while (std::getline(lines, line)) {
-    std::istringstream words(line);
+    std::istringstream fields(line);
     NodePlan node;
-    words >> node.name;
-    std::vector<std::uint16_t> ports{std::istream_iterator<std::uint16_t>(words), {}};
-    if (!words.eof() || ports.size() < 2 || ports.size() > 6 || nodes.size() == kMostNodes ||
+    fields >> node.name;
+    std::vector<std::uint16_t> ports{std::istream_iterator<std::uint16_t>(fields), {}};
+    if (!fields.eof() || ports.size() < 2 || ports.size() > 6 || nodes.size() == kMaxNodes ||
         node.name != name_of_node(nodes.size())) {
       return std::nullopt;
     }
@@ -55,7 +55,7 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
     node.txn_port = ports[5];
     nodes.push_back(std::move(node));
   }
-  return nodes.empty() || nodes.size() >= kLeastNodes ? std::optional(std::move(nodes)) : std::nullopt;
+  return nodes.empty() || nodes.size() >= kMinNodes ? std::optional(std::move(nodes)) : std::nullopt;
 }
 
 /// The nodes that the marker file lists, or none if there is no marker file.
@@ -78,16 +78,16 @@ std::vector<std::string> names_in(const std::string& folder) {
   return names;
 }
 
-Result<env_posix::Descriptor> lock_folder(const std::string& path) {
+Result<posix::Descriptor> lock_folder(const std::string& path) {
   for (;;) {
-    env_posix::Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    posix::Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!folder.is_open()) {
-      return std::unexpected(env_posix::system_error("open '" + path + "'", errno));
+      return std::unexpected(posix::system_error("open '" + path + "'", errno));
     }
     if (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0) {
       std::fprintf(stderr, "quorate dev: another command is at work in '%s'; waiting for it\n", path.c_str());
       if (::flock(folder.get(), LOCK_EX) != 0) {
-        return std::unexpected(env_posix::system_error("lock '" + path + "'", errno));
+        return std::unexpected(posix::system_error("lock '" + path + "'", errno));
       }
     }
     struct stat locked{};
@@ -139,7 +139,7 @@ class Remover {
  private:
   void note(const std::string& path, const std::error_code& error) {
     if (error && outcome_) {
-      outcome_ = std::unexpected(env_posix::system_error("delete '" + path + "'", error.value()));
+      outcome_ = std::unexpected(posix::system_error("delete '" + path + "'", error.value()));
     }
   }
 
@@ -162,14 +162,14 @@ std::unexpected<Error> not_ours(const std::string& path, const std::vector<std::
 Status write_whole(const std::string& path, const std::string& text) {
   const std::string unfinished = path + ".new";
   errno = 0;
-  const env_posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   const bool is_written = file.is_open() &&
                           ::write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                           ::fsync(file.get()) == 0 && ::rename(unfinished.c_str(), path.c_str()) == 0;
   if (!is_written) {
-    const int why = errno == 0 ? ENOSPC : errno;  // a short write sets no errno
+    const int reason = errno == 0 ? ENOSPC : errno;  // a short write sets no errno
     ::unlink(unfinished.c_str());
-    return std::unexpected(env_posix::system_error("write '" + path + "'", why));
+    return std::unexpected(posix::system_error("write '" + path + "'", reason));
   }
   return {};
 }
@@ -200,7 +200,7 @@ std::optional<DevFolder> DevFolder::find_and_lock(const std::string& path) {
   if (!find(path)) {
     return std::nullopt;
   }
-  Result<env_posix::Descriptor> lock = lock_folder(absolute_path(path));
+  Result<posix::Descriptor> lock = lock_folder(absolute_path(path));
   std::optional<DevFolder> folder = find(path);  // read again, because the folder may have changed before the lock
   if (folder && lock) {
     folder->lock_ = std::move(*lock);
@@ -213,9 +213,9 @@ Result<DevFolder> DevFolder::make_and_lock(const std::string& path) {
   std::error_code error;
   const bool is_made = fs::create_directories(folder.path_, error);
   if (error) {
-    return std::unexpected(env_posix::system_error("make the folder '" + folder.path_ + "'", error.value()));
+    return std::unexpected(posix::system_error("make the folder '" + folder.path_ + "'", error.value()));
   }
-  Result<env_posix::Descriptor> lock = lock_folder(folder.path_);
+  Result<posix::Descriptor> lock = lock_folder(folder.path_);
   QUORATE_TRY(lock);
   folder.lock_ = std::move(*lock);
   if (std::optional<std::vector<NodePlan>> nodes = read_mark(folder.path_)) {
@@ -257,7 +257,7 @@ Status DevFolder::write_nodes(std::vector<NodePlan> nodes) {
 
 std::vector<std::string> DevFolder::node_names() const {
   std::vector<std::string> names;
-  while (names.size() < std::max(nodes_.size(), kLeastNodes)) {
+  while (names.size() < std::max(nodes_.size(), kMinNodes)) {
     names.push_back(name_of_node(names.size()));
   }
   return names;

@@ -41,8 +41,8 @@ struct NodePlan {
   [[nodiscard]] std::string txn_address() const;
 };
 
-inline constexpr std::size_t kLeastNodes = 3;
-inline constexpr std::size_t kMostNodes = 9;
+inline constexpr std::size_t kMinNodes = 3;
+inline constexpr std::size_t kMaxNodes = 9;
 
 /// "n1" for the index 0.
 [[nodiscard]] inline std::string name_of_node(std::size_t index) { return "n" + std::to_string(index + 1); }
@@ -93,7 +93,7 @@ class DevFolder {
 
   std::string path_;  ///< absolute
   std::vector<NodePlan> nodes_;
-  env_posix::Descriptor lock_;  ///< locks the folder itself, so that no lock file is left
+  posix::Descriptor lock_;  ///< locks the folder itself, so that no lock file is left
 };
 
 }  // namespace quorate::dev

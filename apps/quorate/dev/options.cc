@@ -15,28 +15,28 @@ struct NodeFlag {
 };
 
 /// Returns what is wrong with the flags, or an empty text.
-std::string objection_to_flags(const std::string& command, const std::vector<NodeFlag>& flags) {
+std::string validate_flags(const std::string& command, const std::vector<NodeFlag>& flags) {
   for (const NodeFlag& flag : flags) {
     if (!flag.value.empty() && !command.empty() && command != "up") {
       return std::string(flag.name) + " is for a new cluster: quorate dev up " + flag.name + " " + flag.value;
     }
   }
   const std::string& consensus = flags.front().value;
-  if (const std::string objection = protocols::objection_to(consensus); !consensus.empty() && !objection.empty()) {
-    return "--consensus " + consensus + ": " + objection;
+  if (const std::string problem = protocols::validate_name(consensus); !consensus.empty() && !problem.empty()) {
+    return "--consensus " + consensus + ": " + problem;
   }
   return {};
 }
 
 void add_start_flags(CLI::App& command, DevOptions& options, std::vector<NodeFlag>& flags) {
   command.add_option("--nodes", options.nodes, "3 to 9 nodes; if the cluster has fewer, new ones join it (default: 3)")
-      ->check(CLI::Range(kLeastNodes, kMostNodes));
+      ->check(CLI::Range(kMinNodes, kMaxNodes));
   command
       .add_option("--port", options.port,
                   "the first port of a new cluster; n1 gets N for etcd's clients and the page, N+1 for peers, N+2 for "
                   "ZooKeeper's clients, N+3 and N+4 for TiKV's; the lessons get N+5; n2 begins at N+10 (default: the "
                   "usual ports, or free ones)")
-      ->check(CLI::Range(1024, 65'536 - static_cast<int>(kMostNodes) * kPortsOfNode));
+      ->check(CLI::Range(1024, 65'536 - static_cast<int>(kMaxNodes) * kPortsOfNode));
   add_consensus_flag(command, flags[0].value, "the protocol of a new cluster, which keeps it");
   command.add_option(flags[1].name, flags[1].value,
                      "in a new cluster with Paxos: how many nodes elect (default: a majority)");
@@ -44,8 +44,8 @@ void add_start_flags(CLI::App& command, DevOptions& options, std::vector<NodeFla
                      "how many nodes decide; both quorums together are more than all nodes");
 }
 
-CLI::Option* add_node_names(CLI::App* command, DevOptions& options, const std::string& meaning) {
-  return command->add_option("NODE", options.node_names, meaning)->type_name("n1|n2|n3");
+CLI::Option* add_node_names(CLI::App* command, DevOptions& options, const std::string& description) {
+  return command->add_option("NODE", options.node_names, description)->type_name("n1|n2|n3");
 }
 
 void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>& flags) {
@@ -74,7 +74,7 @@ void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>&
 
 }  // namespace
 
-std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, int& exit_code) {
+std::optional<DevOptions> parse_dev_options(std::span<const std::string> args, int& exit_code) {
   DevOptions options;
   std::vector<NodeFlag> flags = {{"--consensus", ""}, {"--phase-1-quorum", ""}, {"--phase-2-quorum", ""}};
   CLI::App app("three nodes on this machine, real processes with data on disk", "quorate dev");
@@ -88,7 +88,7 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, 
   app.footer("Without a command it starts the nodes here, and prints what changes. Ctrl-C ends them all.");
   app.option_defaults()->group(kFlagsWithoutCommand);
   add_start_flags(app, options, flags);
-  const std::optional<int> ended = parse_command_line(app, words);
+  const std::optional<int> ended = parse_command_line(app, args);
   if (ended) {
     exit_code = *ended;
     return std::nullopt;
@@ -99,18 +99,18 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, 
   if (options.command == "break") {
     options.fault = app.get_subcommand("break")->get_subcommands().front()->get_name();
   }
-  std::string objection = objection_to_flags(options.command, flags);
+  std::string problem = validate_flags(options.command, flags);
   if (options.nodes != 0 && !options.command.empty() && options.command != "up") {
-    objection = "--nodes is for a start: quorate dev up --nodes " + std::to_string(options.nodes);
+    problem = "--nodes is for a start: quorate dev up --nodes " + std::to_string(options.nodes);
   }
   if (options.port != 0 && !options.command.empty() && options.command != "up") {
-    objection = "--port is for a new cluster: quorate dev up --port " + std::to_string(options.port);
+    problem = "--port is for a new cluster: quorate dev up --port " + std::to_string(options.port);
   }
-  if (objection.empty() && options.directory.empty()) {
-    objection = "--data-dir needs the path of a folder";
+  if (problem.empty() && options.directory.empty()) {
+    problem = "--data-dir needs the path of a folder";
   }
-  if (!objection.empty()) {
-    std::fprintf(stderr, "quorate dev: %s\n", objection.c_str());
+  if (!problem.empty()) {
+    std::fprintf(stderr, "quorate dev: %s\n", problem.c_str());
     exit_code = 2;
     return std::nullopt;
   }

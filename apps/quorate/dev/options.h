@@ -26,6 +26,6 @@ struct DevOptions {
 };
 
 /// Returns nothing if the process must exit with `exit_code`. Any error has then been printed.
-[[nodiscard]] std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, int& exit_code);
+[[nodiscard]] std::optional<DevOptions> parse_dev_options(std::span<const std::string> args, int& exit_code);
 
 }  // namespace quorate::dev

@@ -8,7 +8,7 @@
 #include "consensus/protocols/protocols.h"
 #include "dev/process.h"
 #include "env/posix/data_directory.h"
-#include "server/command_line/own_program.h"
+#include "server/command_line/executable_path.h"
 
 namespace quorate::dev {
 namespace {
@@ -20,7 +20,7 @@ void print_exports(const std::string& endpoints) { std::printf("export ETCDCTL_E
 }  // namespace
 
 bool keeps_log(const Cluster& cluster) {
-  const auto stored = env_posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
+  const auto stored = posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
   if (!stored || !stored->has_value()) {
     return true;
   }
@@ -32,7 +32,7 @@ std::string role_of(const NodeState& state) {
   if (state.pid == 0) {
     return "down";
   }
-  if (!state.answers) {
+  if (!state.is_reachable) {
     return state.listens ? "frozen" : "starting";
   }
   if (state.is_leader) {
@@ -87,15 +87,15 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
       trees += (trees.empty() ? "" : ",") + node.zookeeper_address();
     }
     const NodeState state = cluster.state(node);
-    if (!state.is_leader && page.empty() && state.answers) {
+    if (!state.is_leader && page.empty() && state.is_reachable) {
       page = node.client_url();
     }
   }
   const std::string quorate = program.substr(0, program.rfind(" dev"));
   std::printf("\nTry:\n");
   if (!keeps_log(cluster)) {
-    for (const char* words : {"propose colour red", "propose colour blue", "learn colour"}) {
-      std::printf("  %s paxos %s --endpoints %s\n", quorate.c_str(), words, endpoints.c_str());
+    for (const char* args : {"propose colour red", "propose colour blue", "learn colour"}) {
+      std::printf("  %s paxos %s --endpoints %s\n", quorate.c_str(), args, endpoints.c_str());
     }
     std::printf("  %s stop n1\n", program.c_str());
     std::fflush(stdout);
@@ -130,7 +130,7 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
 
 std::string command_for(const std::string& directory) {
   std::error_code error;
-  const std::filesystem::path binary = own_program();
+  const std::filesystem::path binary = executable_path();
   const std::filesystem::path here = std::filesystem::current_path(error);
   const auto shorter = [&](const std::filesystem::path& path) {
     const std::string relative = path.lexically_relative(here).string();

@@ -21,7 +21,7 @@
 namespace quorate::dev {
 namespace {
 
-constexpr int kExecLooks = 1000;
+constexpr int kExecPolls = 1000;
 constexpr auto kStopTimeout = std::chrono::seconds(10);
 
 std::string command_line_of(pid_t pid) {
@@ -53,9 +53,9 @@ std::vector<std::string> environment_without_etcd() {
 }
 
 /// The array of pointers that execve needs, with a null at the end.
-std::vector<char*> pointers_to(std::vector<std::string>& words) {
+std::vector<char*> pointers_to(std::vector<std::string>& args) {
   std::vector<char*> pointers;
-  for (std::string& word : words) {
+  for (std::string& word : args) {
     pointers.push_back(word.data());
   }
   pointers.push_back(nullptr);
@@ -82,8 +82,8 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
     environment.insert(environment.begin(), plan.variables.begin(), plan.variables.end());
     ::execve(plan.arguments[0].c_str(), pointers_to(plan.arguments).data(), pointers_to(environment).data());
   }
-  const int why = errno;
-  (void)!::write(report, &why, sizeof(why));
+  const int reason = errno;
+  (void)!::write(report, &reason, sizeof(reason));
   ::_exit(127);
 }
 
@@ -104,14 +104,14 @@ Result<pid_t> start_process(ProcessPlan plan) {
   }
   const int fork_error = errno;
   ::close(report[1]);
-  int why = 0;
-  const bool failed = pid > 0 && ::read(report[0], &why, sizeof(why)) > 0;
+  int reason = 0;
+  const bool failed = pid > 0 && ::read(report[0], &reason, sizeof(reason)) > 0;
   ::close(report[0]);
   if (pid < 0 || failed) {
-    return cannot_start(plan.name, pid < 0 ? fork_error : why);
+    return cannot_start(plan.name, pid < 0 ? fork_error : reason);
   }
   // The pipe closes a moment before the kernel shows the new command line, which identifies the process.
-  for (int look = 0; look < kExecLooks && is_alive(pid) && command_line_of(pid).empty(); ++look) {
+  for (int attempt = 0; attempt < kExecPolls && is_alive(pid) && command_line_of(pid).empty(); ++attempt) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
   std::ofstream pid_file(plan.pid_file);
@@ -121,7 +121,7 @@ Result<pid_t> start_process(ProcessPlan plan) {
     const int no_room = errno;
     ::kill(pid, SIGKILL);
     ::waitpid(pid, nullptr, 0);
-    return std::unexpected(env_posix::system_error("write '" + plan.pid_file + "'", no_room));
+    return std::unexpected(posix::system_error("write '" + plan.pid_file + "'", no_room));
   }
   return pid;
 }
@@ -142,7 +142,7 @@ Result<bool> stop_process(const std::string& name, const std::string& pid_file, 
   int signal = SIGTERM;
   while (process_of(pid_file, word) != 0) {
     if (signal != 0 && ::kill(pid, signal) != 0 && errno != ESRCH) {
-      return std::unexpected(env_posix::system_error("stop " + name + " (pid " + std::to_string(pid) + ")", errno));
+      return std::unexpected(posix::system_error("stop " + name + " (pid " + std::to_string(pid) + ")", errno));
     }
     ::waitpid(pid, nullptr, WNOHANG);  // reaps the process if it is our child
     signal = std::chrono::steady_clock::now() > kill_at ? SIGKILL : 0;

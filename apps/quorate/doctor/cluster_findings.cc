@@ -39,24 +39,24 @@ std::string host_of(const std::string& url) {
 bool is_own_host(const std::string& host) { return host == "localhost" || host == "[::1]" || host.starts_with("127."); }
 
 /// Collects the findings about one cluster.
-class Examination {
+class ClusterChecker {
  public:
-  Examination(const ClusterFacts& facts, const MembershipView& view) : facts_(facts), view_(view) {}
+  ClusterChecker(const ClusterObservations& observed, const MembershipView& view) : observed_(observed), view_(view) {}
 
   [[nodiscard]] std::vector<Finding> run() {
-    findings_ = judge_health(facts_.answers).findings;
-    look_at_peer_urls();
-    look_at_client_urls();
-    look_at_voters();
-    look_at_tree();
+    findings_ = evaluate_health(observed_.responses).findings;
+    check_peer_urls();
+    check_client_urls();
+    check_voters();
+    check_tree();
     compare_members();
     for (const v1::MemberDescription& member : view_.members) {
-      if (const NodeAnswer* answer = answer_of(facts_.answers, member.id())) {
-        look_at_database(member, answer->view->node);
-        look_at_process(member);
-        look_at_log(member);
-        look_at_network(member);
-        look_at_certificate(member);
+      if (const NodeResponse* response = response_of(observed_.responses, member.id())) {
+        check_database(member, response->view->node);
+        check_process(member);
+        check_log(member);
+        check_network(member);
+        check_certificate(member);
       }
     }
     sort_by_urgency(findings_);
@@ -64,38 +64,38 @@ class Examination {
   }
 
  private:
-  void look_at_peer_urls();
-  void look_at_client_urls();
-  void look_at_voters();
-  void look_at_tree();
+  void check_peer_urls();
+  void check_client_urls();
+  void check_voters();
+  void check_tree();
   void compare_members();
-  void look_at_database(const v1::MemberDescription& member, const v1::NodeDescription& node);
-  void look_at_process(const v1::MemberDescription& member);
-  void look_at_log(const v1::MemberDescription& member);
-  void look_at_network(const v1::MemberDescription& member);
-  void look_at_certificate(const v1::MemberDescription& member);
+  void check_database(const v1::MemberDescription& member, const v1::NodeDescription& node);
+  void check_process(const v1::MemberDescription& member);
+  void check_log(const v1::MemberDescription& member);
+  void check_network(const v1::MemberDescription& member);
+  void check_certificate(const v1::MemberDescription& member);
 
   /// Adds `finding` if `text` differs between the members. An empty text means "unknown".
   void compare(const std::function<std::string(const v1::MemberDescription&)>& text, Finding finding);
 
   [[nodiscard]] const MemberProbe& probe(const v1::MemberDescription& member) const {
     static const MemberProbe kNone;
-    const auto found = facts_.probes.find(member.id());
-    return found == facts_.probes.end() ? kNone : found->second;
+    const auto found = observed_.probes.find(member.id());
+    return found == observed_.probes.end() ? kNone : found->second;
   }
   [[nodiscard]] std::optional<double> metric(const v1::MemberDescription& member, const std::string& series) const {
     return value_of_metric(probe(member).metrics, series);
   }
 
-  const ClusterFacts& facts_;
+  const ClusterObservations& observed_;
   const MembershipView& view_;
   std::vector<Finding> findings_;
 };
 
 /// Reports unreachable peer URLs. If none is reachable from here, assumes a private network and reports nothing.
-void Examination::look_at_peer_urls() {
+void ClusterChecker::check_peer_urls() {
   const bool reaches_one = std::ranges::any_of(view_.members, [this](const v1::MemberDescription& member) {
-    return facts_.probes.contains(member.id()) && probe(member).peer_url_error.empty();
+    return observed_.probes.contains(member.id()) && probe(member).peer_url_error.empty();
   });
   for (const v1::MemberDescription& member : view_.members) {
     if (reaches_one && !probe(member).peer_url_error.empty()) {
@@ -103,14 +103,14 @@ void Examination::look_at_peer_urls() {
                            .kind = "peer_url_unreachable",
                            .headline = "nobody answers at the peer URL of member " + view_.label(member.id()) + ": " +
                                        probe(member).peer_url_error,
-                           .means = "connections that exist go on, but after a restart the others may not find it",
+                           .impact = "connections that exist go on, but after a restart the others may not find it",
                            .advice = "correct it: `quorate member update " + view_.label(member.id()) +
                                      " PEER-URL`, with an address of its --listen-peer-urls"});
     }
   }
 }
 
-void Examination::look_at_client_urls() {
+void ClusterChecker::check_client_urls() {
   std::set<std::string> hosts;
   std::set<std::string> schemes;
   for (const v1::MemberDescription& member : view_.members) {
@@ -127,7 +127,7 @@ void Examination::look_at_client_urls() {
             {.urgency = Urgency::later,
              .kind = "client_url_local",
              .headline = "member " + view_.label(member.id()) + " tells clients to use " + url,
-             .means = "this address means the client's own machine, so clients elsewhere cannot connect",
+             .impact = "this address means the client's own machine, so clients elsewhere cannot connect",
              .advice = "start it with --advertise-client-urls=http://HOST:PORT, with its name or "
                        "address as HOST"});
       }
@@ -137,48 +137,48 @@ void Examination::look_at_client_urls() {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "peer_urls_mixed",
                          .headline = "some peer URLs begin with https:// and others with http://",
-                         .means = "a part of the data travels between the members without encryption",
+                         .impact = "a part of the data travels between the members without encryption",
                          .advice = "let all members use https: docs/reference/configuration.md#tls"});
   }
 }
 
-void Examination::look_at_voters() {
+void ClusterChecker::check_voters() {
   if (view_.voters.size() == 2) {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "two_voters",
                          .headline = "only two members vote",
-                         .means = "if either fails, nothing can be written: that is less safe than one member",
+                         .impact = "if either fails, nothing can be written: that is less safe than one member",
                          .advice = "add a third: `quorate member add`"});
   }
   if (!view_.outgoing_voters.empty()) {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "change_unfinished",
                          .headline = "a change of the voters is not finished",
-                         .means = "until then " + describe_quorum(view_, view_.outgoing_voters) + " and " +
+                         .impact = "until then " + describe_quorum(view_, view_.outgoing_voters) + " and " +
                                   describe_quorum(view_, view_.voters) + " must agree to each write",
                          .advice = "nothing if it has just begun; else start the members that are down"});
   }
 }
 
 /// Reports removed members that still vote for the tree. They keep their weight until a new member takes it over.
-void Examination::look_at_tree() {
+void ClusterChecker::check_tree() {
   for (const v1::TreeMember& voter : view_.node.tree()) {
     if (voter.weight() != 0 && view_.find(voter.id()) == nullptr) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "removed_member_votes",
                            .headline = "member " + hex(voter.id()) + " was removed, and still votes for ZooKeeper's " +
                                        "tree: " + tree_role_of(view_, voter.id()),
-                           .means = "the tree may need it, so it runs on",
+                           .impact = "the tree may need it, so it runs on",
                            .advice = "let it run, and add a member that takes over its weight: `quorate member add`, "
                                      "then `quorate member promote`"});
     }
   }
 }
 
-void Examination::compare(const std::function<std::string(const v1::MemberDescription&)>& text, Finding finding) {
+void ClusterChecker::compare(const std::function<std::string(const v1::MemberDescription&)>& text, Finding finding) {
   std::map<std::string, std::vector<std::string>> members;
   for (const v1::MemberDescription& member : view_.members) {
-    if (answer_of(facts_.answers, member.id()) != nullptr && !text(member).empty()) {
+    if (response_of(observed_.responses, member.id()) != nullptr && !text(member).empty()) {
       members[text(member)].push_back(view_.label(member.id()));
     }
   }
@@ -193,9 +193,9 @@ void Examination::compare(const std::function<std::string(const v1::MemberDescri
   findings_.push_back(std::move(finding));
 }
 
-void Examination::compare_members() {
+void ClusterChecker::compare_members() {
   const auto node_of = [this](const v1::MemberDescription& member) {
-    return answer_of(facts_.answers, member.id())->view->node;
+    return response_of(observed_.responses, member.id())->view->node;
   };
   const auto flag = [this](const std::string& series) {
     return [this, series](const v1::MemberDescription& member) {
@@ -207,32 +207,32 @@ void Examination::compare_members() {
           {.urgency = Urgency::later,
            .kind = "versions_differ",
            .headline = "the members run different versions",
-           .means = "they work together, but what is new is not used yet",
+           .impact = "they work together, but what is new is not used yet",
            .advice = "finish the upgrade: docs/operating/upgrades.md"});
   compare(flag("quorate_election_timeout_seconds"),
           {.urgency = Urgency::later,
            .kind = "election_timeouts_differ",
            .headline = "the members have different --election-timeout",
-           .means = "the member with the shortest one replaces a leader that is only slow for the others",
+           .impact = "the member with the shortest one replaces a leader that is only slow for the others",
            .advice = "restart the members one by one with the same value"});
   compare(flag("quorate_heartbeat_interval_seconds"), {.urgency = Urgency::later,
                                                        .kind = "heartbeat_intervals_differ",
                                                        .headline = "the members have different --heartbeat-interval",
-                                                       .means = "how soon a failure is noticed depends on who leads",
+                                                       .impact = "how soon a failure is noticed depends on who leads",
                                                        .advice = "restart the members one by one with the same value"});
   compare(
       [&](const v1::MemberDescription& member) {
-        const bool has_told = !answer_of(facts_.answers, member.id())->view->members.empty();
-        return has_told ? std::to_string(node_of(member).quota_bytes()) + " bytes" : "";
+        const bool has_reported = !response_of(observed_.responses, member.id())->view->members.empty();
+        return has_reported ? std::to_string(node_of(member).quota_bytes()) + " bytes" : "";
       },
       {.urgency = Urgency::later,
        .kind = "quotas_differ",
        .headline = "the members have different --quota-backend-bytes",
-       .means = "the smallest quota stops the writes of the whole cluster",
+       .impact = "the smallest quota stops the writes of the whole cluster",
        .advice = "restart the members one by one with the same value"});
 }
 
-void Examination::look_at_database(const v1::MemberDescription& member, const v1::NodeDescription& node) {
+void ClusterChecker::check_database(const v1::MemberDescription& member, const v1::NodeDescription& node) {
   const double share = node.quota_bytes() == 0
                            ? 0
                            : static_cast<double>(node.database_bytes()) / static_cast<double>(node.quota_bytes());
@@ -243,12 +243,12 @@ void Examination::look_at_database(const v1::MemberDescription& member, const v1
          .kind = "quota_nearly_reached",
          .headline = "the database of member " + view_.label(member.id()) + " has " + number_text(100 * share) +
                      " % of its quota",
-         .means = "at 100 % all members refuse writes, except deletions",
+         .impact = "at 100 % all members refuse writes, except deletions",
          .advice = "compact, delete what is not needed, or raise --quota-backend-bytes on all members"});
   }
 }
 
-void Examination::look_at_process(const v1::MemberDescription& member) {
+void ClusterChecker::check_process(const v1::MemberDescription& member) {
   const double open = metric(member, "process_open_fds").value_or(0);
   const double limit = metric(member, "process_max_fds").value_or(0);
   if (limit > 0 && limit - open < std::max(kFewestDescriptors, (1 - kFullShare) * limit)) {
@@ -257,36 +257,36 @@ void Examination::look_at_process(const v1::MemberDescription& member) {
          .kind = "few_file_descriptors",
          .headline = "member " + view_.label(member.id()) + " has " + number_text(open) + " of at most " +
                      number_text(limit) + " files and connections open",
-         .means = "at the limit it accepts no more clients, and may stop when it needs a new file",
+         .impact = "at the limit it accepts no more clients, and may stop when it needs a new file",
          .advice = "raise the limit: LimitNOFILE= of the systemd unit, or `ulimit -n`, and restart it"});
   }
   const double changes = metric(member, "etcd_server_leader_changes_seen_total").value_or(0);
   const double started = metric(member, "process_start_time_seconds").value_or(0);
-  const double runs = facts_.now - started;
+  const double runs = observed_.now - started;
   if (changes >= kManyLeaderChanges && started > 0 && runs > 0 && runs < changes * kSecondsPerChange) {
     findings_.push_back(
         {.urgency = Urgency::soon,
          .kind = "leader_changes",
          .headline = "member " + view_.label(member.id()) + " has seen " + number_text(changes) +
                      " changes of the leader in " + number_text(runs / 60) + " minutes",
-         .means = "writes wait during each change",
+         .impact = "writes wait during each change",
          .advice = "look for slow disks and busy machines; else raise --election-timeout on all members"});
   }
 }
 
-void Examination::look_at_log(const v1::MemberDescription& member) {
+void ClusterChecker::check_log(const v1::MemberDescription& member) {
   const double places = metric(member, "quorate_log_damaged_places").value_or(0);
   if (places > 0 && metric(member, "quorate_groups_in_repair").value_or(0) == 0) {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "log_was_damaged",
                          .headline = "the log of member " + view_.label(member.id()) + " was damaged in " +
                                      number_text(places) + (places == 1 ? " place" : " places"),
-                         .means = "the other members have repaired it; nothing is missing",
+                         .impact = "the other members have repaired it; nothing is missing",
                          .advice = "check its disk (SMART, kernel log), and replace it if errors repeat"});
   }
 }
 
-void Examination::look_at_network(const v1::MemberDescription& member) {
+void ClusterChecker::check_network(const v1::MemberDescription& member) {
   const double timeout = metric(member, "quorate_election_timeout_seconds").value_or(0);
   for (const v1::MemberDescription& peer : view_.members) {
     const std::string id = hex(peer.id());
@@ -302,7 +302,7 @@ void Examination::look_at_network(const v1::MemberDescription& member) {
                            .headline = "a message from " + view_.label(member.id()) + " to " + view_.label(peer.id()) +
                                        " and back takes " + milliseconds_text(average) +
                                        ", and --election-timeout is " + milliseconds_text(timeout),
-                           .means = "a small delay is enough to replace a leader that works",
+                           .impact = "a small delay is enough to replace a leader that works",
                            .advice = "start all members with --heartbeat-interval=" + number_text(average * 1000 + 1) +
                                      " and --election-timeout=" + number_text(average * 1000 * kTripsPerElection + 10) +
                                      " or more"});
@@ -313,13 +313,13 @@ void Examination::look_at_network(const v1::MemberDescription& member) {
                            .kind = "messages_damaged",
                            .headline = number_text(damaged) + " messages from " + view_.label(peer.id()) + " to " +
                                        view_.label(member.id()) + " had a wrong checksum",
-                           .means = "they were sent again; nothing is lost",
+                           .impact = "they were sent again; nothing is lost",
                            .advice = "check network cards, cables and memory of both machines"});
     }
   }
 }
 
-void Examination::look_at_certificate(const v1::MemberDescription& member) {
+void ClusterChecker::check_certificate(const v1::MemberDescription& member) {
   const std::optional<std::chrono::seconds> rest = probe(member).certificate_validity;
   if (rest && *rest < kCertificateEnds) {
     const auto days = std::chrono::duration_cast<std::chrono::days>(*rest).count();
@@ -327,16 +327,16 @@ void Examination::look_at_certificate(const v1::MemberDescription& member) {
                          .kind = "certificate_ends",
                          .headline = "the certificate of member " + view_.label(member.id()) + " ends in " +
                                      std::to_string(days) + " days",
-                         .means = "then clients, and members with the same certificate, refuse the connection",
+                         .impact = "then clients, and members with the same certificate, refuse the connection",
                          .advice = "replace the files of --cert-file and --key-file; a restart is not needed"});
   }
 }
 
 }  // namespace
 
-std::vector<Finding> examine_cluster(const ClusterFacts& facts) {
-  const MembershipView* view = best_view(facts.answers);
-  return view == nullptr ? std::vector<Finding>() : Examination(facts, *view).run();
+std::vector<Finding> examine_cluster(const ClusterObservations& observed) {
+  const MembershipView* view = best_view(observed.responses);
+  return view == nullptr ? std::vector<Finding>() : ClusterChecker(observed, *view).run();
 }
 
 }  // namespace quorate

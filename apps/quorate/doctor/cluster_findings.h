@@ -22,13 +22,13 @@ struct MemberProbe {
   std::optional<std::chrono::seconds> certificate_validity;
 };
 
-struct ClusterFacts {
-  std::vector<NodeAnswer> answers;
+struct ClusterObservations {
+  std::vector<NodeResponse> responses;
   std::map<std::uint64_t, MemberProbe> probes;  ///< by member
   double now = 0;                               ///< Unix time in seconds
 };
 
 /// The most urgent first. `facts` must have an answer of at least one node.
-[[nodiscard]] std::vector<Finding> examine_cluster(const ClusterFacts& facts);
+[[nodiscard]] std::vector<Finding> examine_cluster(const ClusterObservations& observed);
 
 }  // namespace quorate

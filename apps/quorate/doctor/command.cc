@@ -54,11 +54,11 @@ Diagnosis examine_stopped(const DoctorOptions& options) {
   Diagnosis diagnosis;
   std::vector<server::StoppedDirectory> directories;
   for (const std::string& path : options.directories) {
-    if (Result<server::StoppedDirectory> found = server::look_at_stopped(path)) {
+    if (Result<server::StoppedDirectory> found = server::inspect_stopped_directory(path)) {
       directories.push_back(std::move(*found));
-      diagnosis.looked_at += (diagnosis.looked_at.empty() ? "the data in '" : ", '") + path + "'";
+      diagnosis.checked += (diagnosis.checked.empty() ? "the data in '" : ", '") + path + "'";
     } else {
-      diagnosis.not_seen.push_back(found.error().text);
+      diagnosis.failed_requests.push_back(found.error().text);
     }
   }
   diagnosis.summary = describe_directories(directories);
@@ -75,28 +75,28 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
   }
   if (is_json) {
     std::puts(json::Object()
-                  .flag("healthy", diagnosis.findings.empty() && diagnosis.not_seen.empty())
+                  .flag("healthy", diagnosis.findings.empty() && diagnosis.failed_requests.empty())
                   .add("findings", findings_as_json(diagnosis.findings))
-                  .add("not_seen", json::texts(diagnosis.not_seen))
-                  .text("looked_at", diagnosis.looked_at)
-                  .add("not_looked_at", json::texts(diagnosis.not_looked_at))
+                  .add("not_seen", json::texts(diagnosis.failed_requests))
+                  .text("looked_at", diagnosis.checked)
+                  .add("not_looked_at", json::texts(diagnosis.not_checked))
                   .add("election_timeouts_ms", timeouts.done())
                   .done()
                   .c_str());
     return;
   }
-  for (const std::string& why : diagnosis.not_seen) {
-    complain(kDoctor, why);
+  for (const std::string& reason : diagnosis.failed_requests) {
+    print_error(kDoctor, reason);
   }
   std::fputs(diagnosis.summary.c_str(), stdout);
   std::fputs(describe_findings(diagnosis.findings).c_str(), stdout);
-  if (diagnosis.findings.empty() && diagnosis.not_seen.empty()) {
-    print_line("nothing is wrong with " + diagnosis.looked_at);
+  if (diagnosis.findings.empty() && diagnosis.failed_requests.empty()) {
+    print_line("nothing is wrong with " + diagnosis.checked);
   }
   if (!timeouts_text.empty()) {
     print_line("election timeout in force: " + timeouts_text);
   }
-  for (const std::string& gap : diagnosis.not_looked_at) {
+  for (const std::string& gap : diagnosis.not_checked) {
     print_line("not looked at: " + gap);
   }
 }
@@ -129,7 +129,7 @@ int doctor_command(std::span<const std::string> arguments) {
   const Diagnosis diagnosis =
       options.directories.empty() ? examine_running(cluster, kLinkTimeout) : examine_stopped(options);
   print_diagnosis(diagnosis, options.format == "json");
-  return !diagnosis.findings.empty() ? 1 : diagnosis.not_seen.empty() ? 0 : 2;
+  return !diagnosis.findings.empty() ? 1 : diagnosis.failed_requests.empty() ? 0 : 2;
 }
 
 }  // namespace quorate

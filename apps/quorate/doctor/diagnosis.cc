@@ -19,9 +19,9 @@ MemberProbe probe_member(const std::string& endpoint, const v1::MemberDescriptio
                          const client::Security& security, int timeout_ms) {
   MemberProbe probe;
   if (const Result<client::Endpoint> clients = client::Endpoint::parse(endpoint, security)) {
-    if (const std::optional<HttpAnswer> answer = http_get(*clients, "/metrics", timeout_ms);
-        answer && answer->status == 200) {
-      probe.metrics = answer->body;
+    if (const std::optional<HttpResult> response = http_get(*clients, "/metrics", timeout_ms);
+        response && response->status == 200) {
+      probe.metrics = response->body;
     }
     if (clients->security != nullptr) {
       if (const Result<client::Socket> socket = client::connect_to(*clients, timeout_ms)) {
@@ -43,8 +43,8 @@ MemberProbe probe_member(const std::string& endpoint, const v1::MemberDescriptio
 }
 
 /// After a start, members need a moment to connect to each other and to hear of the leaders.
-bool may_be_starting(const std::vector<NodeAnswer>& answers) {
-  return best_view(answers) != nullptr && std::ranges::any_of(judge_health(answers).findings, [](const Finding& one) {
+bool may_be_starting(const std::vector<NodeResponse>& responses) {
+  return best_view(responses) != nullptr && std::ranges::any_of(evaluate_health(responses).findings, [](const Finding& one) {
            return one.kind == "link_missing" || one.kind == "no_leader" || one.kind == "member_without_leader";
          });
 }
@@ -52,51 +52,51 @@ bool may_be_starting(const std::vector<NodeAnswer>& answers) {
 }  // namespace
 
 Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_timeout) {
-  std::vector<NodeAnswer> answers = cluster.ask_all();
-  for (auto waited = std::chrono::seconds(0); waited < link_timeout && may_be_starting(answers); ++waited) {
+  std::vector<NodeResponse> responses = cluster.query_all();
+  for (auto waited = std::chrono::seconds(0); waited < link_timeout && may_be_starting(responses); ++waited) {
     std::this_thread::sleep_for(std::chrono::seconds(1));
-    answers = cluster.ask_all();
+    responses = cluster.query_all();
   }
-  if (best_view(answers) != nullptr) {
-    return examine_answers(cluster, std::move(answers));
+  if (best_view(responses) != nullptr) {
+    return examine_responses(cluster, std::move(responses));
   }
-  for (const NodeAnswer& answer : answers) {
-    if (const std::string& text = answer.view.error().text; text.contains(" refused: ")) {
-      return {.not_seen = {text}};  // the node runs, and its error says what the command lacks
+  for (const NodeResponse& response : responses) {
+    if (const std::string& text = response.view.error().text; text.contains(" refused: ")) {
+      return {.failed_requests = {text}};  // the node runs, and its error says what the command lacks
     }
   }
-  std::string why = "no member answers";
-  for (const NodeAnswer& answer : answers) {
-    const std::string& text = answer.view.error().text;
-    why += (&answer == answers.data() ? ": " : "; ") + text.substr(0, text.find(';'));
+  std::string reason = "no member answers";
+  for (const NodeResponse& response : responses) {
+    const std::string& text = response.view.error().text;
+    reason += (&response == responses.data() ? ": " : "; ") + text.substr(0, text.find(';'));
   }
-  return {.not_seen = {why + ". --endpoints needs the client URL of a member, not its port for peers or for "
+  return {.failed_requests = {reason + ". --endpoints needs the client URL of a member, not its port for peers or for "
                              "ZooKeeper's clients. If all are stopped, look at their data: --data-dir DIRECTORY"}};
 }
 
-Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> answers) {
+Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeResponse> responses) {
   const int timeout_ms = cluster.timeout_ms();
-  ClusterFacts facts{.answers = std::move(answers)};
+  ClusterObservations observed{.responses = std::move(responses)};
   Diagnosis diagnosis;
-  const MembershipView* view = best_view(facts.answers);
+  const MembershipView* view = best_view(observed.responses);
   diagnosis.summary = view->node.tree().empty() ? "" : describe_members(*view) + "\n";
   std::vector<std::pair<std::uint64_t, std::future<MemberProbe>>> probes;
   for (const v1::MemberDescription& member : view->members) {
-    if (const NodeAnswer* answer = answer_of(facts.answers, member.id())) {
-      probes.emplace_back(member.id(), std::async(std::launch::async, [&cluster, &member, answer, timeout_ms] {
-                            return probe_member(answer->endpoint, member, cluster.security(), timeout_ms);
+    if (const NodeResponse* response = response_of(observed.responses, member.id())) {
+      probes.emplace_back(member.id(), std::async(std::launch::async, [&cluster, &member, response, timeout_ms] {
+                            return probe_member(response->endpoint, member, cluster.security(), timeout_ms);
                           }));
     }
   }
   for (auto& [member, probe] : probes) {
-    facts.probes.emplace(member, probe.get());
+    observed.probes.emplace(member, probe.get());
   }
-  facts.now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
-  diagnosis.findings = examine_cluster(facts);
-  const ClusterHealth health = judge_health(facts.answers);
-  diagnosis.looked_at = health.survey.scope();
-  diagnosis.not_looked_at = health.survey.gaps();
-  for (const health::NodeReport& report : health.survey.reports()) {
+  observed.now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+  diagnosis.findings = examine_cluster(observed);
+  const ClusterHealth health = evaluate_health(observed.responses);
+  diagnosis.checked = health.summary.scope();
+  diagnosis.not_checked = health.summary.gaps();
+  for (const health::NodeReport& report : health.summary.reports()) {
     if (const std::optional<Duration> timeout = report.election_timeout()) {
       diagnosis.election_timeouts_ms[report.name] = *timeout / std::chrono::milliseconds(1);
     }

@@ -23,45 +23,45 @@ std::string entry_text(const EntryId& entry) {
              : "index " + std::to_string(entry.index.value()) + ", term " + std::to_string(entry.term.value());
 }
 
-void judge_identity(const StoppedDirectory& directory, std::vector<Finding>& findings) {
+void check_identity(const StoppedDirectory& directory, std::vector<Finding>& findings) {
   const ErrorCode code = directory.identity_status.error().code;
   const std::string& text = directory.identity_status.error().text;
   if (directory.is_empty) {
     findings.push_back({.urgency = Urgency::later,
                         .kind = "directory_empty",
                         .headline = quoted(directory) + " is empty",
-                        .means = "no member has started with it. If one had data there, they are lost",
+                        .impact = "no member has started with it. If one had data there, they are lost",
                         .advice = "check --data-dir, and that its disk is mounted. For a lost disk see "
                                   "docs/operating/membership.md#lost-disk"});
   } else if (code == ErrorCode::newer_format) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "newer_version",
                         .headline = text,
-                        .means = "this program does not start with it",
+                        .impact = "this program does not start with it",
                         .advice = "use the program that wrote it, or a newer one"});
   } else if (code == ErrorCode::not_found) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "not_a_data_directory",
                         .headline = quoted(directory) + " is no data directory of Quorate: " + text,
-                        .means = "a node does not find its own data there",
+                        .impact = "a node does not find its own data there",
                         .advice = "check --data-dir; `quorate import etcd` takes over the data of an etcd"});
   } else {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "identity_damaged",
                         .headline = text,
-                        .means = "a node does not start with it, because it may not know its promises",
+                        .impact = "a node does not start with it, because it may not know its promises",
                         .advice = "check the disk"});
   }
 }
 
-void judge_log(const StoppedDirectory& directory, std::vector<Finding>& findings) {
+void check_log(const StoppedDirectory& directory, std::vector<Finding>& findings) {
   if (!directory.log) {
     const bool is_missing = directory.log.error().code == ErrorCode::not_found;
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = is_missing ? "log_missing" : "log_unreadable",
          .headline = "the log of " + quoted(directory) + " cannot be used: " + directory.log.error().text,
-         .means = "a node does not start with it; what it had acknowledged may be only on the others",
+         .impact = "a node does not start with it; what it had acknowledged may be only on the others",
          .advice = is_missing ? "mount the disk with the log. If it is lost, replace the member: "
                                 "docs/operating/membership.md#lost-disk"
                               : "replace the member, if a majority of the others is whole"});
@@ -79,18 +79,18 @@ void judge_log(const StoppedDirectory& directory, std::vector<Finding>& findings
                       .headline = "the log in " + quoted(directory) + " is damaged in " +
                                   std::to_string(directory.log_damage.size()) +
                                   (directory.log_damage.size() == 1 ? " place: " : " places: ") + places,
-                      .means = "the member gets the lost values from the others when it starts",
+                      .impact = "the member gets the lost values from the others when it starts",
                       .advice = "check the disk, and start all members. If most of them are damaged, copy all data "
                                 "directories first: docs/operating/disaster-recovery.md#damaged-log"});
 }
 
-void judge_files(const StoppedDirectory& directory, std::vector<Finding>& findings) {
+void check_files(const StoppedDirectory& directory, std::vector<Finding>& findings) {
   if (!directory.records) {
     findings.push_back(
         {.urgency = Urgency::soon,
          .kind = "records_damaged",
          .headline = "the record store in " + quoted(directory) + " is damaged: " + directory.records.error().text,
-         .means = "the member puts it aside when it starts, and gets the data from the others",
+         .impact = "the member puts it aside when it starts, and gets the data from the others",
          .advice = "check the disk, then start the member while a majority of the others runs"});
   }
   if (!directory.old_records.empty()) {
@@ -98,7 +98,7 @@ void judge_files(const StoppedDirectory& directory, std::vector<Finding>& findin
                         .kind = "old_records",
                         .headline = quoted(directory) + " has a damaged record store of an earlier start: " +
                                     list_of_names(directory.old_records),
-                        .means = "nothing reads it; it only takes space",
+                        .impact = "nothing reads it; it only takes space",
                         .advice = "check the disk, and remove it when the member is repaired"});
   }
   if (!directory.foreign_files.empty()) {
@@ -106,7 +106,7 @@ void judge_files(const StoppedDirectory& directory, std::vector<Finding>& findin
                         .kind = "wrong_owner",
                         .headline = "files in " + quoted(directory) + " belong to another user than the directory: " +
                                     list_of_names(directory.foreign_files),
-                        .means = "a node that runs as the owner of the directory cannot open them",
+                        .impact = "a node that runs as the owner of the directory cannot open them",
                         .advice = "was it started once as another user? Run `chown -R --reference=" + directory.path +
                                   " " + directory.path + "`"});
   }
@@ -117,14 +117,14 @@ void judge_files(const StoppedDirectory& directory, std::vector<Finding>& findin
 
 /// The directories of one cluster must have the same identity, except for the member id.
 void compare_with(const StoppedDirectory& first, const StoppedDirectory& other, std::vector<Finding>& findings) {
-  const env_posix::DataIdentity& one = first.identity->who;
-  const env_posix::DataIdentity& two = other.identity->who;
+  const posix::DataIdentity& one = first.identity->who;
+  const posix::DataIdentity& two = other.identity->who;
   const std::string both = quoted(first) + " and " + quoted(other);
-  if (one.seen_cluster() != two.seen_cluster()) {
+  if (one.effective_cluster() != two.effective_cluster()) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "clusters_differ",
                         .headline = both + " belong to different clusters",
-                        .means = "their members refuse each other",
+                        .impact = "their members refuse each other",
                         .advice =
                             "check --initial-cluster and --initial-cluster-token, or restore all members from the "
                             "same backup"});
@@ -133,13 +133,13 @@ void compare_with(const StoppedDirectory& first, const StoppedDirectory& other, 
         {.urgency = Urgency::now,
          .kind = "same_member",
          .headline = both + " belong to the same member",
-         .means = "one is a copy. If both are started, or the older one, acknowledged writes can be lost",
+         .impact = "one is a copy. If both are started, or the older one, acknowledged writes can be lost",
          .advice = "keep the one with the later log, and move the other away"});
   } else if (one.protocol != two.protocol || one.quorum_sizes != two.quorum_sizes) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "protocols_differ",
                         .headline = both + " have different protocols or quorum sizes",
-                        .means = "their members refuse each other",
+                        .impact = "their members refuse each other",
                         .advice = "start all first members with the same --consensus and quorum sizes"});
   }
 }
@@ -150,11 +150,11 @@ std::vector<Finding> examine_directories(const std::vector<StoppedDirectory>& di
   std::vector<Finding> findings;
   for (const StoppedDirectory& directory : directories) {
     if (!directory.identity) {
-      judge_identity(directory, findings);
+      check_identity(directory, findings);
     } else {
-      judge_log(directory, findings);
+      check_log(directory, findings);
     }
-    judge_files(directory, findings);
+    check_files(directory, findings);
     for (const StoppedDirectory* other = directories.data(); other != &directory; ++other) {
       if (other->identity && directory.identity) {
         compare_with(*other, directory, findings);
@@ -169,8 +169,8 @@ std::string describe_directories(const std::vector<StoppedDirectory>& directorie
   std::vector<std::vector<std::string>> rows = {{"DIRECTORY", "MEMBER", "CLUSTER", "PROTOCOL", "END OF ITS LOG"}};
   for (const StoppedDirectory& directory : directories) {
     if (directory.identity) {
-      const env_posix::DataIdentity& who = directory.identity->who;
-      rows.push_back({directory.path, hex(who.member.value()), hex(who.seen_cluster().value()), who.protocol,
+      const posix::DataIdentity& who = directory.identity->who;
+      rows.push_back({directory.path, hex(who.member.value()), hex(who.effective_cluster().value()), who.protocol,
                       directory.log ? entry_text(directory.last_entry) : "not readable"});
     }
   }

@@ -18,7 +18,7 @@ std::string kinds_of(const std::vector<Finding>& findings) {
   std::string kinds;
   for (const Finding& finding : findings) {
     kinds += (kinds.empty() ? "" : ", ") + finding.kind;
-    EXPECT_FALSE(finding.headline.empty() || finding.means.empty() || finding.advice.empty())
+    EXPECT_FALSE(finding.headline.empty() || finding.impact.empty() || finding.advice.empty())
         << finding.kind << ": " << finding.headline;
   }
   return kinds;
@@ -52,8 +52,8 @@ class ClusterDoctorTest : public ::testing::Test {
       view.node.set_quota_bytes(2 * kGibibyte);
       view.node.set_disk_free_bytes(50 * kGibibyte);
       view.node.set_disk_bytes(100 * kGibibyte);
-      facts_.answers.push_back({host + ":2379", view});
-      facts_.probes[id].metrics =
+      observed_.responses.push_back({host + ":2379", view});
+      observed_.probes[id].metrics =
           "\nprocess_open_fds 50\nprocess_max_fds 1024\nprocess_start_time_seconds 1000\n"
           "quorate_election_timeout_seconds 1\nquorate_heartbeat_interval_seconds 0.1\n"
           "etcd_server_leader_changes_seen_total 3\nquorate_log_damaged_places 0\nquorate_groups_in_repair 0\n"
@@ -61,12 +61,12 @@ class ClusterDoctorTest : public ::testing::Test {
           "etcd_network_peer_round_trip_time_seconds_count{To=\"2\"} 100\n"
           "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"} 0.1\n";
     }
-    facts_.now = 5000;
+    observed_.now = 5000;
   }
 
-  MembershipView& view(std::uint64_t id) { return *facts_.answers[id - 1].view; }
+  MembershipView& view(std::uint64_t id) { return *observed_.responses[id - 1].view; }
   void set_metric(std::uint64_t id, const std::string& series, const std::string& value) {
-    std::string& text = facts_.probes[id].metrics;
+    std::string& text = observed_.probes[id].metrics;
     const std::size_t at = text.find("\n" + series + " ") + series.size() + 2;
     text.replace(at, text.find('\n', at) - at, value);
   }
@@ -83,17 +83,17 @@ class ClusterDoctorTest : public ::testing::Test {
     member.set_weight(weight);
   }
   void lose(std::uint64_t id) {
-    facts_.answers[id - 1].view = fail(ErrorCode::io, "cannot connect to 10.0.0." + std::to_string(id) + ":2379: gone");
-    for (NodeAnswer& answer : facts_.answers) {
-      if (answer.view) {
-        answer.view->members[id - 1].set_unreachable(true);
+    observed_.responses[id - 1].view = fail(ErrorCode::io, "cannot connect to 10.0.0." + std::to_string(id) + ":2379: gone");
+    for (NodeResponse& response : observed_.responses) {
+      if (response.view) {
+        response.view->members[id - 1].set_unreachable(true);
       }
     }
   }
-  std::vector<Finding> examine() { return examine_cluster(facts_); }
+  std::vector<Finding> examine() { return examine_cluster(observed_); }
   std::string kinds() { return kinds_of(examine()); }
 
-  ClusterFacts facts_;
+  ClusterObservations observed_;
 };
 
 TEST_F(ClusterDoctorTest, a_healthy_cluster_has_no_findings) { EXPECT_EQ(kinds(), ""); }
@@ -101,7 +101,7 @@ TEST_F(ClusterDoctorTest, a_healthy_cluster_has_no_findings) { EXPECT_EQ(kinds()
 TEST_F(ClusterDoctorTest, a_member_that_is_down) {
   lose(3);
   EXPECT_EQ(kinds(), "member_silent");
-  EXPECT_NE(examine()[0].means.find("2 of 3 members reachable, 2 needed: if one more fails"), std::string::npos);
+  EXPECT_NE(examine()[0].impact.find("2 of 3 members reachable, 2 needed: if one more fails"), std::string::npos);
 }
 
 TEST_F(ClusterDoctorTest, without_a_majority_it_names_the_survivor_and_what_would_be_lost) {
@@ -111,7 +111,7 @@ TEST_F(ClusterDoctorTest, without_a_majority_it_names_the_survivor_and_what_woul
   EXPECT_EQ(kinds(), "no_majority, member_silent, member_silent");
   const Finding first = examine()[0];
   EXPECT_EQ(first.headline, "etcd has no majority and no leader: 1 of 3 members reachable, 2 needed");
-  EXPECT_NE(first.means.find("Only n1 answers; it has the data up to revision 51"), std::string::npos) << first.means;
+  EXPECT_NE(first.impact.find("Only n1 answers; it has the data up to revision 51"), std::string::npos) << first.impact;
   EXPECT_NE(first.advice.find("start n2 and n3"), std::string::npos) << first.advice;
   EXPECT_NE(first.advice.find("--endpoints 10.0.0.1:2379"), std::string::npos) << first.advice;
 }
@@ -121,10 +121,10 @@ TEST_F(ClusterDoctorTest, of_several_survivors_it_names_the_one_with_the_newest_
   view(1).leader = view(2).leader = 0;
   view(1).quorum_sizes = view(2).quorum_sizes = {3, 3};
   EXPECT_EQ(kinds(), "no_majority, member_silent");
-  EXPECT_NE(examine()[0].means.find("n1 and n2 answer; n2 has the data up to revision 52"), std::string::npos);
+  EXPECT_NE(examine()[0].impact.find("n1 and n2 answer; n2 has the data up to revision 52"), std::string::npos);
 }
 
-TEST_F(ClusterDoctorTest, no_leader_although_a_majority_answers) {
+TEST_F(ClusterDoctorTest, no_leader_although_a_majority_responds) {
   view(1).leader = view(2).leader = view(3).leader = 0;
   EXPECT_EQ(kinds(), "no_leader");
 }
@@ -146,35 +146,35 @@ TEST_F(ClusterDoctorTest, the_warnings_of_an_older_version_are_passed_on) {
 
 TEST_F(ClusterDoctorTest, it_says_that_an_older_version_reports_only_etcd) {
   EXPECT_EQ(
-      judge_health(facts_.answers).survey.gaps(),
+      evaluate_health(observed_.responses).summary.gaps(),
       std::vector<std::string>{"other services than etcd on n1, n2 and n3: an older version does not report them"});
 }
 
 TEST_F(ClusterDoctorTest, members_with_unix_sockets_on_other_machines_are_no_problem) {
-  facts_.answers.erase(facts_.answers.begin() + 1, facts_.answers.end());
-  facts_.answers[0].endpoint = "unix:/data/1/etcd.sock";
+  observed_.responses.erase(observed_.responses.begin() + 1, observed_.responses.end());
+  observed_.responses[0].endpoint = "unix:/data/1/etcd.sock";
   for (v1::MemberDescription& member : view(1).members) {
     member.set_client_urls(0, "unix:///data/" + std::to_string(member.id()) + "/etcd.sock");
   }
-  facts_.answers.push_back({"unix:/data/2/etcd.sock", fail(ErrorCode::io, "cannot connect")});
+  observed_.responses.push_back({"unix:/data/2/etcd.sock", fail(ErrorCode::io, "cannot connect")});
   EXPECT_EQ(kinds(), "");
   view(1).members[2].set_unreachable(true);
   EXPECT_EQ(kinds(), "member_silent");
 }
 
 TEST_F(ClusterDoctorTest, a_removed_member_that_still_runs_is_no_other_cluster) {
-  view(1).health = judge_health(facts_.answers).survey.reports().front();
-  facts_.answers.push_back({"10.0.0.9:2379", view(1)});
-  facts_.answers.back().view->told_by_leader = false;
-  facts_.answers.back().view->node.set_id(9);
+  view(1).health = evaluate_health(observed_.responses).summary.reports().front();
+  observed_.responses.push_back({"10.0.0.9:2379", view(1)});
+  observed_.responses.back().view->told_by_leader = false;
+  observed_.responses.back().view->node.set_id(9);
   EXPECT_EQ(kinds(), "former_member");
 }
 
-TEST_F(ClusterDoctorTest, two_processes_that_answer_as_one_member) {
-  view(1).health = judge_health(facts_.answers).survey.reports().front();
-  facts_.answers.push_back({"10.0.0.9:2379", view(1)});
+TEST_F(ClusterDoctorTest, two_processes_that_respond_as_one_member) {
+  view(1).health = evaluate_health(observed_.responses).summary.reports().front();
+  observed_.responses.push_back({"10.0.0.9:2379", view(1)});
   EXPECT_EQ(kinds(), "") << "two addresses of one process";
-  facts_.answers.back().view->health->process = 2;
+  observed_.responses.back().view->health->process = 2;
   EXPECT_EQ(kinds(), "same_member");
 }
 
@@ -194,7 +194,7 @@ TEST_F(ClusterDoctorTest, a_member_that_tells_only_that_it_catches_up) {
 
 TEST_F(ClusterDoctorTest, a_member_that_never_started) {
   lose(3);
-  facts_.answers.pop_back();
+  observed_.responses.pop_back();
   view(1).members[2].set_name("");
   view(1).members[2].clear_client_urls();
   EXPECT_EQ(kinds(), "never_started");
@@ -215,9 +215,9 @@ TEST_F(ClusterDoctorTest, a_member_without_connections_is_named_and_not_its_peer
 }
 
 TEST_F(ClusterDoctorTest, a_peer_url_at_which_nobody_listens) {
-  facts_.probes[2].peer_url_error = "nobody listens there";
+  observed_.probes[2].peer_url_error = "nobody listens there";
   EXPECT_EQ(kinds(), "peer_url_unreachable");
-  facts_.probes[1].peer_url_error = facts_.probes[3].peer_url_error = "no answer";
+  observed_.probes[1].peer_url_error = observed_.probes[3].peer_url_error = "no answer";
   EXPECT_EQ(kinds(), "") << "the members have a network of their own";
 }
 
@@ -277,7 +277,7 @@ TEST_F(ClusterDoctorTest, few_file_descriptors) {
 TEST_F(ClusterDoctorTest, leaders_that_change_often) {
   set_metric(1, "etcd_server_leader_changes_seen_total", "12");
   EXPECT_EQ(kinds(), "leader_changes");
-  facts_.now = 100'000;
+  observed_.now = 100'000;
   EXPECT_EQ(kinds(), "") << "twelve changes in a day";
 }
 
@@ -289,7 +289,7 @@ TEST_F(ClusterDoctorTest, a_network_that_is_slow_for_the_election_timeout) {
 TEST_F(ClusterDoctorTest, a_few_long_round_trips_are_no_slow_network) {
   const std::string bucket = "etcd_network_peer_round_trip_time_seconds_bucket{To=\"2\",le=";
   set_metric(1, "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"}", "15");
-  facts_.probes[1].metrics += bucket + "\"0.0001\"} 0\n" + bucket + "\"0.0512\"} 90\n" + bucket + "\"+Inf\"} 100\n";
+  observed_.probes[1].metrics += bucket + "\"0.0001\"} 0\n" + bucket + "\"0.0512\"} 90\n" + bucket + "\"+Inf\"} 100\n";
   EXPECT_EQ(kinds(), "") << "a member was paused";
   set_metric(1, bucket + "\"0.0512\"}", "10");
   EXPECT_EQ(kinds(), "election_timeout_short");
@@ -308,18 +308,18 @@ TEST_F(ClusterDoctorTest, a_damaged_log_that_was_repaired) {
 }
 
 TEST_F(ClusterDoctorTest, a_certificate_that_ends_soon) {
-  facts_.probes[1].certificate_validity = std::chrono::days(200);
+  observed_.probes[1].certificate_validity = std::chrono::days(200);
   EXPECT_EQ(kinds(), "");
-  facts_.probes[1].certificate_validity = std::chrono::days(10);
+  observed_.probes[1].certificate_validity = std::chrono::days(10);
   EXPECT_EQ(kinds(), "certificate_ends");
 }
 
 TEST_F(ClusterDoctorTest, endpoints_that_do_not_belong_to_the_cluster) {
-  facts_.answers.push_back({"10.0.0.9:2379", fail(ErrorCode::io, "cannot connect to 10.0.0.9:2379")});
+  observed_.responses.push_back({"10.0.0.9:2379", fail(ErrorCode::io, "cannot connect to 10.0.0.9:2379")});
   EXPECT_EQ(kinds(), "wrong_endpoint");
   MembershipView other;
   other.node.set_id(77);
-  facts_.answers.back().view = other;
+  observed_.responses.back().view = other;
   ASSERT_EQ(kinds(), "foreign_endpoint");
   EXPECT_EQ(examine()[0].urgency, Urgency::now);
 }

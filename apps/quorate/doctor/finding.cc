@@ -21,7 +21,7 @@ std::string describe_findings(const std::vector<Finding>& findings) {
   for (const Finding& finding : findings) {
     text += std::to_string(&finding - findings.data() + 1) + ". [" + text_of_urgency(finding.urgency) + "] " +
             finding.headline + "\n";
-    text += finding.means.empty() ? "" : "   means: " + finding.means + "\n";
+    text += finding.impact.empty() ? "" : "   means: " + finding.impact + "\n";
     text += finding.advice.empty() ? "" : "   do:    " + finding.advice + "\n";
   }
   return text;
@@ -35,7 +35,7 @@ std::string findings_as_json(const std::vector<Finding>& findings) {
                       .text("kind", finding.kind)
                       .text("service", finding.service)
                       .text("headline", finding.headline)
-                      .text("means", finding.means)
+                      .text("means", finding.impact)
                       .text("do", finding.advice)
                       .done());
   }

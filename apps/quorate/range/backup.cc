@@ -21,20 +21,20 @@ namespace {
 
 /// Keeps the safe point from passing the backup's timestamp, until it is destroyed. The hold of a killed process
 /// expires. A backup does not rely on it for being right: a range refuses a read of versions that may be missing.
-class SafePointHold {
+class ServiceSafePointGuard {
  public:
-  explicit SafePointHold(RangeClient& client)
+  explicit ServiceSafePointGuard(RangeClient& client)
       : client_(client),
-        name_("backup-" + hex(env_posix::SystemEntropy().next())),
+        name_("backup-" + hex(posix::SystemEntropy().next())),
         ttl_(std::clamp<std::chrono::milliseconds>(client.timeout(), kShortestTtl, kLongestTtl)) {}
-  ~SafePointHold() {
-    const ranges::HoldOrder release{.name = name_, .at = at_};
-    if (at_ != 0 && !set_hold(client_, release) && !set_hold(client_, release)) {  // the second time at another member
+  ~ServiceSafePointGuard() {
+    const ranges::ServiceSafePointCommand release{.name = name_, .at = at_};
+    if (at_ != 0 && !set_service_safe_point(client_, release) && !set_service_safe_point(client_, release)) {  // the second time at another member
       std::fprintf(stderr, "the hold %s is not released; it expires by itself\n", name_.c_str());
     }
   }
-  SafePointHold(const SafePointHold&) = delete;
-  SafePointHold& operator=(const SafePointHold&) = delete;
+  ServiceSafePointGuard(const ServiceSafePointGuard&) = delete;
+  ServiceSafePointGuard& operator=(const ServiceSafePointGuard&) = delete;
 
   /// One attempt to choose the timestamp.
   Status take() {
@@ -54,16 +54,16 @@ class SafePointHold {
   static constexpr std::chrono::seconds kLongestPause{30};
 
   Status set(ErrorCode if_passed) {
-    const auto asked_at = std::chrono::steady_clock::now();
+    const auto requested_at = std::chrono::steady_clock::now();
     const Result<ranges::mvcc::Timestamp> held =
-        set_hold(client_, {.name = name_, .at = at_, .ttl_ms = static_cast<std::uint64_t>(ttl_.count())});
+        set_service_safe_point(client_, {.name = name_, .at = at_, .ttl_ms = static_cast<std::uint64_t>(ttl_.count())});
     QUORATE_TRY(held);
     if (*held != at_) {
       return fail(if_passed,
                   "the safe point has passed the backup's timestamp, because its hold was not renewed within " +
                       std::to_string(ttl_.count() / 1000) + " s (--wait). Begin the backup again");
     }
-    renew_at_ = asked_at + std::min<std::chrono::milliseconds>(ttl_ / 5, kLongestPause);
+    renew_at_ = requested_at + std::min<std::chrono::milliseconds>(ttl_ / 5, kLongestPause);
     return {};
   }
 
@@ -85,11 +85,11 @@ class Saver {
     return {};
   }
   Status save_transactional() {
-    SafePointHold hold(client_);
-    QUORATE_TRY(client_.repeat([&hold] { return hold.take(); }));
-    QUORATE_TRY(file_.set_timestamp(hold.at()));
+    ServiceSafePointGuard service_safe_point(client_);
+    QUORATE_TRY(client_.repeat([&service_safe_point] { return service_safe_point.take(); }));
+    QUORATE_TRY(file_.set_timestamp(service_safe_point.at()));
     do {
-      QUORATE_TRY(client_.repeat([&] { return save_page(hold); }));
+      QUORATE_TRY(client_.repeat([&] { return save_page(service_safe_point); }));
     } while (!from_.empty());
     return {};
   }
@@ -102,7 +102,7 @@ class Saver {
     QUORATE_TRY(page);
     const ranges::Descriptor range = page->ranges.front();
     const std::uint64_t moment = unix_seconds();  // the TTLs of all pages count from it
-    QUORATE_TRY(file_.begin_range(from_, range.is_split_by_hand && range.start == from_));
+    QUORATE_TRY(file_.begin_range(from_, range.is_manual_split && range.start == from_));
     for (;;) {
       for (ranges::Pair& pair : page->pairs) {
         pair.ttl_s += pair.ttl_s == 0 ? 0 : moment;
@@ -119,18 +119,18 @@ class Saver {
     return {};
   }
   /// One attempt.
-  Status save_page(SafePointHold& hold) {
-    QUORATE_TRY(hold.renew());
-    const Result<ranges::Reply> page = read_page_at(client_, hold.at(), from_);
+  Status save_page(ServiceSafePointGuard& service_safe_point) {
+    QUORATE_TRY(service_safe_point.renew());
+    const Result<ranges::Reply> page = read_page_at(client_, service_safe_point.at(), from_);
     QUORATE_TRY(page);
     const ranges::Descriptor& range = page->ranges.front();
-    QUORATE_TRY(range.start == from_ ? file_.begin_range(from_, range.is_split_by_hand) : Status());
+    QUORATE_TRY(range.start == from_ ? file_.begin_range(from_, range.is_manual_split) : Status());
     from_ = page->next.view();
     return add(*page);
   }
   Status add(const ranges::Reply& page) {
     QUORATE_TRY(file_.add(page.pairs));
-    progress_.tell("saved " + file_.totals().text() + " of about " + std::to_string(client_.nodes().ranges));
+    progress_.report("saved " + file_.totals().text() + " of about " + std::to_string(client_.nodes().ranges));
     return {};
   }
 

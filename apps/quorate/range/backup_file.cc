@@ -23,14 +23,14 @@ namespace {
 
 constexpr std::string_view kBackupMark = "quorate-ranges 1\n";
 constexpr std::size_t kFrameHeadBytes = 9;  // kind, size, checksum
-constexpr std::uint32_t kMostFrameBytes = 32U << 20;
+constexpr std::uint32_t kMaxFrameBytes = 32U << 20;
 constexpr char kTimestampFrame = 'T';
 constexpr char kRangeFrame = 'R';
 constexpr char kPairsFrame = 'P';
 constexpr char kEndFrame = 'E';
 
 Status check_call(bool is_done, const std::string& what) {
-  return is_done ? Status() : std::unexpected(env_posix::system_error(what, errno));
+  return is_done ? Status() : std::unexpected(posix::system_error(what, errno));
 }
 
 /// Each checksum continues the one before it, so a frame that is missing or in another place is found too.
@@ -43,7 +43,7 @@ std::optional<std::pair<char, Buffer>> read_frame(std::istream& file, std::uint3
   char head[kFrameHeadBytes] = {};
   file.read(head, sizeof head);
   const auto size = codec::load<std::uint32_t>(head + 1);
-  if (!file || size > kMostFrameBytes) {
+  if (!file || size > kMaxFrameBytes) {
     return std::nullopt;
   }
   std::string content(size, '\0');
@@ -56,9 +56,9 @@ std::optional<std::pair<char, Buffer>> read_frame(std::istream& file, std::uint3
 }
 
 bool is_end_of(const BackupTotals& totals, ByteView content) {
-  BackupTotals told;
-  return codec::read_fields<1, 2, 3>(content, told.ranges, told.keys, told.bytes) && told.ranges == totals.ranges &&
-         told.keys == totals.keys && told.bytes == totals.bytes;
+  BackupTotals reported;
+  return codec::read_fields<1, 2, 3>(content, reported.ranges, reported.keys, reported.bytes) && reported.ranges == totals.ranges &&
+         reported.keys == totals.keys && reported.bytes == totals.bytes;
 }
 
 }  // namespace
@@ -98,7 +98,7 @@ BackupWriter::~BackupWriter() {
 }
 
 Status BackupWriter::open() {
-  file_ = env_posix::Descriptor(::open(part_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  file_ = posix::Descriptor(::open(part_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   QUORATE_TRY(check_call(file_.is_open(), "create '" + part_ + "'"));
   QUORATE_TRY(write(kBackupMark));
   end_range();
@@ -110,9 +110,9 @@ Status BackupWriter::set_timestamp(ranges::mvcc::Timestamp timestamp) {
   return write_frame(kTimestampFrame, codec::FieldWriter().number(1, timestamp).take());
 }
 
-Status BackupWriter::begin_range(ByteView start, bool is_split_by_hand) {
+Status BackupWriter::begin_range(ByteView start, bool is_manual_split) {
   ++now_.totals.ranges;
-  return write_frame(kRangeFrame, codec::FieldWriter().bytes(1, start).flag(2, is_split_by_hand).take());
+  return write_frame(kRangeFrame, codec::FieldWriter().bytes(1, start).flag(2, is_manual_split).take());
 }
 
 Status BackupWriter::add(std::span<const ranges::Pair> pairs) {
@@ -136,7 +136,7 @@ Status BackupWriter::finish() {
   QUORATE_TRY(check_call(std::rename(part_.c_str(), path_.c_str()) == 0, "rename '" + part_ + "' to '" + path_ + "'"));
   file_ = {};
   const std::string parent = std::filesystem::absolute(path_).parent_path();
-  const env_posix::Descriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const posix::Descriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return check_call(directory.is_open() && ::fsync(directory.get()) == 0, "sync '" + parent + "'");
 }
 
@@ -152,7 +152,7 @@ Status BackupWriter::write(ByteView bytes) {
   while (!bytes.empty()) {
     const ssize_t written = ::pwrite(file_.get(), bytes.data(), bytes.size(), static_cast<off_t>(now_.offset));
     if (written < 0) {
-      return std::unexpected(env_posix::system_error("write '" + part_ + "'", errno));
+      return std::unexpected(posix::system_error("write '" + part_ + "'", errno));
     }
     bytes.remove_prefix(static_cast<std::size_t>(written));
     now_.offset += static_cast<std::uint64_t>(written);
@@ -163,7 +163,7 @@ Status BackupWriter::write(ByteView bytes) {
 Result<BackupTotals> read_backup(const std::string& path, const BackupVisitor& visitor) {
   std::ifstream file(path, std::ios::binary);
   if (!file) {
-    return std::unexpected(env_posix::system_error("open '" + path + "'", errno));
+    return std::unexpected(posix::system_error("open '" + path + "'", errno));
   }
   std::string mark(kBackupMark.size(), '\0');
   if (!file.read(mark.data(), std::ssize(mark)) || mark != kBackupMark) {
@@ -175,13 +175,13 @@ Result<BackupTotals> read_backup(const std::string& path, const BackupVisitor& v
   while (const auto frame = read_frame(file, checksum)) {
     const auto& [kind, content] = *frame;
     ByteView start;
-    bool is_split_by_hand = false;
+    bool is_manual_split = false;
     std::optional<std::vector<ranges::Pair>> pairs = kind == kPairsFrame ? ranges::decode_pairs(content) : std::nullopt;
     if (pairs && totals.add(*pairs)) {
       QUORATE_TRY(visitor.on_pairs ? visitor.on_pairs(std::move(*pairs)) : Status());
-    } else if (kind == kRangeFrame && codec::read_fields<1, 2>(content.view(), start, is_split_by_hand)) {
+    } else if (kind == kRangeFrame && codec::read_fields<1, 2>(content.view(), start, is_manual_split)) {
       ++totals.ranges;
-      QUORATE_TRY(visitor.on_range ? visitor.on_range(start, is_split_by_hand) : Status());
+      QUORATE_TRY(visitor.on_range ? visitor.on_range(start, is_manual_split) : Status());
     } else if (kind == kEndFrame && is_end_of(totals, content.view()) && file.peek() == EOF) {
       return totals;
     } else if (kind != kTimestampFrame || offset != mark.size() ||

@@ -48,7 +48,7 @@ class BackupWriter {
   [[nodiscard]] Status open();
   /// For a transactional key space, before the first range.
   [[nodiscard]] Status set_timestamp(ranges::mvcc::Timestamp timestamp);
-  [[nodiscard]] Status begin_range(ByteView start, bool is_split_by_hand);
+  [[nodiscard]] Status begin_range(ByteView start, bool is_manual_split);
   [[nodiscard]] Status add(std::span<const ranges::Pair> pairs);
   void end_range() { ended_ = now_; }
   /// Drops everything after the last end_range().
@@ -69,14 +69,14 @@ class BackupWriter {
 
   const std::string path_;
   const std::string part_;
-  env_posix::Descriptor file_;
+  posix::Descriptor file_;
   Place now_;
   Place ended_;
 };
 
 /// Both may be empty. Their errors end the reading.
 struct BackupVisitor {
-  std::function<Status(ByteView start, bool is_split_by_hand)> on_range{};
+  std::function<Status(ByteView start, bool is_manual_split)> on_range{};
   std::function<Status(std::vector<ranges::Pair> pairs)> on_pairs{};
 };
 

@@ -17,7 +17,7 @@ namespace {
 using ranges::Step;
 
 /// Each key of an order makes a group on three nodes at once.
-constexpr std::size_t kKeysPerOrder = 250;
+constexpr std::size_t kKeysPerCommand = 250;
 constexpr const char* kByOperator = "an operator asked for it";
 
 Result<std::vector<std::string>> collect_split_keys(const Options& options) {
@@ -32,7 +32,7 @@ Result<std::vector<std::string>> collect_split_keys(const Options& options) {
       texts.push_back(line);
     }
     if (!file.eof()) {
-      return std::unexpected(env_posix::system_error("read '" + options.file + "'", errno));
+      return std::unexpected(posix::system_error("read '" + options.file + "'", errno));
     }
   }
   for (const std::string& text : texts) {
@@ -96,16 +96,16 @@ Result<std::vector<NodeId>> choose_voters(const RangeClient& client, const Optio
 
 }  // namespace
 
-Status split_at(RangeClient& client, const ranges::SplitOrder& all) {
+Status split_at(RangeClient& client, const ranges::SplitCommand& all) {
   Progress progress;
   for (std::size_t done = 0; done < all.keys.size();) {
-    ranges::SplitOrder part{.is_by_hand = all.is_by_hand};
+    ranges::SplitCommand part{.is_manual = all.is_manual};
     for (std::size_t bytes = 0;
-         done < all.keys.size() && part.keys.size() < kKeysPerOrder && bytes < ranges::kMaxCallBytes; ++done) {
+         done < all.keys.size() && part.keys.size() < kKeysPerCommand && bytes < ranges::kMaxCallBytes; ++done) {
       bytes += part.keys.emplace_back(all.keys[done]).size();
     }
-    QUORATE_TRY(client.order(part));
-    progress.tell("split at " + std::to_string(done) + " of " + std::to_string(all.keys.size()) + " keys");
+    QUORATE_TRY(client.run_admin_command(part));
+    progress.report("split at " + std::to_string(done) + " of " + std::to_string(all.keys.size()) + " keys");
   }
   return {};
 }
@@ -128,8 +128,8 @@ Status merge_range(RangeClient& client, const Options& options) {
                 "range " + std::to_string(options.range) +
                     " is the first one, and a range merges into its left neighbour; name the second one");
   }
-  QUORATE_TRY(client.order(ranges::StepOrder{
-      {.kind = Step::Kind::merge, .range = source->left, .source = source->descriptor.id, .why = kByOperator}}));
+  QUORATE_TRY(client.run_admin_command(ranges::StepCommand{
+      {.kind = Step::Kind::merge, .range = source->left, .source = source->descriptor.id, .reason = kByOperator}}));
   return show_range(client, {.format = options.format, .key = ranges::key_text(source->descriptor.start)});
 }
 
@@ -144,12 +144,12 @@ Status move_range(RangeClient& client, const Options& options) {
   const Result<NodeId> leader = options.leader.empty() ? NodeId() : find_voter(client, options.leader, *voters);
   QUORATE_TRY(leader);
   if (moves_replicas) {
-    QUORATE_TRY(client.order(
-        ranges::StepOrder{{.kind = Step::Kind::move, .range = descriptor.id, .voters = *voters, .why = kByOperator}}));
+    QUORATE_TRY(client.run_admin_command(
+        ranges::StepCommand{{.kind = Step::Kind::move, .range = descriptor.id, .voters = *voters, .reason = kByOperator}}));
   }
   if (!leader->is_none()) {
-    QUORATE_TRY(client.order(
-        ranges::StepOrder{{.kind = Step::Kind::lead, .range = descriptor.id, .leader = *leader, .why = kByOperator}}));
+    QUORATE_TRY(client.run_admin_command(
+        ranges::StepCommand{{.kind = Step::Kind::lead, .range = descriptor.id, .leader = *leader, .reason = kByOperator}}));
   }
   return show_range(client, options);
 }

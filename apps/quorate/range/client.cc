@@ -30,12 +30,12 @@ bool is_about_rights(const Error& error) {
          error.text.contains("authentication failed");
 }
 
-template <class Answer>
-Status take_answer(std::optional<Answer> decoded, Answer& answer) {
+template <class Response>
+Status take_response(std::optional<Response> decoded, Response& response) {
   if (!decoded) {
     return fail(ErrorCode::invalid, "the member's answer is malformed");
   }
-  answer = std::move(*decoded);
+  response = std::move(*decoded);
   return {};
 }
 
@@ -49,31 +49,31 @@ RangeClient::RangeClient(std::string_view endpoints, client::Security security, 
 }
 
 Status RangeClient::connect(std::optional<ranges::KeySpaceKind> wanted) {
-  std::vector<std::string> whys;
-  while (whys.size() < endpoints_.size()) {
-    const Status asked = ask_for_key_spaces(wanted);
-    if (asked || asked.error().code != ErrorCode::busy) {
-      QUORATE_TRY(asked);
+  std::vector<std::string> reasons;
+  while (reasons.size() < endpoints_.size()) {
+    const Status requested = fetch_key_spaces(wanted);
+    if (requested || requested.error().code != ErrorCode::busy) {
+      QUORATE_TRY(requested);
       learn_endpoints();
       return {};
     }
-    whys.push_back(asked.error().text);
+    reasons.push_back(requested.error().text);
   }
-  return fail(ErrorCode::io, join(whys, "; ") + (whys.empty() ? "" : ". ") +
+  return fail(ErrorCode::io, join(reasons, "; ") + (reasons.empty() ? "" : ". ") +
                                  "--endpoints needs the client URL of a member, as for `quorate status`, not its "
                                  "address for TiKV's clients");
 }
 
-Status RangeClient::ask_for_key_spaces(std::optional<ranges::KeySpaceKind> wanted) {
+Status RangeClient::fetch_key_spaces(std::optional<ranges::KeySpaceKind> wanted) {
   key_spaces_.clear();
   for (const ranges::KeySpaceKind kind : ranges::kKeySpaceKinds) {
     if (wanted.value_or(kind) != kind) {
       continue;
     }
     use(kind);
-    const Result<std::string> answer = call_this_member(Access::any_user, ranges::kNodesCall, "");
-    if (answer || answer.error().code != ErrorCode::foreign) {
-      QUORATE_TRY(take_nodes(answer));
+    const Result<std::string> response = call_this_member(Access::any_user, ranges::kNodesCall, "");
+    if (response || response.error().code != ErrorCode::foreign) {
+      QUORATE_TRY(take_nodes(response));
       key_spaces_.push_back(kind);
     }
   }
@@ -85,8 +85,8 @@ Status RangeClient::ask_for_key_spaces(std::optional<ranges::KeySpaceKind> wante
 }
 
 void RangeClient::learn_endpoints() {
-  const Result<std::string> answer = send("/quorate.v1.Membership/Describe", "");
-  const std::optional<MembershipView> view = answer ? read_membership_view(*answer) : std::nullopt;
+  const Result<std::string> response = send("/quorate.v1.Membership/Describe", "");
+  const std::optional<MembershipView> view = response ? read_membership_view(*response) : std::nullopt;
   for (const v1::MemberDescription& member : view ? view->members : std::vector<v1::MemberDescription>()) {
     const std::string endpoint = member.client_urls().empty() ? "" : endpoint_of_url(member.client_urls(0));
     if (!endpoint.empty() && std::ranges::find(endpoints_, endpoint) == endpoints_.end()) {
@@ -109,12 +109,12 @@ Result<std::string> RangeClient::send(std::string_view path, std::string_view me
     socket->set_timeout(kCallTimeoutMs);
     connection_ = std::make_unique<client::RpcClient>(std::move(*socket), *endpoint);
   }
-  std::string answer;
-  QUORATE_TRY(connection_->call(path, message, [&answer](std::string_view one) {
-    answer = one;
+  std::string response;
+  QUORATE_TRY(connection_->call(path, message, [&response](std::string_view one) {
+    response = one;
     return Status();
   }));
-  return answer;
+  return response;
 }
 
 Result<std::string> RangeClient::call_this_member(Access access, std::string_view name, std::string_view request) {
@@ -124,7 +124,7 @@ Result<std::string> RangeClient::call_this_member(Access access, std::string_vie
     choose_next_endpoint();
     return fail(is_about_rights(sent.error()) ? ErrorCode::invalid : ErrorCode::busy, sent.error().text);
   }
-  return service::decode_operator_answer(*sent);
+  return service::decode_operator_response(*sent);
 }
 
 std::unexpected<Error> RangeClient::leave_member_without(std::optional<ranges::KeySpaceKind> kind) {
@@ -137,11 +137,11 @@ std::unexpected<Error> RangeClient::leave_member_without(std::optional<ranges::K
 }
 
 Result<std::string> RangeClient::call(Access access, std::string_view name, std::string_view request) {
-  Result<std::string> answer = call_this_member(access, name, request);
-  if (!answer && answer.error().code == ErrorCode::foreign) {
+  Result<std::string> response = call_this_member(access, name, request);
+  if (!response && response.error().code == ErrorCode::foreign) {
     return leave_member_without(kind_);
   }
-  return answer;
+  return response;
 }
 
 Status RangeClient::repeat(const std::function<Status()>& attempt) const {
@@ -160,29 +160,29 @@ Status RangeClient::repeat(const std::function<Status()>& attempt) const {
       return fail(ErrorCode::busy, "no progress within " + std::to_string(timeout_.count()) +
                                        " s (--wait): " + done.error().text + ". `quorate doctor` looks for the cause");
     }
-    progress.tell("waiting: " + done.error().text);
+    progress.report("waiting: " + done.error().text);
     std::this_thread::sleep_for(pause);
   }
 }
 
-std::vector<std::string> RangeClient::ask_all_members(std::string_view name) {
-  std::vector<std::string> answers;
-  for (std::size_t asked = 0; asked < endpoints_.size(); ++asked) {
+std::vector<std::string> RangeClient::query_all_members(std::string_view name) {
+  std::vector<std::string> responses;
+  for (std::size_t requested = 0; requested < endpoints_.size(); ++requested) {
     const std::size_t before = current_;
-    if (Result<std::string> answer = call(Access::any_user, name, "")) {
-      answers.push_back(std::move(*answer));
+    if (Result<std::string> response = call(Access::any_user, name, "")) {
+      responses.push_back(std::move(*response));
     }
     if (current_ == before) {
       choose_next_endpoint();
     }
   }
-  return answers;
+  return responses;
 }
 
-Status RangeClient::order(const ranges::Order& order) {
-  const std::string request = ranges::encode_call(order);
+Status RangeClient::run_admin_command(const ranges::AdminCommand& command) {
+  const std::string request = ranges::encode_call(command);
   Status done = repeat([&]() -> Status {
-    QUORATE_TRY(call(Access::root, ranges::kOrderCall, request));
+    QUORATE_TRY(call(Access::root, ranges::kAdminCommandCall, request));
     return {};
   });
   if (!done && done.error().code == ErrorCode::busy) {
@@ -193,12 +193,12 @@ Status RangeClient::order(const ranges::Order& order) {
 
 Result<ranges::RangeList> RangeClient::list(const ranges::ListQuery& query) {
   ranges::RangeList page;
-  const auto ask = [&]() -> Status {
-    const Result<std::string> answer = call(Access::any_user, ranges::kListCall, ranges::encode_call(query));
-    QUORATE_TRY(answer);
-    return take_answer(ranges::decode_range_list(*answer), page);
+  const auto fetch = [&]() -> Status {
+    const Result<std::string> response = call(Access::any_user, ranges::kListCall, ranges::encode_call(query));
+    QUORATE_TRY(response);
+    return take_response(ranges::decode_range_list(*response), page);
   };
-  QUORATE_TRY(repeat(ask));
+  QUORATE_TRY(repeat(fetch));
   return page.ranges.empty() ? fail(ErrorCode::invalid, "the member's answer has no range")
                              : Result<ranges::RangeList>(std::move(page));
 }
@@ -220,9 +220,9 @@ Status RangeClient::for_each_range(ranges::ListQuery query,
   return {};
 }
 
-Status RangeClient::take_nodes(const Result<std::string>& answer) {
-  QUORATE_TRY(answer);
-  return take_answer(ranges::decode_node_list(*answer), nodes_[std::to_underlying(kind_)]);
+Status RangeClient::take_nodes(const Result<std::string>& response) {
+  QUORATE_TRY(response);
+  return take_response(ranges::decode_node_list(*response), nodes_[std::to_underlying(kind_)]);
 }
 
 Status RangeClient::refresh_nodes() {
@@ -282,11 +282,11 @@ void catch_interruptions() {
   }
 }
 
-void Progress::tell(const std::string& line) {
-  if (const auto now = std::chrono::steady_clock::now(); now >= next_ && line != told_) {
+void Progress::report(const std::string& line) {
+  if (const auto now = std::chrono::steady_clock::now(); now >= next_ && line != last_line_) {
     std::fprintf(stderr, "%s\n", line.c_str());
     next_ = now + std::chrono::seconds(1);
-    told_ = line;
+    last_line_ = line;
   }
 }
 

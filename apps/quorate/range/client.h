@@ -43,10 +43,10 @@ class RangeClient {
   /// Repeats `attempt` while it fails with ErrorCode::busy.
   [[nodiscard]] Status repeat(const std::function<Status()>& attempt) const;
   /// One attempt at each endpoint, with an empty request. A member may answer twice, or not at all.
-  [[nodiscard]] std::vector<std::string> ask_all_members(std::string_view name);
+  [[nodiscard]] std::vector<std::string> query_all_members(std::string_view name);
 
   // ---- these repeat their calls
-  [[nodiscard]] Status order(const ranges::Order& order);
+  [[nodiscard]] Status run_admin_command(const ranges::AdminCommand& command);
   [[nodiscard]] Result<ranges::RangeList> list(const ranges::ListQuery& query);
   /// At most `query.limit` ranges, from as many pages as that takes.
   [[nodiscard]] Status for_each_range(ranges::ListQuery query,
@@ -69,8 +69,8 @@ class RangeClient {
   /// Like call(), but ErrorCode::foreign if the member lacks the key space.
   [[nodiscard]] Result<std::string> call_this_member(Access access, std::string_view name, std::string_view request);
   [[nodiscard]] std::unexpected<Error> leave_member_without(std::optional<ranges::KeySpaceKind> kind);
-  [[nodiscard]] Status ask_for_key_spaces(std::optional<ranges::KeySpaceKind> wanted);
-  [[nodiscard]] Status take_nodes(const Result<std::string>& answer);
+  [[nodiscard]] Status fetch_key_spaces(std::optional<ranges::KeySpaceKind> wanted);
+  [[nodiscard]] Status take_nodes(const Result<std::string>& response);
   void learn_endpoints();
   void choose_next_endpoint();
 
@@ -91,11 +91,11 @@ void catch_interruptions();
 /// Tells on stderr how far a long command is: a changed line at most once a second.
 class Progress {
  public:
-  void tell(const std::string& line);
+  void report(const std::string& line);
 
  private:
   std::chrono::steady_clock::time_point next_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-  std::string told_;
+  std::string last_line_;
 };
 
 }  // namespace quorate::range_cli

@@ -14,7 +14,7 @@ namespace quorate::range_cli {
 namespace {
 
 constexpr std::string_view kRangeCommand = "quorate range";
-constexpr std::uint32_t kMostEvenRanges = 1'000'000;
+constexpr std::uint32_t kMaxEvenRanges = 1'000'000;
 
 CLI::Option* add_range_id(CLI::App& command, Options& options) {
   return command.add_option("ID", options.range, "as `quorate range list` shows it")
@@ -31,7 +31,7 @@ void add_views(CLI::App& app, Options& options) {
   show->add_option("--at", options.key, "the range of this key, in place of an ID")->type_name("KEY")->excludes(id);
   app.add_subcommand("nodes", "the nodes: state, labels, replicas, leaders, size, load");
   app.add_subcommand("transactions", "the present timestamp, the safe point and what holds it, old locks")
-      ->add_option("--release", options.released_hold,
+      ->add_option("--release", options.released_service_id,
                    "first release the hold of this name; its owner's reads may then fail")
       ->type_name("NAME");
 }
@@ -41,7 +41,7 @@ void add_changes(CLI::App& app, Options& options) {
   split->add_option("KEY", options.keys, "any number of keys");
   split->add_option("--file", options.file, "more keys, one a line; - is the standard input");
   CLI::Option* count = split->add_option("--count", options.count, "the keys that give so many even ranges")
-                           ->check(CLI::Range(1U, kMostEvenRanges));
+                           ->check(CLI::Range(1U, kMaxEvenRanges));
   split->add_option("--prefix", options.key, "--count divides the keys that begin with this")
       ->type_name("KEY")
       ->needs(count);
@@ -169,14 +169,14 @@ int range_main(std::span<const std::string> arguments) {
   }
   const CLI::App& command = *app.get_subcommands().front();
   if (const std::string_view missing = missing_arguments(command, options); !missing.empty()) {
-    return complain(kRangeCommand, std::string(missing), 2);
+    return print_error(kRangeCommand, std::string(missing), 2);
   }
   if (const Status chosen = choose_key_space(command.get_name(), key_space, options); !chosen) {
-    return complain(kRangeCommand, chosen.error().text, 2);
+    return print_error(kRangeCommand, chosen.error().text, 2);
   }
   RangeClient client(endpoints, security, std::chrono::seconds(wait_s));
   const Status done = run_command(command.get_name(), client, options);
-  return done ? 0 : complain(kRangeCommand, done.error().text);
+  return done ? 0 : print_error(kRangeCommand, done.error().text);
 }
 
 }  // namespace quorate::range_cli

@@ -32,7 +32,7 @@ struct Options {
   std::vector<std::uint64_t> ranges;  ///< this and the next two: recover
   std::string lost;
   bool accepts_loss = false;
-  std::string released_hold;  ///< transactions
+  std::string released_service_id;  ///< transactions
   bool overwrites = false;    ///< restore
   bool is_dry_run = false;    ///< restore
 
@@ -54,7 +54,7 @@ struct Options {
 [[nodiscard]] Status merge_range(RangeClient& client, const Options& options);
 [[nodiscard]] Status move_range(RangeClient& client, const Options& options);
 /// The keys of `all` ascend. There may be any number of them.
-[[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitOrder& all);
+[[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitCommand& all);
 
 // These cover all key spaces of the client.
 [[nodiscard]] Status drain_node(RangeClient& client, const Options& options);

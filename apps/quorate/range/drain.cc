@@ -64,7 +64,7 @@ Status set_draining(RangeClient& client, const std::vector<Share>& shares, bool 
   }
   for (const Share& share : shares) {
     client.use(share.kind);
-    QUORATE_TRY(client.order(ranges::DrainOrder{.node = share.totals.node.id, .is_draining = is_draining}));
+    QUORATE_TRY(client.run_admin_command(ranges::DrainCommand{.node = share.totals.node.id, .is_draining = is_draining}));
   }
   return {};
 }
@@ -72,8 +72,8 @@ Status set_draining(RangeClient& client, const std::vector<Share>& shares, bool 
 /// The timeout begins again with each replica that leaves.
 Status wait_until_empty(RangeClient& client, const std::string& id, std::uint64_t at_first) {
   Progress progress;
-  for (std::uint64_t least = at_first; least > 0;) {
-    const auto look = [&]() -> Status {
+  for (std::uint64_t min = at_first; min > 0;) {
+    const auto check_drained = [&]() -> Status {
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
       QUORATE_TRY(client.refresh_nodes());
       const Result<const ranges::NodeTotals*> found = client.find_node(id);
@@ -83,14 +83,14 @@ Status wait_until_empty(RangeClient& client, const std::string& id, std::uint64_
       const std::string left = node.node.name + " has " + std::to_string(node.replicas) + " of " +
                                std::to_string(at_first) + " " + replicas_word(client) + " left (" +
                                size_text(node.size_bytes) + "), and leads " + std::to_string(node.leaders);
-      if (node.replicas >= least) {
+      if (node.replicas >= min) {
         return fail(ErrorCode::busy, left);
       }
-      least = node.replicas;
-      progress.tell(left);
+      min = node.replicas;
+      progress.report(left);
       return {};
     };
-    QUORATE_TRY(client.repeat(look));
+    QUORATE_TRY(client.repeat(check_drained));
   }
   return {};
 }
@@ -98,7 +98,7 @@ Status wait_until_empty(RangeClient& client, const std::string& id, std::uint64_
 /// The cluster gives the vote of a draining node to a learner. Without a usable learner, the node leaves as a voter.
 Status try_to_remove(RangeClient& client, NodeId node, const std::string& name) {
   ClusterClient cluster = client.cluster();
-  const Result<MembershipView> view = cluster.look();
+  const Result<MembershipView> view = cluster.fetch_view();
   if (!view) {
     return fail(ErrorCode::busy, view.error().text);
   }

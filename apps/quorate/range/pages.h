@@ -22,8 +22,8 @@ namespace quorate::range_cli {
 
 /// Transactional: a new timestamp, which is also above `floor`.
 [[nodiscard]] Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client, ranges::mvcc::Timestamp floor = 0);
-/// Transactional: see ranges::Transactions::hold().
-[[nodiscard]] Result<ranges::mvcc::Timestamp> set_hold(RangeClient& client, const ranges::HoldOrder& order);
+/// Transactional: see ranges::Transactions::service_safe_point().
+[[nodiscard]] Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client, const ranges::ServiceSafePointCommand& command);
 
 /// By this machine's clock. The keys of a raw backup expire at such times.
 [[nodiscard]] std::uint64_t unix_seconds();

@@ -76,18 +76,18 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
         continue;  // the log of its left neighbour has absorbed it
       }
       std::optional<ranges::RecoveryPlan> plan;
-      const auto ask = [&]() -> Status {
-        const ranges::Order order = ranges::RecoverOrder{range.id, lost};
-        const Result<std::string> answer = client.call(Access::root, ranges::kPlanCall, ranges::encode_call(order));
-        QUORATE_TRY(answer);
-        plan = ranges::decode_recovery_plan(*answer);
+      const auto fetch = [&]() -> Status {
+        const ranges::AdminCommand command = ranges::RecoverCommand{range.id, lost};
+        const Result<std::string> response = client.call(Access::root, ranges::kPlanCall, ranges::encode_call(command));
+        QUORATE_TRY(response);
+        plan = ranges::decode_recovery_plan(*response);
         return plan ? Status() : fail(ErrorCode::invalid, "the member's answer is malformed");
       };
-      QUORATE_TRY(client.repeat(ask));
+      QUORATE_TRY(client.repeat(fetch));
       if (!plan->copies.empty()) {
         last = plan->copies.back();
         recoveries.push_back({range, std::move(*plan)});
-        progress.tell("planned the recovery of " + std::to_string(recoveries.size()) + " ranges");
+        progress.report("planned the recovery of " + std::to_string(recoveries.size()) + " ranges");
       }
     }
   }
@@ -193,8 +193,8 @@ Status recover_ranges(RangeClient& client, const Options& options) {
   Progress progress;
   for (std::size_t done = 0; const Recovery& one : *recoveries) {
     client.use(ranges::kind_of(one.named.id));
-    QUORATE_TRY(client.order(ranges::RecoverOrder{one.named.id, *lost}));
-    progress.tell("recovered " + std::to_string(++done) + " of " + std::to_string(recoveries->size()) + " ranges");
+    QUORATE_TRY(client.run_admin_command(ranges::RecoverCommand{one.named.id, *lost}));
+    progress.report("recovered " + std::to_string(++done) + " of " + std::to_string(recoveries->size()) + " ranges");
   }
   std::fprintf(out, "recovered %zu %s, with new ids; the other replicas are being added\n", recoveries->size(),
                recoveries->size() == 1 ? "range" : "ranges");

@@ -81,7 +81,7 @@ class Loader {
     keys_ += batch_.size();
     batch_.clear();
     ranges_ = bytes_ = 0;
-    progress_.tell("restored " + std::to_string(keys_) + " of " + std::to_string(all_.keys) + " keys");
+    progress_.report("restored " + std::to_string(keys_) + " of " + std::to_string(all_.keys) + " keys");
     return {};
   }
   [[nodiscard]] std::uint64_t expired() const { return expired_; }
@@ -117,7 +117,7 @@ class Loader {
 
   RangeClient& client_;
   const BackupTotals& all_;
-  env_posix::SystemEntropy entropy_;
+  posix::SystemEntropy entropy_;
   Progress progress_;
   std::vector<Pair> batch_;
   std::size_t bytes_ = 0;   ///< of the batch
@@ -136,11 +136,11 @@ Status load_file(const std::string& path, Loader& loader) {
 }  // namespace
 
 Status restore(RangeClient& client, const Options& options) {
-  ranges::SplitOrder by_hand;
-  ranges::SplitOrder others{.is_by_hand = false};
-  const auto note_range = [&](ByteView start, bool is_split_by_hand) {
+  ranges::SplitCommand manual;
+  ranges::SplitCommand others{.is_manual = false};
+  const auto note_range = [&](ByteView start, bool is_manual_split) {
     if (!start.empty()) {
-      (is_split_by_hand ? by_hand : others).keys.emplace_back(start);
+      (is_manual_split ? manual : others).keys.emplace_back(start);
     }
     return Status();
   };
@@ -162,7 +162,7 @@ Status restore(RangeClient& client, const Options& options) {
   }
   catch_interruptions();
   QUORATE_TRY(options.overwrites ? Status() : check_empty(client));
-  QUORATE_TRY(split_at(client, by_hand));
+  QUORATE_TRY(split_at(client, manual));
   QUORATE_TRY(split_at(client, others));
   Loader loader(client, *totals);
   if (const Status loaded = load_file(options.file, loader); !loaded) {

@@ -35,7 +35,7 @@ std::string step_json(const RangeClient& client, const ranges::Step& step) {
       .add("voters", names_json(client, step.voters))
       .text("leader", client.name_of(step.leader))
       .number("source", step.source.value())
-      .text("why", step.why)
+      .text("why", step.reason)
       .done();
 }
 
@@ -53,7 +53,7 @@ std::string range_json(const RangeClient& client, const RangeReport& range) {
       .add("learners", names_json(client, descriptor.learners))
       .add("pending", names_json(client, range.pending))
       .flag("is_joint", descriptor.is_joint)
-      .flag("is_split_by_hand", descriptor.is_split_by_hand)
+      .flag("is_split_by_hand", descriptor.is_manual_split)
       .text("leader", client.name_of(range.leader))
       .number("size_bytes", range.size_bytes)
       .number("load", range.load)
@@ -82,13 +82,13 @@ std::string replicas_text(const RangeClient& client, const std::vector<NodeId>& 
 std::string placement_text(const RangeClient& client, const RangeReport& range) {
   if (range.step) {
     return "range " + std::to_string(range.step->range.value()) + " " +
-           ranges::step_text(*range.step, client.nodes().nodes) + "; why: " + range.step->why;
+           ranges::step_text(*range.step, client.nodes().nodes) + "; why: " + range.step->reason;
   }
   switch (range.condition) {
     case ranges::Condition::no_majority:
       return "it can do nothing without a majority; `quorate doctor` says what to do";
     case ranges::Condition::no_leader: return "it waits for a leader";
-    case ranges::Condition::few_replicas:
+    case ranges::Condition::under_replicated:
       return range.pending.empty() ? "it waits for a node that can take a replica"
                                    : "it waits for the data to reach " + client.names_of(range.pending);
     default: return "nothing is under way";
@@ -186,7 +186,7 @@ Status show_range(RangeClient& client, const Options& options) {
   }
   const std::string table = table_of(
       {{"range", std::to_string(descriptor.id.value()) + ", version " + std::to_string(descriptor.version) +
-                     (descriptor.is_split_by_hand ? "; split by hand, so it merges only by hand" : "")},
+                     (descriptor.is_manual_split ? "; split by hand, so it merges only by hand" : "")},
        {"keys", interval_text(descriptor)},
        {"state", std::string(ranges::name_of(range.condition))},
        {"size", size_text(range.size_bytes) + ", " + std::to_string(range.load) + " requests a second"},

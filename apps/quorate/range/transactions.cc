@@ -30,8 +30,8 @@ Result<ClusterReport> collect_reports(RangeClient& client) {
     cluster.silent.push_back(one.node.id);
   }
   std::vector<TransactionsReport> reports;
-  for (const std::string& answer : client.ask_all_members(ranges::kReportCall)) {
-    const std::optional<TransactionsReport> report = ranges::decode_transactions_report(answer);
+  for (const std::string& response : client.query_all_members(ranges::kReportCall)) {
+    const std::optional<TransactionsReport> report = ranges::decode_transactions_report(response);
     if (report && std::ranges::count(reports, report->node, &TransactionsReport::node) == 0) {
       std::erase(cluster.silent, report->node);
       reports.push_back(*report);
@@ -51,30 +51,30 @@ Result<ClusterReport> collect_reports(RangeClient& client) {
   return cluster;
 }
 
-Status release_hold(RangeClient& client, const std::string& text) {
+Status release_service_safe_point(RangeClient& client, const std::string& text) {
   const Result<ClusterReport> cluster = collect_reports(client);
   QUORATE_TRY(cluster);
   const std::string name = ranges::parse_key_text(text).value_or(text);
-  if (std::ranges::count(cluster->all.holds, name, &ranges::Hold::name) == 0) {
+  if (std::ranges::count(cluster->all.service_safe_points, name, &ranges::ServiceSafePoint::name) == 0) {
     return fail(ErrorCode::not_found, "there is no hold `" + text + "`; `quorate range transactions` lists all");
   }
   return client.repeat([&]() -> Status {
-    QUORATE_TRY(set_hold(client, {.name = name}));
+    QUORATE_TRY(set_service_safe_point(client, {.name = name}));
     return {};
   });
 }
 
-std::uint64_t time_left_ms(const TransactionsReport& report, const ranges::Hold& hold) {
-  return hold.expires_ms - ranges::mvcc::physical_ms_of(report.now);
+std::uint64_t time_left_ms(const TransactionsReport& report, const ranges::ServiceSafePoint& service_safe_point) {
+  return service_safe_point.expires_ms - ranges::mvcc::physical_ms_of(report.now);
 }
 
 std::string report_json(const RangeClient& client, const ClusterReport& cluster) {
   const TransactionsReport& all = cluster.all;
-  const auto hold_json = [&all](const ranges::Hold& hold) {
+  const auto service_safe_point_json = [&all](const ranges::ServiceSafePoint& service_safe_point) {
     return json::Object()
-        .text("name", ranges::key_text(hold.name))
-        .number("timestamp", hold.at)
-        .number("expires_in_ms", time_left_ms(all, hold))
+        .text("name", ranges::key_text(service_safe_point.name))
+        .number("timestamp", service_safe_point.at)
+        .number("expires_in_ms", time_left_ms(all, service_safe_point))
         .done();
   };
   const auto lock_json = [&all](const ranges::OldLock& old) {
@@ -90,8 +90,8 @@ std::string report_json(const RangeClient& client, const ClusterReport& cluster)
       .number("timestamp", all.now)
       .number("safe_point", all.safe_point)
       .number("retention_ms", all.retention_ms)
-      .text("standstill", all.why)
-      .add("holds", json::list(all.holds, hold_json))
+      .text("standstill", all.reason)
+      .add("holds", json::list(all.service_safe_points, service_safe_point_json))
       .number("ranges_with_old_locks", all.ranges_with_old_locks)
       .add("old_locks", json::list(all.old_locks, lock_json))
       .add("silent_nodes",
@@ -108,10 +108,10 @@ std::string summary_text(const RangeClient& client, const ClusterReport& cluster
       {"timestamp", all.now == 0 ? "none was handed out yet" : timestamp_text(all.now)},
       {"safe point", all.safe_point == 0 ? "none yet: all versions are kept" : with_age(all.safe_point)},
       {"retention", all.retention_ms == 0 ? "none" : ranges::age_text(all.retention_ms)},
-      {"held back", all.why.empty() ? "no" : all.why}};
-  for (const ranges::Hold& hold : all.holds) {
-    rows.push_back({"hold", ranges::key_text(hold.name) + " at " + with_age(hold.at) + "; it expires in " +
-                                ranges::age_text(time_left_ms(all, hold))});
+      {"held back", all.reason.empty() ? "no" : all.reason}};
+  for (const ranges::ServiceSafePoint& service_safe_point : all.service_safe_points) {
+    rows.push_back({"hold", ranges::key_text(service_safe_point.name) + " at " + with_age(service_safe_point.at) + "; it expires in " +
+                                ranges::age_text(time_left_ms(all, service_safe_point))});
   }
   const std::uint64_t count = all.ranges_with_old_locks;
   rows.push_back(
@@ -141,7 +141,7 @@ std::string timestamp_text(ranges::mvcc::Timestamp ts) {
 }
 
 Status show_transactions(RangeClient& client, const Options& options) {
-  QUORATE_TRY(options.released_hold.empty() ? Status() : release_hold(client, options.released_hold));
+  QUORATE_TRY(options.released_service_id.empty() ? Status() : release_service_safe_point(client, options.released_service_id));
   const Result<ClusterReport> cluster = collect_reports(client);
   QUORATE_TRY(cluster);
   const std::string text = options.is_json() ? report_json(client, *cluster) + "\n"

@@ -1,5 +1,5 @@
 # simulator.wasm, for the preset wasm-check: the answers of `quorate sim --serve` without a server.
-set(answers play_link.cc play_steps.cc printed_run.cc simulated_protocols.cc step_writer.cc)
+set(answers play_link.cc play_api.cc printed_run.cc simulated_protocols.cc step_writer.cc)
 list(TRANSFORM answers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/../)
 add_executable(simulator simulator.cc ${answers})
 target_include_directories(simulator PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)

@@ -41,11 +41,11 @@ export class Simulator {
     new Uint8Array(exports.memory.buffer, place, bytes.length).set(bytes);
     this.told = "";
     try {
-      if (!exports.answer()) return null;
+      if (!exports.respond()) return null;
     } catch {
       this.exports = null; // a failed assertion has ended this instance
       return `VIOLATION ${this.told.trim() || "the simulator ended"}\n`;
     }
-    return new TextDecoder().decode(new Uint8Array(exports.memory.buffer, exports.answer_begin(), exports.answer_size()));
+    return new TextDecoder().decode(new Uint8Array(exports.memory.buffer, exports.response_begin(), exports.response_size()));
   }
 }

@@ -39,7 +39,7 @@ struct CoreConfig {
   Duration election_timeout = std::chrono::milliseconds(1000);
   bool pre_vote = true;
   bool check_quorum = true;
-  /// Only for protocols with CoreFactory::takes_quorum_sizes. They must fit the number of voters.
+  /// Only for protocols with CoreFactory::supports_quorum_sizes. They must fit the number of voters.
   quorum::PhaseSizes quorum_sizes;
   std::size_t window_messages = 64;   ///< appends in flight per follower
   std::size_t window_entries = 8192;  ///< entries in flight per follower
@@ -48,14 +48,14 @@ struct CoreConfig {
   /// delay. Duration::max(): it is sent only with other messages.
   Duration commit_notice_delay{};
   /// Under a steady load, followers that the last commit did not need get their entries in batches, at most
-  /// `commit_notice_delay` later. No effect with `may_rest`.
+  /// `commit_notice_delay` later. No effect with `may_quiesce`.
   bool defers_appends = false;
   /// Neither delay applies to a follower with LocalReaders, or while the group is nearly idle. No effect with
-  /// `may_rest`.
+  /// `may_quiesce`.
   bool notifies_readers = false;
   /// An idle group stops its timers and heartbeats, and relies on PeerDown. A request at any replica wakes it. All
   /// members must have the same value. Only protocols with ids_identify_prefix rest.
-  bool may_rest = false;
+  bool may_quiesce = false;
   /// The replica starts an election as soon as enough voters are linked, unless it has seen an election already. For
   /// one member of a new group. Only protocols with ids_identify_prefix do this.
   bool campaigns_at_once = false;
@@ -122,8 +122,8 @@ struct CoreStatus {
   bool uncertain_tail = false;
   /// The loss from PersistedState::loss. It is cleared when the other members have repaired this replica.
   Loss loss;
-  /// The replica has stopped its heartbeats or its election timer (CoreConfig::may_rest).
-  bool is_resting = false;
+  /// The replica has stopped its heartbeats or its election timer (CoreConfig::may_quiesce).
+  bool is_quiesced = false;
 };
 
 /// A leader's knowledge about another member.
@@ -169,13 +169,13 @@ struct ImpliedPromise {
 /// The vote, or the request for a vote, that a message carries. For protocols that elect a leader by comparing logs.
 struct Vote {
   enum class Kind : std::uint8_t {
-    asked,        ///< the sender is a candidate in `term`, its log ends at `last`, and it votes for itself
+    requested,        ///< the sender is a candidate in `term`, its log ends at `last`, and it votes for itself
     given,        ///< the sender votes in `term` for the receiver
     conditional,  ///< a vote that counts only if all voters grant theirs: the sender's log end is uncertain
   };
-  Kind kind = Kind::asked;
+  Kind kind = Kind::requested;
   Term term;
-  EntryId last;  ///< set only if `kind` is `asked`
+  EntryId last;  ///< set only if `kind` is `requested`
 };
 
 class CellCore;
@@ -188,11 +188,11 @@ struct CoreFactory {
   std::function<std::unique_ptr<CellCore>(const CoreConfig& config, PersistedState state)> make_cells;
   [[nodiscard]] bool keeps_log() const { return make_cells == nullptr; }
   /// The protocol decides in two phases, whose quorums may differ from a majority (CoreConfig::quorum_sizes).
-  bool takes_quorum_sizes = false;
+  bool supports_quorum_sizes = false;
   /// The voters may have weights (Membership::weights).
-  bool takes_weights = false;
+  bool supports_weights = false;
   /// Node ids break ties (in ballots), so a run is not the same after nodes are renamed. For the explorer.
-  bool node_ids_decide = false;
+  bool node_ids_break_ties = false;
   /// An entry's id identifies the whole log before it, and a leader counts replicas only for entries of its own term.
   /// All other logs come to equal the leader's log. For observers that check this.
   bool ids_identify_prefix = false;
@@ -204,7 +204,7 @@ struct CoreFactory {
   bool commits_by_quorum = true;
   /// Returns the small durable state (SetState) of a replica that has just received `snapshot`. The members of a
   /// restored cluster start with this state.
-  Buffer (*state_behind)(EntryId snapshot) = nullptr;
+  Buffer (*state_after_snapshot)(EntryId snapshot) = nullptr;
   /// Returns the promise that a message implies, if any. Observers use it to check that promises are kept.
   std::optional<ImpliedPromise> (*promise_in)(ByteView message) = nullptr;
   /// Returns the vote or vote request in a message, if any. Observers use it to check elections.

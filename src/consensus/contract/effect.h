@@ -96,7 +96,7 @@ enum class ReconfigureRefusal : std::uint8_t {
   not_leader,              ///< the node is not the leader, or is transferring leadership
   invalid_target,          ///< no voter, a node in both lists, unsorted lists, or a forbidden change of weights
   no_own_entry_committed,  ///< the leader has committed no entry of its own term yet (M-01)
-  change_under_way,        ///< the last change is not committed, or the group is in the joint state (M-03)
+  change_in_progress,        ///< the last change is not committed, or the group is in the joint state (M-03)
   learner_behind,          ///< a learner that would become a voter has not caught up (M-12)
   voters_in_repair,        ///< so many new voters have lost their promises that the rest is not a majority
   fixed,                   ///< the protocol cannot change its members
@@ -118,10 +118,10 @@ struct ServeRead {
 
 // ---- snapshots, membership, timers, roles ---------------------------------------------------------------
 
-/// Sends node `to` a snapshot that reaches at least index `at_least`. The runtime answers with one SnapshotSent.
+/// Sends node `to` a snapshot that reaches at least index `min_index`. The runtime answers with one SnapshotSent.
 struct SendSnapshot {
   NodeId to;
-  LogIndex at_least;
+  LogIndex min_index;
 };
 /// Fetches the snapshot `id` that `from` offers. SnapshotReceived follows when it is complete; nothing follows if it
 /// fails.
@@ -149,13 +149,13 @@ struct CancelTimer {
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader, learner };
 [[nodiscard]] std::string_view name_of(Role role);
 
-/// The role or the leader has changed. `why` is a string literal that gives the reason, for people.
+/// The role or the leader has changed. `reason` is a string literal that gives the reason, for people.
 struct RoleChanged {
   Role from = Role::follower;
   Role to = Role::follower;
   Term term;
   NodeId leader;  ///< none if unknown
-  std::string_view why;
+  std::string_view reason;
 };
 
 struct Trace {

@@ -33,7 +33,7 @@ struct Membership {
   std::vector<NodeId> outgoing_voters;  ///< the old voters during a joint change; otherwise empty
   std::vector<NodeId> learners;
   /// Every voter has a weight, or the list is empty and majorities decide. The weights of other nodes have no effect.
-  /// Only for protocols with CoreFactory::takes_weights.
+  /// Only for protocols with CoreFactory::supports_weights.
   std::vector<quorum::VoterWeight> weights{};
 
   [[nodiscard]] bool is_joint() const { return !outgoing_voters.empty(); }

@@ -58,7 +58,7 @@ bool read_added_fields(codec::Reader& reader, Membership& membership, codec::Unk
   codec::AddedFields fields;
   const std::optional<ByteView> weights = fields.find(reader, kWeightsField);
   const bool is_readable = (!weights || read_weights(*weights, membership.weights)) && fields.finish(reader);
-  if (unknown != nullptr && fields.unknown().is_there()) {
+  if (unknown != nullptr && fields.unknown().is_present()) {
     *unknown = fields.unknown();
   }
   return is_readable;

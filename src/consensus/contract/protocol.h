@@ -17,7 +17,7 @@ struct Protocol {
   /// The name in flags, data directories and handshakes.
   [[nodiscard]] std::string_view name() const { return cores.protocol; }
   [[nodiscard]] bool keeps_log() const { return cores.keeps_log(); }
-  [[nodiscard]] bool takes_quorum_sizes() const { return cores.takes_quorum_sizes; }
+  [[nodiscard]] bool supports_quorum_sizes() const { return cores.supports_quorum_sizes; }
 
   /// The trace points that the simulator must reach over many runs. A point that no run emits shows untested code.
   std::span<const std::string_view> trace_points;
@@ -37,7 +37,7 @@ struct Protocol {
   /// The small durable state (SetState) as text: "term 2 vote n3". Empty bytes mean a new replica.
   std::string (*describe_state)(ByteView blob) = nullptr;
   /// The reverse of describe_state, for scenarios that begin with a disk. Nothing if the text is invalid.
-  std::optional<Buffer> (*state_of_words)(std::string_view words) = nullptr;
+  std::optional<Buffer> (*parse_state)(std::string_view words) = nullptr;
   /// Describes a durable cell (SetCell) as text, beginning with its name. A protocol with a log may leave it null.
   std::string (*describe_cell)(ByteView cell, ByteView blob) = nullptr;
 };

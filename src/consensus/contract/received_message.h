@@ -15,7 +15,7 @@ template <const std::string_view& kPrefix, class Point, class Decode>
                                     const Decode& decode) {
   codec::UnknownField unknown;
   auto message = decode(input.message, config.version, &unknown);
-  if (unknown.is_there()) {
+  if (unknown.is_present()) {
     output.trace(trace_name<kPrefix>(Point::critical_field_unknown), input.from.value(), unknown.number);
     message.reset();
   } else if (!message || input.from == config.self) {

@@ -5,7 +5,7 @@
 
 namespace quorate::consensus {
 
-/// RoleChanged::why of a follower that gives up its leader because of PeerSuspected, before the election time-out.
+/// RoleChanged::reason of a follower that gives up its leader because of PeerSuspected, before the election time-out.
 inline constexpr std::string_view kLeaderSuspected = "the leader was silent for longer than usual";
 
 }  // namespace quorate::consensus

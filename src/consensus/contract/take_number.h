@@ -1,5 +1,5 @@
 #pragma once
-// For protocols that read their small durable state from text (Protocol::state_of_words).
+// For protocols that read their small durable state from text (Protocol::parse_state).
 
 #include <charconv>
 #include <cstdint>

@@ -11,22 +11,22 @@
 namespace quorate::consensus {
 
 /// Beyond this size the bytes of an append cost more than its sync and its messages.
-inline constexpr std::size_t kMostDeferredBytes = 64U << 10;
+inline constexpr std::size_t kMaxDeferredBytes = 64U << 10;
 /// With more uncommitted entries the disks or the processors are busy, so batches form without a delay.
-inline constexpr std::uint64_t kMostUncommittedToDefer = 8;
+inline constexpr std::uint64_t kMaxUncommittedToDefer = 8;
 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std::span<const Proposal> commands) {
-  bool may_defer = config_.defers_appends && !config_.may_rest && !commands.empty() && !lead_->notice_for.is_none() &&
-                   first.previous().value() + commands.size() <= commit_.value() + kMostUncommittedToDefer;
+  bool may_defer = config_.defers_appends && !config_.may_quiesce && !commands.empty() && !leader_state_->notice_for.is_none() &&
+                   first.previous().value() + commands.size() <= commit_.value() + kMaxUncommittedToDefer;
   for (std::size_t i = 0; may_defer && i < commands.size(); ++i) {
-    lead_->deferred_bytes += commands[i].payload.size();
-    may_defer = lead_->deferred_bytes <= kMostDeferredBytes;
+    leader_state_->deferred_bytes += commands[i].payload.size();
+    may_defer = leader_state_->deferred_bytes <= kMaxDeferredBytes;
   }
   if (!may_defer) {
-    lead_->deferred_bytes = 0;
+    leader_state_->deferred_bytes = 0;
   }
-  for (Follower& follower : lead_->followers) {
+  for (Follower& follower : leader_state_->followers) {
     const bool keeps_up = follower.has_deferred || follower.next() == first;
     if (may_defer && follower.is_spare && keeps_up && !follower.has_waiting_client() && !is_delay_visible(follower)) {
       trace(Point::append_deferred, follower.node().value(), first.value());
@@ -46,7 +46,7 @@ void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::find_spare_followers(LogIndex index) {
   if (config_.defers_appends) {
-    for (Follower& follower : lead_->followers) {
+    for (Follower& follower : leader_state_->followers) {
       follower.is_spare = follower.match() < index;
     }
   }
@@ -54,8 +54,8 @@ void LeaderBasedCore<Self, Point, Leadership>::find_spare_followers(LogIndex ind
 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::send_deferred() {
-  lead_->deferred_bytes = 0;
-  for (Follower& follower : lead_->followers) {
+  leader_state_->deferred_bytes = 0;
+  for (Follower& follower : leader_state_->followers) {
     if (follower.has_deferred) {
       self().replicate_to(follower);
     }
@@ -64,7 +64,7 @@ void LeaderBasedCore<Self, Point, Leadership>::send_deferred() {
 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::stop_deferring() {
-  if (lead_) {
+  if (leader_state_) {
     find_spare_followers(LogIndex());
     send_deferred();
   }

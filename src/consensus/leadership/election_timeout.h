@@ -10,12 +10,12 @@ namespace quorate::consensus {
 /// dead leader. In the second step a learner only forgets the leader, so that it does not send clients to a dead node.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::on_election_timer() {
-  const bool stands_by_leader = leader_sign_ == LeaderSign::fresh;
+  const bool stands_by_leader = leader_contact_ == LeaderContact::fresh;
   if ((role_ == Role::follower || role_ == Role::learner) && stands_by_leader) {
     // This applies to learners too. A learner may be a voter without knowing it, and must not refuse candidates forever
     // (M-05).
     trace(Point::leader_silent, leader_.value());
-    leader_sign_ = LeaderSign::silent;
+    leader_contact_ = LeaderContact::silent;
     output_.set_timer(TimerKind::election, Duration(), config_.election_timeout);
   } else if (role_ == Role::learner) {
     if (!leader_.is_none()) {
@@ -27,16 +27,16 @@ void LeaderBasedCore<Self, Point, Leadership>::on_election_timer() {
 }
 
 template <class Self, class Point, class Leadership>
-void LeaderBasedCore<Self, Point, Leadership>::hear_leader() {
-  leader_sign_ = LeaderSign::fresh;
+void LeaderBasedCore<Self, Point, Leadership>::on_leader_contact() {
+  leader_contact_ = LeaderContact::fresh;
   heard_any_leader_ = true;
   suspicion_ = {};
   output_.set_timer(TimerKind::election, config_.election_timeout, config_.election_timeout);
 }
 
 template <class Self, class Point, class Leadership>
-void LeaderBasedCore<Self, Point, Leadership>::expect_leader(LeaderSign sign) {
-  leader_sign_ = sign;
+void LeaderBasedCore<Self, Point, Leadership>::reset_election_timer(LeaderContact contact) {
+  leader_contact_ = contact;
   if (!self().may_campaign()) {
     return;
   }
@@ -54,13 +54,13 @@ void LeaderBasedCore<Self, Point, Leadership>::expect_leader(LeaderSign sign) {
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(NodeId node) {
   if (role_ == Role::learner && node == leader_) {
-    leader_sign_ = LeaderSign::silent;
+    leader_contact_ = LeaderContact::silent;
   }
   if (role_ != Role::follower || node != leader_ || !self().may_campaign()) {
     return;
   }
   trace(Point::peer_down_hastens_election, node.value());
-  leader_sign_ = LeaderSign::silent;
+  leader_contact_ = LeaderContact::silent;
   output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
 }
 
@@ -69,12 +69,12 @@ void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(N
 /// Without pre-vote, one wrong suspicion would depose the leader.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::handle(const PeerSuspected& input) {
-  if (input.node != leader_ || !config_.pre_vote || config_.may_rest) {
+  if (input.node != leader_ || !config_.pre_vote || config_.may_quiesce) {
     return;
   }
   trace(Point::leader_suspected, leader_.value());
   suspicion_ = {.leader = leader_, .round = self().round(), .retries = 2 * heartbeats_per_election_timeout(config_)};
-  leader_sign_ = LeaderSign::silent;
+  leader_contact_ = LeaderContact::silent;
   if (role_ == Role::follower && self().may_campaign()) {
     output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
   }

@@ -9,7 +9,7 @@
 // Invariants: 1. at most one read round runs; reads that arrive meanwhile share the next one.
 //             2. a follower that hears its leader helps no other candidate (thesis 4.2.3).
 // Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, deferred_appends.h,
-// local_readers.h, reads_of_core.h and here.
+// local_readers.h, read_index.h and here.
 
 #include <algorithm>
 #include <optional>
@@ -29,7 +29,7 @@
 namespace quorate::consensus {
 
 /// Whether a follower has heard its leader lately.
-enum class LeaderSign : std::uint8_t { none, fresh, silent };
+enum class LeaderContact : std::uint8_t { none, fresh, silent };
 
 /// A leader that this node has given up before the election time-out (PeerSuspected).
 struct Suspicion {
@@ -86,7 +86,7 @@ class LeaderBasedCore : public Core {
     for (const Entry& entry : entries) {
       codec::UnknownField unknown;
       if (entry.kind == EntryKind::configuration && !decode_configuration(entry.payload.view(), &unknown) &&
-          unknown.is_there()) {
+          unknown.is_present()) {
         trace(Point::critical_field_unknown, from.value(), unknown.number);
         return;
       }
@@ -97,27 +97,27 @@ class LeaderBasedCore : public Core {
   // ---- election_timeout.h
   void on_election_timer();
   /// Called when a message from this node's leader arrives.
-  void hear_leader();
+  void on_leader_contact();
   /// Restarts the election timer with a full random time-out.
-  void expect_leader(LeaderSign sign);
-  /// The factor by which expect_leader() widens the time-out. A protocol may define its own.
+  void reset_election_timer(LeaderContact contact);
+  /// The factor by which reset_election_timer() widens the time-out. A protocol may define its own.
   [[nodiscard]] static Duration::rep election_back_off() { return 1; }
   void shorten_timeout_after_peer_down(NodeId node);
   void shorten_timeout_when_connected();
   [[nodiscard]] bool suspects_leader() const { return !leader_.is_none() && leader_ == suspicion_.leader; }
   /// True while this node must not help to replace a leader that it believes to be alive.
   [[nodiscard]] bool trusts_leader() const {
-    return is_leader() || (!leader_.is_none() && leader_sign_ == LeaderSign::fresh);
+    return is_leader() || (!leader_.is_none() && leader_contact_ == LeaderContact::fresh);
   }
 
   // ---- leader_timeouts.h
   /// Called with every regular heartbeat. False if no quorum answers, so the leader has stepped down.
   [[nodiscard]] bool check_quorum();
-  void watch_own_disk();
+  void transfer_if_disk_stalls();
   void on_transfer_tick();
   /// Returns the voter with the longest log among those that count for quorums and whose link is not known to be down.
   /// If there is no such voter, it chooses among the rest. It returns none if there is no other voter.
-  [[nodiscard]] NodeId furthest_voter() const;
+  [[nodiscard]] NodeId most_up_to_date_voter() const;
 
   // ---- deferred_appends.h
   /// Sends the new entries from `first` on, now or later. `commands` is empty if they are entries of another kind.
@@ -133,7 +133,7 @@ class LeaderBasedCore : public Core {
   void note_readers(Follower& follower, bool has_readers);
   void count_commit();
   /// Called with each regular heartbeat.
-  void age_commit_count() { lead_->recent_commits /= 2; }
+  void age_commit_count() { leader_state_->recent_commits /= 2; }
   /// True if a client may notice that this follower learns of a commit late.
   [[nodiscard]] bool is_delay_visible(const Follower& follower) const;
 
@@ -146,9 +146,9 @@ class LeaderBasedCore : public Core {
   // ---- reads
   void begin_read(const Read& input);
   template <class Request>
-  void take_read_request(NodeId from, const Request& message);
-  template <class Answer>
-  void take_read_answer(NodeId from, const Answer& message);
+  void handle_read_request(NodeId from, const Request& message);
+  template <class Response>
+  void handle_read_response(NodeId from, const Response& message);
   void read_at_leader(ReadQueue::Read read);
   void begin_read_round();
   /// Every waiting read joins the heartbeat round that starts now, regular or not.
@@ -162,8 +162,8 @@ class LeaderBasedCore : public Core {
   [[nodiscard]] const Membership& membership() const { return memberships_.current(); }
   [[nodiscard]] bool is_voter() const { return membership().is_voter(config_.self); }
   [[nodiscard]] const Follower* find_follower(NodeId node) const {
-    const auto at = std::ranges::lower_bound(lead_->followers, node, {}, &Follower::node);
-    return at == lead_->followers.end() || at->node() != node ? nullptr : &*at;
+    const auto at = std::ranges::lower_bound(leader_state_->followers, node, {}, &Follower::node);
+    return at == leader_state_->followers.end() || at->node() != node ? nullptr : &*at;
   }
   [[nodiscard]] Follower* find_follower(NodeId node) {
     return const_cast<Follower*>(std::as_const(*this).find_follower(node));  // NOLINT: the object is not const
@@ -180,7 +180,7 @@ class LeaderBasedCore : public Core {
   // ---- volatile, in every role
   Role role_ = Role::follower;
   NodeId leader_;
-  LeaderSign leader_sign_ = LeaderSign::none;
+  LeaderContact leader_contact_ = LeaderContact::none;
   bool heard_any_leader_ = false;  ///< true if this incarnation has heard from any leader
   bool has_readers_ = false;       ///< see LocalReaders
   Suspicion suspicion_;
@@ -191,7 +191,7 @@ class LeaderBasedCore : public Core {
   Links links_;
 
   // ---- volatile, in one role
-  std::optional<Leadership> lead_;
+  std::optional<Leadership> leader_state_;
   ForwardedReads forwarded_;
 
   // ---- this step's effects
@@ -207,10 +207,10 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const TimerFired& input) {
     case TimerKind::election: on_election_timer(); break;
     case TimerKind::heartbeat: self().on_heartbeat_timer(); break;
     case TimerKind::notice:
-      if (lead_ && !lead_->notice_for.is_none()) {
+      if (leader_state_ && !leader_state_->notice_for.is_none()) {
         send_deferred();
         // The next commits are delayed again, because under steady load another message always carries them.
-        self().send_notices(std::exchange(lead_->notice_for, LogIndex()));
+        self().send_notices(std::exchange(leader_state_->notice_for, LogIndex()));
       }
       break;
     case TimerKind::retry: self().on_retry_timer(); break;
@@ -220,7 +220,7 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const TimerFired& input) {
 template <class Self, class Point, class Leadership>
 LogIndex LeaderBasedCore<Self, Point, Leadership>::write_commands(std::span<const Proposal> batch, LogIndex first,
                                                                   Term term) {
-  output_.reserve(batch.size() + lead_->followers.size() + 2);
+  output_.reserve(batch.size() + leader_state_->followers.size() + 2);
   std::vector<PersistOp>& ops = output_.write();
   ops.reserve(ops.size() + batch.size());
   LogIndex index = first;
@@ -257,9 +257,9 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const SnapshotTaken& input
 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::delay_notice(Point point, LogIndex index) {
-  if (lead_->notice_for.is_none() && config_.commit_notice_delay != Duration::max()) {
+  if (leader_state_->notice_for.is_none() && config_.commit_notice_delay != Duration::max()) {
     trace(point, index.value());
-    lead_->notice_for = index;
+    leader_state_->notice_for = index;
     output_.set_timer(TimerKind::notice, config_.commit_notice_delay, config_.commit_notice_delay);
   }
 }
@@ -272,7 +272,7 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
   }
   hasher.add(static_cast<std::uint64_t>(role_));
   hasher.add(leader_);
-  hasher.add(static_cast<std::uint64_t>(leader_sign_));
+  hasher.add(static_cast<std::uint64_t>(leader_contact_));
   hasher.add((heard_any_leader_ ? 1U : 0U) | (uncertain_tail_ ? 2U : 0U) | (has_readers_ ? 4U : 0U));
   hasher.add(commit_);
   hasher.add(min_match_);
@@ -291,4 +291,4 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
 #include "consensus/leadership/election_timeout.h"
 #include "consensus/leadership/leader_timeouts.h"
 #include "consensus/leadership/local_readers.h"
-#include "consensus/leadership/reads_of_core.h"
+#include "consensus/leadership/read_index.h"

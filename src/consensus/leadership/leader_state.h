@@ -9,7 +9,7 @@
 
 #include "base/hash.h"
 #include "base/ids.h"
-#include "consensus/leadership/reads.h"
+#include "consensus/leadership/read_queue.h"
 
 namespace quorate::consensus {
 
@@ -17,12 +17,12 @@ namespace quorate::consensus {
 struct Transfer {
   NodeId to;
   std::uint64_t ticks_left = 0;  ///< heartbeats until the leader gives up
-  bool told = false;             ///< the target was told to campaign
+  bool notified = false;             ///< the target was told to campaign
 };
 
 struct LeaderState {
   WriteSeq oldest_write;              ///< the leader's oldest write that was not durable at the last regular heartbeat
-  std::uint64_t hanging_ticks = 0;    ///< how many regular heartbeats in a row found the same oldest write
+  std::uint64_t disk_stall_ticks = 0;    ///< how many regular heartbeats in a row found the same oldest write
   std::uint64_t round = 0;            ///< the last heartbeat round sent
   std::uint64_t confirmed_round = 0;  ///< the last round that a quorum has answered
   std::uint64_t confirmed_at_tick = 0;  ///< confirmed_round at the last regular heartbeat
@@ -37,14 +37,14 @@ struct LeaderState {
   void hash_into(Hasher& hasher, WriteSeq durable) const {
     hasher.add(oldest_write > durable ? oldest_write.value() - durable.value() : 0);
     for (const std::uint64_t number :
-         {hanging_ticks, round, confirmed_round, confirmed_at_tick, silent_ticks, notice_for.value()}) {
+         {disk_stall_ticks, round, confirmed_round, confirmed_at_tick, silent_ticks, notice_for.value()}) {
       hasher.add(number);
     }
     hasher.add(std::uint64_t{deferred_bytes} | recent_commits << 56);
     reads.hash_into(hasher);
     if (transfer) {
       hasher.add(transfer->to);
-      hasher.add(transfer->ticks_left * 2 + (transfer->told ? 1 : 0));
+      hasher.add(transfer->ticks_left * 2 + (transfer->notified ? 1 : 0));
     }
   }
 };

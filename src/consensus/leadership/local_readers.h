@@ -16,7 +16,7 @@ template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::handle(const LocalReaders& input) {
   has_readers_ = input.any;
   if (has_readers_ && !is_leader() && !leader_.is_none()) {
-    self().answer_heartbeat(leader_, /*round=*/0, /*regular=*/false);
+    self().respond_to_heartbeat(leader_, /*round=*/0, /*regular=*/false);
   }
 }
 
@@ -33,15 +33,15 @@ void LeaderBasedCore<Self, Point, Leadership>::note_readers(Follower& follower, 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
   if (config_.notifies_readers) {
-    lead_->recent_commits = std::min(lead_->recent_commits + 1, 4 * kMaxCommitsWhenQuiet);
+    leader_state_->recent_commits = std::min(leader_state_->recent_commits + 1, 4 * kMaxCommitsWhenQuiet);
   }
 }
 
 /// In a quiet group any follower may get its first reader before the next message.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::is_delay_visible(const Follower& follower) const {
-  return config_.notifies_readers && !config_.may_rest &&
-         (follower.has_readers || lead_->recent_commits <= kMaxCommitsWhenQuiet);
+  return config_.notifies_readers && !config_.may_quiesce &&
+         (follower.has_readers || leader_state_->recent_commits <= kMaxCommitsWhenQuiet);
 }
 
 }  // namespace quorate::consensus

@@ -15,23 +15,23 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 // ---- promises -------------------------------------------------------------------------------------------
 
 void MultiPaxosCore::on(NodeId from, const Prepare& message) {
-  const std::uint64_t asked = Ballot::of(message.ballot).round;
+  const std::uint64_t requested = Ballot::of(message.ballot).round;
   if (is_damaged()) {
     // This node does not know what it has accepted, so it promises nothing. Even a conditional promise would be unsafe,
     // because other voters may be damaged too.
-    trace(TracePoint::damaged_promises_nothing, from.value(), asked);
+    trace(TracePoint::damaged_promises_nothing, from.value(), requested);
     return;
   }
   if (message.ballot > state_.promised) {
     if (config_.check_quorum && !message.by_transfer && trusts_leader()) {
-      trace(TracePoint::prepare_ignored_leader_alive, from.value(), asked);
+      trace(TracePoint::prepare_ignored_leader_alive, from.value(), requested);
       return;
     }
     const WriteSeq written = output_.state_write();
     adopt_ballot(message.ballot, NodeId(), RoleCause::higher_prepare);
     state_.proposer = from;
     write_state();
-    trace(is_uncertain() ? TracePoint::promise_given_conditionally : TracePoint::promise_given, from.value(), asked);
+    trace(is_uncertain() ? TracePoint::promise_given_conditionally : TracePoint::promise_given, from.value(), requested);
     if (QUORATE_INJECTED_BUG(promise_forgotten)) {
       // The injected bug sends the new promise, but leaves the old one on disk.
       std::erase_if(output_.write(), [](const PersistOp& op) { return std::holds_alternative<SetState>(op); });
@@ -42,20 +42,20 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
   }
   if (message.ballot == state_.promised && (state_.proposer.is_none() || state_.proposer == from) &&
       leader_.is_none()) {
-    trace(TracePoint::promise_repeated, from.value(), asked);
+    trace(TracePoint::promise_repeated, from.value(), requested);
     promise(from, message.first);
     return;
   }
-  trace(TracePoint::prepare_refused, from.value(), asked);
-  send(from, Refused{.ballot = state_.promised, .asked = message.ballot});
+  trace(TracePoint::prepare_refused, from.value(), requested);
+  send(from, Refused{.ballot = state_.promised, .requested = message.ballot});
 }
 
 /// Sends a Promise and the slots accepted from `first` on. It leaves out decided slots, because the candidate can ask
-/// for them. Sometimes this node must not reveal yet that a slot is decided (see decided_told_to()). It then reports
+/// for them. Sometimes this node must not reveal yet that a slot is decided (see decided_reported_to()). It then reports
 /// the value as accepted in the highest ballot, because no other value may be proposed any more.
 void MultiPaxosCore::promise(NodeId to, LogIndex first) {
-  const LogIndex decided = decided_told_to(to);
-  QUORATE_ASSERT(decided >= log_.discarded().index || QUORATE_INJECTED_BUG(cut_slots_told_open),
+  const LogIndex decided = decided_reported_to(to);
+  QUORATE_ASSERT(decided >= log_.discarded().index || QUORATE_INJECTED_BUG(cut_slots_reported_open),
                  "discarded slots are reported as decided", decided, log_.discarded().index);
   send(to, Promise{.ballot = state_.promised,
                    .first = first,
@@ -89,13 +89,13 @@ bool MultiPaxosCore::follow(NodeId from) {
     state_.proposer = from;
     become_follower(from, RoleCause::leader_heard);
   }
-  hear_leader();
+  on_leader_contact();
   return true;
 }
 
 void MultiPaxosCore::on(NodeId from, const Accept& message, Entries entries) {
   const LogIndex first = entries.empty() ? LogIndex() : entries.front().id.index;
-  if (!are_plausible(first, entries, message.ballot)) {
+  if (!are_valid_entries(first, entries, message.ballot)) {
     trace_refused(from, entries);
     return;
   }
@@ -123,7 +123,7 @@ void MultiPaxosCore::on(NodeId from, const Accept& message, Entries entries) {
 }
 
 /// True if the indexes have no gap, no term is above `highest`, and the configurations can be decoded.
-bool MultiPaxosCore::are_plausible(LogIndex first, Entries entries, Term highest) const {
+bool MultiPaxosCore::are_valid_entries(LogIndex first, Entries entries, Term highest) const {
   if (entries.empty() || first.is_none()) {
     return false;
   }
@@ -175,8 +175,8 @@ bool MultiPaxosCore::accept(Entries entries, Term term) {
   }
   log_write_seq_ = output_.issued();
   constexpr std::uint64_t kNoteEvery = 256;
-  if (chosen_.value() >= noted_written_.value() + kNoteEvery) {
-    write_note();
+  if (chosen_.value() >= written_decided_.value() + kNoteEvery) {
+    write_decided();
   }
   return true;
 }
@@ -189,7 +189,7 @@ void MultiPaxosCore::put(const Entry& entry) {
   output_.write().emplace_back(Put{entry});
   log_.put(slot, slot, entry.id.term);
   if (entry.kind == EntryKind::configuration || changes_.contains(slot)) {
-    take_change(entry);
+    record_change(entry);
   }
 }
 

@@ -19,14 +19,14 @@ namespace {
 
 /// After damage to the log, the replica raises its promised ballot this many rounds above every ballot left in the log.
 /// We assume that no lost promise was higher.
-constexpr std::uint64_t kRoundsLostAtMost = 1ULL << 16;
+constexpr std::uint64_t kMaxRoundsLost = 1ULL << 16;
 
 LogIndex noted_in(const PersistedState& state) {
   for (const auto& [key, blob] : state.cells) {
     if (key.view() == kDecidedCell) {
       codec::UnknownField unknown;
       const std::optional<LogIndex> decided = decode_decided(blob.view(), &unknown);
-      QUORATE_ASSERT(!unknown.is_there(), "a later version wrote the persisted decided index", unknown.text());
+      QUORATE_ASSERT(!unknown.is_present(), "a later version wrote the persisted decided index", unknown.text());
       QUORATE_ASSERT(decided.has_value(), "the persisted decided index can be read", blob.size());
       return *decided;
     }
@@ -40,7 +40,7 @@ MultiPaxosCore::MultiPaxosCore(const CoreConfig& config, PersistedState&& state)
     : LeaderBasedCore(config, state), log_(state.discarded), loss_(state.loss) {
   codec::UnknownField unknown;
   std::optional<AcceptorState> read = decode_acceptor_state(state.state.view(), &unknown);
-  QUORATE_ASSERT(!unknown.is_there(), "a later version wrote the persisted promise", unknown.text());
+  QUORATE_ASSERT(!unknown.is_present(), "a later version wrote the persisted promise", unknown.text());
   QUORATE_ASSERT(read.has_value(), "the persisted promise can be read", state.state.size());
   state_ = std::move(*read);
   Term highest = state.discarded.term;
@@ -68,9 +68,9 @@ MultiPaxosCore::MultiPaxosCore(const CoreConfig& config, PersistedState&& state)
                  highest, state_.promised);
   const LogIndex applied = std::max(state.applied, state.discarded.index);
   const LogIndex end = log_.end_from(log_.discarded().index.next());
-  noted_ = is_uncertain() ? std::min(noted_in(state), end) : noted_in(state);
-  noted_written_ = noted_;
-  const LogIndex decided = std::max(applied, noted_);
+  durable_decided_ = is_uncertain() ? std::min(noted_in(state), end) : noted_in(state);
+  written_decided_ = durable_decided_;
+  const LogIndex decided = std::max(applied, durable_decided_);
   QUORATE_ASSERT(end >= decided, "decided slots are in the log or discarded", decided, log_.discarded().index,
                  log_.last());
   chosen_ = applied;
@@ -82,7 +82,7 @@ MultiPaxosCore::MultiPaxosCore(const CoreConfig& config, PersistedState&& state)
   }
   if (is_uncertain()) {
     const Ballot seen = Ballot::of(std::max(highest, state_.promised));
-    state_ = {.promised = Ballot{seen.round + kRoundsLostAtMost, 0}.term(), .proposer = {}, .votes = {}};
+    state_ = {.promised = Ballot{seen.round + kMaxRoundsLost, 0}.term(), .proposer = {}, .votes = {}};
     write_state();
   }
   QUORATE_ASSERT(voters().empty() || quorums_fit(membership()), "the quorums of the two phases share a voter (P-12)",
@@ -92,7 +92,7 @@ MultiPaxosCore::MultiPaxosCore(const CoreConfig& config, PersistedState&& state)
   } else if (is_sole_voter() && !is_damaged()) {
     prepare(false);
   } else {
-    expect_leader(LeaderSign::none);
+    reset_election_timer(LeaderContact::none);
   }
 }
 
@@ -100,27 +100,27 @@ void MultiPaxosCore::step(Instant /*now*/, const Input& input) {
   output_.begin_step();
   std::visit([this](const auto& one) { handle(one); }, input);
   QUORATE_ASSERT(commit_ <= chosen_, "only what is chosen is committed", commit_, chosen_);
-  QUORATE_ASSERT(!lead_ || lead_->last >= chosen_, "a leader has everything that is chosen", lead_->last, chosen_);
+  QUORATE_ASSERT(!leader_state_ || leader_state_->last >= chosen_, "a leader has everything that is chosen", leader_state_->last, chosen_);
 }
 
 CoreStatus MultiPaxosCore::status() const {
   return {.role = role_,
           .term = state_.promised,
           .leader = leader_,
-          .last = lead_ ? lead_->last : log_.last(),
+          .last = leader_state_ ? leader_state_->last : log_.last(),
           .commit = commit_,
           .membership = membership(),
           .is_changing_members = !changes_.empty(),
-          .min_match = is_leader() ? std::max(min_match_, lowest_noted()) : min_match_,
+          .min_match = is_leader() ? std::max(min_match_, min_durable_decided()) : min_match_,
           .uncertain_tail = uncertain_tail_,
           .loss = loss_};
 }
 
 std::vector<MemberProgress> MultiPaxosCore::progress() const {
   std::vector<MemberProgress> result;
-  if (lead_) {
-    for (const Follower& follower : lead_->followers) {
-      result.push_back({.node = follower.node(), .match = follower.match(), .settled = follower.noted});
+  if (leader_state_) {
+    for (const Follower& follower : leader_state_->followers) {
+      result.push_back({.node = follower.node(), .match = follower.match(), .settled = follower.durable_decided});
     }
   }
   return result;
@@ -149,39 +149,39 @@ void MultiPaxosCore::handle(const Receive& input) {
 
 void MultiPaxosCore::handle(const Persisted& input) {
   output_.confirm(input.write_seq);
-  const LogIndex noted_before = noted_;
-  while (!notes_.empty() && notes_.front().write_seq <= output_.durable()) {
-    noted_ = notes_.front().decided;
-    notes_.pop_front();
+  const LogIndex noted_before = durable_decided_;
+  while (!decided_writes_.empty() && decided_writes_.front().write_seq <= output_.durable()) {
+    durable_decided_ = decided_writes_.front().decided;
+    decided_writes_.pop_front();
   }
-  if (noted_ > noted_before && commit_ < chosen_) {
+  if (durable_decided_ > noted_before && commit_ < chosen_) {
     advance_commit();
     if (!leader_.is_none() && !is_leader()) {
-      send(leader_, Noted{.ballot = state_.promised, .noted = noted_});
+      send(leader_, DecideAck{.ballot = state_.promised, .durable_decided = durable_decided_});
     }
   }
   if (campaign_ && !campaign_->own_promise.is_none() && campaign_->own_promise <= output_.durable()) {
     campaign_->own_promise = WriteSeq();
     check_phase_1();
   }
-  if (!lead_) {
+  if (!leader_state_) {
     return;
   }
-  bool is_news = false;
-  while (!lead_->own_writes.empty() && lead_->own_writes.front().write_seq <= output_.durable()) {
-    const OwnWrite& write = lead_->own_writes.front();
-    lead_->own_accepted.set(write.first, write.last, Term(1));
-    lead_->own_writes.pop_front();
-    is_news = true;
+  bool is_new = false;
+  while (!leader_state_->own_writes.empty() && leader_state_->own_writes.front().write_seq <= output_.durable()) {
+    const OwnWrite& write = leader_state_->own_writes.front();
+    leader_state_->own_accepted.set(write.first, write.last, Term(1));
+    leader_state_->own_writes.pop_front();
+    is_new = true;
   }
-  if (is_news) {
+  if (is_new) {
     advance_chosen();
     send_notices(LogIndex());
   }
 }
 
 void MultiPaxosCore::handle(const SendDropped& input) {
-  if (Follower* follower = lead_ ? find_follower(input.to) : nullptr; follower != nullptr) {
+  if (Follower* follower = leader_state_ ? find_follower(input.to) : nullptr; follower != nullptr) {
     trace(TracePoint::send_dropped, input.to.value(), input.first.value());
     follower->on_send_dropped(input.first, input.last);
     replicate_to(*follower);
@@ -190,7 +190,7 @@ void MultiPaxosCore::handle(const SendDropped& input) {
 
 void MultiPaxosCore::handle(const PeerUp& input) {
   const bool is_new_incarnation = links_.on_up(input);
-  if (Follower* follower = lead_ ? find_follower(input.node) : nullptr; follower != nullptr) {
+  if (Follower* follower = leader_state_ ? find_follower(input.node) : nullptr; follower != nullptr) {
     if (is_new_incarnation) {
       trace(TracePoint::follower_restarted, input.node.value());
       follower->on_restarted(chosen_);
@@ -200,7 +200,7 @@ void MultiPaxosCore::handle(const PeerUp& input) {
     send_heartbeats(true);  // tells the node who leads, and what it must ask for
   }
   if (is_preparing()) {
-    ask_promises(true);
+    request_promises(true);
   }
   shorten_timeout_when_connected();
 }
@@ -213,7 +213,7 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
     trace(TracePoint::malformed_message, from.value());
     return false;
   }
-  if (std::holds_alternative<Inquiry>(message) || std::holds_alternative<Prepare>(message)) {
+  if (std::holds_alternative<PreVoteRequest>(message) || std::holds_alternative<Prepare>(message)) {
     if (Ballot::of(ballot).member != number_of(from)) {
       trace(TracePoint::unexpected_proposer, from.value(), Ballot::of(ballot).round);
       return false;
@@ -230,7 +230,7 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
   }
   const bool is_of_this_ballot_only =
       std::holds_alternative<Promise>(message) || std::holds_alternative<PromisedRun>(message) ||
-      std::holds_alternative<HeartbeatAnswer>(message) || std::holds_alternative<Noted>(message) ||
+      std::holds_alternative<HeartbeatResponse>(message) || std::holds_alternative<DecideAck>(message) ||
       (std::holds_alternative<Accepted>(message) && !QUORATE_INJECTED_BUG(ack_of_older_ballot_counted));
   if (is_of_this_ballot_only && ballot != state_.promised) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(ballot).round);
@@ -257,7 +257,7 @@ bool MultiPaxosCore::admit_from_leader(NodeId from, const Message& message) {
   }
   if (std::holds_alternative<Accept>(message) || std::holds_alternative<Heartbeat>(message)) {
     trace(TracePoint::accept_refused, from.value(), Ballot::of(ballot).round);
-    send(from, Refused{.ballot = state_.promised, .asked = ballot});
+    send(from, Refused{.ballot = state_.promised, .requested = ballot});
   } else {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(ballot).round);
   }
@@ -267,7 +267,7 @@ bool MultiPaxosCore::admit_from_leader(NodeId from, const Message& message) {
 // ---- effects --------------------------------------------------------------------------------------------
 
 void MultiPaxosCore::write_state() {
-  log_.forget_votes(noted_);
+  log_.forget_votes(durable_decided_);
   state_.votes = log_.votes().runs();
   output_.write_state(encode(state_));
   state_.votes.clear();
@@ -275,15 +275,15 @@ void MultiPaxosCore::write_state() {
 
 /// A leader that removes itself is the last to record that change as decided. Until the others have recorded it, the
 /// leader must remain a voter after a restart.
-void MultiPaxosCore::write_note() {
-  const LogIndex decided = lead_ && lead_->change && !coming_membership().is_voter(config_.self) ? commit_ : chosen_;
-  if (noted_written_ >= decided) {
+void MultiPaxosCore::write_decided() {
+  const LogIndex decided = leader_state_ && leader_state_->change && !target_membership().is_voter(config_.self) ? commit_ : chosen_;
+  if (written_decided_ >= decided) {
     return;
   }
-  trace(TracePoint::decided_noted, decided.value());
-  noted_written_ = decided;
+  trace(TracePoint::decided_persisted, decided.value());
+  written_decided_ = decided;
   output_.write().emplace_back(SetCell{Buffer::copy_of(kDecidedCell), encode_decided(decided)});
-  notes_.push_back({output_.issued(), decided});
+  decided_writes_.push_back({output_.issued(), decided});
 }
 
 void MultiPaxosCore::send(NodeId to, const Message& message, WriteSeq after) {

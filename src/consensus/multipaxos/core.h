@@ -50,9 +50,9 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   friend LeaderBasedCore;
   using Cause = RoleCause;
   using Entries = std::span<const consensus::Entry>;
-  using LeaderSign = consensus::LeaderSign;
+  using LeaderContact = consensus::LeaderContact;
   static constexpr const std::string_view& kPrefix = kTracePrefix;
-  static constexpr TracePoint kReadWaitsForOwn = TracePoint::read_waits_for_own;
+  static constexpr TracePoint kReadWaitsForCommitInTerm = TracePoint::read_waits_for_own;
   enum class Phase : std::uint8_t { one, two };
 
   // ---- core.cc: inputs
@@ -75,7 +75,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   // ---- core.cc: effects
   void write_state();
   /// Writes the index up to which the slots are decided.
-  void write_note();
+  void write_decided();
   /// Sends once `after` and the promise are durable.
   void send(NodeId to, const Message& message, WriteSeq after = {});
 
@@ -84,25 +84,25 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void become_follower(NodeId leader, RoleCause cause);
   void adopt_ballot(Term ballot, NodeId leader, RoleCause cause);
   void change_role(consensus::Role role, NodeId leader, RoleCause cause);
-  void check_inquiry();
+  void check_pre_vote();
   [[nodiscard]] bool may_campaign() const { return is_voter(); }
   /// True if the voters for which `is_there(node)` holds are enough for phase 1.
   template <class Condition>
   [[nodiscard]] bool can_elect(const Condition& is_there) const;
-  void on(NodeId from, const Inquiry& message);
-  void on(NodeId from, const InquiryAnswer& message);
+  void on(NodeId from, const PreVoteRequest& message);
+  void on(NodeId from, const PreVoteResponse& message);
 
   // ---- proposer.cc
   void prepare(bool by_transfer);
   void begin_phase_1();
-  void ask_promises(bool again);
-  [[nodiscard]] Promiser& promiser_of(NodeId node);
-  [[nodiscard]] bool is_complete(const Promiser& promiser) const;
-  [[nodiscard]] bool has_promised(NodeId node, bool firmly) const;
+  void request_promises(bool again);
+  [[nodiscard]] PromiseProgress& acceptor_of(NodeId node);
+  [[nodiscard]] bool is_complete(const PromiseProgress& acceptor) const;
+  [[nodiscard]] bool has_promised(NodeId node, bool unconditionally) const;
   void check_phase_1();
-  [[nodiscard]] bool learn_what_promisers_know();
-  void lead();
-  void propose_found();
+  [[nodiscard]] bool learn_from_acceptors();
+  void become_leader();
+  void propose_recovered_values();
   void on_retry_timer();
   [[nodiscard]] bool is_preparing() const { return campaign_ && role_ == consensus::Role::candidate; }
   void on(NodeId from, const Promise& message);
@@ -114,17 +114,17 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void on(NodeId from, const Prepare& message);
   void promise(NodeId to, LogIndex first);
   void on(NodeId from, const Accept& message, Entries entries);
-  [[nodiscard]] bool are_plausible(LogIndex first, Entries entries, Term highest) const;
+  [[nodiscard]] bool are_valid_entries(LogIndex first, Entries entries, Term highest) const;
   /// Writes the entries that are not accepted yet. False if another value was accepted in the same ballot.
   [[nodiscard]] bool accept(Entries entries, Term term);
   void put(const consensus::Entry& entry);
-  void take_change(const consensus::Entry& entry);
+  void record_change(const consensus::Entry& entry);
   void settle_tail(LogIndex own_from);
 
   // ---- leader.cc
   void append(std::span<const consensus::Proposal> batch);
   void append_waiting();
-  [[nodiscard]] std::size_t room_ahead() const;
+  [[nodiscard]] std::size_t available_slots() const;
   void finish_own_write(LogIndex first, LogIndex last, std::span<const consensus::Proposal> commands = {});
   void replicate_to(Follower& follower);
   [[nodiscard]] const Buffer& encoded_accept(Term term, LogIndex decided);
@@ -136,35 +136,35 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void start_heartbeats();
   void on_heartbeat_timer();
   void send_heartbeats(bool regular);
-  [[nodiscard]] LogIndex lowest_noted() const;
+  [[nodiscard]] LogIndex min_durable_decided() const;
   void on(NodeId from, const Accepted& message);
-  void on(NodeId from, const HeartbeatAnswer& message);
-  void on(NodeId from, const Noted& message);
+  void on(NodeId from, const HeartbeatResponse& message);
+  void on(NodeId from, const DecideAck& message);
 
   // ---- learner.cc
   void on(NodeId from, const Decide& message);
   void on(NodeId from, const Heartbeat& message);
-  void answer_heartbeat(NodeId from, std::uint64_t round, bool regular);
+  void respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular);
   void learn_watermark(LogIndex decided);
   void advance_commit();
   void set_commit(LogIndex index);
-  void ask_decided(NodeId node, LogIndex target);
-  void go_on_learning();
+  void request_decided(NodeId node, LogIndex target);
+  void continue_learning();
   /// Runs at regular intervals. Asks for decided slots that are missing here, and repeats an unanswered request.
-  void keep_learning();
-  void note_when_idle();
-  [[nodiscard]] LogIndex decided_told_to(NodeId node) const;
+  void on_learn_tick();
+  void write_decided_if_idle();
+  [[nodiscard]] LogIndex decided_reported_to(NodeId node) const;
   void on(NodeId from, const LearnRequest& message);
   void on(NodeId from, const Learned& message, Entries entries);
   void on(NodeId from, const Confirmed& message);
 
   // ---- reads.cc
   void confirm_round();
-  void ask_leader_to_read(std::uint64_t number);
-  void answer_read(const consensus::ReadQueue::Read& read, bool served);
-  void on(NodeId from, const ReadRequest& message) { take_read_request(from, message); }
-  void on(NodeId from, const ReadAnswer& message) { take_read_answer(from, message); }
-  [[nodiscard]] bool has_committed_own() const;
+  void request_read_index(std::uint64_t number);
+  void respond_to_read(const consensus::ReadQueue::Read& read, bool served);
+  void on(NodeId from, const ReadRequest& message) { handle_read_request(from, message); }
+  void on(NodeId from, const ReadResponse& message) { handle_read_response(from, message); }
+  [[nodiscard]] bool has_committed_in_term() const;
   /// Reads see everything up to here.
   [[nodiscard]] LogIndex read_index() const { return chosen_; }
 
@@ -175,22 +175,22 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   [[nodiscard]] bool is_ready_to_vote(NodeId node) const;
   [[nodiscard]] bool may_commit_change(LogIndex slot) const;
   void adopt_changes(LogIndex before);
-  void use_membership();
-  void follow_members();
+  void apply_membership();
+  void update_followers();
   void forget_removed_members();
   /// The membership to which this leader changes the group; without a change, the one in force.
-  [[nodiscard]] const consensus::Membership& coming_membership() const;
+  [[nodiscard]] const consensus::Membership& target_membership() const;
 
   // ---- snapshot.cc
-  void send_snapshot(NodeId to, LogIndex asked);
+  void send_snapshot(NodeId to, LogIndex requested);
 
   // ---- transfer.cc
   void begin_transfer(NodeId to);
   /// True if enough voters for phase 1 have links that are not known to be down, so that one of them can be elected.
-  [[nodiscard]] bool can_be_succeeded() const;
+  [[nodiscard]] bool can_transfer_leadership() const;
   [[nodiscard]] static bool counts(const Follower& /*follower*/) { return true; }
   /// A leader that is no longer a voter steps down once its leadership transfer has succeeded or failed.
-  void retire_if_removed();
+  void step_down_if_removed();
   void try_transfer();
   void on(NodeId from, const CampaignNow& message);
 
@@ -212,9 +212,9 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   AcceptorState state_;                        ///< without the votes, which are in log_
   SlotLog log_;                                ///< its committed memberships are in memberships_
   std::map<LogIndex, PendingChange> changes_;  ///< accepted membership changes after commit_
-  LogIndex noted_;                             ///< the decided index that is durable here
-  LogIndex noted_written_;
-  Fifo<OwnNote> notes_;
+  LogIndex durable_decided_;                             ///< the decided index that is durable here
+  LogIndex written_decided_;
+  Fifo<DecidedWrite> decided_writes_;
 
   // ---- volatile
   LogIndex chosen_;

@@ -32,9 +32,9 @@ std::string describe_message(ByteView message) {
   const std::string ballot = words(std::visit([](const auto& one) { return one.ballot; }, *decoded));
   const auto conditional = [](bool yes) { return std::string(yes ? " if all others do" : ""); };
   return std::visit(
-      Match{[&](const Inquiry&) { return "would you promise " + ballot + "?"; },
-            [&](const InquiryAnswer& m) {
-              return std::string(m.granted ? "would promise " : "would not promise ") + words(m.asked) +
+      Match{[&](const PreVoteRequest&) { return "would you promise " + ballot + "?"; },
+            [&](const PreVoteResponse& m) {
+              return std::string(m.granted ? "would promise " : "would not promise ") + words(m.requested) +
                      conditional(m.conditional) + ", has promised " + ballot;
             },
             [&](const Prepare& m) {
@@ -48,7 +48,7 @@ std::string describe_message(ByteView message) {
             [&](const PromisedRun& m) {
               return "promise " + ballot + ", behind " + number(m.after.value()) + " accepted in " + words(m.accepted);
             },
-            [&](const Refused& m) { return "refused " + words(m.asked) + ", has promised " + ballot; },
+            [&](const Refused& m) { return "refused " + words(m.requested) + ", has promised " + ballot; },
             [&](const Accept& m) { return "accept in " + ballot + ", decided " + number(m.decided.value()); },
             [&](const Accepted& m) { return "accepted " + slots(m.first, m.last) + " in " + ballot; },
             [&](const Decide& m) { return "decided " + number(m.decided.value()) + " in " + ballot; },
@@ -62,13 +62,13 @@ std::string describe_message(ByteView message) {
               return "heartbeat in " + ballot + ", round " + number(m.round) + (m.regular ? "" : " for reads") +
                      ", decided " + number(m.decided.value()) + ", minimum match " + number(m.min_match.value());
             },
-            [&](const HeartbeatAnswer& m) {
+            [&](const HeartbeatResponse& m) {
               return "heartbeat answered in " + ballot + ", round " + number(m.round) + ", decided " +
-                     number(m.decided.value()) + ", noted " + number(m.noted.value());
+                     number(m.decided.value()) + ", durable " + number(m.durable_decided.value());
             },
-            [&](const Noted& m) { return "noted " + number(m.noted.value()); },
+            [&](const DecideAck& m) { return "decide ack " + number(m.durable_decided.value()); },
             [&](const ReadRequest& m) { return "read " + number(m.number) + "?"; },
-            [&](const ReadAnswer& m) {
+            [&](const ReadResponse& m) {
               return "read " + number(m.number) + (m.served ? " at " + number(m.index.value()) : " refused");
             },
             [&](const CampaignNow&) { return "campaign now, after " + ballot; }},
@@ -87,7 +87,7 @@ std::string describe_state(ByteView blob) {
   return text;
 }
 
-std::optional<Buffer> state_of_words(std::string_view words) {
+std::optional<Buffer> parse_state(std::string_view words) {
   if (words == "promised nothing") {
     return encode(AcceptorState{});
   }

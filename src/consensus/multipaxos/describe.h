@@ -17,6 +17,6 @@ namespace quorate::multipaxos {
 [[nodiscard]] std::string describe_state(ByteView blob);
 /// The reverse of describe_state(). Accepts "promised 3.n2", and also "term 3 vote n2", so that several protocols can
 /// share a scenario.
-[[nodiscard]] std::optional<Buffer> state_of_words(std::string_view words);
+[[nodiscard]] std::optional<Buffer> parse_state(std::string_view words);
 
 }  // namespace quorate::multipaxos

@@ -20,21 +20,21 @@ bool MultiPaxosCore::can_elect(const Condition& is_there) const {
 void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
   const Role from = std::exchange(role_, role);
   const bool is_new_leader = leader != std::exchange(leader_, leader);
-  if (role != Role::leader && lead_) {
+  if (role != Role::leader && leader_state_) {
     emit(CancelTimer{TimerKind::heartbeat});
-    drop(lead_->waiting);
+    drop(leader_state_->waiting);
     snapshots_to_.clear();  // the runtime cancels these transfers when the leader steps down
-    if (noted_written_ < chosen_) {
+    if (written_decided_ < chosen_) {
       // This node may still be needed to decide its own removal, until a leader tells it that the change is decided.
       chosen_ = commit_;
     }
   }
   if (from != role || is_new_leader) {
     drop_reads();
-    emit(RoleChanged{.from = from, .to = role, .term = state_.promised, .leader = leader, .why = words_of(cause)});
+    emit(RoleChanged{.from = from, .to = role, .term = state_.promised, .leader = leader, .reason = describe(cause)});
   }
   if (role != Role::leader) {
-    lead_.reset();
+    leader_state_.reset();
   }
   if (role != Role::candidate && role != Role::pre_candidate) {
     if (campaign_ && role_ != Role::leader) {
@@ -61,7 +61,7 @@ void MultiPaxosCore::adopt_ballot(Term ballot, NodeId leader, RoleCause cause) {
   watermark_ = chosen_;
   learning_.reset();
   become_follower(leader, cause);
-  expect_leader(LeaderSign::none);
+  reset_election_timer(LeaderContact::none);
 }
 
 // ---- inquiries ------------------------------------------------------------------------------------------
@@ -72,7 +72,7 @@ void MultiPaxosCore::campaign() {
   if (is_damaged()) {
     trace(TracePoint::damaged_waits_for_leader, round());
     become_follower(NodeId(), RoleCause::silence);
-    expect_leader(LeaderSign::none);
+    reset_election_timer(LeaderContact::none);
     return;
   }
   if (!config_.pre_vote || is_sole_voter()) {
@@ -80,68 +80,68 @@ void MultiPaxosCore::campaign() {
     return;
   }
   const Term ballot = next_ballot(state_.promised, config_.self);
-  trace(TracePoint::inquiry_started, Ballot::of(ballot).round);
+  trace(TracePoint::pre_vote_started, Ballot::of(ballot).round);
   change_role(Role::pre_candidate, NodeId(), suspects_leader() ? RoleCause::suspicion : RoleCause::silence);
   campaign_.emplace();
   campaign_->ballot = ballot;
-  expect_leader(LeaderSign::none);
-  const Buffer bytes = encode(Inquiry{.ballot = ballot, .decided = commit_});
+  reset_election_timer(LeaderContact::none);
+  const Buffer bytes = encode(PreVoteRequest{.ballot = ballot, .decided = commit_});
   for (const NodeId node : voters()) {
     if (node != config_.self) {
       output_.send(node, bytes);
     }
   }
-  campaign_->answers.record(config_.self, true);
+  campaign_->tally.record(config_.self, true);
   if (!is_uncertain()) {
-    campaign_->firm_answers.record(config_.self, true);
+    campaign_->unconditional_tally.record(config_.self, true);
   }
 }
 
-void MultiPaxosCore::on(NodeId from, const Inquiry& message) {
+void MultiPaxosCore::on(NodeId from, const PreVoteRequest& message) {
   bool granted = false;
   if (trusts_leader()) {
-    trace(TracePoint::inquiry_refused_leader_alive, from.value());
+    trace(TracePoint::pre_vote_refused_leader_alive, from.value());
   } else if (message.ballot <= state_.promised) {
-    trace(TracePoint::inquiry_refused_old_ballot, from.value(), Ballot::of(message.ballot).round);
+    trace(TracePoint::pre_vote_refused_old_ballot, from.value(), Ballot::of(message.ballot).round);
   } else if (is_damaged()) {
     trace(TracePoint::damaged_promises_nothing, from.value(), Ballot::of(message.ballot).round);
   } else {
-    trace(TracePoint::inquiry_granted, from.value(), Ballot::of(message.ballot).round);
+    trace(TracePoint::pre_vote_granted, from.value(), Ballot::of(message.ballot).round);
     granted = true;
   }
   // The answer carries this node's ballot, so that a node that fell behind can retry with a higher one.
   send(from,
-       InquiryAnswer{
-           .ballot = state_.promised, .asked = message.ballot, .granted = granted, .conditional = is_uncertain()});
+       PreVoteResponse{
+           .ballot = state_.promised, .requested = message.ballot, .granted = granted, .conditional = is_uncertain()});
 }
 
-void MultiPaxosCore::on(NodeId from, const InquiryAnswer& message) {
-  if (role_ != Role::pre_candidate || message.asked != campaign_->ballot) {
-    trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.asked).round);
+void MultiPaxosCore::on(NodeId from, const PreVoteResponse& message) {
+  if (role_ != Role::pre_candidate || message.requested != campaign_->ballot) {
+    trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.requested).round);
     return;
   }
-  campaign_->answers.record(from, message.granted);
+  campaign_->tally.record(from, message.granted);
   if (!message.granted || !message.conditional) {
-    campaign_->firm_answers.record(from, message.granted);
+    campaign_->unconditional_tally.record(from, message.granted);
   }
-  check_inquiry();
+  check_pre_vote();
 }
 
-void MultiPaxosCore::check_inquiry() {
-  std::size_t firm = 0;
+void MultiPaxosCore::check_pre_vote() {
+  std::size_t unconditional = 0;
   std::size_t granted = 0;
   std::size_t refused = 0;
   for (const NodeId node : voters()) {
-    firm += campaign_->firm_answers.answer_of(node) == quorum::Answer::granted ? 1U : 0U;
-    granted += campaign_->answers.answer_of(node) == quorum::Answer::granted ? 1U : 0U;
-    refused += campaign_->answers.answer_of(node) == quorum::Answer::rejected ? 1U : 0U;
+    unconditional += campaign_->unconditional_tally.vote_of(node) == quorum::Vote::granted ? 1U : 0U;
+    granted += campaign_->tally.vote_of(node) == quorum::Vote::granted ? 1U : 0U;
+    refused += campaign_->tally.vote_of(node) == quorum::Vote::rejected ? 1U : 0U;
   }
   const std::size_t enough = needed(Phase::one, voters().size());
-  if (firm >= enough || granted == voters().size()) {
+  if (unconditional >= enough || granted == voters().size()) {
     prepare(false);
   } else if (refused + enough > voters().size()) {
-    trace(TracePoint::inquiry_lost, Ballot::of(campaign_->ballot).round);
-    become_follower(NodeId(), RoleCause::would_not_be_heeded);
+    trace(TracePoint::pre_vote_lost, Ballot::of(campaign_->ballot).round);
+    become_follower(NodeId(), RoleCause::would_not_be_elected);
   }
 }
 

@@ -22,7 +22,7 @@ LogIndex Follower::next_to_send(LogIndex lowest) {
 }
 
 bool Follower::may_send(LogIndex slot, const Window& window) const {
-  if (paused_ || (has_told_ && slot.value() > decided_.value() + kMaxAhead)) {
+  if (paused_ || (has_reported_ && slot.value() > decided_.value() + kMaxAhead)) {
     return false;
   }
   return in_flight_.empty() || (in_flight_.size() < window.messages && entries_in_flight_ < window.entries);
@@ -40,11 +40,11 @@ void Follower::on_sent(LogIndex first, LogIndex last) {
 
 bool Follower::on_accepted(LogIndex first, LogIndex last) {
   paused_ = false;
-  answered_ = true;
+  has_response_ = true;
   in_flight_.erase_if([&](const Range& range) {
-    const bool is_answered = range.first >= first && range.last <= last;
-    entries_in_flight_ -= is_answered ? slots_of(range.first, range.last) : 0;
-    return is_answered;
+    const bool is_acknowledged = range.first >= first && range.last <= last;
+    entries_in_flight_ -= is_acknowledged ? slots_of(range.first, range.last) : 0;
+    return is_acknowledged;
   });
   if (end_from(first) >= last) {
     return false;
@@ -55,7 +55,7 @@ bool Follower::on_accepted(LogIndex first, LogIndex last) {
 }
 
 void Follower::on_decided(LogIndex decided) {
-  has_told_ = true;
+  has_reported_ = true;
   if (decided > decided_) {
     decided_ = decided;
     accepted_.erase_up_to(decided_);
@@ -80,7 +80,7 @@ void Follower::on_send_dropped(LogIndex first, LogIndex last) {
 }
 
 void Follower::on_restarted(LogIndex chosen) {
-  decided_ = noted;
+  decided_ = durable_decided;
   accepted_.clear();
   in_flight_.clear();
   entries_in_flight_ = 0;
@@ -88,13 +88,13 @@ void Follower::on_restarted(LogIndex chosen) {
   next_ = chosen.next();
   paused_ = false;
   stalled_ = false;
-  has_told_ = false;
+  has_reported_ = false;
 }
 
 void Follower::on_heartbeat_tick() {
-  stalled_ = has_in_flight() && was_in_flight_ && !answered_;
+  stalled_ = has_in_flight() && was_in_flight_ && !has_response_;
   was_in_flight_ = has_in_flight();
-  answered_ = false;
+  has_response_ = false;
 }
 
 bool Follower::take_stalled() {
@@ -121,10 +121,10 @@ void Follower::hash_into(Hasher& hasher) const {
     hasher.add(range.first);
     hasher.add(range.last);
   }
-  hasher.add((has_told_ ? 1U : 0U) | (paused_ ? 2U : 0U) | (answered_ ? 4U : 0U) | (was_in_flight_ ? 8U : 0U) |
+  hasher.add((has_reported_ ? 1U : 0U) | (paused_ ? 2U : 0U) | (has_response_ ? 4U : 0U) | (was_in_flight_ ? 8U : 0U) |
              (stalled_ ? 16U : 0U) | (is_spare ? 32U : 0U) | (has_deferred ? 64U : 0U) | (has_readers ? 128U : 0U));
   hasher.add(acknowledged_round);
-  hasher.add(noted);
+  hasher.add(durable_decided);
   hasher.add(decided_sent);
   hasher.add(has_waiting_client() ? awaited : LogIndex());
 }

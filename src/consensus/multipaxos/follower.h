@@ -43,7 +43,7 @@ class Follower {
   }
   [[nodiscard]] bool has_in_flight() const { return !in_flight_.empty(); }
   [[nodiscard]] bool has_waiting_client() const { return awaited > decided_sent; }
-  [[nodiscard]] bool has_told() const { return has_told_; }
+  [[nodiscard]] bool has_reported() const { return has_reported_; }
 
   /// Returns the next slot to send: not below `lowest`, and not one that the follower is known to have.
   [[nodiscard]] LogIndex next_to_send(LogIndex lowest);
@@ -71,7 +71,7 @@ class Follower {
   [[nodiscard]] bool take_stalled();
 
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower answered
-  LogIndex noted;                        ///< the decided index that the follower has recorded durably
+  LogIndex durable_decided;                        ///< the decided index that the follower has recorded durably
   LogIndex decided_sent;                 ///< the last decided index that was sent to the follower
   LogIndex awaited;                      ///< the last index for which a client of the follower waits
   bool has_readers = false;              ///< its clients read or watch (leadership/local_readers.h)
@@ -92,9 +92,9 @@ class Follower {
   TermRuns accepted_;  ///< the slots after decided_ that the follower has accepted
   Fifo<Range> in_flight_;
   std::uint64_t entries_in_flight_ = 0;
-  bool has_told_ = false;
+  bool has_reported_ = false;
   bool paused_ = false;    ///< a send was dropped: wait for an answer
-  bool answered_ = false;  ///< an answer to something in flight came since the last heartbeat
+  bool has_response_ = false;  ///< an answer to something in flight came since the last heartbeat
   bool was_in_flight_ = false;
   bool stalled_ = false;
 };

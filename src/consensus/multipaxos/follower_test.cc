@@ -43,7 +43,7 @@ TEST(multipaxos_follower, unsent_slots_are_sent_again) {
   EXPECT_FALSE(follower.has_in_flight());
 }
 
-TEST(multipaxos_follower, lost_answers_are_noticed_after_two_heartbeats) {
+TEST(multipaxos_follower, lost_responses_are_noticed_after_two_heartbeats) {
   Follower follower(NodeId(2), at(1));
   follower.on_sent(at(1), at(2));
   follower.on_heartbeat_tick();
@@ -66,7 +66,7 @@ TEST(multipaxos_follower, must_confirm_its_slots_again_after_a_restart) {
   Follower follower(NodeId(2), at(1));
   follower.on_accepted(at(1), at(8));
   follower.on_decided(at(6));
-  follower.noted = at(3);
+  follower.durable_decided = at(3);
   follower.on_restarted(at(7));
   EXPECT_EQ(follower.match(), at(3));
   EXPECT_EQ(follower.next_to_send(at(1)), at(8));

@@ -15,66 +15,66 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 // ---- own values -----------------------------------------------------------------------------------------
 
 void MultiPaxosCore::handle(const Propose& input) {
-  if (!is_leader() || lead_->transfer) {
+  if (!is_leader() || leader_state_->transfer) {
     trace(TracePoint::proposals_refused, input.batch.size());
     drop(input.batch);
     return;
   }
-  const std::size_t room = lead_->waiting.empty() ? std::min(input.batch.size(), room_ahead()) : 0;
+  const std::size_t room = leader_state_->waiting.empty() ? std::min(input.batch.size(), available_slots()) : 0;
   const std::span<const Proposal> batch(input.batch);
   append(batch.first(room));
   if (room < batch.size()) {
-    if (lead_->change) {
-      trace(TracePoint::proposals_wait_for_change, batch.size() - room, lead_->change->value());
+    if (leader_state_->change) {
+      trace(TracePoint::proposals_wait_for_change, batch.size() - room, leader_state_->change->value());
     } else {
-      trace(TracePoint::ahead_limit_reached, lead_->last.value(), commit_.value());
+      trace(TracePoint::ahead_limit_reached, leader_state_->last.value(), commit_.value());
     }
-    lead_->waiting.insert(lead_->waiting.end(), batch.begin() + static_cast<std::ptrdiff_t>(room), batch.end());
+    leader_state_->waiting.insert(leader_state_->waiting.end(), batch.begin() + static_cast<std::ptrdiff_t>(room), batch.end());
   }
 }
 
 /// Returns how many more slots the leader may propose. They must lie within a window after the commit index. The result
 /// is 0 while a membership change is uncommitted (P-07).
-std::size_t MultiPaxosCore::room_ahead() const {
-  if (lead_->change || lead_->own_from.is_none()) {
+std::size_t MultiPaxosCore::available_slots() const {
+  if (leader_state_->change || leader_state_->own_from.is_none()) {
     return 0;
   }
   const std::uint64_t limit = commit_.value() + config_.window_entries;
-  return limit > lead_->last.value() ? static_cast<std::size_t>(limit - lead_->last.value()) : 0;
+  return limit > leader_state_->last.value() ? static_cast<std::size_t>(limit - leader_state_->last.value()) : 0;
 }
 
 void MultiPaxosCore::append(std::span<const Proposal> batch) {
   if (batch.empty()) {
     return;
   }
-  const LogIndex first = lead_->last.next();
-  lead_->last = write_commands(batch, first, state_.promised);
-  log_.put(first, lead_->last, state_.promised);
-  finish_own_write(first, lead_->last, batch);
+  const LogIndex first = leader_state_->last.next();
+  leader_state_->last = write_commands(batch, first, state_.promised);
+  log_.put(first, leader_state_->last, state_.promised);
+  finish_own_write(first, leader_state_->last, batch);
 }
 
 void MultiPaxosCore::append_waiting() {
-  const std::size_t count = std::min(lead_->waiting.size(), room_ahead());
-  if (count == 0 || lead_->transfer) {
+  const std::size_t count = std::min(leader_state_->waiting.size(), available_slots());
+  if (count == 0 || leader_state_->transfer) {
     return;
   }
-  const std::vector<Proposal> batch(lead_->waiting.begin(),
-                                    lead_->waiting.begin() + static_cast<std::ptrdiff_t>(count));
-  lead_->waiting.erase(lead_->waiting.begin(), lead_->waiting.begin() + static_cast<std::ptrdiff_t>(count));
+  const std::vector<Proposal> batch(leader_state_->waiting.begin(),
+                                    leader_state_->waiting.begin() + static_cast<std::ptrdiff_t>(count));
+  leader_state_->waiting.erase(leader_state_->waiting.begin(), leader_state_->waiting.begin() + static_cast<std::ptrdiff_t>(count));
   append(batch);
 }
 
 /// An Accept does not wait for the leader's own write, so all disks write at the same time.
 void MultiPaxosCore::finish_own_write(LogIndex first, LogIndex last, std::span<const Proposal> commands) {
   log_write_seq_ = output_.issued();
-  lead_->own_writes.push_back({output_.issued(), first, last});
+  leader_state_->own_writes.push_back({output_.issued(), first, last});
   constexpr std::uint64_t kNoteEvery = 256;
-  if (chosen_.value() >= noted_written_.value() + kNoteEvery) {
-    write_note();
+  if (chosen_.value() >= written_decided_.value() + kNoteEvery) {
+    write_decided();
   }
   replicate_new(first, commands);
   if (QUORATE_INJECTED_BUG(leader_counts_itself_early)) {
-    lead_->own_accepted.set(first, last, Term(1));
+    leader_state_->own_accepted.set(first, last, Term(1));
     advance_chosen();
   }
 }
@@ -84,10 +84,10 @@ void MultiPaxosCore::finish_own_write(LogIndex first, LogIndex last, std::span<c
 void MultiPaxosCore::replicate_to(Follower& follower) {
   follower.has_deferred = false;
   const Window window{.messages = config_.window_messages, .entries = config_.window_entries};
-  const LogIndex lowest = std::max(lead_->first, log_.discarded().index.next());
+  const LogIndex lowest = std::max(leader_state_->first, log_.discarded().index.next());
   for (;;) {
     const LogIndex slot = follower.next_to_send(lowest);
-    if (slot > lead_->last) {
+    if (slot > leader_state_->last) {
       return;
     }
     if (!follower.may_send(slot, window)) {
@@ -95,9 +95,9 @@ void MultiPaxosCore::replicate_to(Follower& follower) {
       return;
     }
     const std::optional<SlotLog::Segment> run = log_.segment_from(slot);
-    QUORATE_ASSERT(run && run->first == slot, "a leader has accepted what it proposes", slot, lead_->last);
+    QUORATE_ASSERT(run && run->first == slot, "a leader has accepted what it proposes", slot, leader_state_->last);
     const std::uint64_t room = std::min<std::uint64_t>(follower.room(window), config_.max_entries_per_message);
-    const LogIndex last(std::min({run->last.value(), lead_->last.value(), slot.value() + room - 1}));
+    const LogIndex last(std::min({run->last.value(), leader_state_->last.value(), slot.value() + room - 1}));
     const LogIndex decided = decided_for(follower);
     output_.send(follower.node(), encoded_accept(run->term, decided),
                  Attach{.first = slot, .last = last, .last_term = run->term});
@@ -107,7 +107,7 @@ void MultiPaxosCore::replicate_to(Follower& follower) {
 }
 
 const Buffer& MultiPaxosCore::encoded_accept(Term term, LogIndex decided) {
-  auto& known = lead_->last_accept;
+  auto& known = leader_state_->last_accept;
   if (known.bytes.empty() || known.term != term || known.decided != decided) {
     known.term = term;
     known.decided = decided;
@@ -117,8 +117,8 @@ const Buffer& MultiPaxosCore::encoded_accept(Term term, LogIndex decided) {
 }
 
 void MultiPaxosCore::on(NodeId from, const Accepted& message) {
-  Follower* follower = lead_ ? find_follower(from) : nullptr;
-  if (follower == nullptr || message.first < lead_->first || message.last > lead_->last ||
+  Follower* follower = leader_state_ ? find_follower(from) : nullptr;
+  if (follower == nullptr || message.first < leader_state_->first || message.last > leader_state_->last ||
       message.first > message.last) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
@@ -145,7 +145,7 @@ void MultiPaxosCore::on(NodeId from, const Accepted& message) {
 LogIndex MultiPaxosCore::chosen_until(LogIndex slot, std::span<const NodeId> voters) const {
   const auto end_of = [&](NodeId node) {
     if (node == config_.self) {
-      return lead_->own_accepted.end_from(slot);
+      return leader_state_->own_accepted.end_from(slot);
     }
     const Follower* follower = find_follower(node);
     return follower == nullptr ? slot.previous() : follower->end_from(slot);
@@ -158,7 +158,7 @@ LogIndex MultiPaxosCore::chosen_until(LogIndex slot, std::span<const NodeId> vot
 /// change needs a quorum of the old voters and one of the new voters (docs/internals/decisions/multipaxos.md).
 void MultiPaxosCore::advance_chosen() {
   const LogIndex before = chosen_;
-  const LogIndex limit = lead_->change ? lead_->change->previous() : lead_->last;
+  const LogIndex limit = leader_state_->change ? leader_state_->change->previous() : leader_state_->last;
   for (LogIndex end = chosen_; chosen_ < limit; chosen_ = end) {
     end = std::min(chosen_until(chosen_.next(), voters()), limit);
     if (end == chosen_ && QUORATE_INJECTED_BUG(gap_skipped_in_commit) && chosen_.next() < limit) {
@@ -169,16 +169,16 @@ void MultiPaxosCore::advance_chosen() {
       break;
     }
   }
-  if (lead_->change && chosen_ == limit) {
-    const LogIndex slot = *lead_->change;
-    if (chosen_until(slot, voters()) >= slot && chosen_until(slot, coming_membership().voters) >= slot) {
+  if (leader_state_->change && chosen_ == limit) {
+    const LogIndex slot = *leader_state_->change;
+    if (chosen_until(slot, voters()) >= slot && chosen_until(slot, target_membership().voters) >= slot) {
       chosen_ = slot;
     }
   }
   if (chosen_ == before) {
     return;
   }
-  if (chosen_ > lead_->own_accepted.end_from(before.next())) {
+  if (chosen_ > leader_state_->own_accepted.end_from(before.next())) {
     trace(TracePoint::chosen_before_own_write, chosen_.value());
   }
   count_commit();
@@ -194,18 +194,18 @@ void MultiPaxosCore::trace_out_of_order(LogIndex first) {
 
 /// A removed voter learns of its removal last, after the new voters have recorded it durably.
 LogIndex MultiPaxosCore::decided_for(const Follower& follower) const {
-  return coming_membership().is_voter(follower.node()) ? chosen_ : commit_;
+  return target_membership().is_voter(follower.node()) ? chosen_ : commit_;
 }
 
 /// A follower answers its own clients only after it has applied the entry. So if such a client waits and no Accept
 /// carries the decided index, the leader sends the index at once. It does the same for readers. Otherwise the leader
 /// waits for `commit_notice_delay`, because another message may carry it. Indexes up to `due` have waited long enough.
 void MultiPaxosCore::send_notices(LogIndex due) {
-  if (!lead_) {
+  if (!leader_state_) {
     return;
   }
   const bool at_once = config_.commit_notice_delay == Duration::zero() || commit_ < chosen_;
-  for (Follower& follower : lead_->followers) {
+  for (Follower& follower : leader_state_->followers) {
     const LogIndex decided = decided_for(follower);
     if (follower.decided_sent >= decided || follower.has_deferred) {
       continue;
@@ -227,31 +227,31 @@ void MultiPaxosCore::start_heartbeats() {
 }
 
 void MultiPaxosCore::on_heartbeat_timer() {
-  if (!lead_ || !check_quorum()) {
+  if (!leader_state_ || !check_quorum()) {
     return;
   }
-  note_when_idle();
-  min_match_ = std::max(min_match_, lowest_noted());
-  for (Follower& follower : lead_->followers) {
+  write_decided_if_idle();
+  min_match_ = std::max(min_match_, min_durable_decided());
+  for (Follower& follower : leader_state_->followers) {
     follower.on_heartbeat_tick();
   }
   age_commit_count();
   send_heartbeats(true);
   start_heartbeats();
-  watch_own_disk();
+  transfer_if_disk_stalls();
   on_transfer_tick();
 }
 
 void MultiPaxosCore::send_heartbeats(bool regular) {
   send_deferred();
-  ++lead_->round;
+  ++leader_state_->round;
   mark_reads_begun();
-  for (Follower& follower : lead_->followers) {
+  for (Follower& follower : leader_state_->followers) {
     const LogIndex decided = decided_for(follower);
     send(follower.node(), Heartbeat{.ballot = state_.promised,
-                                    .round = lead_->round,
+                                    .round = leader_state_->round,
                                     .decided = decided,
-                                    .own_from = lead_->own_from,
+                                    .own_from = leader_state_->own_from,
                                     .min_match = min_match_,
                                     .regular = regular,
                                     .next_version = next_version_field(config_.version)});
@@ -260,17 +260,17 @@ void MultiPaxosCore::send_heartbeats(bool regular) {
   confirm_round();
 }
 
-void MultiPaxosCore::on(NodeId from, const HeartbeatAnswer& message) {
-  Follower* follower = lead_ ? find_follower(from) : nullptr;
-  if (follower == nullptr || message.round > lead_->round) {
+void MultiPaxosCore::on(NodeId from, const HeartbeatResponse& message) {
+  Follower* follower = leader_state_ ? find_follower(from) : nullptr;
+  if (follower == nullptr || message.round > leader_state_->round) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
   }
   follower->acknowledged_round = std::max(follower->acknowledged_round, message.round);
   note_readers(*follower, message.has_readers != 0);
   follower->on_decided(std::min(message.decided, chosen_));
-  on(from, Noted{.ballot = message.ballot, .noted = message.noted});
-  if (!lead_) {
+  on(from, DecideAck{.ballot = message.ballot, .durable_decided = message.durable_decided});
+  if (!leader_state_) {
     return;
   }
   confirm_round();
@@ -287,12 +287,12 @@ void MultiPaxosCore::on(NodeId from, const HeartbeatAnswer& message) {
   replicate_to(*follower);
 }
 
-void MultiPaxosCore::on(NodeId from, const Noted& message) {
-  Follower* follower = lead_ ? find_follower(from) : nullptr;
+void MultiPaxosCore::on(NodeId from, const DecideAck& message) {
+  Follower* follower = leader_state_ ? find_follower(from) : nullptr;
   if (follower == nullptr) {
     return;
   }
-  follower->noted = std::max(follower->noted, std::min(message.noted, chosen_));
+  follower->durable_decided = std::max(follower->durable_decided, std::min(message.durable_decided, chosen_));
   if (commit_ < chosen_) {
     advance_commit();
     send_notices(LogIndex());
@@ -301,10 +301,10 @@ void MultiPaxosCore::on(NodeId from, const Noted& message) {
 
 // ---- helpers --------------------------------------------------------------------------------------------
 
-LogIndex MultiPaxosCore::lowest_noted() const {
-  LogIndex lowest = noted_;
-  for (const Follower& follower : lead_->followers) {
-    lowest = std::min(lowest, follower.noted);
+LogIndex MultiPaxosCore::min_durable_decided() const {
+  LogIndex lowest = durable_decided_;
+  for (const Follower& follower : leader_state_->followers) {
+    lowest = std::min(lowest, follower.durable_decided);
   }
   return lowest;
 }

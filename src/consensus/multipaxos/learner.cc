@@ -30,18 +30,18 @@ void MultiPaxosCore::on(NodeId from, const Heartbeat& message) {
   settle_tail(message.own_from);
   min_match_ = std::max(min_match_, std::min(message.min_match, commit_));
   if (message.regular) {
-    note_when_idle();
-    keep_learning();
+    write_decided_if_idle();
+    on_learn_tick();
     resend_reads();
   }
-  answer_heartbeat(from, message.round, message.regular);
+  respond_to_heartbeat(from, message.round, message.regular);
 }
 
-void MultiPaxosCore::answer_heartbeat(NodeId from, std::uint64_t round, bool regular) {
-  send(from, HeartbeatAnswer{.ballot = state_.promised,
+void MultiPaxosCore::respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular) {
+  send(from, HeartbeatResponse{.ballot = state_.promised,
                              .round = round,
                              .decided = commit_,
-                             .noted = noted_,
+                             .durable_decided = durable_decided_,
                              .regular = regular,
                              .has_readers = has_readers_ ? 1U : 0U});
 }
@@ -68,8 +68,8 @@ void MultiPaxosCore::advance_commit() {
   LogIndex target = chosen_;
   for (auto change = changes_.upper_bound(commit_); change != changes_.end() && change->first <= chosen_; ++change) {
     if (!may_commit_change(change->first)) {
-      trace(TracePoint::change_waits_for_notes, change->first.value());
-      write_note();
+      trace(TracePoint::change_waits_for_acks, change->first.value());
+      write_decided();
       target = change->first.previous();
       break;
     }
@@ -84,9 +84,9 @@ void MultiPaxosCore::set_commit(LogIndex index) {
   QUORATE_ASSERT(index > commit_ && log_.end_from(commit_.next()) >= index,
                  "the commit index rises, over slots without a gap", index, commit_, log_.last());
   const LogIndex before = std::exchange(commit_, index);
-  if (lead_) {
-    for (const Follower& follower : lead_->followers) {
-      if (!coming_membership().contains(follower.node()) && follower.decided_sent < commit_) {
+  if (leader_state_) {
+    for (const Follower& follower : leader_state_->followers) {
+      if (!target_membership().contains(follower.node()) && follower.decided_sent < commit_) {
         send(follower.node(),
              Decide{.ballot = state_.promised, .decided = commit_});  // this leader's last message to the follower
       }
@@ -94,7 +94,7 @@ void MultiPaxosCore::set_commit(LogIndex index) {
   }
   emit(Commit{commit_});
   adopt_changes(before);
-  if (lead_) {
+  if (leader_state_) {
     append_waiting();
     begin_read_round();
   }
@@ -102,21 +102,21 @@ void MultiPaxosCore::set_commit(LogIndex index) {
 
 /// Runs once per heartbeat, and writes the decided index if it has not changed since the last one. So a node that
 /// restarts while the group is idle need not ask for any slots.
-void MultiPaxosCore::note_when_idle() {
+void MultiPaxosCore::write_decided_if_idle() {
   if (idle_at_ == chosen_) {
-    write_note();
+    write_decided();
   }
   idle_at_ = chosen_;
 }
 
 // ---- requests -------------------------------------------------------------------------------------------
 
-void MultiPaxosCore::ask_decided(NodeId node, LogIndex target) {
+void MultiPaxosCore::request_decided(NodeId node, LogIndex target) {
   const LogIndex first = chosen_.next();
   const LogIndex last(std::min(target.value(), chosen_.value() + std::max<std::size_t>(config_.window_entries, 1)));
-  const bool is_repeated = learning_ && learning_->from == node && learning_->asked == last;
+  const bool is_repeated = learning_ && learning_->from == node && learning_->requested == last;
   trace(is_repeated ? TracePoint::learn_repeated : TracePoint::learn_requested, node.value(), first.value());
-  learning_ = Learning{.from = node, .target = target, .asked = last, .chosen_at_tick = chosen_};
+  learning_ = Learning{.from = node, .target = target, .requested = last, .chosen_at_tick = chosen_};
   send(node,
        LearnRequest{
            .ballot = state_.promised, .first = first, .last = last, .term = log_.term_at(first).value_or(Term())});
@@ -124,7 +124,7 @@ void MultiPaxosCore::ask_decided(NodeId node, LogIndex target) {
 
 /// Sends one request at a time, and the next as soon as the last is answered. So a replica that is far behind gets one
 /// window after the other, without waiting for a timer.
-void MultiPaxosCore::go_on_learning() {
+void MultiPaxosCore::continue_learning() {
   if (!learning_) {
     return;
   }
@@ -132,20 +132,20 @@ void MultiPaxosCore::go_on_learning() {
   if (chosen_ >= target) {
     learning_.reset();
   } else {
-    ask_decided(learning_->from, target);
+    request_decided(learning_->from, target);
   }
 }
 
-void MultiPaxosCore::keep_learning() {
+void MultiPaxosCore::on_learn_tick() {
   const bool is_behind_leader = !leader_.is_none() && !is_leader() && watermark_ > chosen_;
   if (learning_ && chosen_ >= learning_->target && !is_behind_leader) {
     learning_.reset();
   } else if (learning_ && learning_->chosen_at_tick != chosen_) {
     learning_->chosen_at_tick = chosen_;
   } else if (learning_ && learning_->target > chosen_) {
-    ask_decided(learning_->from, learning_->target);
+    request_decided(learning_->from, learning_->target);
   } else if (is_behind_leader) {
-    ask_decided(leader_, watermark_);
+    request_decided(leader_, watermark_);
   }
 }
 
@@ -155,12 +155,12 @@ void MultiPaxosCore::keep_learning() {
 /// because only the leader knows who has recorded the change. There are two exceptions:
 /// - A later slot is decided. That slot was proposed only after enough voters had recorded the change.
 /// - The change was discarded from the log, so it cannot be reported as undecided any more.
-LogIndex MultiPaxosCore::decided_told_to(NodeId node) const {
+LogIndex MultiPaxosCore::decided_reported_to(NodeId node) const {
   const LogIndex change = memberships_.latest().id.index;
-  const bool may_have_left = !lead_ && !membership().is_voter(node);
+  const bool may_have_left = !leader_state_ && !membership().is_voter(node);
   const bool may_be_noted_only_here = commit_ == change && log_.discarded().index < change;
-  const bool tells_less = may_have_left && (may_be_noted_only_here || QUORATE_INJECTED_BUG(cut_slots_told_open));
-  return tells_less ? std::min(commit_, change.previous()) : commit_;
+  const bool reports_less = may_have_left && (may_be_noted_only_here || QUORATE_INJECTED_BUG(cut_slots_reported_open));
+  return reports_less ? std::min(commit_, change.previous()) : commit_;
 }
 
 void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {
@@ -169,8 +169,8 @@ void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {
     return;
   }
   // A chosen membership change waits until the new voters have recorded it. One of them may have missed the Accept.
-  const Follower* const follower = lead_ ? find_follower(from) : nullptr;
-  const LogIndex end = std::min(message.last, follower != nullptr ? decided_for(*follower) : decided_told_to(from));
+  const Follower* const follower = leader_state_ ? find_follower(from) : nullptr;
+  const LogIndex end = std::min(message.last, follower != nullptr ? decided_for(*follower) : decided_reported_to(from));
   if (message.first > end) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
@@ -196,12 +196,12 @@ void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {
 // ---- received values ------------------------------------------------------------------------------------
 
 void MultiPaxosCore::on(NodeId from, const Learned& message, Entries entries) {
-  if (!are_plausible(message.first, entries, message.ballot)) {
+  if (!are_valid_entries(message.first, entries, message.ballot)) {
     trace_refused(from, entries);
     return;
   }
   const LogIndex last = entries.back().id.index;
-  if (message.first > chosen_.next() || last <= chosen_ || lead_) {
+  if (message.first > chosen_.next() || last <= chosen_ || leader_state_) {
     trace(TracePoint::learn_not_continued, from.value(), message.first.value());
     return;
   }
@@ -212,12 +212,12 @@ void MultiPaxosCore::on(NodeId from, const Learned& message, Entries entries) {
     }
   }
   chosen_ = last;
-  write_note();  // in the same write: the accepted ballots of these slots are not needed any more
+  write_decided();  // in the same write: the accepted ballots of these slots are not needed any more
   log_write_seq_ = output_.issued();
   advance_commit();
   learn_watermark(watermark_);
   if (chosen_ >= message.until || last < message.last) {
-    go_on_learning();
+    continue_learning();
   }
   check_phase_1();
 }
@@ -229,17 +229,17 @@ void MultiPaxosCore::on(NodeId from, const Confirmed& message) {
   while (last < message.last && log_.term_at(last.next()) == message.term) {
     last = last.next();
   }
-  if (message.first > chosen_.next() || last == chosen_ || message.term.is_none() || lead_) {
+  if (message.first > chosen_.next() || last == chosen_ || message.term.is_none() || leader_state_) {
     trace(TracePoint::learn_not_continued, from.value(), message.first.value());
     return;
   }
   trace(TracePoint::learnt_by_term, last.value());
   chosen_ = last;
-  write_note();
+  write_decided();
   log_write_seq_ = output_.issued();
   advance_commit();
   learn_watermark(watermark_);
-  go_on_learning();
+  continue_learning();
   check_phase_1();
 }
 

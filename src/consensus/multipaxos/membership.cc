@@ -22,19 +22,19 @@ void MultiPaxosCore::handle(const Reconfigure& input) {
     emit(Dropped{input.request_id, Dropped::Outcome::never, refusal});
     return;
   }
-  const LogIndex slot = lead_->last.next();
+  const LogIndex slot = leader_state_->last.next();
   emit(Appended{input.request_id, {slot, state_.promised}});
-  lead_->change = slot;
-  lead_->last = slot;
+  leader_state_->change = slot;
+  leader_state_->last = slot;
   put({.id = {slot, state_.promised},
        .kind = EntryKind::configuration,
        .payload = encode_configuration({input.target, input.member_urls})});
-  follow_members();
+  update_followers();
   finish_own_write(slot, slot);
 }
 
 ReconfigureRefusal MultiPaxosCore::why_not_reconfigure(const Membership& target) const {
-  if (!is_leader() || lead_->transfer) {
+  if (!is_leader() || leader_state_->transfer) {
     return ReconfigureRefusal::not_leader;
   }
   if (!is_valid_target(target) || !are_numbers_distinct(target)) {
@@ -43,10 +43,10 @@ ReconfigureRefusal MultiPaxosCore::why_not_reconfigure(const Membership& target)
   if (!quorums_fit(target)) {
     return ReconfigureRefusal::quorums_do_not_fit;
   }
-  if (lead_->change) {
-    return ReconfigureRefusal::change_under_way;  // M-03
+  if (leader_state_->change) {
+    return ReconfigureRefusal::change_in_progress;  // M-03
   }
-  if (!has_committed_own()) {
+  if (!has_committed_in_term()) {
     return ReconfigureRefusal::no_own_entry_committed;
   }
   if (!std::ranges::all_of(target.voters, [this](NodeId node) { return is_ready_to_vote(node); })) {
@@ -83,14 +83,14 @@ bool MultiPaxosCore::is_ready_to_vote(NodeId node) const {
     return true;
   }
   const Follower* learner = find_follower(node);
-  return learner != nullptr && learner->has_told() &&
+  return learner != nullptr && learner->has_reported() &&
          learner->match().value() + config_.window_entries >= commit_.value();
 }
 
 // ---- in the log -----------------------------------------------------------------------------------------
 
 /// Called when a slot gets a new value. The new value, or the value that it replaces, may be a membership change.
-void MultiPaxosCore::take_change(const Entry& entry) {
+void MultiPaxosCore::record_change(const Entry& entry) {
   const LogIndex slot = entry.id.index;
   if (entry.kind == EntryKind::configuration) {
     std::optional<Configuration> change = decode_configuration(entry.payload.view());
@@ -107,8 +107,8 @@ void MultiPaxosCore::take_change(const Entry& entry) {
   emit(ConfigurationChanged{.membership = latest.membership, .id = latest.id, .committed = true, .member_urls = {}});
 }
 
-const Membership& MultiPaxosCore::coming_membership() const {
-  return lead_ && lead_->change ? changes_.at(*lead_->change).configuration.membership : membership();
+const Membership& MultiPaxosCore::target_membership() const {
+  return leader_state_ && leader_state_->change ? changes_.at(*leader_state_->change).configuration.membership : membership();
 }
 
 // ---- committed ------------------------------------------------------------------------------------------
@@ -116,17 +116,17 @@ const Membership& MultiPaxosCore::coming_membership() const {
 /// This node must have recorded the change as decided. A leader also waits until enough new voters have recorded it, so
 /// that every later phase 1 among them finds it. Only then may the removed voters leave.
 bool MultiPaxosCore::may_commit_change(LogIndex slot) const {
-  if (!lead_) {
-    return noted_ >= slot;
+  if (!leader_state_) {
+    return durable_decided_ >= slot;
   }
   const Membership& next = changes_.at(slot).configuration.membership;
   const auto has_noted = [&](NodeId node) {
     const Follower* follower = node == config_.self ? nullptr : find_follower(node);
-    return node == config_.self ? noted_ >= slot : follower != nullptr && follower->noted >= slot;
+    return node == config_.self ? durable_decided_ >= slot : follower != nullptr && follower->durable_decided >= slot;
   };
   const std::ptrdiff_t count = std::ranges::count_if(next.voters, has_noted);
   return static_cast<std::size_t>(count) >= needed(Phase::two, next.voters.size()) &&
-         (noted_ >= slot || !next.is_voter(config_.self));
+         (durable_decided_ >= slot || !next.is_voter(config_.self));
 }
 
 /// The changes in slots after `before` up to commit_ are in force from now on.
@@ -143,14 +143,14 @@ void MultiPaxosCore::adopt_changes(LogIndex before) {
     has_changed = true;
   }
   if (has_changed) {
-    use_membership();
+    apply_membership();
   }
 }
 
-void MultiPaxosCore::use_membership() {
-  if (lead_) {
-    const bool must_prepare = lead_->own_from.is_none();
-    lead_->change.reset();
+void MultiPaxosCore::apply_membership() {
+  if (leader_state_) {
+    const bool must_prepare = leader_state_->own_from.is_none();
+    leader_state_->change.reset();
     forget_removed_members();
     if (must_prepare) {
       // The slots after the change need promises of the new voters, who may have accepted other values there.
@@ -161,7 +161,7 @@ void MultiPaxosCore::use_membership() {
       }
     } else if (!is_voter()) {
       trace(TracePoint::removed_leader_retires, round());
-      if (const NodeId successor = furthest_voter(); !successor.is_none()) {
+      if (const NodeId successor = most_up_to_date_voter(); !successor.is_none()) {
         begin_transfer(successor);
       }
     }
@@ -169,11 +169,11 @@ void MultiPaxosCore::use_membership() {
   }
   if (!is_voter()) {
     if (role_ != Role::learner) {
-      become_follower(leader_, RoleCause::vote_lost);
+      become_follower(leader_, RoleCause::no_longer_voter);
     }
   } else if (role_ == Role::learner) {
     become_follower(leader_, RoleCause::members_changed);
-    expect_leader(leader_sign_);  // the node has just become a voter, so it may campaign from now on (M-05)
+    reset_election_timer(leader_contact_);  // the node has just become a voter, so it may campaign from now on (M-05)
   } else if (is_preparing()) {
     trace(TracePoint::prepared_again, round());
     begin_phase_1();
@@ -182,28 +182,28 @@ void MultiPaxosCore::use_membership() {
 
 /// Updates the leader's list of followers. A new member is added at once. A removed member stays until the change is
 /// committed.
-void MultiPaxosCore::follow_members() {
-  std::vector<Follower>& followers = lead_->followers;
-  for (const Membership* members : {&membership(), &coming_membership()}) {
+void MultiPaxosCore::update_followers() {
+  std::vector<Follower>& followers = leader_state_->followers;
+  for (const Membership* members : {&membership(), &target_membership()}) {
     for (const NodeId node : members->all_nodes()) {
       if (node != config_.self && find_follower(node) == nullptr) {
         const auto at = std::ranges::lower_bound(followers, node, {}, &Follower::node);
-        followers.insert(at, Follower(node, std::max(lead_->first, chosen_.next())));
+        followers.insert(at, Follower(node, std::max(leader_state_->first, chosen_.next())));
       }
     }
   }
 }
 
 void MultiPaxosCore::forget_removed_members() {
-  std::erase_if(lead_->followers, [this](const Follower& follower) {
+  std::erase_if(leader_state_->followers, [this](const Follower& follower) {
     if (membership().contains(follower.node())) {
       return false;
     }
     trace(TracePoint::member_left, follower.node().value());
     return true;
   });
-  if (lead_->transfer && find_follower(lead_->transfer->to) == nullptr) {
-    lead_->transfer.reset();
+  if (leader_state_->transfer && find_follower(leader_state_->transfer->to) == nullptr) {
+    leader_state_->transfer.reset();
   }
 }
 

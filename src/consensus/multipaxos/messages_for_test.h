@@ -15,8 +15,8 @@ inline std::vector<Message> one_of_each() {
   const Term other = Ballot{7, 1}.term();
   const LogIndex one(130);
   const LogIndex two(consensus::kLargestNumber);
-  return {Inquiry{ballot, one},
-          InquiryAnswer{ballot, other, true, true},
+  return {PreVoteRequest{ballot, one},
+          PreVoteResponse{ballot, other, true, true},
           Prepare{ballot, one, true},
           Promise{ballot, one, two, LogIndex(5), true},
           PromisedRun{ballot, one, other, other},
@@ -28,10 +28,10 @@ inline std::vector<Message> one_of_each() {
           Learned{ballot, one, two, LogIndex(9)},
           Confirmed{ballot, one, two, other},
           Heartbeat{ballot, 9, one, two, LogIndex(3), true},
-          HeartbeatAnswer{ballot, 9, one, two, true},
-          Noted{ballot, one},
+          HeartbeatResponse{ballot, 9, one, two, true},
+          DecideAck{ballot, one},
           ReadRequest{ballot, Incarnation(~0ULL), 9},
-          ReadAnswer{ballot, Incarnation(4), 9, one, true},
+          ReadResponse{ballot, Incarnation(4), 9, one, true},
           CampaignNow{ballot}};
 }
 

@@ -27,8 +27,8 @@ void MultiPaxosCore::prepare(bool by_transfer) {
   write_state();
   watermark_ = chosen_;
   learning_.reset();
-  change_role(Role::candidate, NodeId(), by_transfer ? RoleCause::transferred_leadership : RoleCause::would_be_heeded);
-  expect_leader(LeaderSign::none);
+  change_role(Role::candidate, NodeId(), by_transfer ? RoleCause::transferred_leadership : RoleCause::would_be_elected);
+  reset_election_timer(LeaderContact::none);
   campaign_.emplace();
   campaign_->ballot = state_.promised;
   campaign_->by_transfer = by_transfer;
@@ -39,30 +39,30 @@ void MultiPaxosCore::prepare(bool by_transfer) {
 /// Asks the voters of the first undecided slot. If the voters change, phase 1 starts again in the same ballot.
 void MultiPaxosCore::begin_phase_1() {
   campaign_->first = commit_.next();
-  campaign_->promisers.clear();
+  campaign_->acceptors.clear();
   campaign_->found.clear();
-  campaign_->answers.clear();
+  campaign_->tally.clear();
   for (const NodeId node : voters()) {
     if (node != config_.self) {
-      campaign_->promisers.push_back(Promiser(node));
+      campaign_->acceptors.push_back(PromiseProgress(node));
     }
   }
   trace(TracePoint::prepare_started, round(), campaign_->first.value());
-  ask_promises(false);
+  request_promises(false);
   output_.set_timer(TimerKind::retry, config_.heartbeat_interval, config_.heartbeat_interval);
 }
 
 /// With `again`, it asks only the acceptors whose report is incomplete, and only for the missing slots.
-void MultiPaxosCore::ask_promises(bool again) {
-  for (const Promiser& promiser : campaign_->promisers) {
-    if (again && is_complete(promiser)) {
+void MultiPaxosCore::request_promises(bool again) {
+  for (const PromiseProgress& acceptor : campaign_->acceptors) {
+    if (again && is_complete(acceptor)) {
       continue;
     }
-    const LogIndex first = std::max(campaign_->first, promiser.reported.end_from(campaign_->first).next());
+    const LogIndex first = std::max(campaign_->first, acceptor.reported.end_from(campaign_->first).next());
     if (again) {
-      trace(TracePoint::promise_asked_again, promiser.node.value(), first.value());
+      trace(TracePoint::promise_requested_again, acceptor.node.value(), first.value());
     }
-    send(promiser.node, Prepare{.ballot = state_.promised, .first = first, .by_transfer = campaign_->by_transfer});
+    send(acceptor.node, Prepare{.ballot = state_.promised, .first = first, .by_transfer = campaign_->by_transfer});
   }
 }
 
@@ -70,9 +70,9 @@ void MultiPaxosCore::on_retry_timer() {
   if (!is_preparing()) {
     return;
   }
-  ask_promises(true);
+  request_promises(true);
   if (learning_) {
-    keep_learning();
+    on_learn_tick();
   }
   output_.set_timer(TimerKind::retry, config_.heartbeat_interval, config_.heartbeat_interval);
 }
@@ -80,13 +80,13 @@ void MultiPaxosCore::on_retry_timer() {
 // ---- answers --------------------------------------------------------------------------------------------
 
 /// Finds or adds the entry of `node` in the sorted list. A non-voter may answer too, but its answer does not count.
-Promiser& MultiPaxosCore::promiser_of(NodeId node) {
-  std::vector<Promiser>& all = campaign_->promisers;
-  const auto at = std::ranges::lower_bound(all, node, {}, &Promiser::node);
+PromiseProgress& MultiPaxosCore::acceptor_of(NodeId node) {
+  std::vector<PromiseProgress>& all = campaign_->acceptors;
+  const auto at = std::ranges::lower_bound(all, node, {}, &PromiseProgress::node);
   if (at != all.end() && at->node == node) {
     return *at;
   }
-  return *all.insert(at, Promiser(node));
+  return *all.insert(at, PromiseProgress(node));
 }
 
 void MultiPaxosCore::on(NodeId from, const Promise& message) {
@@ -94,21 +94,21 @@ void MultiPaxosCore::on(NodeId from, const Promise& message) {
     trace(TracePoint::promise_late, from.value(), Ballot::of(message.ballot).round);
     return;
   }
-  Promiser& promiser = promiser_of(from);
-  promiser.has_told = true;
-  promiser.conditional = message.conditional;
-  promiser.decided = std::max(promiser.decided, message.decided);
-  promiser.last = std::max(promiser.last, message.last);
+  PromiseProgress& acceptor = acceptor_of(from);
+  acceptor.has_reported = true;
+  acceptor.conditional = message.conditional;
+  acceptor.decided = std::max(acceptor.decided, message.decided);
+  acceptor.last = std::max(acceptor.last, message.last);
   if (message.decided >= campaign_->first) {
     // The acceptor does not report decided slots. They count as reported, because the candidate can ask for them.
-    promiser.reported.set(campaign_->first, message.decided, kReported);
+    acceptor.reported.set(campaign_->first, message.decided, kReported);
   }
   check_phase_1();
 }
 
 void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries) {
   const LogIndex first = entries.empty() ? LogIndex() : entries.front().id.index;
-  if (!are_plausible(first, entries, message.ballot) || message.accepted > message.ballot ||
+  if (!are_valid_entries(first, entries, message.ballot) || message.accepted > message.ballot ||
       message.accepted < message.term || message.after >= first) {
     trace_refused(from, entries);
     return;
@@ -124,7 +124,7 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
     return;
   }
   for (const Entry& entry : entries) {
-    Found& found = campaign_->found[entry.id.index];
+    AcceptedValue& found = campaign_->found[entry.id.index];
     const bool is_higher = QUORATE_INJECTED_BUG(wrong_value_in_phase_1)
                                ? found.accepted.is_none() || message.accepted < found.accepted
                                : message.accepted > found.accepted;
@@ -132,29 +132,29 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
       found = {message.accepted, entry};
     }
   }
-  promiser_of(from).reported.set(message.after.next(), entries.back().id.index, kReported);
+  acceptor_of(from).reported.set(message.after.next(), entries.back().id.index, kReported);
   check_phase_1();
 }
 
 /// This node has already adopted the higher ballot, when the message arrived. A candidate that lost to another one
 /// waits a random time-out before it retries, so that one of the two succeeds (P-04).
 void MultiPaxosCore::on(NodeId from, const Refused& message) {
-  trace(TracePoint::refusal_heard, from.value(), Ballot::of(message.asked).round);
+  trace(TracePoint::refusal_heard, from.value(), Ballot::of(message.requested).round);
 }
 
 // ---- is phase 1 complete? -------------------------------------------------------------------------------
 
 /// The acceptor has promised, and has reported all accepted slots that it does not know to be decided.
-bool MultiPaxosCore::is_complete(const Promiser& promiser) const {
-  return promiser.has_told && promiser.reported.end_from(campaign_->first) >= promiser.last;
+bool MultiPaxosCore::is_complete(const PromiseProgress& acceptor) const {
+  return acceptor.has_reported && acceptor.reported.end_from(campaign_->first) >= acceptor.last;
 }
 
-bool MultiPaxosCore::has_promised(NodeId node, bool firmly) const {
+bool MultiPaxosCore::has_promised(NodeId node, bool unconditionally) const {
   if (node == config_.self) {
-    return campaign_->own_promise.is_none() && !(firmly && is_uncertain());
+    return campaign_->own_promise.is_none() && !(unconditionally && is_uncertain());
   }
-  const auto at = std::ranges::lower_bound(campaign_->promisers, node, {}, &Promiser::node);
-  return at != campaign_->promisers.end() && at->node == node && is_complete(*at) && !(firmly && at->conditional);
+  const auto at = std::ranges::lower_bound(campaign_->acceptors, node, {}, &PromiseProgress::node);
+  return at != campaign_->acceptors.end() && at->node == node && is_complete(*at) && !(unconditionally && at->conditional);
 }
 
 void MultiPaxosCore::check_phase_1() {
@@ -164,33 +164,33 @@ void MultiPaxosCore::check_phase_1() {
   if (!is_preparing()) {
     return;
   }
-  const auto count = [this](bool firmly) {
+  const auto count = [this](bool unconditionally) {
     return static_cast<std::size_t>(
-        std::ranges::count_if(voters(), [&](NodeId node) { return has_promised(node, firmly); }));
+        std::ranges::count_if(voters(), [&](NodeId node) { return has_promised(node, unconditionally); }));
   };
-  const bool is_firm = count(true) >= needed(Phase::one, voters().size());
+  const bool has_unconditional_quorum = count(true) >= needed(Phase::one, voters().size());
   const bool is_skipped =
       QUORATE_INJECTED_BUG(phase_1_skipped) && heard_any_leader_ && campaign_->own_promise.is_none();
-  if (!is_firm && count(false) < voters().size() && !is_skipped) {
+  if (!has_unconditional_quorum && count(false) < voters().size() && !is_skipped) {
     return;
   }
-  if (learn_what_promisers_know()) {
+  if (learn_from_acceptors()) {
     return;
   }
-  if (!is_firm) {
+  if (!has_unconditional_quorum) {
     // All voters have answered: whatever the damaged disks have lost, every accepted value is known.
     trace(TracePoint::elected_unanimously, round());
   }
-  lead();
+  become_leader();
 }
 
 /// Fetches the slots that an acceptor knows to be decided, instead of proposing them again. True while some are
 /// missing.
-bool MultiPaxosCore::learn_what_promisers_know() {
-  const Promiser* furthest = nullptr;
-  for (const Promiser& promiser : campaign_->promisers) {
-    if (promiser.decided > commit_ && (furthest == nullptr || promiser.decided > furthest->decided)) {
-      furthest = &promiser;
+bool MultiPaxosCore::learn_from_acceptors() {
+  const PromiseProgress* furthest = nullptr;
+  for (const PromiseProgress& acceptor : campaign_->acceptors) {
+    if (acceptor.decided > commit_ && (furthest == nullptr || acceptor.decided > furthest->decided)) {
+      furthest = &acceptor;
     }
   }
   if (furthest == nullptr) {
@@ -201,51 +201,51 @@ bool MultiPaxosCore::learn_what_promisers_know() {
   }
   if (furthest->decided > chosen_ && (!learning_ || learning_->target < furthest->decided)) {
     trace(TracePoint::promise_lacks_decided, furthest->node.value(), furthest->decided.value());
-    ask_decided(furthest->node, furthest->decided);
+    request_decided(furthest->node, furthest->decided);
   }
   return true;
 }
 
 // ---- leading --------------------------------------------------------------------------------------------
 
-void MultiPaxosCore::lead() {
+void MultiPaxosCore::become_leader() {
   const LogIndex first = commit_.next();
   trace(TracePoint::proposer_elected, round(), first.value());
   emit(CancelTimer{TimerKind::election});
   emit(CancelTimer{TimerKind::retry});
   LogIndex last = std::max(commit_, log_.last());
-  for (const Promiser& promiser : campaign_->promisers) {
-    last = std::max(last, promiser.last);
+  for (const PromiseProgress& acceptor : campaign_->acceptors) {
+    last = std::max(last, acceptor.last);
   }
   if (!campaign_->found.empty()) {
     last = std::max(last, campaign_->found.rbegin()->first);
   }
-  lead_.emplace();
-  lead_->first = first;
-  lead_->last = last;
-  propose_found();
+  leader_state_.emplace();
+  leader_state_->first = first;
+  leader_state_->last = last;
+  propose_recovered_values();
   heard_any_leader_ = true;
   learning_.reset();
   campaign_.reset();
-  if (!lead_->change) {
+  if (!leader_state_->change) {
     trust_own_log();  // this node now has every value that a quorum knows
     change_role(Role::leader, config_.self, RoleCause::promised);
-    leader_sign_ = LeaderSign::none;
-    lead_->own_from = lead_->last.next();
-    put({.id = {lead_->own_from, state_.promised}, .kind = EntryKind::noop, .payload = {}});
-    lead_->last = lead_->own_from;
+    leader_contact_ = LeaderContact::none;
+    leader_state_->own_from = leader_state_->last.next();
+    put({.id = {leader_state_->own_from, state_.promised}, .kind = EntryKind::noop, .payload = {}});
+    leader_state_->last = leader_state_->own_from;
   }
-  follow_members();
-  finish_own_write(first, lead_->last);
+  update_followers();
+  finish_own_write(first, leader_state_->last);
   start_heartbeats();
 }
 
 /// For each open slot the leader proposes the value that was accepted in the highest ballot, or a no-op if there is
 /// none (P-03). It accepts all of them itself, in its own ballot, with one write. It stops at a membership change,
 /// because the new voters decide the later slots. It must first commit the change and run phase 1 again.
-void MultiPaxosCore::propose_found() {
-  const LogIndex end = lead_->last;
-  for (LogIndex slot = lead_->first; slot <= end; slot = slot.next()) {
+void MultiPaxosCore::propose_recovered_values() {
+  const LogIndex end = leader_state_->last;
+  for (LogIndex slot = leader_state_->first; slot <= end; slot = slot.next()) {
     const Term own = log_.accepted_at(slot);
     const auto found = campaign_->found.find(slot);
     const bool is_ignored = QUORATE_INJECTED_BUG(noop_over_chosen) && own.is_none();
@@ -258,13 +258,13 @@ void MultiPaxosCore::propose_found() {
     }
     if (changes_.contains(slot)) {
       trace(TracePoint::change_found, slot.value());
-      lead_->change = slot;
-      lead_->last = slot;
+      leader_state_->change = slot;
+      leader_state_->last = slot;
       break;
     }
   }
-  if (lead_->last >= lead_->first) {
-    log_.vote(lead_->first, lead_->last, state_.promised);
+  if (leader_state_->last >= leader_state_->first) {
+    log_.vote(leader_state_->first, leader_state_->last, state_.promised);
     write_state();
   }
 }

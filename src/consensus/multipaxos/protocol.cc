@@ -19,7 +19,7 @@ std::unique_ptr<consensus::Core> make(const consensus::CoreConfig& config, conse
   return std::make_unique<MultiPaxosCore>(config, std::move(state));
 }
 
-Buffer state_behind(EntryId snapshot) {
+Buffer state_after_snapshot(EntryId snapshot) {
   return encode(AcceptorState{.promised = snapshot.term, .proposer = {}, .votes = {}});
 }
 
@@ -53,7 +53,7 @@ bool ignores(const consensus::CoreStatus& replica, ByteView message) {
         using One = std::remove_cvref_t<decltype(one)>;
         constexpr bool is_promise = is_one_of<One, Promise, PromisedRun>;
         constexpr bool is_acceptance = is_one_of<One, Accepted>;
-        constexpr bool is_for_leader = is_one_of<One, HeartbeatAnswer, Noted>;
+        constexpr bool is_for_leader = is_one_of<One, HeartbeatResponse, DecideAck>;
         // Accept is not listed, because an old Accept is answered with Refused.
         constexpr bool is_for_follower = is_one_of<One, Decide, CampaignNow>;
         if (one.ballot < replica.term) {
@@ -77,10 +77,10 @@ const consensus::Protocol& protocol() {
   static const consensus::Protocol kProtocol{
       .cores = {.protocol = "multipaxos",
                 .make = &make,
-                .takes_quorum_sizes = true,
-                .node_ids_decide = true,
+                .supports_quorum_sizes = true,
+                .node_ids_break_ties = true,
                 .ids_identify_prefix = false,
-                .state_behind = &state_behind,
+                .state_after_snapshot = &state_after_snapshot,
                 .promise_in = &promise_in},
       .trace_points = std::span(names).first(static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
@@ -88,7 +88,7 @@ const consensus::Protocol& protocol() {
       .ignores = &ignores,
       .round_of = &round_of,
       .describe_state = &describe_state,
-      .state_of_words = &state_of_words};
+      .parse_state = &parse_state};
   return kProtocol;
 }
 

@@ -1,4 +1,4 @@
-// Linearizable reads: Multi-Paxos' part of leadership/reads_of_core.h.
+// Linearizable reads: Multi-Paxos' part of leadership/read_index.h.
 
 #include <algorithm>
 
@@ -10,8 +10,8 @@ namespace quorate::multipaxos {
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 /// A new leader does not know what earlier leaders have decided until a slot of its own is decided (L-02).
-bool MultiPaxosCore::has_committed_own() const {
-  return (!lead_->own_from.is_none() && commit_ >= lead_->own_from) || QUORATE_INJECTED_BUG(read_before_own_slot);
+bool MultiPaxosCore::has_committed_in_term() const {
+  return (!leader_state_->own_from.is_none() && commit_ >= leader_state_->own_from) || QUORATE_INJECTED_BUG(read_before_own_slot);
 }
 
 /// A phase-2 quorum confirms a round. Every phase-1 quorum includes one of its voters, and that voter had promised no
@@ -21,7 +21,7 @@ bool MultiPaxosCore::has_committed_own() const {
 void MultiPaxosCore::confirm_round() {
   const auto round_of = [this](NodeId node) {
     if (node == config_.self) {
-      return lead_->round;
+      return leader_state_->round;
     }
     const Follower* follower = find_follower(node);
     return follower == nullptr ? std::uint64_t{0} : follower->acknowledged_round;
@@ -30,19 +30,19 @@ void MultiPaxosCore::confirm_round() {
     return quorum::reached_by_count<std::uint64_t>(those, round_of, needed(Phase::two, those.size()));
   };
   std::uint64_t confirmed = confirmed_by(voters());
-  if (lead_->change && chosen_ >= *lead_->change && !QUORATE_INJECTED_BUG(read_confirmed_by_old_members)) {
-    confirmed = std::min(confirmed, confirmed_by(coming_membership().voters));
+  if (leader_state_->change && chosen_ >= *leader_state_->change && !QUORATE_INJECTED_BUG(read_confirmed_by_old_members)) {
+    confirmed = std::min(confirmed, confirmed_by(target_membership().voters));
   }
-  lead_->confirmed_round = std::max(lead_->confirmed_round, confirmed);
+  leader_state_->confirmed_round = std::max(leader_state_->confirmed_round, confirmed);
   serve_confirmed_reads();
 }
 
-void MultiPaxosCore::ask_leader_to_read(std::uint64_t number) {
+void MultiPaxosCore::request_read_index(std::uint64_t number) {
   send(leader_, ReadRequest{.ballot = state_.promised, .incarnation = config_.incarnation, .number = number});
 }
 
-void MultiPaxosCore::answer_read(const ReadQueue::Read& read, bool served) {
-  send(read.from, ReadAnswer{.ballot = state_.promised,
+void MultiPaxosCore::respond_to_read(const ReadQueue::Read& read, bool served) {
+  send(read.from, ReadResponse{.ballot = state_.promised,
                              .incarnation = read.incarnation,
                              .number = read.number,
                              .index = read.index,

@@ -36,10 +36,10 @@ TEST(multipaxos_term_runs, are_merged_cut_and_found) {
 TEST(multipaxos_term_runs, are_what_was_set_last) {
   TermRuns runs;
   std::map<std::uint64_t, std::uint64_t> model;
-  std::uint64_t dice = 1;
-  const auto roll = [&dice](std::uint64_t sides) {
-    dice = dice * 6364136223846793005ULL + 1442695040888963407ULL;
-    return (dice >> 33) % sides;
+  std::uint64_t random = 1;
+  const auto roll = [&random](std::uint64_t sides) {
+    random = random * 6364136223846793005ULL + 1442695040888963407ULL;
+    return (random >> 33) % sides;
   };
   for (int i = 0; i < 3000; ++i) {
     const std::uint64_t first = 1 + roll(40);

@@ -16,13 +16,13 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 // ---- on the sender --------------------------------------------------------------------------------------
 
-void MultiPaxosCore::send_snapshot(NodeId to, LogIndex asked) {
+void MultiPaxosCore::send_snapshot(NodeId to, LogIndex requested) {
   if (std::ranges::find(snapshots_to_, to) != snapshots_to_.end()) {
     return;
   }
-  trace(TracePoint::member_needs_snapshot, to.value(), asked.value());
+  trace(TracePoint::member_needs_snapshot, to.value(), requested.value());
   snapshots_to_.push_back(to);
-  emit(SendSnapshot{.to = to, .at_least = log_.discarded().index});
+  emit(SendSnapshot{.to = to, .min_index = log_.discarded().index});
 }
 
 /// After the snapshot the receiver asks for the following slots by itself, with the next heartbeat.
@@ -33,7 +33,7 @@ void MultiPaxosCore::handle(const SnapshotSent& input) {
   }
   trace(input.delivered ? TracePoint::snapshot_delivered : TracePoint::snapshot_not_delivered, input.to.value(),
         input.index.value());
-  if (Follower* follower = lead_ && input.delivered ? find_follower(input.to) : nullptr; follower != nullptr) {
+  if (Follower* follower = leader_state_ && input.delivered ? find_follower(input.to) : nullptr; follower != nullptr) {
     follower->on_decided(std::min(input.index, chosen_));
     follower->resume();
     replicate_to(*follower);
@@ -43,16 +43,16 @@ void MultiPaxosCore::handle(const SnapshotSent& input) {
 // ---- on the receiver ------------------------------------------------------------------------------------
 
 void MultiPaxosCore::handle(const SnapshotOffered& input) {
-  if (input.id.index <= commit_ || lead_) {
+  if (input.id.index <= commit_ || leader_state_) {
     trace(TracePoint::snapshot_offer_declined, input.id.index.value(), commit_.value());
     return;
   }
-  trace(TracePoint::snapshot_asked_for, input.from.value(), input.id.index.value());
+  trace(TracePoint::snapshot_requested, input.from.value(), input.id.index.value());
   emit(InstallSnapshot{.from = input.from, .id = input.id});
 }
 
 void MultiPaxosCore::handle(const SnapshotReceived& input) {
-  if (input.id.index <= commit_ || lead_) {
+  if (input.id.index <= commit_ || leader_state_) {
     trace(TracePoint::snapshot_outrun_by_log, input.id.index.value(), commit_.value());
     return;
   }
@@ -66,7 +66,7 @@ void MultiPaxosCore::handle(const SnapshotReceived& input) {
     // The snapshot may have a change of the membership that was decided in a higher ballot: this candidate must start
     // again.
     become_follower(NodeId(), RoleCause::members_changed);
-    expect_leader(LeaderSign::none);
+    reset_election_timer(LeaderContact::none);
   }
   output_.write().emplace_back(
       ResetTo{input.id, input.membership, input.generation, !QUORATE_INJECTED_BUG(snapshot_drops_slots)});
@@ -82,15 +82,15 @@ void MultiPaxosCore::handle(const SnapshotReceived& input) {
   }
   emit(ConfigurationChanged{.membership = membership(), .id = input.id, .committed = true, .member_urls = {}});
   if (!is_same) {
-    use_membership();
+    apply_membership();
   }
   if (chosen_ > commit_) {
     advance_commit();
   }
   learn_watermark(watermark_);
   if (learning_) {
-    learning_->asked = chosen_;
-    go_on_learning();
+    learning_->requested = chosen_;
+    continue_learning();
   }
 }
 

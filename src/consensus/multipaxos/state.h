@@ -20,11 +20,11 @@
 namespace quorate::multipaxos {
 
 /// The answers of one acceptor in phase 1 (proposer.cc).
-struct Promiser {
-  explicit Promiser(NodeId whom) : node(whom) {}
+struct PromiseProgress {
+  explicit PromiseProgress(NodeId whom) : node(whom) {}
 
   NodeId node;
-  bool has_told = false;     ///< the node's Promise has arrived; it sets the next three fields
+  bool has_reported = false;     ///< the node's Promise has arrived; it sets the next three fields
   bool conditional = false;  ///< the end of the node's log is uncertain
   LogIndex decided;
   LogIndex last;
@@ -32,7 +32,7 @@ struct Promiser {
 };
 
 /// A value found in phase 1, with the highest ballot in which it was accepted.
-struct Found {
+struct AcceptedValue {
   Term accepted;
   consensus::Entry entry;
 };
@@ -40,14 +40,14 @@ struct Found {
 /// An inquiry to the voters, or phase 1 (election.cc, proposer.cc).
 struct Campaign {
   Term ballot;
-  quorum::Tally answers;  ///< answers to the inquiry; in phase 1 only refusals
-  quorum::Tally firm_answers;
+  quorum::Tally tally;  ///< answers to the inquiry; in phase 1 only refusals
+  quorum::Tally unconditional_tally;
   bool by_transfer = false;
   // phase 1
   LogIndex first;        ///< the first open slot
   WriteSeq own_promise;  ///< the candidate's own promise counts once this write is durable; none: it is durable
-  std::vector<Promiser> promisers;  ///< sorted by node, without self
-  std::map<LogIndex, Found> found;
+  std::vector<PromiseProgress> acceptors;  ///< sorted by node, without self
+  std::map<LogIndex, AcceptedValue> found;
 };
 
 /// A write of the leader that is not durable yet (leader.cc).
@@ -82,7 +82,7 @@ struct Leadership : consensus::LeaderState {
 struct Learning {
   NodeId from;
   LogIndex target;          ///< the index that this replica wants to reach
-  LogIndex asked;           ///< the end of the last request
+  LogIndex requested;           ///< the end of the last request
   LogIndex chosen_at_tick;  ///< chosen_ at the last check; if it is unchanged, no answer has come
 };
 
@@ -93,7 +93,7 @@ struct PendingChange {
 };
 
 /// A write of the decided index that is not durable yet.
-struct OwnNote {
+struct DecidedWrite {
   WriteSeq write_seq;
   LogIndex decided;
 };

@@ -19,17 +19,17 @@ void add_membership(Hasher& hasher, const Membership& membership) {
 
 void add_campaign(Hasher& hasher, const Campaign& campaign, WriteSeq durable) {
   hasher.add(campaign.ballot);
-  campaign.answers.hash_into(hasher);
-  campaign.firm_answers.hash_into(hasher);
+  campaign.tally.hash_into(hasher);
+  campaign.unconditional_tally.hash_into(hasher);
   hasher.add(campaign.first);
   hasher.add(campaign.own_promise > durable ? campaign.own_promise.value() - durable.value() : 0);
   hasher.add(std::uint64_t{campaign.by_transfer});
-  for (const Promiser& promiser : campaign.promisers) {
-    hasher.add(promiser.node);
-    hasher.add((promiser.has_told ? 1U : 0U) | (promiser.conditional ? 2U : 0U));
-    hasher.add(promiser.decided);
-    hasher.add(promiser.last);
-    promiser.reported.hash_into(hasher);
+  for (const PromiseProgress& acceptor : campaign.acceptors) {
+    hasher.add(acceptor.node);
+    hasher.add((acceptor.has_reported ? 1U : 0U) | (acceptor.conditional ? 2U : 0U));
+    hasher.add(acceptor.decided);
+    hasher.add(acceptor.last);
+    acceptor.reported.hash_into(hasher);
   }
   for (const auto& [slot, found] : campaign.found) {
     hasher.add(slot);
@@ -40,25 +40,25 @@ void add_campaign(Hasher& hasher, const Campaign& campaign, WriteSeq durable) {
   }
 }
 
-void add_leadership(Hasher& hasher, const Leadership& lead, WriteSeq durable) {
-  hasher.add(lead.first);
-  hasher.add(lead.last);
-  hasher.add(lead.own_from);
-  hasher.add(lead.change.value_or(LogIndex()));
-  hasher.add(lead.waiting.size());
-  for (const consensus::Proposal& proposal : lead.waiting) {
+void add_leadership(Hasher& hasher, const Leadership& leader_state, WriteSeq durable) {
+  hasher.add(leader_state.first);
+  hasher.add(leader_state.last);
+  hasher.add(leader_state.own_from);
+  hasher.add(leader_state.change.value_or(LogIndex()));
+  hasher.add(leader_state.waiting.size());
+  for (const consensus::Proposal& proposal : leader_state.waiting) {
     hasher.add(proposal.payload.view());
   }
-  for (const Follower& follower : lead.followers) {
+  for (const Follower& follower : leader_state.followers) {
     follower.hash_into(hasher);
   }
-  lead.own_accepted.hash_into(hasher);
-  for (const OwnWrite& write : lead.own_writes) {
+  leader_state.own_accepted.hash_into(hasher);
+  for (const OwnWrite& write : leader_state.own_writes) {
     hasher.add(write.write_seq.value() - durable.value());
     hasher.add(write.first);
     hasher.add(write.last);
   }
-  lead.hash_into(hasher, durable);
+  leader_state.hash_into(hasher, durable);
 }
 
 }  // namespace
@@ -76,9 +76,9 @@ void MultiPaxosCore::hash_into(Hasher& hasher) const {
     hasher.add(change.term);
     add_membership(hasher, change.configuration.membership);
   }
-  hasher.add(noted_);
-  hasher.add(noted_written_);
-  for (const OwnNote& note : notes_) {
+  hasher.add(durable_decided_);
+  hasher.add(written_decided_);
+  for (const DecidedWrite& note : decided_writes_) {
     add_write(note.write_seq);
     hasher.add(note.decided);
   }
@@ -91,7 +91,7 @@ void MultiPaxosCore::hash_into(Hasher& hasher) const {
   if (learning_) {
     hasher.add(learning_->from);
     hasher.add(learning_->target);
-    hasher.add(learning_->asked);
+    hasher.add(learning_->requested);
     hasher.add(learning_->chosen_at_tick);
   }
   for (const NodeId node : snapshots_to_) {
@@ -100,8 +100,8 @@ void MultiPaxosCore::hash_into(Hasher& hasher) const {
   if (campaign_) {
     add_campaign(hasher, *campaign_, output_.durable());
   }
-  if (lead_) {
-    add_leadership(hasher, *lead_, output_.durable());
+  if (leader_state_) {
+    add_leadership(hasher, *leader_state_, output_.durable());
   }
   hash_shared(hasher);
 }

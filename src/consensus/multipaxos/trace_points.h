@@ -13,18 +13,18 @@ inline constexpr std::string_view kTracePrefix = "multipaxos.";
 /// such as "leader:" names the role that emits the event.
 QUORATE_TRACE_POINTS(TracePoint,
                      // elections
-                     inquiry_started,               ///< a: the round that the node would use
-                     inquiry_granted,               ///< a: the requester, b: round
-                     inquiry_refused_leader_alive,  ///< a: the requester
-                     inquiry_refused_old_ballot,    ///< a: the requester, b: round
-                     inquiry_lost,                  ///< a: round
+                     pre_vote_started,               ///< a: the round that the node would use
+                     pre_vote_granted,               ///< a: the requester, b: round
+                     pre_vote_refused_leader_alive,  ///< a: the requester
+                     pre_vote_refused_old_ballot,    ///< a: the requester, b: round
+                     pre_vote_lost,                  ///< a: round
                      prepare_started,               ///< a: round, b: first slot
                      promise_given,                 ///< a: the requester, b: round
                      promise_repeated,              ///< a: the requester, b: round
                      prepare_refused,               ///< a: the requester, b: round
                      prepare_ignored_leader_alive,  ///< a: the sender, b: round
                      promise_late,                  ///< a: the sender, b: round
-                     promise_asked_again,           ///< a: the acceptor, b: first slot
+                     promise_requested_again,           ///< a: the acceptor, b: first slot
                      promise_lacks_decided,         ///< a: the node to learn from, b: last slot
                      refusal_heard,                 ///< a: the sender, b: round of the refused ballot
                      duel_lost,         ///< a: own round, b: the higher round that was seen during phase 1 (P-04)
@@ -61,14 +61,14 @@ QUORATE_TRACE_POINTS(TracePoint,
                      learned,              ///< a: last learned slot
                      learnt_by_term,       ///< a: last learned slot; the value accepted here is the decided one
                      learn_not_continued,  ///< a: the sender, b: its first slot, which is not the slot needed next
-                     decided_noted,        ///< a: the last decided slot
+                     decided_persisted,        ///< a: the last decided slot
                      // snapshots
                      log_discarded,            ///< a: last discarded slot
                      member_needs_snapshot,    ///< a: the member, b: first slot that it asked for
                      snapshot_delivered,       ///< a: the receiver, b: the snapshot's index
                      snapshot_not_delivered,   ///< a: the receiver
                      snapshot_offer_declined,  ///< a: the snapshot's index, b: own commit index
-                     snapshot_asked_for,       ///< a: the other node, b: the snapshot's slot
+                     snapshot_requested,       ///< a: the other node, b: the snapshot's slot
                      snapshot_adopted,         ///< a: the snapshot's index, b: last slot of the log
                      // reads
                      read_round_started,    ///< a: round, b: index
@@ -98,12 +98,12 @@ QUORATE_TRACE_POINTS(TracePoint,
                      damaged_waits_for_leader,       ///< a: round; this node does not run phase 1
                      elected_unanimously,            ///< a: round
                      too_many_reads,                 ///< a: how many wait
-                     stale_read_answer,              ///< a: the sender, b: number of the read request
+                     stale_read_response,              ///< a: the sender, b: number of the read request
                      membership_from_snapshot,       ///< a: slot
                      reconfiguration_refused,        ///< a: ReconfigureRefusal
                      change_accepted,                ///< a: slot
                      change_replaced,                ///< a: slot
-                     change_waits_for_notes,         ///< leader: a: slot of the change
+                     change_waits_for_acks,         ///< leader: a: slot of the change
                      change_found,                   ///< new leader: a: slot of the change; phase 1 will run again
                      proposals_wait_for_change,      ///< leader: a: how many, b: slot of the change
                      prepared_again,                 ///< a: round; the membership changed during phase 1

@@ -11,11 +11,11 @@ namespace quorate::multipaxos {
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 void MultiPaxosCore::handle(const TransferLeadership& input) {
-  const NodeId to = is_leader() && input.to.is_none() ? furthest_voter() : input.to;
+  const NodeId to = is_leader() && input.to.is_none() ? most_up_to_date_voter() : input.to;
   if (!is_leader() || find_follower(to) == nullptr || !membership().is_voter(to)) {
     return;  // this node does not lead, or no other node can
   }
-  if (!can_be_succeeded()) {
+  if (!can_transfer_leadership()) {
     trace(TracePoint::transfer_refused, to.value());
     return;
   }
@@ -24,7 +24,7 @@ void MultiPaxosCore::handle(const TransferLeadership& input) {
 
 /// If phase 2 needs fewer voters than phase 1, a leader may still work although too few voters are left for an
 /// election. A transfer would then leave the group without a leader.
-bool MultiPaxosCore::can_be_succeeded() const {
+bool MultiPaxosCore::can_transfer_leadership() const {
   const auto reachable = std::ranges::count_if(voters(), [this](NodeId node) { return !links_.is_down(node); });
   return static_cast<std::size_t>(reachable) >= needed(Phase::one, voters().size());
 }
@@ -32,31 +32,31 @@ bool MultiPaxosCore::can_be_succeeded() const {
 void MultiPaxosCore::begin_transfer(NodeId to) {
   QUORATE_ASSERT(find_follower(to) != nullptr, "leadership is transferred to a member", to);
   trace(TracePoint::transfer_started, to.value());
-  lead_->transfer = Transfer{.to = to, .ticks_left = heartbeats_per_election_timeout(config_)};
-  drop(std::exchange(lead_->waiting, {}));
+  leader_state_->transfer = Transfer{.to = to, .ticks_left = heartbeats_per_election_timeout(config_)};
+  drop(std::exchange(leader_state_->waiting, {}));
   try_transfer();
 }
 
-void MultiPaxosCore::retire_if_removed() {
+void MultiPaxosCore::step_down_if_removed() {
   if (!is_voter()) {
-    become_follower(NodeId(), RoleCause::vote_lost);
+    become_follower(NodeId(), RoleCause::no_longer_voter);
   }
 }
 
 /// The leader takes no proposals during a transfer, so the target certainly catches up.
 void MultiPaxosCore::try_transfer() {
-  if (!lead_ || !lead_->transfer || lead_->transfer->told) {
+  if (!leader_state_ || !leader_state_->transfer || leader_state_->transfer->notified) {
     return;
   }
-  const NodeId to = lead_->transfer->to;
+  const NodeId to = leader_state_->transfer->to;
   const Follower* target = find_follower(to);
-  if (target->end_from(lead_->first) < lead_->last) {
+  if (target->end_from(leader_state_->first) < leader_state_->last) {
     trace(TracePoint::transfer_waits, to.value(), target->match().value());
     return;
   }
-  lead_->transfer->told = true;
+  leader_state_->transfer->notified = true;
   send(to, CampaignNow{.ballot = state_.promised});
-  retire_if_removed();
+  step_down_if_removed();
 }
 
 void MultiPaxosCore::on(NodeId from, const CampaignNow& message) {

@@ -11,10 +11,10 @@ namespace {
 constexpr auto kFields = [](auto& io, auto& m) {
   using M = std::remove_cvref_t<decltype(m)>;
   io.number(m.ballot);
-  if constexpr (std::is_same_v<M, Inquiry> || std::is_same_v<M, Decide>) {
+  if constexpr (std::is_same_v<M, PreVoteRequest> || std::is_same_v<M, Decide>) {
     io.number(m.decided);
-  } else if constexpr (std::is_same_v<M, InquiryAnswer>) {
-    io.number(m.asked);
+  } else if constexpr (std::is_same_v<M, PreVoteResponse>) {
+    io.number(m.requested);
     io.flag(m.granted);
     io.flag(m.conditional);
   } else if constexpr (std::is_same_v<M, Prepare>) {
@@ -30,7 +30,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
     io.number(m.term);
     io.number(m.accepted);
   } else if constexpr (std::is_same_v<M, Refused>) {
-    io.number(m.asked);
+    io.number(m.requested);
   } else if constexpr (std::is_same_v<M, Accept>) {
     io.number(m.term);
     io.number(m.decided);
@@ -52,18 +52,18 @@ constexpr auto kFields = [](auto& io, auto& m) {
     io.number(m.min_match);
     io.flag(m.regular);
     io.added(consensus::kNextVersionField, kNextVersion, m.next_version);
-  } else if constexpr (std::is_same_v<M, HeartbeatAnswer>) {
+  } else if constexpr (std::is_same_v<M, HeartbeatResponse>) {
     io.number(m.round);
     io.number(m.decided);
-    io.number(m.noted);
+    io.number(m.durable_decided);
     io.flag(m.regular);
     io.added(consensus::kHasReadersField, 0, m.has_readers);
-  } else if constexpr (std::is_same_v<M, Noted>) {
-    io.number(m.noted);
+  } else if constexpr (std::is_same_v<M, DecideAck>) {
+    io.number(m.durable_decided);
   } else if constexpr (std::is_same_v<M, ReadRequest>) {
     io.any(m.incarnation);
     io.number(m.number);
-  } else if constexpr (std::is_same_v<M, ReadAnswer>) {
+  } else if constexpr (std::is_same_v<M, ReadResponse>) {
     io.any(m.incarnation);
     io.number(m.number);
     io.number(m.index);
@@ -73,8 +73,8 @@ constexpr auto kFields = [](auto& io, auto& m) {
   }
 };
 
-/// Only a node that has never promised anything has no ballot. Such a node sends only InquiryAnswer.
-bool may_lack_ballot(const Message& message) { return std::holds_alternative<InquiryAnswer>(message); }
+/// Only a node that has never promised anything has no ballot. Such a node sends only PreVoteResponse.
+bool may_lack_ballot(const Message& message) { return std::holds_alternative<PreVoteResponse>(message); }
 
 }  // namespace
 

@@ -23,13 +23,13 @@ namespace quorate::multipaxos {
 // ---- elections ------------------------------------------------------------------------------------------
 
 /// Asks whether the receiver would promise `ballot`. Changes nothing on either side.
-struct Inquiry {
+struct PreVoteRequest {
   Term ballot;
   LogIndex decided;  ///< the sender knows all slots up to here to be decided
 };
-struct InquiryAnswer {
+struct PreVoteResponse {
   Term ballot;  ///< the highest ballot that the sender has promised; may be none
-  Term asked;
+  Term requested;
   bool granted = false;
   bool conditional = false;  ///< the sender's log end is uncertain: the grant counts only if all voters grant
 };
@@ -59,7 +59,7 @@ struct PromisedRun {
 /// The answer to a Prepare or an Accept below the promised ballot.
 struct Refused {
   Term ballot;  ///< the ballot that the sender has promised
-  Term asked;
+  Term requested;
 };
 
 // ---- values ---------------------------------------------------------------------------------------------
@@ -122,18 +122,18 @@ struct Heartbeat {
   bool regular = false;            ///< sent by the timer, not for a read
   std::uint64_t next_version = 0;  ///< a made-up field for tests of upgrades (kNextVersion); 0: not sent
 };
-struct HeartbeatAnswer {
+struct HeartbeatResponse {
   Term ballot;
   std::uint64_t round = 0;
   LogIndex decided;
-  LogIndex noted;  ///< the decided index that the sender has recorded durably; it will not ask for these slots
+  LogIndex durable_decided;  ///< the decided index that the sender has recorded durably; it will not ask for these slots
   bool regular = false;
   std::uint64_t has_readers = 0;  ///< 1: the sender has LocalReaders
 };
 /// Tells the leader that the sender has durably recorded a membership change as decided.
-struct Noted {
+struct DecideAck {
   Term ballot;
-  LogIndex noted;
+  LogIndex durable_decided;
 };
 
 // ---- reads, leadership transfer -------------------------------------------------------------------------
@@ -144,7 +144,7 @@ struct ReadRequest {
   Incarnation incarnation;
   std::uint64_t number = 0;  ///< rises with each read of that incarnation; an answer serves all reads up to it
 };
-struct ReadAnswer {
+struct ReadResponse {
   Term ballot;
   Incarnation incarnation;
   std::uint64_t number = 0;
@@ -157,8 +157,8 @@ struct CampaignNow {
 };
 
 using Message =
-    std::variant<Inquiry, InquiryAnswer, Prepare, Promise, PromisedRun, Refused, Accept, Accepted, Decide, LearnRequest,
-                 Learned, Confirmed, Heartbeat, HeartbeatAnswer, Noted, ReadRequest, ReadAnswer, CampaignNow>;
+    std::variant<PreVoteRequest, PreVoteResponse, Prepare, Promise, PromisedRun, Refused, Accept, Accepted, Decide, LearnRequest,
+                 Learned, Confirmed, Heartbeat, HeartbeatResponse, DecideAck, ReadRequest, ReadResponse, CampaignNow>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 

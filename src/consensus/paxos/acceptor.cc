@@ -17,7 +17,7 @@ bool PaxosCore::may_vote(NodeId from, ByteView name, const Ballot& ballot) {
     return false;
   }
   if (const auto cell = cells_.find(name); cell != cells_.end() && cell->second.decided) {
-    trace(TracePoint::decision_told, from.value());
+    trace(TracePoint::decision_sent, from.value());
     send(from, Decided{name, cell->second.value.view()});  // a decision holds even if it is not durable here yet
     return false;
   }
@@ -118,7 +118,7 @@ void PaxosCore::accept_own(const Buffer& name, Attempt& attempt) {
   if (attempt.ballot < promised(cell)) {
     trace(TracePoint::own_promise_overtaken, attempt.ballot.round);
     attempt.refused_for = std::max(attempt.refused_for, promised(cell));
-    (void)attempt.answers.record(config_.self, false);
+    (void)attempt.tally.record(config_.self, false);
     return;
   }
   cell.promised = attempt.ballot;

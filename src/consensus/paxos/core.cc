@@ -23,13 +23,13 @@ PaxosCore::PaxosCore(const CoreConfig& config, PersistedState&& state)
                  config_.quorum_sizes.phase_1, config_.quorum_sizes.phase_2, voters().size());
   codec::UnknownField unknown;
   const std::optional<Ballot> floor = decode_floor(state.state.view(), &unknown);
-  QUORATE_ASSERT(!unknown.is_there(), "a later version wrote the persisted promise", unknown.text());
+  QUORATE_ASSERT(!unknown.is_present(), "a later version wrote the persisted promise", unknown.text());
   QUORATE_ASSERT(floor.has_value(), "the persisted promise can be read", state.state.size());
   floor_ = *floor;
   highest_round_ = floor_.round;
   for (const auto& [name, blob] : state.cells) {
     const std::optional<AcceptorCell> read = decode_cell(blob, &unknown);
-    QUORATE_ASSERT(!unknown.is_there(), "a later version wrote a persisted cell", name.size(), unknown.text());
+    QUORATE_ASSERT(!unknown.is_present(), "a later version wrote a persisted cell", name.size(), unknown.text());
     QUORATE_ASSERT(read.has_value() && !name.empty(), "a persisted cell can be read", name.size(), blob.size());
     highest_round_ = std::max({highest_round_, read->promised.round, read->accepted.round});
     cells_.try_emplace(name, Cell{*read, WriteSeq()});
@@ -38,7 +38,7 @@ PaxosCore::PaxosCore(const CoreConfig& config, PersistedState&& state)
     }
   }
   if (is_uncertain() && is_voter(config_.self)) {
-    begin_survey(highest_round_);
+    begin_recovery(highest_round_);
   }
 }
 
@@ -94,7 +94,7 @@ void PaxosCore::handle(const TimerFired& input) {
   switch (input.kind) {
     case TimerKind::election: on_round_timeout(); break;
     case TimerKind::retry: on_back_off_timer(); break;
-    case TimerKind::heartbeat: repeat_survey(); break;
+    case TimerKind::heartbeat: repeat_recovery_requests(); break;
     case TimerKind::notice: break;
   }
 }
@@ -114,7 +114,7 @@ void PaxosCore::handle(const Reconfigure& input) {
 
 void PaxosCore::handle(const Persisted& input) {
   output_.confirm(input.write_seq);
-  trust_memory();
+  finish_recovery();
   count_own_votes();
 }
 
@@ -122,11 +122,11 @@ void PaxosCore::handle(const PeerUp& input) {
   if (!is_voter(input.node)) {
     return;
   }
-  if (survey_) {
-    ask_survey(input.node, survey_->told[input.node]);
+  if (recovery_) {
+    send_recovery_request(input.node, recovery_->reported[input.node]);
   }
   for (const auto& [name, attempt] : attempts_) {
-    ask_again(input.node, name, attempt);  // messages sent before the link was up are lost
+    resend_request(input.node, name, attempt);  // messages sent before the link was up are lost
   }
 }
 

@@ -9,7 +9,7 @@
 //             5. at most one Persist per step, for all cells of the step.
 //             6. at most kMaxOpenCells attempts, each with one value.
 // Lamport, "Paxos Made Simple", section 2. Runs on its group's loop. Files: core.cc (inputs and effects), proposer.cc,
-// acceptor.cc, learner.cc, survey.cc.
+// acceptor.cc, learner.cc, recovery.cc.
 
 #include <cstddef>
 #include <memory>
@@ -81,7 +81,7 @@ class PaxosCore final : public consensus::CellCore {
   void on_back_off_timer();
   void keep_timers();
   void back_off();
-  void ask_again(NodeId voter, const Buffer& name, const Attempt& attempt);
+  void resend_request(NodeId voter, const Buffer& name, const Attempt& attempt);
   [[nodiscard]] quorum::Outcome outcome_of(const Attempt& attempt) const;
   void on(NodeId from, const Promise& message);
   void on(NodeId from, const Accepted& message);
@@ -104,16 +104,16 @@ class PaxosCore final : public consensus::CellCore {
   void serve(std::vector<RequestId>& reads);
   void on(NodeId from, const Decided& message);
 
-  // ---- survey.cc
-  void begin_survey(std::uint64_t round);
-  void ask_survey(NodeId node, const SurveyUnderWay::Told& told);
-  void repeat_survey();
-  void check_survey();
-  void regain_memory();
-  void trust_memory();
-  void on(NodeId from, const Survey& message);
-  void on(NodeId from, const SurveyAnswer& message);
-  void on_survey_refused(NodeId from, const Refused& message);
+  // ---- recovery.cc
+  void begin_recovery(std::uint64_t round);
+  void send_recovery_request(NodeId node, const RecoveryProgress::NodeProgress& reported);
+  void repeat_recovery_requests();
+  void check_recovery();
+  void write_recovered_state();
+  void finish_recovery();
+  void on(NodeId from, const RecoveryRequest& message);
+  void on(NodeId from, const RecoveryResponse& message);
+  void on_recovery_refused(NodeId from, const Refused& message);
 
   // ---- small questions
   [[nodiscard]] bool is_voter(NodeId node) const { return membership_.is_voter(node); }
@@ -137,13 +137,13 @@ class PaxosCore final : public consensus::CellCore {
   std::uint64_t highest_round_ = 0;  ///< the highest round promised here
   ByCell<Attempt> attempts_;
   Fifo<OwnVote> own_votes_;
-  bool awaits_answers_ = false;  ///< the timer for missing answers is armed
+  bool awaits_responses_ = false;  ///< the timer for missing answers is armed
   bool is_backing_off_ = false;  ///< the timer for the next round after a lost duel is armed
   unsigned duels_lost_ = 0;      ///< rounds lost since the last one was won
   bool uncertain_tail_ = false;
   consensus::Loss loss_;
-  std::optional<SurveyUnderWay> survey_;
-  WriteSeq regained_;  ///< the write of the survey's result, until it is durable
+  std::optional<RecoveryProgress> recovery_;
+  WriteSeq recovery_write_;  ///< the write of the survey's result, until it is durable
 
   // ---- this step's effects and outcomes
   consensus::StepOutput output_;

@@ -29,13 +29,13 @@ std::string accepted_words(const Ballot& accepted, ByteView value) {
   return accepted.is_none() ? "accepted nothing" : "accepted " + text(value) + " in " + words(accepted);
 }
 
-std::string told_words(const SurveyAnswer& answer) {
+std::string describe_cells(const RecoveryResponse& response) {
   std::string all;
-  for (const ToldCell& one : answer.cells) {
+  for (const ReportedCell& one : response.cells) {
     all += ", " + text(one.cell) + " " +
            (one.decided ? "decided " + text(one.value) : accepted_words(one.accepted, one.value));
   }
-  return all + (answer.last ? "" : ", and more");
+  return all + (response.last ? "" : ", and more");
 }
 
 }  // namespace
@@ -57,13 +57,13 @@ std::string describe_message(ByteView message) {
                      ", has promised " + words(m.promised);
             },
             [](const Decided& m) { return "decided " + text(m.cell) + "=" + text(m.value); },
-            [](const Survey& m) {
+            [](const RecoveryRequest& m) {
               return "prepare " + words(m.ballot) + " for all cells" +
                      (m.after.empty() ? "" : ", tell of those behind " + text(m.after));
             },
-            [](const SurveyAnswer& m) {
+            [](const RecoveryResponse& m) {
               return "promise " + words(m.ballot) + " for all cells" + (m.conditional ? " if all others do" : "") +
-                     told_words(m);
+                     describe_cells(m);
             }},
       *decoded);
 }
@@ -72,7 +72,7 @@ std::string describe_state(ByteView blob) {
   return "promised " + words(decode_floor(blob).value_or(Ballot())) + " in all cells";
 }
 
-std::optional<Buffer> state_of_words(std::string_view words) {
+std::optional<Buffer> parse_state(std::string_view words) {
   constexpr std::string_view kBegin = "promised ";
   constexpr std::string_view kEnd = " in all cells";
   if (!words.starts_with(kBegin) || !words.ends_with(kEnd) || words.size() < kBegin.size() + kEnd.size()) {

@@ -18,8 +18,8 @@ inline std::vector<Message> one_of_each() {
           Accepted{"cell", kBallot},
           Refused{"cell", kOther, kBallot},
           Decided{"cell", "value"},
-          Survey{kBallot, "after"},
-          SurveyAnswer{kBallot, "after", true, true, {{"a", kOther, "x", false}, {"b", Ballot(), "", true}}}};
+          RecoveryRequest{kBallot, "after"},
+          RecoveryResponse{kBallot, "after", true, true, {{"a", kOther, "x", false}, {"b", Ballot(), "", true}}}};
 }
 
 }  // namespace quorate::paxos

@@ -41,13 +41,13 @@ void PaxosCore::begin(const CellProposal& proposal) {
   if (known != attempts_.end()) {
     // This node proposes at most one value per round. Its other clients for this cell just learn the chosen value.
     trace(TracePoint::proposal_joins);
-    if (!known->second.wish) {
-      known->second.wish = proposal.value;
+    if (!known->second.client_value) {
+      known->second.client_value = proposal.value;
     }
     return;
   }
   const auto attempt = attempts_.try_emplace(proposal.cell).first;
-  attempt->second.wish = proposal.value;
+  attempt->second.client_value = proposal.value;
   begin_round(attempt->first, attempt->second);
 }
 
@@ -61,7 +61,7 @@ void PaxosCore::begin_round(const Buffer& name, Attempt& attempt) {
   attempt.ballot = {.round = round, .proposer = config_.self, .incarnation = incarnation};
   attempt.found = {};
   attempt.value = {};
-  attempt.answers.clear();
+  attempt.tally.clear();
   attempt.refused_for = {};
   attempt.is_old = false;
   attempt.reads.insert(attempt.reads.end(), attempt.late_reads.begin(), attempt.late_reads.end());
@@ -76,13 +76,13 @@ void PaxosCore::repeat_round(const Buffer& name, const Attempt& attempt) {
   trace(TracePoint::round_repeated, attempt.ballot.round);
   for (const NodeId voter : voters()) {
     if (voter != config_.self) {
-      ask_again(voter, name, attempt);
+      resend_request(voter, name, attempt);
     }
   }
 }
 
-void PaxosCore::ask_again(NodeId voter, const Buffer& name, const Attempt& attempt) {
-  if (attempt.answers.answer_of(voter) != quorum::Answer::none || attempt.phase == Phase::waiting) {
+void PaxosCore::resend_request(NodeId voter, const Buffer& name, const Attempt& attempt) {
+  if (attempt.tally.vote_of(voter) != quorum::Vote::none || attempt.phase == Phase::waiting) {
     return;
   }
   if (attempt.phase == Phase::preparing) {
@@ -96,7 +96,7 @@ void PaxosCore::check_phase_1(const Buffer& name, Attempt& attempt) {
   if (outcome_of(attempt) != quorum::Outcome::won) {
     return;
   }
-  if (attempt.found.is_none() && !attempt.wish) {
+  if (attempt.found.is_none() && !attempt.client_value) {
     trace(TracePoint::read_finds_nothing, attempt.ballot.round);
     serve(attempt.reads);
     if (attempt.late_reads.empty()) {
@@ -108,13 +108,13 @@ void PaxosCore::check_phase_1(const Buffer& name, Attempt& attempt) {
     }
     return;
   }
-  if (attempt.found.is_none() || (QUORATE_INJECTED_BUG(own_value_over_found) && attempt.wish)) {
+  if (attempt.found.is_none() || (QUORATE_INJECTED_BUG(own_value_over_found) && attempt.client_value)) {
     trace(TracePoint::own_value_proposed, attempt.ballot.round);
-    attempt.value = *attempt.wish;
+    attempt.value = *attempt.client_value;
   } else {
-    trace(attempt.wish ? TracePoint::value_adopted : TracePoint::read_finishes, attempt.ballot.round,
+    trace(attempt.client_value ? TracePoint::value_adopted : TracePoint::read_finishes, attempt.ballot.round,
           attempt.found.round);
-    if (QUORATE_INJECTED_BUG(reader_takes_found_for_chosen) && !attempt.wish) {
+    if (QUORATE_INJECTED_BUG(reader_takes_found_for_chosen) && !attempt.client_value) {
       decide(name, Buffer(attempt.value));
       return;
     }
@@ -124,7 +124,7 @@ void PaxosCore::check_phase_1(const Buffer& name, Attempt& attempt) {
 
 void PaxosCore::begin_phase_2(const Buffer& name, Attempt& attempt) {
   attempt.phase = Phase::accepting;
-  attempt.answers.clear();
+  attempt.tally.clear();
   attempt.is_old = false;
   send_to_voters(Accept{name.view(), attempt.ballot, attempt.value.view()});
   accept_own(name, attempt);
@@ -158,9 +158,9 @@ quorum::Outcome PaxosCore::outcome_of(const Attempt& attempt) const {
   std::size_t granted = 0;
   std::size_t missing = 0;
   for (const NodeId voter : voters()) {
-    const quorum::Answer answer = attempt.answers.answer_of(voter);
-    granted += answer == quorum::Answer::granted ? 1U : 0U;
-    missing += answer == quorum::Answer::none ? 1U : 0U;
+    const quorum::Vote response = attempt.tally.vote_of(voter);
+    granted += response == quorum::Vote::granted ? 1U : 0U;
+    missing += response == quorum::Vote::none ? 1U : 0U;
   }
   return granted >= needed_votes             ? quorum::Outcome::won
          : granted + missing >= needed_votes ? quorum::Outcome::pending
@@ -169,7 +169,7 @@ quorum::Outcome PaxosCore::outcome_of(const Attempt& attempt) const {
 
 /// The attempt may be finished and removed when this returns.
 void PaxosCore::count(NodeId from, Buffer name, Attempt& attempt, bool granted) {
-  if (!attempt.answers.record(from, granted)) {
+  if (!attempt.tally.record(from, granted)) {
     return;
   }
   if (outcome_of(attempt) == quorum::Outcome::lost) {
@@ -215,7 +215,7 @@ void PaxosCore::on(NodeId from, const Accepted& message) {
 
 void PaxosCore::on(NodeId from, const Refused& message) {
   if (message.cell.empty()) {
-    on_survey_refused(from, message);
+    on_recovery_refused(from, message);
     return;
   }
   const auto at = attempts_.find(message.cell);
@@ -265,14 +265,14 @@ void PaxosCore::on_back_off_timer() {
 
 /// A separate timer, so that cells with duels do not delay the retries of others.
 void PaxosCore::keep_timers() {
-  if (!awaits_answers_ && !attempts_.empty()) {
-    awaits_answers_ = true;
+  if (!awaits_responses_ && !attempts_.empty()) {
+    awaits_responses_ = true;
     output_.set_timer(TimerKind::election, config_.heartbeat_interval, 2 * config_.heartbeat_interval);
   }
   if (!attempts_.empty()) {
     return;
   }
-  if (std::exchange(awaits_answers_, false)) {
+  if (std::exchange(awaits_responses_, false)) {
     emit(CancelTimer{TimerKind::election});
   }
   if (std::exchange(is_backing_off_, false)) {
@@ -281,7 +281,7 @@ void PaxosCore::keep_timers() {
 }
 
 void PaxosCore::on_round_timeout() {
-  awaits_answers_ = false;
+  awaits_responses_ = false;
   for (auto& [name, attempt] : attempts_) {
     if (attempt.phase == Phase::waiting || !std::exchange(attempt.is_old, true)) {
       continue;

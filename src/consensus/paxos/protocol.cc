@@ -14,7 +14,7 @@ std::unique_ptr<consensus::CellCore> make_cells(const consensus::CoreConfig& con
 }
 
 /// Without a log there is no state after a snapshot.
-Buffer state_behind(EntryId /*snapshot*/) { return {}; }
+Buffer state_after_snapshot(EntryId /*snapshot*/) { return {}; }
 
 std::optional<ImpliedPromise> promise_in(ByteView bytes) {
   const std::optional<Message> message = decode(bytes);
@@ -50,16 +50,16 @@ const consensus::Protocol& protocol() {
   static const consensus::Protocol kProtocol{
       .cores = {.protocol = "paxos",
                 .make_cells = &make_cells,
-                .takes_quorum_sizes = true,
-                .node_ids_decide = true,
-                .state_behind = &state_behind,
+                .supports_quorum_sizes = true,
+                .node_ids_break_ties = true,
+                .state_after_snapshot = &state_after_snapshot,
                 .promise_in = &promise_in},
       .trace_points = std::span(names).first(static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
       .describe_message = &describe_message,
       .round_of = [](Term term) { return term.value() >> 32; },
       .describe_state = &describe_state,
-      .state_of_words = &state_of_words,
+      .parse_state = &parse_state,
       .describe_cell = &describe_cell};
   return kProtocol;
 }

@@ -43,10 +43,10 @@ struct Attempt {
   };
   Phase phase = Phase::waiting;
   Ballot ballot;
-  std::optional<Buffer> wish;    ///< the client's value, proposed if nothing was accepted; none for a pure read
+  std::optional<Buffer> client_value;    ///< the client's value, proposed if nothing was accepted; none for a pure read
   Ballot found;                  ///< phase 1: the highest ballot with an accepted value
   Buffer value;                  ///< the value of `found`; in phase 2, the proposed value
-  quorum::Tally answers;         ///< the answers in this phase
+  quorum::Tally tally;         ///< the answers in this phase
   Ballot refused_for;            ///< the highest ballot of a refusal
   bool is_old = false;           ///< the attempt was already waiting for answers when the timer last fired
   std::vector<RequestId> reads;  ///< reads that arrived before the round began: this round can serve them
@@ -61,21 +61,21 @@ struct OwnVote {
   Attempt::Phase phase = Attempt::Phase::preparing;
 };
 
-/// The progress of a survey, in which an acceptor that lost its state asks the others for theirs (survey.cc).
-struct SurveyUnderWay {
-  struct Told {
+/// The progress of a survey, in which an acceptor that lost its state asks the others for theirs (recovery.cc).
+struct RecoveryProgress {
+  struct NodeProgress {
     Buffer after;  ///< the node has reported all cells up to this one
     bool complete = false;
     bool conditional = false;
   };
-  struct Found {
+  struct AcceptedValue {
     Ballot accepted;
     Buffer value;
   };
   Ballot ballot;
   std::uint64_t refused_for = 0;  ///< the highest round that another node had already promised
-  std::map<NodeId, Told> told;
-  ByCell<Found> found;  ///< accepted values that are not known to be decided
+  std::map<NodeId, NodeProgress> reported;
+  ByCell<AcceptedValue> found;  ///< accepted values that are not known to be decided
 };
 
 }  // namespace quorate::paxos

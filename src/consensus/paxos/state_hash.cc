@@ -15,12 +15,12 @@ void add(Hasher& hasher, const Ballot& ballot) {
 void add(Hasher& hasher, const Attempt& attempt) {
   hasher.add(static_cast<std::uint64_t>(attempt.phase) * 2 + (attempt.is_old ? 1 : 0));
   add(hasher, attempt.ballot);
-  hasher.add(std::uint64_t{attempt.wish.has_value()});
-  hasher.add(attempt.wish ? attempt.wish->view() : ByteView());
+  hasher.add(std::uint64_t{attempt.client_value.has_value()});
+  hasher.add(attempt.client_value ? attempt.client_value->view() : ByteView());
   add(hasher, attempt.found);
   hasher.add(attempt.value.view());
-  hasher.add(attempt.answers.entries().size());
-  for (const auto& [node, granted] : attempt.answers.entries()) {
+  hasher.add(attempt.tally.entries().size());
+  for (const auto& [node, granted] : attempt.tally.entries()) {
     hasher.add(node.value() * 2 + (granted ? 1 : 0));
   }
   add(hasher, attempt.refused_for);
@@ -64,21 +64,21 @@ void PaxosCore::hash_into(Hasher& hasher) const {
   }
   hasher.add(relative(output_.issued()));
   hasher.add(relative(output_.state_write()));
-  hasher.add(relative(regained_));
-  hasher.add((awaits_answers_ ? 1U : 0U) | (is_backing_off_ ? 2U : 0U));
-  hasher.add((uncertain_tail_ ? 1U : 0U) | (survey_ ? 2U : 0U));
+  hasher.add(relative(recovery_write_));
+  hasher.add((awaits_responses_ ? 1U : 0U) | (is_backing_off_ ? 2U : 0U));
+  hasher.add((uncertain_tail_ ? 1U : 0U) | (recovery_ ? 2U : 0U));
   hasher.add(static_cast<std::uint64_t>(loss_.kind));
-  if (!survey_) {
+  if (!recovery_) {
     return;
   }
-  add(hasher, survey_->ballot);
-  hasher.add(survey_->refused_for);
-  for (const auto& [node, told] : survey_->told) {
+  add(hasher, recovery_->ballot);
+  hasher.add(recovery_->refused_for);
+  for (const auto& [node, reported] : recovery_->reported) {
     hasher.add(node);
-    hasher.add(told.after.view());
-    hasher.add((told.complete ? 1U : 0U) | (told.conditional ? 2U : 0U));
+    hasher.add(reported.after.view());
+    hasher.add((reported.complete ? 1U : 0U) | (reported.conditional ? 2U : 0U));
   }
-  for (const auto& [name, found] : survey_->found) {
+  for (const auto& [name, found] : recovery_->found) {
     hasher.add(name.view());
     add(hasher, found.accepted);
     hasher.add(found.value.view());

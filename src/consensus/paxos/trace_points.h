@@ -34,7 +34,7 @@ QUORATE_TRACE_POINTS(
     acceptance_repeated,    ///< a: the requester, b: round
     accept_refused,         ///< a: the requester, b: round (P-05)
     own_promise_overtaken,  ///< a: round; this node's acceptor has promised a higher one since
-    decision_told,          ///< a: the node that sent a message about a decided cell
+    decision_sent,          ///< a: the node that sent a message about a decided cell
     // learners
     learnt,          ///< a: the sender
     decision_known,  ///< a: the sender
@@ -51,14 +51,14 @@ QUORATE_TRACE_POINTS(
     read_refused,                   ///< too many reads wait
     disputed_decision,              ///< a: the sender; its value differs from the one decided here
     damaged_votes_not,              ///< a: the sender, b: round (P-06)
-    survey_started,                 ///< a: round
-    survey_refused,                 ///< a: the requester, b: round
-    survey_refusal_heard,           ///< a: the sender, b: round
-    survey_answered,                ///< a: the requester, b: how many cells
-    survey_answered_conditionally,  ///< a: the requester, b: how many cells
-    survey_ignored,                 ///< a: the sender; this node has lost its state too
-    survey_page,                    ///< a: the sender, b: how many cells
-    memory_regained,                ///< a: round
+    recovery_started,                 ///< a: round
+    recovery_refused,                 ///< a: the requester, b: round
+    recovery_refusal_heard,           ///< a: the sender, b: round
+    survey_served,                ///< a: the requester, b: how many cells
+    survey_served_conditionally,  ///< a: the requester, b: how many cells
+    recovery_ignored,                 ///< a: the sender; this node has lost its state too
+    recovery_page,                    ///< a: the sender, b: how many cells
+    state_recovered,                ///< a: round
     membership_is_fixed)
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::malformed_message;

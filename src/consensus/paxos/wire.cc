@@ -97,19 +97,19 @@ class FieldReader : public consensus::MessageReader {
 /// Lists the fields of a message for both encoding and decoding: `io` is a writer or a reader.
 constexpr auto kFields = [](auto& io, auto& m) {
   using M = std::remove_cvref_t<decltype(m)>;
-  if constexpr (std::is_same_v<M, Survey>) {
+  if constexpr (std::is_same_v<M, RecoveryRequest>) {
     io.ballot(m.ballot);
     io.any_cell(m.after);
-  } else if constexpr (std::is_same_v<M, SurveyAnswer>) {
+  } else if constexpr (std::is_same_v<M, RecoveryResponse>) {
     io.ballot(m.ballot);
     io.any_cell(m.after);
     io.flag(m.conditional);
     io.flag(m.last);
-    io.list(m.cells, [](auto& inner, auto& told) {
-      inner.cell(told.cell);
-      inner.any_ballot(told.accepted);
-      inner.value(told.value);
-      inner.flag(told.decided);
+    io.list(m.cells, [](auto& inner, auto& reported) {
+      inner.cell(reported.cell);
+      inner.any_ballot(reported.accepted);
+      inner.value(reported.value);
+      inner.flag(reported.decided);
     });
   } else if constexpr (std::is_same_v<M, Refused>) {
     io.any_cell(m.cell);

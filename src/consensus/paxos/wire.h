@@ -48,7 +48,7 @@ struct Accepted {
   ByteView cell;
   Ballot ballot;
 };
-/// The answer to phase 1a or 2a below the promised ballot. Without a cell it answers a Survey.
+/// The answer to phase 1a or 2a below the promised ballot. Without a cell it answers a RecoveryRequest.
 struct Refused {
   ByteView cell;
   Ballot ballot;    ///< the refused ballot
@@ -61,12 +61,12 @@ struct Decided {
 };
 
 /// Phase 1a for all cells at once, from an acceptor that lost its state (P-06).
-struct Survey {
+struct RecoveryRequest {
   Ballot ballot;
   ByteView after;  ///< asks for the cells after this name
 };
 /// The accepted value of the sender in one cell.
-struct ToldCell {
+struct ReportedCell {
   ByteView cell;
   Ballot accepted;
   ByteView value;
@@ -74,15 +74,15 @@ struct ToldCell {
 };
 /// Phase 1b for all cells: the sender will accept nothing below `ballot` in any cell. The message carries the sender's
 /// accepted values, sorted by cell name.
-struct SurveyAnswer {
+struct RecoveryResponse {
   Ballot ballot;
-  ByteView after;            ///< copied from the Survey
+  ByteView after;            ///< copied from the RecoveryRequest
   bool conditional = false;  ///< the sender may have lost state itself: the answer counts only if all voters answer
   bool last = false;         ///< there are no accepted values in later cells
-  std::vector<ToldCell> cells;
+  std::vector<ReportedCell> cells;
 };
 
-using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decided, Survey, SurveyAnswer>;
+using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decided, RecoveryRequest, RecoveryResponse>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 

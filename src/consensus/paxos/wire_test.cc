@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "consensus/contract/wire_laws_for_test.h"
+#include "consensus/contract/wire_checks_for_test.h"
 #include "consensus/paxos/cell.h"
 #include "consensus/paxos/describe.h"
 #include "consensus/paxos/messages_for_test.h"
@@ -107,10 +107,10 @@ TEST(paxos_cell, what_was_written_is_read_back_and_nothing_else) {
 
 TEST(paxos_words, state_can_be_written_by_a_scenario) {
   EXPECT_EQ(describe_state({}), "promised nothing in all cells");
-  EXPECT_EQ(describe_state(state_of_words("promised 3.n2 in all cells")->view()), "promised 3.n2 in all cells");
-  EXPECT_EQ(state_of_words("promised nothing in all cells"), Buffer());
-  EXPECT_FALSE(state_of_words("promised 3 in all cells").has_value());
-  EXPECT_FALSE(state_of_words("").has_value());
+  EXPECT_EQ(describe_state(parse_state("promised 3.n2 in all cells")->view()), "promised 3.n2 in all cells");
+  EXPECT_EQ(parse_state("promised nothing in all cells"), Buffer());
+  EXPECT_FALSE(parse_state("promised 3 in all cells").has_value());
+  EXPECT_FALSE(parse_state("").has_value());
   EXPECT_EQ(describe_cell("k", "?"), "k: (no cell)");
 }
 

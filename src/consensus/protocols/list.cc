@@ -37,7 +37,7 @@ const consensus::Protocol* find(std::string_view name, std::span<const consensus
   return found == list.end() ? nullptr : *found;
 }
 
-std::string objection_to(std::string_view name) {
+std::string validate_name(std::string_view name) {
   return find(name) == nullptr ? "unknown protocol; this version has " + names() : std::string();
 }
 

@@ -15,9 +15,9 @@ TEST_P(EachProtocol, IsWhole) {
   EXPECT_EQ(find(protocol.name(), all()), &protocol);
   EXPECT_EQ(protocol.name().find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_"), std::string_view::npos);
   ASSERT_TRUE((protocol.cores.make != nullptr) != (protocol.cores.make_cells != nullptr)) << "one kind of core";
-  ASSERT_TRUE(protocol.cores.state_behind != nullptr);
+  ASSERT_TRUE(protocol.cores.state_after_snapshot != nullptr);
   ASSERT_TRUE(protocol.describe_message != nullptr && protocol.describe_state != nullptr &&
-              protocol.state_of_words != nullptr);
+              protocol.parse_state != nullptr);
   EXPECT_EQ(protocol.describe_message("\xFFno message"), "(no message)");
   const std::set<std::string_view> all(protocol.all_trace_points.begin(), protocol.all_trace_points.end());
   EXPECT_EQ(all.size(), protocol.all_trace_points.size()) << "every trace point has its own name";
@@ -38,7 +38,7 @@ TEST_P(EachOrdered, BeginsBehindASnapshot) {
   config.self = NodeId(1);
   config.incarnation = Incarnation(1);
   consensus::PersistedState state;
-  state.state = protocol.cores.state_behind(snapshot);
+  state.state = protocol.cores.state_after_snapshot(snapshot);
   state.discarded = snapshot;
   state.applied = snapshot.index;
   state.membership.voters = {NodeId(1), NodeId(2), NodeId(3)};
@@ -57,9 +57,9 @@ TEST(Protocols, KeepALogOrDecideCells) {
 }
 
 TEST(Protocols, AnUnknownOneIsRefusedWithTheNamesOfAll) {
-  EXPECT_EQ(objection_to("no such"), "unknown protocol; this version has " + names());
+  EXPECT_EQ(validate_name("no such"), "unknown protocol; this version has " + names());
   for (const consensus::Protocol* protocol : all()) {
-    EXPECT_EQ(objection_to(protocol->name()), "");
+    EXPECT_EQ(validate_name(protocol->name()), "");
   }
 }
 

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "consensus/prefix_log/roles.h"
+#include "consensus/replicated_log/roles.h"
 #include "consensus/raft/raft.h"
 #include "testing/runs/run.h"
 #include "testing/scenarios/node_event.h"
@@ -18,13 +18,13 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 constexpr std::uint64_t kRuns = 60;
 
 std::string words(const sim::RoleChange& change) {
-  return std::string(name_of(change.from)) + " -> " + std::string(name_of(change.to)) + ": " + std::string(change.why);
+  return std::string(name_of(change.from)) + " -> " + std::string(name_of(change.to)) + ": " + std::string(change.reason);
 }
 
 TEST(RolesSeenTest, EqualTheTable) {
   std::set<sim::RoleChange> table;
   for (const RoleTransition& one : kRoleTransitions) {
-    table.insert({one.from, one.to, words_of(one.cause)});
+    table.insert({one.from, one.to, describe(one.cause)});
   }
   std::set<sim::RoleChange> seen;
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
@@ -39,11 +39,11 @@ TEST(RolesSeenTest, EqualTheTable) {
   using enum consensus::Role;
   for (const sim::RoleChange& change : table) {
     const bool is_rare = change.from == learner || change.to == learner ||
-                         change.why.find("snapshot") != std::string::npos ||
-                         (change.from == candidate && change.why == words_of(RoleCause::higher_message));
+                         change.reason.find("snapshot") != std::string::npos ||
+                         (change.from == candidate && change.reason == describe(RoleCause::higher_message));
     const bool needs_no_pre_vote =
-        change.from == follower && change.to == candidate && change.why != words_of(RoleCause::transferred_leadership);
-    const bool needs_extras = change.why == words_of(RoleCause::suspicion);
+        change.from == follower && change.to == candidate && change.reason != describe(RoleCause::transferred_leadership);
+    const bool needs_extras = change.reason == describe(RoleCause::suspicion);
     EXPECT_TRUE(is_rare || needs_no_pre_vote || needs_extras || seen.contains(change)) << "not seen: " << words(change);
   }
 }

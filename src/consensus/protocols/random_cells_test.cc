@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "consensus/paxos/laws_for_test.h"
+#include "consensus/paxos/invariants_for_test.h"
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "consensus/protocols/random_runs_for_test.h"
 #include "testing/scenarios/cell_schedule.h"
@@ -19,13 +19,13 @@ void play(const consensus::Protocol& protocol, scenarios::Quorums quorums) {
   const RandomRuns runs = choose_runs(300);
   for (std::uint64_t seed = runs.first; seed < runs.first + runs.count; ++seed) {
     SCOPED_TRACE(RandomRuns::command(seed));
-    scenarios::CellSchedule schedule(protocol, seed, runs.are_told(), quorums);
-    paxos::Laws law;
-    schedule.cluster().law = &law;
+    scenarios::CellSchedule schedule(protocol, seed, runs.are_printed(), quorums);
+    paxos::Invariants checker;
+    schedule.cluster().checker = &checker;
     schedule.run(1200);
     const std::string unhealed = schedule.heal();
-    if (runs.are_told()) {
-      tell(schedule.cluster());
+    if (runs.are_printed()) {
+      print_events(schedule.cluster());
     }
     ASSERT_TRUE(schedule.cluster().violations().empty()) << schedule.cluster().violations().front();
     ASSERT_TRUE(unhealed.empty()) << unhealed;

@@ -15,7 +15,7 @@ struct RandomRuns {
   std::uint64_t first = 1;  ///< seed
   std::uint64_t count = 0;
 
-  [[nodiscard]] bool are_told() const { return count == 1; }
+  [[nodiscard]] bool are_printed() const { return count == 1; }
   /// The command that runs only this schedule.
   [[nodiscard]] static std::string command(std::uint64_t seed) {
     return "QUORATE_RANDOM_SEED=" + std::to_string(seed) + " QUORATE_RANDOM_RUNS=1";
@@ -35,7 +35,7 @@ inline RandomRuns choose_runs(std::uint64_t count) {
   return {.first = from_environment("QUORATE_RANDOM_SEED", 1), .count = from_environment("QUORATE_RANDOM_RUNS", count)};
 }
 
-inline void tell(scenarios::Cluster& cluster) {
+inline void print_events(scenarios::Cluster& cluster) {
   for (const scenarios::NodeEvent& event : cluster.take_node_events()) {
     std::printf("%s\n", scenarios::line_of(event).c_str());
   }

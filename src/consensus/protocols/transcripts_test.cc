@@ -28,7 +28,7 @@ std::string read_file(const std::filesystem::path& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-/// Raft and ZAB share src/consensus/prefix_log, with its trace points. The scenarios of Raft reach all of them.
+/// Raft and ZAB share src/consensus/replicated_log, with its trace points. The scenarios of Raft reach all of them.
 bool is_reached_by_raft(const consensus::Protocol& protocol, std::string_view name) {
   const std::string raft = "raft" + std::string(name.substr(name.find('.')));
   return protocol.name() == "zab" && std::ranges::count(find("raft")->all_trace_points, raft) > 0;

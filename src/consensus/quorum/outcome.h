@@ -5,7 +5,7 @@
 
 namespace quorate::quorum {
 
-enum class Answer : std::uint8_t { none, granted, rejected };
+enum class Vote : std::uint8_t { none, granted, rejected };
 
 enum class Outcome : std::uint8_t {
   pending,  ///< depends on the missing answers

@@ -29,19 +29,19 @@ struct Voters {
   [[nodiscard]] bool is_joint() const { return !outgoing.empty(); }
 };
 
-/// The outcome among one set of voters (old or new). `answer_of(NodeId)` gives each voter's Answer.
-template <class AnswerOf>
+/// The outcome among one set of voters (old or new). `vote_of(NodeId)` gives each voter's Answer.
+template <class VoteOf>
 [[nodiscard]] Outcome outcome_of_half(std::span<const NodeId> voters, std::span<const VoterWeight> weights,
-                                      const AnswerOf& answer_of) {
+                                      const VoteOf& vote_of) {
   if (!weights.empty()) {
-    return outcome_by_weight(voters, weights, answer_of);
+    return outcome_by_weight(voters, weights, vote_of);
   }
   std::size_t granted = 0;
   std::size_t missing = 0;
   for (const NodeId voter : voters) {
-    const Answer answer = answer_of(voter);
-    granted += answer == Answer::granted ? 1U : 0U;
-    missing += answer == Answer::none ? 1U : 0U;
+    const Vote vote = vote_of(voter);
+    granted += vote == Vote::granted ? 1U : 0U;
+    missing += vote == Vote::none ? 1U : 0U;
   }
   const std::size_t needed = majority_of(voters.size());
   if (granted >= needed) {
@@ -51,13 +51,13 @@ template <class AnswerOf>
 }
 
 /// The outcome among the old and the new voters: won if both sets are won, lost if either is lost.
-template <class AnswerOf>
-[[nodiscard]] Outcome outcome_of(const Voters& voters, const AnswerOf& answer_of) {
-  const Outcome incoming = outcome_of_half(voters.incoming, voters.weights, answer_of);
+template <class VoteOf>
+[[nodiscard]] Outcome outcome_of(const Voters& voters, const VoteOf& vote_of) {
+  const Outcome incoming = outcome_of_half(voters.incoming, voters.weights, vote_of);
   if (!voters.is_joint()) {
     return incoming;
   }
-  const Outcome outgoing = outcome_of_half(voters.outgoing, voters.weights, answer_of);
+  const Outcome outgoing = outcome_of_half(voters.outgoing, voters.weights, vote_of);
   if (incoming == Outcome::lost || outgoing == Outcome::lost) {
     return Outcome::lost;
   }
@@ -67,8 +67,8 @@ template <class AnswerOf>
 /// True if the voters for which `is_there(NodeId)` holds are a quorum.
 template <class Condition>
 [[nodiscard]] bool has_quorum(const Voters& voters, const Condition& is_there) {
-  const auto answer_of = [&is_there](NodeId node) { return is_there(node) ? Answer::granted : Answer::none; };
-  return outcome_of(voters, answer_of) == Outcome::won;
+  const auto vote_of = [&is_there](NodeId node) { return is_there(node) ? Vote::granted : Vote::none; };
+  return outcome_of(voters, vote_of) == Outcome::won;
 }
 
 /// The highest value that at least `needed` of `voters` have reached. `value_of(NodeId)` gives a voter's value, Value{}

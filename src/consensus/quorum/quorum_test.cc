@@ -58,17 +58,17 @@ TEST(quorum, a_vote_is_won_by_a_majority_and_lost_when_none_is_possible) {
   EXPECT_EQ(other.outcome({voters, {}}), Outcome::lost);
 }
 
-TEST(quorum, repeated_and_changed_answers_do_not_count) {
+TEST(quorum, repeated_and_changed_votes_do_not_count) {
   const auto voters = nodes({1, 2, 3});
   Tally tally;
   EXPECT_TRUE(tally.record(NodeId(2), true));
   EXPECT_FALSE(tally.record(NodeId(2), true));
   EXPECT_EQ(tally.outcome({voters, {}}), Outcome::pending);
   EXPECT_FALSE(tally.record(NodeId(2), false));
-  EXPECT_EQ(tally.answer_of(NodeId(2)), Answer::granted);
+  EXPECT_EQ(tally.vote_of(NodeId(2)), Vote::granted);
 }
 
-TEST(quorum, answers_of_non_voters_do_not_count) {
+TEST(quorum, votes_of_non_voters_do_not_count) {
   const auto voters = nodes({1, 2, 3});
   Tally tally;
   tally.record(NodeId(1), true);

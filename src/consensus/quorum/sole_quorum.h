@@ -11,8 +11,8 @@ namespace quorate::quorum {
 /// Returns none if there is no such voter. `voters` and `weights` must be sorted.
 [[nodiscard]] inline NodeId find_sole_quorum(std::span<const NodeId> voters, std::span<const VoterWeight> weights) {
   const auto decides_alone = [&](NodeId voter) {
-    const auto answer_of = [voter](NodeId node) { return node == voter ? Answer::granted : Answer::rejected; };
-    return outcome_by_weight(voters, weights, answer_of) == Outcome::won;
+    const auto vote_of = [voter](NodeId node) { return node == voter ? Vote::granted : Vote::rejected; };
+    return outcome_by_weight(voters, weights, vote_of) == Outcome::won;
   };
   const auto found = std::ranges::find_if(voters, decides_alone);
   return found == voters.end() ? NodeId() : *found;

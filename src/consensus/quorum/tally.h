@@ -14,12 +14,12 @@ namespace quorate::quorum {
 
 class Tally {
  public:
-  void clear() { answers_.clear(); }
+  void clear() { votes_.clear(); }
 
   /// Adds an answer. False: this node had answered already, and nothing changed.
   bool record(NodeId node, bool granted);
 
-  [[nodiscard]] Answer answer_of(NodeId node) const;
+  [[nodiscard]] Vote vote_of(NodeId node) const;
   [[nodiscard]] Outcome outcome(const Voters& voters) const;
   /// True if every voter of both halves has granted.
   [[nodiscard]] bool is_unanimous(const Voters& voters) const;
@@ -30,10 +30,10 @@ class Tally {
   };
   void hash_into(Hasher& hasher) const;
   /// Sorted by node.
-  [[nodiscard]] const std::vector<Entry>& entries() const { return answers_; }
+  [[nodiscard]] const std::vector<Entry>& entries() const { return votes_; }
 
  private:
-  std::vector<Entry> answers_;  ///< sorted by node
+  std::vector<Entry> votes_;  ///< sorted by node
 };
 
 }  // namespace quorate::quorum

@@ -32,10 +32,10 @@ struct VoterWeight {
   return found == weights.end() ? nullptr : &*found;
 }
 
-/// The outcome among `voters`, which are sorted. `answer_of(NodeId)` gives each voter's Answer.
-template <class AnswerOf>
+/// The outcome among `voters`, which are sorted. `vote_of(NodeId)` gives each voter's Answer.
+template <class VoteOf>
 [[nodiscard]] Outcome outcome_by_weight(std::span<const NodeId> voters, std::span<const VoterWeight> weights,
-                                        const AnswerOf& answer_of) {
+                                        const VoteOf& vote_of) {
   std::size_t groups = 0;
   std::size_t won = 0;
   std::size_t lost = 0;
@@ -48,10 +48,10 @@ template <class AnswerOf>
       if (!std::ranges::binary_search(voters, at->node)) {
         continue;
       }
-      const Answer answer = answer_of(at->node);
+      const Vote vote = vote_of(at->node);
       all += at->weight;
-      granted += answer == Answer::granted ? at->weight : 0;
-      rejected += answer == Answer::rejected ? at->weight : 0;
+      granted += vote == Vote::granted ? at->weight : 0;
+      rejected += vote == Vote::rejected ? at->weight : 0;
     }
     groups += all > 0 ? 1U : 0U;
     won += 2 * granted > all ? 1U : 0U;
@@ -70,7 +70,7 @@ template <class Value, class ValueOf>
   Value best{};
   for (const NodeId candidate : voters) {
     const Value value = value_of(candidate);
-    const auto has_reached = [&](NodeId node) { return value_of(node) >= value ? Answer::granted : Answer::rejected; };
+    const auto has_reached = [&](NodeId node) { return value_of(node) >= value ? Vote::granted : Vote::rejected; };
     if (value > best && outcome_by_weight(voters, weights, has_reached) == Outcome::won) {
       best = value;
     }

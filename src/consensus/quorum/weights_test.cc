@@ -20,7 +20,7 @@ bool is_in(std::uint32_t set, NodeId node) { return (set >> (node.value() - 1) &
 /// The answers of all who are in one of the sets.
 Outcome outcome(const std::vector<VoterWeight>& weights, std::uint32_t granted, std::uint32_t rejected) {
   return outcome_of({kAll, {}, weights}, [=](NodeId node) {
-    return is_in(granted, node) ? Answer::granted : is_in(rejected, node) ? Answer::rejected : Answer::none;
+    return is_in(granted, node) ? Vote::granted : is_in(rejected, node) ? Vote::rejected : Vote::none;
   });
 }
 
@@ -51,7 +51,7 @@ TEST(weights, two_quorums_always_share_a_voter) {
   });
 }
 
-TEST(weights, a_vote_is_lost_exactly_if_the_missing_answers_cannot_win_it) {
+TEST(weights, a_vote_is_lost_exactly_if_the_missing_votes_cannot_win_it) {
   for_each_weights([](const std::vector<VoterWeight>& weights) {
     for (std::uint32_t rejected = 0; rejected < kSets; ++rejected) {
       const bool can_win = outcome(weights, kSets - 1 - rejected, rejected) == Outcome::won;
@@ -87,7 +87,7 @@ TEST(weights, a_joint_change_needs_a_quorum_of_each_half) {
   const std::vector<NodeId> after = {NodeId(2), NodeId(3), NodeId(4)};
   const auto outcome_with = [&](std::vector<std::uint64_t> granted) {
     return outcome_of({after, before, weights}, [&](NodeId node) {
-      return std::ranges::count(granted, node.value()) > 0 ? Answer::granted : Answer::rejected;
+      return std::ranges::count(granted, node.value()) > 0 ? Vote::granted : Vote::rejected;
     });
   };
   EXPECT_EQ(outcome_with({1, 4}), Outcome::won);

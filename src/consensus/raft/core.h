@@ -1,13 +1,13 @@
 #pragma once
 // One replica of one Raft group.
 //
-// Log replication and the invariants are in ../prefix_log/core.h. This class adds Raft's leader election: pre-votes
+// Log replication and the invariants are in ../replicated_log/core.h. This class adds Raft's leader election: pre-votes
 // (thesis 9.6) and votes (paper, figure 2).
 // Runs on its group's loop. Files: core.cc, election.cc.
 
 #include <memory>
 
-#include "consensus/prefix_log/core.h"
+#include "consensus/replicated_log/core.h"
 #include "consensus/raft/trace_points.h"
 #include "consensus/raft/wire.h"
 
@@ -15,7 +15,7 @@ namespace quorate::raft {
 
 class RaftCore;
 
-/// The types that Raft gives to PrefixLogCore.
+/// The types that Raft gives to ReplicatedLogCore.
 struct Types {
   using Core = RaftCore;
   using Message = raft::Message;
@@ -25,25 +25,25 @@ struct Types {
   template <class One>
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, PreVoteRequest, VoteRequest>;
   template <class One>
-  static constexpr bool kAsksVoters = kHandlesTerm<One>;
+  static constexpr bool kIsVoteRequest = kHandlesTerm<One>;
   /// Answers to a candidate. The candidate itself decides whether they are stale.
   template <class One>
-  static constexpr bool kAnswersVoters = consensus::is_one_of<One, PreVoteResponse, VoteResponse>;
+  static constexpr bool kIsVoteResponse = consensus::is_one_of<One, PreVoteResponse, VoteResponse>;
   template <class One>
   static constexpr bool kHasEntries = consensus::is_one_of<One, AppendEntries>;
   static constexpr std::string_view kNextVersionFieldSeen = "raft.next_version_field";
 };
 
-class RaftCore final : public consensus::PrefixLogCore<Types> {
+class RaftCore final : public consensus::ReplicatedLogCore<Types> {
  public:
   RaftCore(const consensus::CoreConfig& config, consensus::PersistedState&& state);
   [[nodiscard]] std::unique_ptr<consensus::Core> clone() const override;
 
  private:
   friend LeaderBasedCore;
-  friend PrefixLogCore;
+  friend ReplicatedLogCore;
   static constexpr const std::string_view& kPrefix = kTracePrefix;
-  static constexpr TracePoint kReadWaitsForOwn = TracePoint::read_waits_for_own_term;
+  static constexpr TracePoint kReadWaitsForCommitInTerm = TracePoint::read_waits_for_own_term;
 
   [[nodiscard]] AppendEntries append_after(EntryId previous) const {
     return {.term = hard_.term, .previous = previous, .commit = commit_};
@@ -55,8 +55,8 @@ class RaftCore final : public consensus::PrefixLogCore<Types> {
   void become_pre_candidate();
   void become_candidate(bool by_transfer);
   [[nodiscard]] bool is_up_to_date(const EntryId& last) const;
-  void give_way_to(NodeId from, const PreVoteRequest& message);
-  using PrefixLogCore::on;
+  void yield_to(NodeId from, const PreVoteRequest& message);
+  using ReplicatedLogCore::on;
   void on(NodeId from, const PreVoteRequest& message);
   void on(NodeId from, const PreVoteResponse& message);
   void on(NodeId from, const VoteRequest& message);

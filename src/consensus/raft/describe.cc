@@ -1,13 +1,13 @@
 #include "consensus/raft/describe.h"
 
 #include "base/match.h"
-#include "consensus/prefix_log/describe.h"
+#include "consensus/replicated_log/describe.h"
 #include "consensus/raft/wire.h"
 
 namespace quorate::raft {
 
-using consensus::answer_words;
-using consensus::entry_words;
+using consensus::describe_vote;
+using consensus::describe_entry;
 
 std::string describe_message(ByteView message) {
   const std::optional<Message> decoded = decode(message);
@@ -18,21 +18,21 @@ std::string describe_message(ByteView message) {
       " in term " + std::to_string(std::visit([](const auto& one) { return one.term.value(); }, *decoded));
   return std::visit(
       Match{[&](const PreVoteRequest& m) {
-              return "pre-vote for term " + std::to_string(m.term.value()) + "? last " + entry_words(m.last);
+              return "pre-vote for term " + std::to_string(m.term.value()) + "? last " + describe_entry(m.last);
             },
             [&](const PreVoteResponse& m) {
               return "pre-vote for term " + std::to_string(m.requested.value()) + " " +
-                     answer_words(m.granted, m.conditional) + term;
+                     describe_vote(m.granted, m.conditional) + term;
             },
             [&](const VoteRequest& m) {
-              return "vote?" + term + ", last " + entry_words(m.last) + (m.by_transfer ? ", by transfer" : "");
+              return "vote?" + term + ", last " + describe_entry(m.last) + (m.by_transfer ? ", by transfer" : "");
             },
-            [&](const VoteResponse& m) { return "vote " + answer_words(m.granted, m.conditional) + term; },
+            [&](const VoteResponse& m) { return "vote " + describe_vote(m.granted, m.conditional) + term; },
             [&](const AppendEntries& m) {
-              return "append" + term + " after " + entry_words(m.previous) + ", commit " +
+              return "append" + term + " after " + describe_entry(m.previous) + ", commit " +
                      std::to_string(m.commit.value());
             },
-            [&](const auto& m) { return consensus::words_of(m, term); }},
+            [&](const auto& m) { return consensus::describe(m, term); }},
       *decoded);
 }
 

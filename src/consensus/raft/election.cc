@@ -1,4 +1,4 @@
-// Raft's election messages and their handlers. ../prefix_log/election.h counts the votes and changes roles.
+// Raft's election messages and their handlers. ../replicated_log/election.h counts the votes and changes roles.
 // ../leadership/election_timeout.h decides when an election begins.
 
 #include "base/injected_bug.h"
@@ -13,13 +13,13 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 void RaftCore::become_pre_candidate() {
   trace(TracePoint::pre_vote_started, hard_.term.value());
   begin_pre_campaign();
-  ask_voters(PreVoteRequest{.term = hard_.term.next(), .last = log_.last()});
+  send_vote_request(PreVoteRequest{.term = hard_.term.next(), .last = log_.last()});
   count_vote(config_.self, true, uncertain_tail_);
 }
 
 void RaftCore::become_candidate(bool by_transfer) {
   begin_campaign(hard_.term.next(), by_transfer);
-  ask_voters(VoteRequest{.term = hard_.term, .last = log_.last(), .by_transfer = by_transfer});
+  send_vote_request(VoteRequest{.term = hard_.term, .last = log_.last(), .by_transfer = by_transfer});
 }
 
 // ---- voting ---------------------------------------------------------------------------------------------
@@ -50,16 +50,16 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
   // The response carries this node's term, so that a node that fell behind can campaign with a higher one.
   send(from, PreVoteResponse{
                  .term = hard_.term, .requested = message.term, .granted = granted, .conditional = uncertain_tail_});
-  if (granted && config_.may_rest) {
-    give_way_to(from, message);
+  if (granted && config_.may_quiesce) {
+    yield_to(from, message);
   }
 }
 
 /// When a node with thousands of leaders dies, messages take longer than the random delays of the followers. So a voter
 /// that has granted a pre-vote does not compete. Of two pre-candidates with equal logs, the higher id goes on.
-void RaftCore::give_way_to(NodeId from, const PreVoteRequest& message) {
-  if (role_ == Role::follower && leader_sign_ == LeaderSign::silent) {
-    expect_leader(LeaderSign::none);  // only once, so a hopeless candidate cannot delay this node for ever
+void RaftCore::yield_to(NodeId from, const PreVoteRequest& message) {
+  if (role_ == Role::follower && leader_contact_ == LeaderContact::silent) {
+    reset_election_timer(LeaderContact::none);  // only once, so a hopeless candidate cannot delay this node for ever
   } else if (role_ == Role::pre_candidate && (message.last != log_.last() || from > config_.self)) {
     become_follower(NodeId(), RoleCause::would_not_be_elected);
   }
@@ -99,7 +99,7 @@ void RaftCore::on(NodeId from, const VoteRequest& message) {
     granted = true;
     hard_.vote = from;
     write_state();
-    expect_leader(LeaderSign::none);
+    reset_election_timer(LeaderContact::none);
   }
   send_vote(from, VoteResponse{.term = hard_.term, .granted = granted, .conditional = uncertain_tail_});
 }

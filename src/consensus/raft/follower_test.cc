@@ -32,16 +32,16 @@ TEST(raft_follower, confirms_only_what_the_append_covers) {
   core.step({}, consensus::Receive{.from = NodeId(2), .message = append.view(), .entries = entries});
   std::vector<consensus::Effect> effects;
   core.take_effects(effects);
-  std::optional<AppendAccepted> answer;
+  std::optional<AppendAccepted> response;
   for (const consensus::Effect& effect : effects) {
     if (const auto* send = std::get_if<consensus::Send>(&effect)) {
       const std::optional<Message> message = decode(send->message.view());
       ASSERT_TRUE(message && std::holds_alternative<AppendAccepted>(*message));
-      answer = std::get<AppendAccepted>(*message);
+      response = std::get<AppendAccepted>(*message);
     }
   }
-  ASSERT_TRUE(answer);
-  EXPECT_EQ(answer->match, LogIndex(1));
+  ASSERT_TRUE(response);
+  EXPECT_EQ(response->match, LogIndex(1));
   EXPECT_EQ(core.status().last, LogIndex(4));
 }
 

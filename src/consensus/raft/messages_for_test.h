@@ -25,7 +25,7 @@ inline std::vector<Message> one_of_each() {
           ReadRequest{term, Incarnation(0xFFFFFFFFFFFFFFFF), 3},
           ReadResponse{term, Incarnation(0xFFFFFFFFFFFFFFFF), 3, LogIndex(2), true},
           TimeoutNow{term},
-          Rest{term, LogIndex(8), LogIndex(7)},
+          Quiesce{term, LogIndex(8), LogIndex(7)},
           Wake{term}};
 }
 

@@ -1,5 +1,5 @@
-#include "consensus/prefix_log/describe.h"
-#include "consensus/prefix_log/stale_messages.h"
+#include "consensus/replicated_log/describe.h"
+#include "consensus/replicated_log/stale_messages.h"
 #include "consensus/raft/core.h"
 #include "consensus/raft/describe.h"
 #include "consensus/raft/raft.h"
@@ -30,8 +30,8 @@ std::optional<consensus::Vote> vote_of(ByteView message) {
   if (!decoded) {
     return std::nullopt;
   }
-  if (const auto* asked = std::get_if<VoteRequest>(&*decoded)) {
-    return consensus::Vote{Kind::asked, asked->term, asked->last};
+  if (const auto* requested = std::get_if<VoteRequest>(&*decoded)) {
+    return consensus::Vote{Kind::requested, requested->term, requested->last};
   }
   if (const auto* vote = std::get_if<VoteResponse>(&*decoded); vote != nullptr && vote->granted) {
     return consensus::Vote{vote->conditional ? Kind::conditional : Kind::given, vote->term, {}};
@@ -56,19 +56,19 @@ const consensus::Protocol& protocol() {
   static const consensus::Protocol kProtocol{
       .cores = {.protocol = "raft",
                 .make = &make_raft,
-                .takes_weights = true,
+                .supports_weights = true,
                 .ids_identify_prefix = true,
                 .uses_members_before_commit = true,
-                .state_behind = &consensus::state_behind,
+                .state_after_snapshot = &consensus::state_after_snapshot,
                 .promise_in = &promise_in,
                 .vote_of = &vote_of},
       .trace_points =
-          std::span(names).first(consensus::kCommonPrefixLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
+          std::span(names).first(consensus::kCommonReplicatedLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
       .describe_message = &describe_message,
       .ignores = &ignores,
       .describe_state = &consensus::describe_state,
-      .state_of_words = &consensus::state_of_words};
+      .parse_state = &consensus::parse_state};
   return kProtocol;
 }
 

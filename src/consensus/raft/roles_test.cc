@@ -1,6 +1,6 @@
 // The diagram of role changes in README.md equals the table. QUORATE_REWRITE=1 draws it again.
 
-#include "consensus/prefix_log/roles.h"
+#include "consensus/replicated_log/roles.h"
 
 #include <cstdlib>
 #include <fstream>
@@ -50,7 +50,7 @@ std::string drawn_transitions() {
     line[from] = 'o';
     line[to] = from < to ? '>' : '<';
     for (const RoleCause cause : list) {
-      text += line + std::string(words_of(cause)) + "\n";
+      text += line + std::string(describe(cause)) + "\n";
       line = lanes;
     }
   }

@@ -28,9 +28,9 @@ constexpr Duration kMaxHop = milliseconds(5);
 constexpr Duration kSync = milliseconds(1);
 
 /// SplitMix64: the same numbers on every platform.
-class Dice {
+class Random {
  public:
-  explicit Dice(std::uint64_t seed) : state_(seed) {}
+  explicit Random(std::uint64_t seed) : state_(seed) {}
   Duration between(Duration low, Duration high) {
     return low + Duration(static_cast<Duration::rep>(next() % static_cast<std::uint64_t>((high - low).count() + 1)));
   }
@@ -48,7 +48,7 @@ class Dice {
 /// A group in virtual time: message delays of 0.5 to 5 ms, syncs of 1 ms, nothing lost except dead nodes.
 class Group {
  public:
-  explicit Group(std::uint64_t seed) : dice_(seed) {
+  explicit Group(std::uint64_t seed) : random_(seed) {
     consensus::CoreConfig config;
     config.election_timeout = milliseconds(150);
     config.heartbeat_interval = milliseconds(15);
@@ -63,7 +63,7 @@ class Group {
   }
   /// A copy of the group at the same moment, with other random numbers.
   Group(const Group& other, std::uint64_t seed, bool random_timeouts)
-      : dice_(seed), random_timeouts_(random_timeouts), now_(other.now_), events_(other.events_) {
+      : random_(seed), random_timeouts_(random_timeouts), now_(other.now_), events_(other.events_) {
     for (std::size_t i = 0; i < kNodes; ++i) {
       nodes_[i] = Node{other.nodes_[i].core == nullptr ? nullptr : other.nodes_[i].core->clone(),
                        other.nodes_[i].executor, other.nodes_[i].timers};
@@ -72,7 +72,7 @@ class Group {
 
   void start() {
     for (std::uint64_t id = 1; id <= kNodes; ++id) {
-      carry_out(id);
+      process_effect(id);
     }
   }
   /// The leader sends a last heartbeat, from which the others count their time-outs, and stops.
@@ -145,9 +145,9 @@ class Group {
 
   void step(std::uint64_t id, const consensus::Input& input) {
     nodes_[id - 1].core->step(now_, input);
-    carry_out(id);
+    process_effect(id);
   }
-  void carry_out(std::uint64_t id) {
+  void process_effect(std::uint64_t id) {
     std::vector<consensus::Effect> effects;
     std::vector<consensus::Effect> ready;
     nodes_[id - 1].core->take_effects(effects);
@@ -159,11 +159,11 @@ class Group {
       if (const auto* write = std::get_if<consensus::Persist>(&effect)) {
         at(kSync, {.kind = Event::Kind::durable, .node = id, .write_seq = write->write_seq});
       } else if (const auto* send = std::get_if<consensus::Send>(&effect)) {
-        at(dice_.between(kMinHop, kMaxHop),
+        at(random_.between(kMinHop, kMaxHop),
            {.kind = Event::Kind::message, .node = send->to.value(), .from = NodeId(id), .message = send->message});
       } else if (const auto* timer = std::get_if<consensus::SetTimer>(&effect)) {
         const std::uint64_t arming = ++nodes_[id - 1].timers[static_cast<std::size_t>(timer->kind)];
-        at(random_timeouts_ ? dice_.between(timer->min, timer->max) : timer->max,
+        at(random_timeouts_ ? random_.between(timer->min, timer->max) : timer->max,
            {.kind = Event::Kind::timer, .node = id, .timer = timer->kind, .arming = arming});
       } else if (const auto* role = std::get_if<consensus::RoleChanged>(&effect)) {
         led_ = role->to == consensus::Role::leader ? role->term : led_;
@@ -172,7 +172,7 @@ class Group {
   }
   void at(Duration delay, Event event) { events_.emplace(now_ + delay, std::move(event)); }
 
-  Dice dice_;
+  Random random_;
   bool random_timeouts_ = true;
   Instant now_{};
   std::multimap<Instant, Event> events_;

@@ -1,5 +1,5 @@
 #pragma once
-// The trace points that only Raft has. The others are in ../prefix_log/trace_points.h.
+// The trace points that only Raft has. The others are in ../replicated_log/trace_points.h.
 
 #include <string_view>
 

@@ -1,6 +1,6 @@
 #pragma once
 // The messages between two replicas of a Raft group, one struct each, and their encoding.
-// ../prefix_log/common_messages.h has those that ZAB has too.
+// ../replicated_log/common_messages.h has those that ZAB has too.
 //
 // Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte; the
 // rare flag `uncounted` is the last field, and is only there if true. Later versions add fields after these
@@ -16,7 +16,7 @@
 #include "base/ids.h"
 #include "base/version.h"
 #include "codec/added_fields.h"
-#include "consensus/prefix_log/common_messages.h"
+#include "consensus/replicated_log/common_messages.h"
 
 namespace quorate::raft {
 
@@ -44,7 +44,7 @@ struct VoteResponse {
   bool conditional = false;  ///< as in PreVoteResponse
 };
 
-/// Paper, figure 2; handled in ../prefix_log/append_entries.h. The attached entries follow `previous` without a gap.
+/// Paper, figure 2; handled in ../replicated_log/append_entries.h. The attached entries follow `previous` without a gap.
 /// Without entries it is a probe.
 struct AppendEntries {
   Term term;
@@ -60,13 +60,13 @@ using consensus::Heartbeat;
 using consensus::HeartbeatResponse;
 using consensus::ReadRequest;
 using consensus::ReadResponse;
-using consensus::Rest;
+using consensus::Quiesce;
 using consensus::TimeoutNow;
 using consensus::Wake;
 
 using Message = std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse, AppendEntries, AppendAccepted,
                              AppendRejected, Heartbeat, HeartbeatResponse, CommitNotice, ReadRequest, ReadResponse,
-                             TimeoutNow, Rest, Wake>;
+                             TimeoutNow, Quiesce, Wake>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 

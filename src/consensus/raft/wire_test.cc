@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/contract/message_fields.h"
-#include "consensus/contract/wire_laws_for_test.h"
+#include "consensus/contract/wire_checks_for_test.h"
 #include "consensus/raft/messages_for_test.h"
 
 namespace quorate::raft {
@@ -28,7 +28,7 @@ TEST(raft_wire, reads_back_every_message) {
 TEST(raft_wire, the_bytes_are_these) {
   EXPECT_EQ(encode(TimeoutNow{Term(300)}).view(), std::string("\1\15\xAC\2", 4));
   EXPECT_EQ(encode(AppendEntries{Term(2), {LogIndex(1), Term(1)}, LogIndex(1)}).view(), std::string("\1\5\2\1\1\1", 6));
-  EXPECT_EQ(encode(Rest{Term(2), LogIndex(4), LogIndex(3)}).view(), std::string("\1\16\2\4\3", 5));
+  EXPECT_EQ(encode(Quiesce{Term(2), LogIndex(4), LogIndex(3)}).view(), std::string("\1\16\2\4\3", 5));
   EXPECT_EQ(encode(AppendAccepted{.term = Term(2), .match = LogIndex(3), .loss = 1}).view(),
             std::string("\1\6\2\3\4\1\1", 7));
 }

@@ -4,12 +4,12 @@ namespace quorate::zab {
 
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
-ZabCore::ZabCore(const CoreConfig& config, PersistedState&& state) : PrefixLogCore(config, state) { begin(state); }
+ZabCore::ZabCore(const CoreConfig& config, PersistedState&& state) : ReplicatedLogCore(config, state) { begin(state); }
 
 std::unique_ptr<Core> ZabCore::clone() const { return std::make_unique<ZabCore>(*this); }
 
 void ZabCore::hash_into(Hasher& hasher) const {
-  PrefixLogCore::hash_into(hasher);
+  ReplicatedLogCore::hash_into(hasher);
   hasher.add(role_ == Role::pre_candidate ? highest_epoch_ : Term());
   hasher.add(role_ == Role::pre_candidate && looks_again_ ? 1 : 0);
   if (role_ == Role::candidate) {

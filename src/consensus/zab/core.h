@@ -2,8 +2,8 @@
 // One replica of one ZAB group (Junqueira, Reed, Serafini: "Zab: High-performance broadcast for primary-backup
 // systems").
 //
-// Replication of the history and the invariants are in ../prefix_log/core.h. This class adds how a leader is found:
-// phase 0 (election.cc) and phase 1 (discovery.cc). PrefixLogCore's term is the accepted epoch; its vote is the node to
+// Replication of the history and the invariants are in ../replicated_log/core.h. This class adds how a leader is found:
+// phase 0 (election.cc) and phase 1 (discovery.cc). ReplicatedLogCore's term is the accepted epoch; its vote is the node to
 // which that epoch was promised. Each epoch begins with a no-op, the paper's NEWLEADER, so the current epoch is that of
 // the last transaction. Therefore no crash can make the current epoch and the history disagree (Z-02, Z-05).
 // Runs on its group's loop.
@@ -11,7 +11,7 @@
 #include <map>
 #include <memory>
 
-#include "consensus/prefix_log/core.h"
+#include "consensus/replicated_log/core.h"
 #include "consensus/zab/trace_points.h"
 #include "consensus/zab/wire.h"
 
@@ -19,7 +19,7 @@ namespace quorate::zab {
 
 class ZabCore;
 
-/// The types that ZAB gives to PrefixLogCore.
+/// The types that ZAB gives to ReplicatedLogCore.
 struct Types {
   using Core = ZabCore;
   using Message = zab::Message;
@@ -29,16 +29,16 @@ struct Types {
   template <class One>
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, Notification, NotificationResponse, NewEpoch>;
   template <class One>
-  static constexpr bool kAsksVoters = consensus::is_one_of<One, Notification, NewEpoch>;
+  static constexpr bool kIsVoteRequest = consensus::is_one_of<One, Notification, NewEpoch>;
   /// Answers to a prospective leader. The prospective leader itself decides whether they are stale.
   template <class One>
-  static constexpr bool kAnswersVoters = consensus::is_one_of<One, AckEpoch>;
+  static constexpr bool kIsVoteResponse = consensus::is_one_of<One, AckEpoch>;
   template <class One>
   static constexpr bool kHasEntries = consensus::is_one_of<One, Sync, Broadcast>;
   static constexpr std::string_view kNextVersionFieldSeen = "zab.next_version_field";
 };
 
-class ZabCore final : public consensus::PrefixLogCore<Types> {
+class ZabCore final : public consensus::ReplicatedLogCore<Types> {
  public:
   ZabCore(const consensus::CoreConfig& config, consensus::PersistedState&& state);
   [[nodiscard]] std::unique_ptr<consensus::Core> clone() const override;
@@ -46,10 +46,10 @@ class ZabCore final : public consensus::PrefixLogCore<Types> {
 
  private:
   friend LeaderBasedCore;
-  friend PrefixLogCore;
+  friend ReplicatedLogCore;
   static constexpr const std::string_view& kPrefix = kTracePrefix;
-  static constexpr TracePoint kReadWaitsForOwn = TracePoint::read_waits_for_own_epoch;
-  using PrefixLogCore::on;
+  static constexpr TracePoint kReadWaitsForCommitInTerm = TracePoint::read_waits_for_own_epoch;
+  using ReplicatedLogCore::on;
 
   // ---- election.cc: phase 0
   void become_pre_candidate();

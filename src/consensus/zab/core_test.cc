@@ -23,8 +23,8 @@ TEST(zab_discovery, the_new_epoch_is_above_all_that_were_told) {
   config.initial_membership.voters = {NodeId(1), NodeId(2), NodeId(3)};
   ZabCore core(config, {});
   core.step({}, consensus::TimerFired{consensus::TimerKind::election});
-  const Buffer answer = encode(NotificationResponse{.term = Term(7), .asked = Term(), .granted = true});
-  core.step({}, consensus::Receive{.from = NodeId(2), .message = answer.view(), .entries = {}});
+  const Buffer response = encode(NotificationResponse{.term = Term(7), .requested = Term(), .granted = true});
+  core.step({}, consensus::Receive{.from = NodeId(2), .message = response.view(), .entries = {}});
   EXPECT_EQ(core.status().role, consensus::Role::candidate);
   EXPECT_EQ(core.status().term, Term(8));
 }

@@ -1,13 +1,13 @@
 #include "consensus/zab/describe.h"
 
 #include "base/match.h"
-#include "consensus/prefix_log/describe.h"
+#include "consensus/replicated_log/describe.h"
 #include "consensus/zab/wire.h"
 
 namespace quorate::zab {
 
-using consensus::answer_words;
-using consensus::entry_words;
+using consensus::describe_vote;
+using consensus::describe_entry;
 
 std::string describe_message(ByteView message) {
   const std::optional<Message> decoded = decode(message);
@@ -18,25 +18,25 @@ std::string describe_message(ByteView message) {
   const std::string epoch = " in epoch " + number;
   return std::visit(
       Match{[&](const Notification& m) {
-              return "leader? history ends at " + entry_words(m.last) + ", accepted epoch " + number;
+              return "leader? history ends at " + describe_entry(m.last) + ", accepted epoch " + number;
             },
             [&](const NotificationResponse& m) {
-              return "leader " + answer_words(m.granted, m.conditional) + ", accepted epoch " + number;
+              return "leader " + describe_vote(m.granted, m.conditional) + ", accepted epoch " + number;
             },
             [&](const NewEpoch& m) { return "new epoch " + number + "?" + (m.by_transfer ? " by transfer" : ""); },
             [&](const AckEpoch& m) {
-              return "epoch " + number + " " + answer_words(m.promised, m.conditional) + ", history ends at " +
-                     entry_words(m.last);
+              return "epoch " + number + " " + describe_vote(m.promised, m.conditional) + ", history ends at " +
+                     describe_entry(m.last);
             },
             [&](const Sync& m) {
-              return "history" + epoch + " after " + entry_words(m.previous) + ", commit " +
+              return "history" + epoch + " after " + describe_entry(m.previous) + ", commit " +
                      std::to_string(m.commit.value());
             },
             [&](const Broadcast& m) {
               return "broadcast" + epoch + " after " + std::to_string(m.previous.value()) + ", commit " +
                      std::to_string(m.commit.value());
             },
-            [&](const auto& m) { return consensus::words_of(m, epoch); }},
+            [&](const auto& m) { return consensus::describe(m, epoch); }},
       *decoded);
 }
 

@@ -20,7 +20,7 @@ void ZabCore::become_candidate(bool by_transfer) {
   const bool is_used_twice = QUORATE_INJECTED_BUG(epoch_used_twice) && !highest.is_none();  // ZOOKEEPER-1343
   histories_.clear();
   begin_campaign(is_used_twice ? highest : highest.next(), by_transfer);
-  ask_voters(NewEpoch{.term = hard_.term, .by_transfer = by_transfer});
+  send_vote_request(NewEpoch{.term = hard_.term, .by_transfer = by_transfer});
 }
 
 void ZabCore::on(NodeId from, const AckEpoch& message) {
@@ -66,7 +66,7 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
     promised = true;
     hard_.vote = from;
     write_state();
-    expect_leader(LeaderSign::none);
+    reset_election_timer(LeaderContact::none);
   }
   send_vote(from,
             AckEpoch{.term = hard_.term, .last = history_end(), .promised = promised, .conditional = uncertain_tail_});
@@ -76,8 +76,8 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
 
 /// If a node did not promise, its history is unknown. The leader then probes it at the end of the leader's history.
 LogIndex ZabCore::first_to_send(NodeId node) const {
-  const auto told = histories_.find(node);
-  const EntryId last = told == histories_.end() ? log_.last() : told->second;
+  const auto reported = histories_.find(node);
+  const EntryId last = reported == histories_.end() ? log_.last() : reported->second;
   return log_.last_at_or_below(last.index, last.term).index.next();
 }
 

@@ -35,7 +35,7 @@ void ZabCore::become_pre_candidate() {
   looks_again_ = role_ == Role::pre_candidate;
   begin_pre_campaign();
   highest_epoch_ = hard_.term;
-  ask_voters(Notification{.term = hard_.term, .last = history_end()});
+  send_vote_request(Notification{.term = hard_.term, .last = history_end()});
   count_vote(config_.self, true, uncertain_tail_);
 }
 
@@ -55,10 +55,10 @@ void ZabCore::on(NodeId from, const Notification& message) {
           from.value());
   }
   send(from, NotificationResponse{
-                 .term = hard_.term, .asked = message.term, .granted = granted, .conditional = uncertain_tail_});
+                 .term = hard_.term, .requested = message.term, .granted = granted, .conditional = uncertain_tail_});
   if (granted && role_ == Role::pre_candidate) {
     become_follower(NodeId(), RoleCause::would_not_be_elected);
-    expect_leader(LeaderSign::none);
+    reset_election_timer(LeaderContact::none);
   } else if (is_behind && role_ == Role::follower && !trusts_leader() && may_campaign()) {
     // This node is the better leader, so it does not wait for its own time-out.
     output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
@@ -66,7 +66,7 @@ void ZabCore::on(NodeId from, const Notification& message) {
 }
 
 void ZabCore::on(NodeId from, const NotificationResponse& message) {
-  if (role_ != Role::pre_candidate || message.asked != hard_.term) {
+  if (role_ != Role::pre_candidate || message.requested != hard_.term) {
     trace(Point::stale_vote_ignored, from.value(), message.term.value());
     return;
   }

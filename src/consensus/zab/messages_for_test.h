@@ -26,7 +26,7 @@ inline std::vector<Message> one_of_each() {
           ReadRequest{epoch, Incarnation(0xFFFFFFFFFFFFFFFF), 3},
           ReadResponse{epoch, Incarnation(0xFFFFFFFFFFFFFFFF), 3, LogIndex(2), true},
           TimeoutNow{epoch},
-          Rest{epoch, LogIndex(8), LogIndex(7)},
+          Quiesce{epoch, LogIndex(8), LogIndex(7)},
           Wake{epoch}};
 }
 

@@ -1,5 +1,5 @@
-#include "consensus/prefix_log/describe.h"
-#include "consensus/prefix_log/stale_messages.h"
+#include "consensus/replicated_log/describe.h"
+#include "consensus/replicated_log/stale_messages.h"
 #include "consensus/zab/core.h"
 #include "consensus/zab/describe.h"
 #include "consensus/zab/zab.h"
@@ -34,24 +34,24 @@ std::unique_ptr<consensus::Core> make_zab(const consensus::CoreConfig& config, c
   return std::make_unique<ZabCore>(config, std::move(state));
 }
 
-/// Ids decide only in phase 0, which the explorer leaves out (CoreConfig::pre_vote). So node_ids_decide is false.
+/// Ids decide only in phase 0, which the explorer leaves out (CoreConfig::pre_vote). So node_ids_break_ties is false.
 const consensus::Protocol& protocol() {
   const auto& names = consensus::kSharedAndOwnNames<kTracePrefix, TracePoint>;
   static const consensus::Protocol kProtocol{
       .cores = {.protocol = "zab",
                 .make = &make_zab,
-                .takes_weights = true,
+                .supports_weights = true,
                 .ids_identify_prefix = true,
                 .uses_members_before_commit = true,
-                .state_behind = &consensus::state_behind,
+                .state_after_snapshot = &consensus::state_after_snapshot,
                 .promise_in = &promise_in},
       .trace_points =
-          std::span(names).first(consensus::kCommonPrefixLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
+          std::span(names).first(consensus::kCommonReplicatedLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
       .describe_message = &describe_message,
       .ignores = &ignores,
       .describe_state = &consensus::describe_state,
-      .state_of_words = &consensus::state_of_words};
+      .parse_state = &consensus::parse_state};
   return kProtocol;
 }
 

@@ -14,7 +14,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
   if constexpr (std::is_same_v<M, Notification>) {
     io.entry(m.last);
   } else if constexpr (std::is_same_v<M, NotificationResponse>) {
-    io.number(m.asked);
+    io.number(m.requested);
     io.flag(m.granted);
     io.flag(m.conditional);
   } else if constexpr (std::is_same_v<M, NewEpoch>) {

@@ -1,6 +1,6 @@
 #pragma once
 // The messages between two replicas of a ZAB group, one struct each, and their encoding.
-// ../prefix_log/common_messages.h has those that Raft has too. `term` is the epoch.
+// ../replicated_log/common_messages.h has those that Raft has too. `term` is the epoch.
 //
 // Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte. Later
 // versions add fields after these (contract/message_fields.h).
@@ -15,7 +15,7 @@
 #include "base/ids.h"
 #include "base/version.h"
 #include "codec/added_fields.h"
-#include "consensus/prefix_log/common_messages.h"
+#include "consensus/replicated_log/common_messages.h"
 
 namespace quorate::zab {
 
@@ -26,7 +26,7 @@ struct Notification {
 };
 struct NotificationResponse {
   Term term;   ///< the epoch that the responder has accepted: the new one will be higher
-  Term asked;  ///< the notification's epoch
+  Term requested;  ///< the notification's epoch
   bool granted = false;
   bool conditional = false;  ///< the responder's log end is uncertain: the grant counts only if all voters grant
 };
@@ -69,13 +69,13 @@ using consensus::Heartbeat;
 using consensus::HeartbeatResponse;
 using consensus::ReadRequest;
 using consensus::ReadResponse;
-using consensus::Rest;
+using consensus::Quiesce;
 using consensus::TimeoutNow;
 using consensus::Wake;
 
 using Message = std::variant<Notification, NotificationResponse, NewEpoch, AckEpoch, Sync, Broadcast, AppendAccepted,
                              AppendRejected, Heartbeat, HeartbeatResponse, CommitNotice, ReadRequest, ReadResponse,
-                             TimeoutNow, Rest, Wake>;
+                             TimeoutNow, Quiesce, Wake>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 

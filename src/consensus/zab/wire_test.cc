@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "codec/writer.h"
-#include "consensus/contract/wire_laws_for_test.h"
+#include "consensus/contract/wire_checks_for_test.h"
 #include "consensus/zab/messages_for_test.h"
 
 namespace quorate::zab {

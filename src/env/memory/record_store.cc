@@ -4,12 +4,12 @@
 
 #include "base/assert.h"
 
-namespace quorate::storage {
+namespace quorate::env {
 namespace {
-constexpr std::size_t kMostFetchedKeys = 1024;
+constexpr std::size_t kMaxFetchedKeys = 1024;
 }  // namespace
 
-env::Lookup MemoryRecordStore::get(ByteView key, Callback<> ready) {
+Lookup MemoryRecordStore::get(ByteView key, Callback<> ready) {
   QUORATE_ASSERT(static_cast<bool>(ready), "a lookup may be pending: it needs a callback");
   if (const auto warm = fetched_.find(key); warm != fetched_.end()) {
     fetched_.erase(warm);
@@ -18,18 +18,18 @@ env::Lookup MemoryRecordStore::get(ByteView key, Callback<> ready) {
     const std::uint64_t token = ++last_token_;
     fetches_.try_emplace(token, Fetch{std::string(key), ready}, loop_, clock_.now() + up_to(behaviour.lookup_delay),
                          Callback<>::to<&MemoryRecordStore::on_fetched>(this, token));
-    return {env::Lookup::State::pending, {}};
+    return {Lookup::State::pending, {}};
   }
   if (std::optional<Buffer> value = records_.find(key)) {
-    return {env::Lookup::State::value, std::move(*value)};
+    return {Lookup::State::value, std::move(*value)};
   }
-  return {env::Lookup::State::absent, {}};
+  return {Lookup::State::absent, {}};
 }
 
 void MemoryRecordStore::on_fetched(std::uint64_t token) {
   auto node = fetches_.extract(token);
   QUORATE_ASSERT(!node.empty(), "a fetch ends once", token);
-  if (fetched_.size() >= kMostFetchedKeys) {
+  if (fetched_.size() >= kMaxFetchedKeys) {
     // Drop a fetched key that was never asked for again. A later lookup of it must wait for a new fetch.
     fetched_.erase(fetched_.begin());
   }
@@ -39,19 +39,19 @@ void MemoryRecordStore::on_fetched(std::uint64_t token) {
 
 Result<std::optional<Buffer>> MemoryRecordStore::get_blocking(ByteView key) { return records_.find(key); }
 
-std::unique_ptr<env::RecordCursor> MemoryRecordStore::scan(ByteView from, ByteView to) {
+std::unique_ptr<RecordCursor> MemoryRecordStore::scan(ByteView from, ByteView to) {
   return records_.scan(from, to);
 }
 
-std::unique_ptr<env::RecordCursor> MemoryRecordStore::select(env::Selection selection) {
+std::unique_ptr<RecordCursor> MemoryRecordStore::select(Selection selection) {
   // Only a reader that fills the cache tries it first. Others draw no random number, so a look at the records from
   // outside does not change a simulation.
   const bool must_wait = selection.fills_cache && happens(behaviour.pending_per_million);
   return records_.select(std::move(selection), must_wait ? entropy_.between(0, 2) : UINT64_MAX);
 }
 
-void MemoryRecordStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
-                                        Callback<Result<env::RecordPage>> done) {
+void MemoryRecordStore::read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                                        Callback<Result<RecordPage>> done) {
   const std::uint64_t token = ++last_token_;
   page_reads_.try_emplace(token, PageRead{std::move(cursor), max_bytes, done}, loop_,
                           clock_.now() + up_to(behaviour.lookup_delay),
@@ -61,10 +61,10 @@ void MemoryRecordStore::read_page_async(std::shared_ptr<env::RecordCursor> curso
 void MemoryRecordStore::on_page_due(std::uint64_t token) {
   auto node = page_reads_.extract(token);
   QUORATE_ASSERT(!node.empty(), "a page is read only once", token);
-  node.mapped().done(env::read_page(*node.mapped().cursor, node.mapped().max_bytes));
+  node.mapped().done(read_page(*node.mapped().cursor, node.mapped().max_bytes));
 }
 
-Status MemoryRecordStore::write(env::RecordBatch batch) {
+Status MemoryRecordStore::write(RecordBatch batch) {
   records_.apply(batch);
   return {};
 }
@@ -118,4 +118,4 @@ void MemoryRecordStore::end_drains(std::uint64_t) {
   }
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::env

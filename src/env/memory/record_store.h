@@ -22,7 +22,7 @@
 #include "env/record_store.h"
 #include "env/timer.h"
 
-namespace quorate::storage {
+namespace quorate::env {
 
 /// Delays and failures of the store.
 struct MemoryStoreBehaviour {
@@ -39,18 +39,18 @@ struct MemoryStoreCounters {
   std::uint64_t failed_flushes = 0;
 };
 
-class MemoryRecordStore final : public env::RecordStore {
+class MemoryRecordStore final : public RecordStore {
  public:
-  MemoryRecordStore(MemoryRecords& records, env::Loop& loop, env::Clock& clock, env::Entropy& entropy)
+  MemoryRecordStore(MemoryRecords& records, Loop& loop, Clock& clock, Entropy& entropy)
       : records_(records), loop_(loop), clock_(clock), entropy_(entropy) {}
 
-  [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) override;
+  [[nodiscard]] Lookup get(ByteView key, Callback<> ready) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
-  [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to) override;
-  [[nodiscard]] std::unique_ptr<env::RecordCursor> select(env::Selection selection) override;
-  void read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
-                       Callback<Result<env::RecordPage>> done) override;
-  [[nodiscard]] Status write(env::RecordBatch batch) override;
+  [[nodiscard]] std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to) override;
+  [[nodiscard]] std::unique_ptr<RecordCursor> select(Selection selection) override;
+  void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                       Callback<Result<RecordPage>> done) override;
+  [[nodiscard]] Status write(RecordBatch batch) override;
   void flush(Callback<Status> done) override;
   void drain(Callback<> done) override;
   [[nodiscard]] bool stalled() const override { return behaviour.stalled; }
@@ -65,9 +65,9 @@ class MemoryRecordStore final : public env::RecordStore {
     Callback<> ready;
   };
   struct PageRead {
-    std::shared_ptr<env::RecordCursor> cursor;
+    std::shared_ptr<RecordCursor> cursor;
     std::size_t max_bytes = 0;
-    Callback<Result<env::RecordPage>> done;
+    Callback<Result<RecordPage>> done;
   };
   struct Flush {
     std::uint64_t batches = 0;
@@ -76,10 +76,10 @@ class MemoryRecordStore final : public env::RecordStore {
   /// A call that completes when its timer fires.
   template <class Call>
   struct Delayed : Call {
-    Delayed(Call call, env::Loop& loop, Instant due, Callback<> fired) : Call(std::move(call)), timer(loop, fired) {
+    Delayed(Call call, Loop& loop, Instant due, Callback<> fired) : Call(std::move(call)), timer(loop, fired) {
       timer.arm(due);
     }
-    env::Timer timer;
+    Timer timer;
   };
 
   struct Drain {
@@ -94,21 +94,21 @@ class MemoryRecordStore final : public env::RecordStore {
   [[nodiscard]] bool happens(std::uint64_t per_million) {
     return per_million != 0 && entropy_.between(0, 999'999) < per_million;
   }
-  [[nodiscard]] Duration up_to(Duration most) {
-    return most.count() == 0 ? most : Duration(entropy_.between(0, static_cast<std::uint64_t>(most.count())));
+  [[nodiscard]] Duration up_to(Duration max) {
+    return max.count() == 0 ? max : Duration(entropy_.between(0, static_cast<std::uint64_t>(max.count())));
   }
 
   MemoryRecords& records_;
-  env::Loop& loop_;
-  env::Clock& clock_;
-  env::Entropy& entropy_;
+  Loop& loop_;
+  Clock& clock_;
+  Entropy& entropy_;
   std::uint64_t last_token_ = 0;
   std::map<std::uint64_t, Delayed<Fetch>> fetches_;
   std::map<std::uint64_t, Delayed<PageRead>> page_reads_;
   std::map<std::uint64_t, Delayed<Flush>> flushes_;
   std::vector<Drain> drains_;
-  env::Timer drain_timer_{loop_, Callback<>::to<&MemoryRecordStore::end_drains>(this)};
+  Timer drain_timer_{loop_, Callback<>::to<&MemoryRecordStore::end_drains>(this)};
   std::set<std::string, std::less<>> fetched_;  ///< keys whose next lookup answers at once
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::env

@@ -7,13 +7,13 @@
 #include "testing/fakes/loop.h"
 #include "testing/fakes/record_store_conformance_for_test.h"
 
-namespace quorate::storage {
+namespace quorate::env {
 namespace {
 
-class MemorySubject final : public ConformanceSubject {
+class MemorySubject final : public fakes::ConformanceSubject {
  public:
   explicit MemorySubject(std::uint64_t seed) : entropy_(seed) { reopen(); }
-  [[nodiscard]] env::RecordStore& store() override { return *store_; }
+  [[nodiscard]] RecordStore& store() override { return *store_; }
   void kill_and_reopen() override {
     store_.reset();
     loop_.crash();
@@ -29,8 +29,8 @@ class MemorySubject final : public ConformanceSubject {
                          .lookup_delay = std::chrono::milliseconds(3),
                          .flush_delay = std::chrono::milliseconds(20)};
   }
-  TestEntropy entropy_;
-  TestLoop loop_;
+  fakes::TestEntropy entropy_;
+  fakes::TestLoop loop_;
   MemoryRecords records_;
   std::unique_ptr<MemoryRecordStore> store_;
 };
@@ -39,17 +39,17 @@ TEST(MemoryRecordStore, Conforms) {
   for (std::uint64_t seed = 1; seed <= 30 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     MemorySubject subject(seed);
-    check_conformance(subject, seed, 600);
+    fakes::check_conformance(subject, seed, 600);
   }
 }
 
 TEST(MemoryRecords, ACrashTakesWholeBatchesAndKeepsTheBytesRight) {
   MemoryRecords records;
-  env::RecordBatch first;
+  RecordBatch first;
   first.put(Buffer::copy_of("a"), Buffer::copy_of("1"));
   first.put(Buffer::copy_of("a"), Buffer::copy_of("22"));
   records.apply(first);
-  env::RecordBatch second;
+  RecordBatch second;
   second.erase_range(Buffer::copy_of("a"), Buffer::copy_of("b"));
   second.put(Buffer::copy_of("c"), Buffer::copy_of("3"));
   records.apply(second);
@@ -64,11 +64,11 @@ TEST(MemoryRecords, ACrashTakesWholeBatchesAndKeepsTheBytesRight) {
 
 TEST(MemoryRecordStore, ReportsAFailedFlushAndMakesNothingDurable) {
   MemoryRecords records;
-  TestLoop loop;
-  TestEntropy entropy(7);
+  fakes::TestLoop loop;
+  fakes::TestEntropy entropy(7);
   MemoryRecordStore store(records, loop, loop, entropy);
   store.behaviour.fail_flushes_per_million = 1'000'000;
-  env::RecordBatch batch;
+  RecordBatch batch;
   batch.put(Buffer::copy_of("a"), Buffer::copy_of("1"));
   ASSERT_TRUE(store.write(std::move(batch)).has_value());
   struct Outcome {
@@ -88,4 +88,4 @@ TEST(MemoryRecordStore, ReportsAFailedFlushAndMakesNothingDurable) {
 }
 
 }  // namespace
-}  // namespace quorate::storage
+}  // namespace quorate::env

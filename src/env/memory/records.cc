@@ -6,14 +6,14 @@
 
 #include "base/assert.h"
 
-namespace quorate::storage {
+namespace quorate::env {
 
 /// Reads the live map. Records that change while the cursor is open are kept in `before_` and read from there.
-class MemoryRecords::Cursor final : public env::RecordCursor {
+class MemoryRecords::Cursor final : public RecordCursor {
  public:
-  Cursor(MemoryRecords& owner, env::Selection selection, std::uint64_t at_hand)
-      : owner_(owner), rest_(std::move(selection.intervals)), is_backward_(selection.is_backward), at_hand_(at_hand) {
-    for (env::Selection::Interval& interval : rest_) {
+  Cursor(MemoryRecords& owner, Selection selection, std::uint64_t cached_count)
+      : owner_(owner), rest_(std::move(selection.intervals)), is_backward_(selection.is_backward), at_hand_(cached_count) {
+    for (Selection::Interval& interval : rest_) {
       if (interval.to.empty()) {
         interval.to = interval.from + '\0';  // the smallest key after this one
       }
@@ -33,13 +33,13 @@ class MemoryRecords::Cursor final : public env::RecordCursor {
   [[nodiscard]] ByteView key() const override { return key_.view(); }
   [[nodiscard]] ByteView value() const override { return value_.view(); }
   [[nodiscard]] Status status() const override { return {}; }
-  [[nodiscard]] bool is_at_hand() override { return at_hand_ > 0; }
+  [[nodiscard]] bool is_cached() override { return at_hand_ > 0; }
   void next() override {
     QUORATE_ASSERT(valid(), "next() needs a valid cursor");
     at_hand_ -= std::min<std::uint64_t>(at_hand_, 1);
     seek();
   }
-  void jump_to(const env::Selection::Interval& interval) override {
+  void jump_to(const Selection::Interval& interval) override {
     rest_ = {{interval.from, interval.to.empty() ? interval.from + '\0' : interval.to}};
     at_hand_ -= std::min<std::uint64_t>(at_hand_, 1);
     seek();
@@ -90,8 +90,8 @@ class MemoryRecords::Cursor final : public env::RecordCursor {
   }
 
   MemoryRecords& owner_;
-  std::vector<env::Selection::Interval> rest_;  ///< what comes after the current record; the next interval is the last
-  std::vector<env::Selection::Interval> pinned_;  ///< where it may jump to
+  std::vector<Selection::Interval> rest_;  ///< what comes after the current record; the next interval is the last
+  std::vector<Selection::Interval> pinned_;  ///< where it may jump to
   const bool is_backward_;
   std::uint64_t at_hand_;
   std::map<Buffer, std::optional<Buffer>, Less> before_;
@@ -106,19 +106,19 @@ std::optional<Buffer> MemoryRecords::find(ByteView key) const {
   return found == records_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::unique_ptr<env::RecordCursor> MemoryRecords::scan(ByteView from, ByteView to) {
-  return select(from < to ? env::Selection{{{std::string(from), std::string(to)}}} : env::Selection(), 0);
+std::unique_ptr<RecordCursor> MemoryRecords::scan(ByteView from, ByteView to) {
+  return select(from < to ? Selection{{{std::string(from), std::string(to)}}} : Selection(), 0);
 }
 
-std::unique_ptr<env::RecordCursor> MemoryRecords::select(env::Selection selection, std::uint64_t at_hand) {
-  return std::make_unique<Cursor>(*this, std::move(selection), at_hand);
+std::unique_ptr<RecordCursor> MemoryRecords::select(Selection selection, std::uint64_t cached_count) {
+  return std::make_unique<Cursor>(*this, std::move(selection), cached_count);
 }
 
-void MemoryRecords::apply(const env::RecordBatch& batch) {
-  using Kind = env::RecordBatch::Op::Kind;
+void MemoryRecords::apply(const RecordBatch& batch) {
+  using Kind = RecordBatch::Op::Kind;
   Undo& undo = undo_.emplace_back();
   undo.reserve(batch.ops.size());
-  for (const env::RecordBatch::Op& op : batch.ops) {
+  for (const RecordBatch::Op& op : batch.ops) {
     switch (op.kind) {
       case Kind::put: put(op.key, op.value, undo); break;
       case Kind::erase:
@@ -131,7 +131,7 @@ void MemoryRecords::apply(const env::RecordBatch& batch) {
           at = erase(at, undo);
         }
         break;
-      case Kind::move: QUORATE_UNREACHABLE("only MovedRecords moves records");
+      case Kind::move: QUORATE_UNREACHABLE("only RemappingStore moves records");
     }
   }
   ++applied_;
@@ -140,26 +140,26 @@ void MemoryRecords::apply(const env::RecordBatch& batch) {
 void MemoryRecords::put(const Buffer& key, const Buffer& value, Undo& undo) {
   const auto place = records_.lower_bound(key);
   if (place != records_.end() && place->first == key) {
-    tell_cursors(key, place->second);
+    notify_cursors(key, place->second);
     bytes_ += value.size();
     bytes_ -= place->second.size();
     undo.emplace_back(place->first, std::exchange(place->second, value));
     return;
   }
-  tell_cursors(key, std::nullopt);
+  notify_cursors(key, std::nullopt);
   bytes_ += key.size() + value.size();
   undo.emplace_back(key, std::nullopt);
   records_.emplace_hint(place, key, value);
 }
 
 MemoryRecords::Map::iterator MemoryRecords::erase(Map::iterator record, Undo& undo) {
-  tell_cursors(record->first, record->second);
+  notify_cursors(record->first, record->second);
   bytes_ -= record->first.size() + record->second.size();
   undo.emplace_back(record->first, std::move(record->second));
   return records_.erase(record);
 }
 
-void MemoryRecords::tell_cursors(const Buffer& key, const std::optional<Buffer>& before) {
+void MemoryRecords::notify_cursors(const Buffer& key, const std::optional<Buffer>& before) {
   for (Cursor* cursor : cursors_) {
     cursor->keep(key, before);
   }
@@ -202,4 +202,4 @@ void MemoryRecords::crash(std::size_t surviving) {
   undo_.clear();
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::env

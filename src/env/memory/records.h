@@ -19,7 +19,7 @@
 #include "base/bytes.h"
 #include "env/record_store.h"
 
-namespace quorate::storage {
+namespace quorate::env {
 
 class MemoryRecords {
  public:
@@ -29,11 +29,11 @@ class MemoryRecords {
   MemoryRecords& operator=(const MemoryRecords&) = delete;
 
   [[nodiscard]] std::optional<Buffer> find(ByteView key) const;
-  void apply(const env::RecordBatch& batch);
+  void apply(const RecordBatch& batch);
   /// The records with from <= key < to, as they are now. Destroy the cursor before the records.
-  [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to);
-  /// Like scan(). The cursor says of its first `at_hand` records that they need no waiting.
-  [[nodiscard]] std::unique_ptr<env::RecordCursor> select(env::Selection selection, std::uint64_t at_hand);
+  [[nodiscard]] std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to);
+  /// Like scan(). The cursor says of its first `cached_count` records that they need no waiting.
+  [[nodiscard]] std::unique_ptr<RecordCursor> select(Selection selection, std::uint64_t cached_count);
 
   /// Batches applied since the beginning.
   [[nodiscard]] std::uint64_t applied() const { return applied_; }
@@ -64,7 +64,7 @@ class MemoryRecords {
 
   void put(const Buffer& key, const Buffer& value, Undo& undo);
   Map::iterator erase(Map::iterator record, Undo& undo);
-  void tell_cursors(const Buffer& key, const std::optional<Buffer>& before);
+  void notify_cursors(const Buffer& key, const std::optional<Buffer>& before);
 
   Map records_;
   std::deque<Undo> undo_;  ///< one per unflushed batch, oldest first
@@ -73,4 +73,4 @@ class MemoryRecords {
   std::uint64_t bytes_ = 0;
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::env

@@ -7,11 +7,11 @@
 
 #include "base/text.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
-std::unexpected<Error> bad_address(std::string_view address, std::string_view why) {
-  return fail(ErrorCode::invalid, "'" + std::string(address) + "' is not host:port: " + std::string(why));
+std::unexpected<Error> bad_address(std::string_view address, std::string_view reason) {
+  return fail(ErrorCode::invalid, "'" + std::string(address) + "' is not host:port: " + std::string(reason));
 }
 
 const sockaddr_in& as_v4(const SocketAddress& address) {
@@ -109,4 +109,4 @@ Result<std::vector<SocketAddress>> look_up(const HostPort& to, Lookup how) {
   return addresses;
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

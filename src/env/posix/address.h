@@ -14,7 +14,7 @@
 
 #include "base/result.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 struct HostPort {
   std::string host;  ///< without brackets
@@ -50,4 +50,4 @@ enum class Lookup : std::uint8_t {
 /// `how` is numeric_only and the host is a name. The error text names the host and the reason.
 [[nodiscard]] Result<std::vector<SocketAddress>> look_up(const HostPort& to, Lookup how);
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

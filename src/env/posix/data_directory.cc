@@ -19,13 +19,13 @@
 #include "env/posix/entropy.h"
 #include "env/posix/system_error.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 constexpr std::string_view kMagic = "quorate-data";
 constexpr std::size_t kLargestIdentity = 1U << 20;
 constexpr std::uint64_t kVersionWithSizes = 3;  // the first format version that stores quorum sizes
-constexpr std::uint64_t kVersionWithBirth = 4;
+constexpr std::uint64_t kVersionWithDataDirId = 4;
 // The file in kMarkerFolder. Older programs skip this name there, and take most others for a part of a restore.
 constexpr std::string_view kMarkerFile = "restore.log";
 
@@ -46,7 +46,7 @@ struct Identity {
   std::uint64_t version = 0;
   DataIdentity who;
   DataOrigin origin;
-  std::uint64_t birth = 0;  ///< 0: the file is from a version that did not store it
+  std::uint64_t data_dir_id = 0;  ///< 0: the file is from a version that did not store it
   std::uint64_t incarnation = 0;
   std::uint64_t marked_at = 0;  ///< the incarnation that has recorded kMarkerFolder; 0: none
   std::string later_lines{};    ///< lines that a later version added; this version keeps them
@@ -85,11 +85,11 @@ std::string encode(const Identity& identity) {
   const std::string restored = identity.who.restored == 0 ? "" : "restored " + hex(identity.who.restored) + "\n";
   text += " " + std::to_string(kDataDirectoryVersion) + "\ncluster " + hex(identity.who.cluster.value()) + "\nmember " +
           hex(identity.who.member.value()) + "\nprotocol " + identity.who.protocol + "\n" + quorums + "origin " +
-          (identity.origin.kind == DataOrigin::Kind::founded ? "founded" : "joined") + "\n";
+          (identity.origin.kind == DataOrigin::Kind::bootstrapped ? "founded" : "joined") + "\n";
   for (const DataOrigin::Member& member : identity.origin.members) {
     text += "known " + hex(member.node.value()) + " " + member.urls + "\n";
   }
-  text += restored + "birth " + hex(identity.birth) + "\nincarnation " + std::to_string(identity.incarnation) + "\n";
+  text += restored + "birth " + hex(identity.data_dir_id) + "\nincarnation " + std::to_string(identity.incarnation) + "\n";
   for (const DataOrigin::Member& member : identity.origin.members) {
     text += member.votes ? "" : line_of_learner(member);
   }
@@ -138,7 +138,7 @@ bool take_origin(std::string_view& text, DataOrigin& origin) {
   if (kind != "founded" && kind != "joined") {
     return false;
   }
-  origin.kind = kind == "founded" ? DataOrigin::Kind::founded : DataOrigin::Kind::joined;
+  origin.kind = kind == "founded" ? DataOrigin::Kind::bootstrapped : DataOrigin::Kind::joined;
   while (text.starts_with("known ")) {
     const std::optional<std::string_view> line = take_line(text, "known");
     const std::size_t space = line ? line->find(' ') : std::string_view::npos;
@@ -204,18 +204,18 @@ std::optional<Identity> decode(std::string_view text) {
   }
   const bool is_restored = identity.version >= 2 && text.starts_with("restored ");
   const auto restored = is_restored ? take_number(text, "restored", 16) : std::optional<std::uint64_t>(0);
-  const auto birth =
-      identity.version >= kVersionWithBirth ? take_number(text, "birth", 16) : std::optional<std::uint64_t>(0);
+  const auto data_dir_id =
+      identity.version >= kVersionWithDataDirId ? take_number(text, "birth", 16) : std::optional<std::uint64_t>(0);
   const auto incarnation = take_number(text, "incarnation", 10);
   take_added_lines(text, identity);
   const std::string_view summed = whole.substr(0, whole.size() - text.size());
   const auto checksum = take_number(text, "checksum", 16);
-  if (!cluster || !member || !protocol || !restored || !birth || !incarnation || !checksum ||
+  if (!cluster || !member || !protocol || !restored || !data_dir_id || !incarnation || !checksum ||
       *checksum != checksum_of(summed) || !text.empty()) {
     return std::nullopt;
   }
   identity.who = {ClusterId(*cluster), NodeId(*member), std::string(*protocol), *restored, sizes};
-  identity.birth = *birth;
+  identity.data_dir_id = *data_dir_id;
   identity.incarnation = *incarnation;
   return identity;
 }
@@ -284,7 +284,7 @@ Result<Identity> read_identity(std::string_view text, const std::string& path) {
 
 std::string describe(const DataIdentity& who) {
   const std::string sizes = who.quorum_sizes.are_majorities() ? "" : ", quorums of " + who.quorum_sizes.text();
-  return "member " + hex(who.member.value()) + " of cluster " + hex(who.seen_cluster().value()) + " (" + who.protocol +
+  return "member " + hex(who.member.value()) + " of cluster " + hex(who.effective_cluster().value()) + " (" + who.protocol +
          sizes + ")";
 }
 
@@ -295,7 +295,7 @@ bool is_node_data_name(std::string_view name) {
   return std::ranges::find(kNames, name) != kNames.end() || name.starts_with("engine.damaged-");
 }
 
-ClusterId DataIdentity::seen_cluster() const {
+ClusterId DataIdentity::effective_cluster() const {
   const ClusterId mixed(cluster.value() ^ restored);
   return mixed.is_none() ? cluster : mixed;
 }
@@ -315,7 +315,7 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
   }
   const Result<Identity> found = read_identity(**text, path);
   QUORATE_TRY(found);
-  return StoredIdentity{found->who, found->origin, found->birth};
+  return StoredIdentity{found->who, found->origin, found->data_dir_id};
 }
 
 /// An older program keeps the line, but not the folder: it goes on with its data if that is removed. It raises the
@@ -352,8 +352,8 @@ Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIde
   QUORATE_TRY(directory.lock());
   QUORATE_TRY(directory.check_identity(identity, origin, is_unused));
   directory.incarnation_ = directory.incarnation_.next();
-  while (directory.birth_ == 0) {
-    directory.birth_ = SystemEntropy().next();
+  while (directory.data_dir_id_ == 0) {
+    directory.data_dir_id_ = SystemEntropy().next();
   }
   QUORATE_TRY(sharing.has_marker ? directory.make_marker() : Status());
   QUORATE_TRY(directory.write_identity());
@@ -448,7 +448,7 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
   identity_ = is_replaced ? wanted : found->who;
   origin_ = is_replaced || found->origin.members.empty() ? origin : found->origin;
   incarnation_ = Incarnation(found->incarnation);
-  birth_ = found->birth;
+  data_dir_id_ = found->data_dir_id;
   later_lines_ = found->later_lines;
   return {};
 }
@@ -471,7 +471,7 @@ Status DataDirectory::write_identity() {
   const std::string text = encode({.version = kDataDirectoryVersion,
                                    .who = identity_,
                                    .origin = origin_,
-                                   .birth = birth_,
+                                   .data_dir_id = data_dir_id_,
                                    .incarnation = incarnation_.value(),
                                    .marked_at = sharing_.has_marker ? incarnation_.value() : 0,
                                    .later_lines = later_lines_});
@@ -492,4 +492,4 @@ Status DataDirectory::write_identity() {
   return {};
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

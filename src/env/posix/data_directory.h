@@ -24,13 +24,13 @@
 #include "consensus/quorum/weights.h"
 #include "env/posix/files.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 inline constexpr std::uint32_t kDataDirectoryVersion = 4;
 
 /// The member that the directory belongs to.
 struct DataIdentity {
-  ClusterId cluster;  ///< the id that was computed from the flags; see seen_cluster()
+  ClusterId cluster;  ///< the id that was computed from the flags; see effective_cluster()
   NodeId member;
   std::string protocol;  ///< "raft", ...: lower-case letters and digits
   /// Identifies the backup that the cluster was restored from; 0: it was not restored. For an existing directory,
@@ -40,13 +40,13 @@ struct DataIdentity {
   friend bool operator==(const DataIdentity&, const DataIdentity&) = default;
 
   /// The id that clients see and links check. It differs from `cluster` if the cluster was restored from a backup.
-  [[nodiscard]] ClusterId seen_cluster() const;
+  [[nodiscard]] ClusterId effective_cluster() const;
 };
 
 /// The members at the time when the directory was created. A node knows only these until it has read its log.
 struct DataOrigin {
   enum class Kind : std::uint8_t {
-    founded,  ///< the cluster began with these members
+    bootstrapped,  ///< the cluster began with these members
     joined,   ///< the cluster existed already
   };
   struct Member {
@@ -55,7 +55,7 @@ struct DataOrigin {
     bool votes = true;  ///< can be false only if the kind is `founded`
     friend bool operator==(const Member&, const Member&) = default;
   };
-  Kind kind = Kind::founded;
+  Kind kind = Kind::bootstrapped;
   std::vector<Member> members;  ///< empty: written by a version that did not store them
   /// The weights of the first voters of the ZooKeeper service. Empty: majorities decide.
   std::vector<quorum::VoterWeight> weights{};
@@ -65,7 +65,7 @@ struct DataOrigin {
 struct StoredIdentity {
   DataIdentity who;
   DataOrigin origin;
-  std::uint64_t birth = 0;  ///< see DataDirectory::birth()
+  std::uint64_t data_dir_id = 0;  ///< see DataDirectory::data_dir_id()
 };
 
 /// etcd's tools remove this folder to make a member start anew. Here it is only a marker, and usually empty.
@@ -114,10 +114,10 @@ class DataDirectory {
   [[nodiscard]] const DataIdentity& identity() const { return identity_; }
   /// The cluster id that this member requires of its peers. Members that were not restored from the same backup have
   /// different ids, even with the same configuration.
-  [[nodiscard]] ClusterId cluster() const { return identity_.seen_cluster(); }
+  [[nodiscard]] ClusterId cluster() const { return identity_.effective_cluster(); }
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
   /// A random number, never 0, drawn when the directory was created. It tells two directories of the same member apart.
-  [[nodiscard]] std::uint64_t birth() const { return birth_; }
+  [[nodiscard]] std::uint64_t data_dir_id() const { return data_dir_id_; }
   /// The origin that was passed to the first open().
   [[nodiscard]] const DataOrigin& origin() const { return origin_; }
   /// The directory's permission bits if other users have access, as with most container volumes; else 0.
@@ -141,10 +141,10 @@ class DataDirectory {
   DataIdentity identity_;
   DataOrigin origin_;
   Incarnation incarnation_;
-  std::uint64_t birth_ = 0;
+  std::uint64_t data_dir_id_ = 0;
   std::string later_lines_;  ///< the lines that a later version has added to the identity file
   std::uint32_t open_to_others_ = 0;
   bool is_new_ = false;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

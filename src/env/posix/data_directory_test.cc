@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 class DataDirectoryTest : public ::testing::Test {
@@ -24,7 +24,7 @@ class DataDirectoryTest : public ::testing::Test {
   }
   ~DataDirectoryTest() override { std::filesystem::remove_all(root_); }
 
-  const DataOrigin origin_{.kind = DataOrigin::Kind::founded, .members = {{NodeId(7), "http://a:1,http://b:1"}}};
+  const DataOrigin origin_{.kind = DataOrigin::Kind::bootstrapped, .members = {{NodeId(7), "http://a:1,http://b:1"}}};
 
   void expect_refusal(ErrorCode code, const std::string& words, const DataIdentity& as) {
     const auto opened = DataDirectory::open(path_, as, origin_);
@@ -83,12 +83,12 @@ TEST_F(DataDirectoryTest, QuorumSizesNeverChange) {
   expect_refusal(ErrorCode::foreign, "(raft, quorums of 4 and 3);", sized);
 }
 
-TEST_F(DataDirectoryTest, ItsBirthNeverChanges) {
-  const std::uint64_t birth = DataDirectory::open(path_, me_, origin_)->birth();
-  EXPECT_NE(birth, 0U);
-  EXPECT_EQ(DataDirectory::open(path_, me_, origin_)->birth(), birth);
+TEST_F(DataDirectoryTest, ItsIdNeverChanges) {
+  const std::uint64_t data_dir_id = DataDirectory::open(path_, me_, origin_)->data_dir_id();
+  EXPECT_NE(data_dir_id, 0U);
+  EXPECT_EQ(DataDirectory::open(path_, me_, origin_)->data_dir_id(), data_dir_id);
   std::filesystem::remove_all(path_);
-  EXPECT_NE(DataDirectory::open(path_, me_, origin_)->birth(), birth) << "another directory of the same member";
+  EXPECT_NE(DataDirectory::open(path_, me_, origin_)->data_dir_id(), data_dir_id) << "another directory of the same member";
 }
 
 TEST_F(DataDirectoryTest, ARestoredClusterHasAnIdOfItsOwn) {
@@ -167,23 +167,23 @@ TEST_F(DataDirectoryTest, KeepsTheMembersOfItsCreation) {
 }
 
 TEST_F(DataDirectoryTest, KeepsWhichMembersBeganWithoutAVote) {
-  DataOrigin founded = origin_;
-  founded.members.push_back({.node = NodeId(9), .urls = "http://c:1", .votes = false});
-  ASSERT_TRUE(DataDirectory::open(path_, me_, founded).has_value());
+  DataOrigin bootstrapped = origin_;
+  bootstrapped.members.push_back({.node = NodeId(9), .urls = "http://c:1", .votes = false});
+  ASSERT_TRUE(DataDirectory::open(path_, me_, bootstrapped).has_value());
   const auto again = DataDirectory::open(path_, me_, origin_);
   ASSERT_TRUE(again.has_value()) << again.error().text;
-  EXPECT_EQ(again->origin().members, founded.members);
-  EXPECT_EQ((*DataDirectory::look(path_))->origin.members, founded.members);
+  EXPECT_EQ(again->origin().members, bootstrapped.members);
+  EXPECT_EQ((*DataDirectory::look(path_))->origin.members, bootstrapped.members);
 }
 
 TEST_F(DataDirectoryTest, KnowsTheWeightsOfTheFirstVoters) {
-  DataOrigin founded = origin_;
-  founded.weights = {{0, NodeId(9), 3}, {1, NodeId(7), UINT32_MAX}};
-  ASSERT_TRUE(DataDirectory::open(path_, me_, founded).has_value());
+  DataOrigin bootstrapped = origin_;
+  bootstrapped.weights = {{0, NodeId(9), 3}, {1, NodeId(7), UINT32_MAX}};
+  ASSERT_TRUE(DataDirectory::open(path_, me_, bootstrapped).has_value());
   const auto again = DataDirectory::open(path_, me_, origin_);
   ASSERT_TRUE(again.has_value()) << again.error().text;
-  EXPECT_EQ(again->origin().weights, founded.weights);
-  EXPECT_EQ((*DataDirectory::look(path_))->origin.weights, founded.weights);
+  EXPECT_EQ(again->origin().weights, bootstrapped.weights);
+  EXPECT_EQ((*DataDirectory::look(path_))->origin.weights, bootstrapped.weights);
 }
 
 TEST_F(DataDirectoryTest, ADirectoryOfTheFirstVersionIsTakenOver) {
@@ -198,7 +198,7 @@ TEST_F(DataDirectoryTest, ADirectoryOfTheFirstVersionIsTakenOver) {
   ASSERT_TRUE(opened.has_value());
   EXPECT_EQ(opened->incarnation(), Incarnation(13));
   EXPECT_EQ(opened->origin().members, origin_.members);
-  EXPECT_NE(opened->birth(), 0U);
+  EXPECT_NE(opened->data_dir_id(), 0U);
 }
 
 TEST_F(DataDirectoryTest, LinesOfALaterVersionAreKeptOrNamed) {
@@ -264,4 +264,4 @@ TEST_F(DataDirectoryTest, AMissingParentAndAFileAreRefused) {
 }
 
 }  // namespace
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

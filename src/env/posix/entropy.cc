@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 std::uint64_t SystemEntropy::next() {
   if (used_ == words_.size()) {
@@ -26,4 +26,4 @@ void SystemEntropy::refill() {
   used_ = 0;
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -10,7 +10,7 @@
 
 #include "env/entropy.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class SystemEntropy final : public env::Entropy {
  public:
@@ -24,4 +24,4 @@ class SystemEntropy final : public env::Entropy {
   std::size_t used_ = 32;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

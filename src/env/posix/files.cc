@@ -16,7 +16,7 @@
 #include "base/assert.h"
 #include "env/posix/system_error.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 /// Zeros are written in chunks of this size. A write of the log may have to wait for one chunk.
@@ -198,7 +198,7 @@ class PosixFiles::OpenFile final : public env::File {
       }
     }
     owner_.stats_->written_bytes += bytes;
-    if (owner_.sync_place_.is_loop_for(bytes) && owner_.write_delay_ == Duration()) {
+    if (owner_.sync_policy_.is_loop_for(bytes) && owner_.write_delay_ == Duration()) {
       write_on_loop(offset, std::move(list), done);
     } else {
       write_on_thread(offset, std::move(list), done);
@@ -207,11 +207,11 @@ class PosixFiles::OpenFile final : public env::File {
 
   void read_async(std::uint64_t offset, std::size_t size, Callback<Result<Buffer>> done) override {
     owner_.reading_.add(
-        [poster = owner_.poster_, descriptor = descriptor_, alive = alive_, path = path_, offset, size, done] {
+        [task_runner = owner_.task_runner_, descriptor = descriptor_, alive = alive_, path = path_, offset, size, done] {
           Result<std::string> bytes = read_all(descriptor->get(), path, offset, size);
           Result<Buffer> result =
               bytes.has_value() ? Result<Buffer>(Buffer::adopt(std::move(*bytes))) : std::unexpected(bytes.error());
-          poster->post([alive, done, result = std::move(result)]() mutable {
+          task_runner->post([alive, done, result = std::move(result)]() mutable {
             if (*alive) {
               done(std::move(result));
             }
@@ -260,10 +260,10 @@ class PosixFiles::OpenFile final : public env::File {
   }
 
   void write_on_thread(std::uint64_t offset, std::vector<iovec> list, Callback<Status> done) {
-    owner_.syncing_.add([this, poster = owner_.poster_, stats = owner_.stats_, descriptor = descriptor_, alive = alive_,
+    owner_.syncing_.add([this, task_runner = owner_.task_runner_, stats = owner_.stats_, descriptor = descriptor_, alive = alive_,
                          path = path_, offset, list = std::move(list), delay = owner_.write_delay_, done]() mutable {
       Written written = write_and_sync(*stats, descriptor->get(), path, offset, std::move(list), delay);
-      poster->post([this, alive, done, written = std::move(written)]() mutable {
+      task_runner->post([this, alive, done, written = std::move(written)]() mutable {
         if (*alive) {
           finish(std::move(written), done);
         }
@@ -275,7 +275,7 @@ class PosixFiles::OpenFile final : public env::File {
     writing_ = false;
     owner_.write_times_.writes.add(written.write);
     owner_.write_times_.syncs.add(written.sync);
-    owner_.sync_place_.on_written(written.write + written.sync);
+    owner_.sync_policy_.on_written(written.write + written.sync);
     done(std::move(written.status));
   }
 
@@ -316,16 +316,16 @@ Duration PosixFiles::take_longest_sync() {
   return since == 0 ? longest : std::max(longest, Duration(monotonic_nanoseconds() - since));
 }
 
-Result<std::unique_ptr<PosixFiles>> PosixFiles::open(const std::string& root, EventLoop& loop, SyncPolicy place) {
+Result<std::unique_ptr<PosixFiles>> PosixFiles::open(const std::string& root, EventLoop& loop, SyncPolicy policy) {
   Descriptor opened(::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!opened.is_open()) {
     return refused("open data directory", root, errno);
   }
-  return std::unique_ptr<PosixFiles>(new PosixFiles(std::move(opened), loop, place));
+  return std::unique_ptr<PosixFiles>(new PosixFiles(std::move(opened), loop, policy));
 }
 
-PosixFiles::PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy place)
-    : root_(std::move(root)), loop_(loop), poster_(loop.shared_poster()), sync_place_(place) {}
+PosixFiles::PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy policy)
+    : root_(std::move(root)), loop_(loop), task_runner_(loop.shared_task_runner()), sync_policy_(policy) {}
 
 PosixFiles::~PosixFiles() { *alive_ = false; }
 
@@ -396,8 +396,8 @@ Status PosixFiles::sync_directory(std::string_view directory) {
 
 void PosixFiles::prepare_async(std::string path, std::uint64_t size, Callback<Status> done) {
   background_.add(
-      [poster = poster_, alive = alive_, stats = stats_, root = root_.get(), path = std::move(path), size, done] {
-        poster->post([alive, done, status = prepare_file(root, path, size, *stats)]() mutable {
+      [task_runner = task_runner_, alive = alive_, stats = stats_, root = root_.get(), path = std::move(path), size, done] {
+        task_runner->post([alive, done, status = prepare_file(root, path, size, *stats)]() mutable {
           if (*alive) {
             done(std::move(status));
           }
@@ -405,4 +405,4 @@ void PosixFiles::prepare_async(std::string path, std::uint64_t size, Callback<St
       });
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

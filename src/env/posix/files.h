@@ -24,7 +24,7 @@
 #include "env/posix/sync_policy.h"
 #include "env/posix/worker_thread.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 /// Statistics of all durable writes, for metrics. Any thread may read them.
 struct FileStats {
@@ -62,7 +62,7 @@ class PosixFiles final : public env::FileSystem {
  public:
   /// `root` must exist: DataDirectory has created and checked it. `loop` outlives the result.
   [[nodiscard]] static Result<std::unique_ptr<PosixFiles>> open(const std::string& root, EventLoop& loop,
-                                                                SyncPolicy place = SyncPolicy());
+                                                                SyncPolicy policy = SyncPolicy());
   ~PosixFiles() override;
   PosixFiles(const PosixFiles&) = delete;
   PosixFiles& operator=(const PosixFiles&) = delete;
@@ -84,19 +84,19 @@ class PosixFiles final : public env::FileSystem {
 
  private:
   class OpenFile;
-  PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy place);
+  PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy policy);
 
   const Descriptor root_;
   EventLoop& loop_;
-  const std::shared_ptr<Poster> poster_;
+  const std::shared_ptr<TaskRunner> task_runner_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< read and written on the loop only
   const std::shared_ptr<FileStats> stats_ = std::make_shared<FileStats>();
   WriteTimes write_times_;
-  SyncPolicy sync_place_;
+  SyncPolicy sync_policy_;
   Duration write_delay_{};
   WorkerThread syncing_{"log-sync"};
   WorkerThread reading_{"file-read"};
   WorkerThread background_{"file-background"};
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

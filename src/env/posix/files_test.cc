@@ -11,7 +11,7 @@
 
 #include "env/posix/loop.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 class FilesTest : public ::testing::Test {
@@ -114,17 +114,17 @@ TEST_F(FilesTest, SmallWritesInARowRunOnTheLoopAfterItsSends) {
     wait();
     ASSERT_TRUE(status_.has_value());
   };
-  for (unsigned i = 0; i < SyncPolicy::kCalmWrites; ++i) {
+  for (unsigned i = 0; i < SyncPolicy::kMinFastWrites; ++i) {
     write(i, "x");
   }
   EXPECT_EQ(files_->stats().syncs_on_loop, 0U);
-  write(SyncPolicy::kCalmWrites, "yz");
+  write(SyncPolicy::kMinFastWrites, "yz");
   EXPECT_EQ(files_->stats().syncs_on_loop, 1U);
   for (const Histogram& times : {files_->write_times().writes, files_->write_times().syncs}) {
-    EXPECT_EQ(times.count(), SyncPolicy::kCalmWrites + 1);
+    EXPECT_EQ(times.count(), SyncPolicy::kMinFastWrites + 1);
     EXPECT_GT(times.sum(), 0);
   }
-  EXPECT_EQ(*(*file)->read(0, 100), std::string(SyncPolicy::kCalmWrites, 'x') + "yz");
+  EXPECT_EQ(*(*file)->read(0, 100), std::string(SyncPolicy::kMinFastWrites, 'x') + "yz");
   // A large write goes to the thread, and the next small ones follow it there.
   write(0, std::string(SyncPolicy::kSmallBytes + 1, 'w'));
   write(0, "v");
@@ -141,4 +141,4 @@ TEST_F(FilesTest, SaysWhatTheSystemRefused) {
 }
 
 }  // namespace
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

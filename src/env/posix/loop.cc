@@ -15,12 +15,12 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "env/posix/mailbox.h"
+#include "env/posix/task_queue.h"
 #include "env/posix/read_clock.h"
 #include "env/posix/timer_heap.h"
 #include "env/posix/watchdog.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 constexpr int kEventsPerWait = 256;
@@ -65,11 +65,11 @@ int wait_for_events(int epoll, epoll_event* events, Duration timeout) {
 }  // namespace
 
 struct EventLoop::State {
-  State(int epoll_descriptor, std::shared_ptr<Mailbox> box) : epoll(epoll_descriptor), mailbox(std::move(box)) {}
+  State(int epoll_descriptor, std::shared_ptr<TaskQueue> box) : epoll(epoll_descriptor), task_queue(std::move(box)) {}
   State(const State&) = delete;
   State& operator=(const State&) = delete;
   ~State() {
-    mailbox->close();
+    task_queue->close();
     ::close(epoll);
   }
 
@@ -91,7 +91,7 @@ struct EventLoop::State {
   }
 
   const int epoll;
-  const std::shared_ptr<Mailbox> mailbox;
+  const std::shared_ptr<TaskQueue> task_queue;
   std::atomic<bool> stopping{false};
   Watchdog watchdog;
   TimerHeap timers;
@@ -123,7 +123,7 @@ Result<std::unique_ptr<EventLoop>> EventLoop::make() {
     }
     return fail(ErrorCode::io, "cannot make an event loop: " + reason);
   }
-  auto state = std::make_unique<State>(epoll, std::make_shared<Mailbox>(wake));
+  auto state = std::make_unique<State>(epoll, std::make_shared<TaskQueue>(wake));
   return std::unique_ptr<EventLoop>(new EventLoop(std::move(state)));
 }
 
@@ -160,7 +160,7 @@ void EventLoop::run_once(Duration longest) {
 
 void EventLoop::stop() noexcept {
   state_->stopping.store(true, std::memory_order_release);
-  state_->mailbox->wake();
+  state_->task_queue->wake();
 }
 
 void EventLoop::State::wait(Duration longest) {
@@ -168,11 +168,11 @@ void EventLoop::State::wait(Duration longest) {
   if (timeout > Duration::zero() && !timers.empty()) {
     timeout = std::clamp(timers.earliest() - monotonic_now(), Duration::zero(), timeout);
   }
-  if (timeout > Duration::zero() && !mailbox->begin_sleep()) {
+  if (timeout > Duration::zero() && !task_queue->begin_sleep()) {
     timeout = Duration::zero();
   }
   event_count = wait_for_events(epoll, events.data(), timeout);
-  mailbox->end_sleep();
+  task_queue->end_sleep();
   if (event_count < 0) {
     QUORATE_ASSERT(errno == EINTR, "epoll_wait works", errno);
     event_count = 0;
@@ -202,10 +202,10 @@ void EventLoop::State::run_requested() {
 }
 
 void EventLoop::State::run_posted() {
-  if (!mailbox->filled()) {
+  if (!task_queue->filled()) {
     return;
   }
-  mailbox->take(posted_now);
+  task_queue->take(posted_now);
   for (std::function<void()>& work : posted_now) {
     work();
   }
@@ -262,8 +262,8 @@ env::TimerId EventLoop::arm(Instant deadline, Callback<> fired) { return state_-
 void EventLoop::cancel(env::TimerId timer) { state_->timers.cancel(timer); }
 void EventLoop::defer(Callback<> work) { state_->deferred.push_back(work); }
 void EventLoop::after_writes(std::function<void()> work) { state_->behind_writes.push_back(std::move(work)); }
-void EventLoop::post(std::function<void()> work) { state_->mailbox->post(std::move(work)); }
-std::shared_ptr<Poster> EventLoop::shared_poster() const { return state_->mailbox; }
+void EventLoop::post(std::function<void()> work) { state_->task_queue->post(std::move(work)); }
+std::shared_ptr<TaskRunner> EventLoop::shared_task_runner() const { return state_->task_queue; }
 
 Instant EventLoop::now() const { return monotonic_now(); }
 
@@ -312,6 +312,6 @@ void EventLoop::request_ready(SourceId source) { state_->requested.push_back(sou
 void EventLoop::request_flush(SourceId source) { state_->flushes.push_back(source); }
 
 Watchdog& EventLoop::watchdog() { return state_->watchdog; }
-std::uint64_t EventLoop::wakeups() const { return state_->mailbox->wakeups(); }
+std::uint64_t EventLoop::wakeups() const { return state_->task_queue->wakeups(); }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

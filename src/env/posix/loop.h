@@ -24,9 +24,9 @@
 #include "base/result.h"
 #include "env/clock.h"
 #include "env/loop.h"
-#include "env/posix/poster.h"
+#include "env/posix/task_runner.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class Watchdog;
 
@@ -49,7 +49,7 @@ class Source {
   virtual void on_iteration_end() {}
 };
 
-class EventLoop final : public env::Loop, public env::Clock, public Poster {
+class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
  public:
   /// Fails only if the system has no free descriptors.
   [[nodiscard]] static Result<std::unique_ptr<EventLoop>> make();
@@ -75,7 +75,7 @@ class EventLoop final : public env::Loop, public env::Clock, public Poster {
 
   void post(std::function<void()> work) override;
   /// A poster that may outlive the loop. Work posted after the loop's end is dropped.
-  [[nodiscard]] std::shared_ptr<Poster> shared_poster() const;
+  [[nodiscard]] std::shared_ptr<TaskRunner> shared_task_runner() const;
 
   [[nodiscard]] Instant now() const override;
   [[nodiscard]] WallTime wall() const override;
@@ -104,4 +104,4 @@ class EventLoop final : public env::Loop, public env::Clock, public Poster {
   std::unique_ptr<State> state_;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

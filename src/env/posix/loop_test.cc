@@ -16,7 +16,7 @@
 #include "env/posix/files.h"
 #include "env/posix/timer_heap.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 using std::chrono::microseconds;
@@ -206,13 +206,13 @@ TEST_F(LoopTest, StopFromAnotherThreadEndsALoopWithNothingToDo) {
 }
 
 TEST_F(LoopTest, WorkPostedAfterTheLoopsEndIsDropped) {
-  const std::shared_ptr<Poster> poster = loop->shared_poster();
+  const std::shared_ptr<TaskRunner> task_runner = loop->shared_task_runner();
   auto held = std::make_shared<int>(1);
-  poster->post([held] {});
+  task_runner->post([held] {});
   EXPECT_EQ(held.use_count(), 2);
   loop.reset();
   EXPECT_EQ(held.use_count(), 1);
-  poster->post([held] { FAIL(); });
+  task_runner->post([held] { FAIL(); });
   EXPECT_EQ(held.use_count(), 1);
 }
 
@@ -261,4 +261,4 @@ TEST(SystemEntropyTest, GivesDifferentWords) {
 }
 
 }  // namespace
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -10,7 +10,7 @@
 #include <system_error>
 #include <vector>
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 namespace fs = std::filesystem;
@@ -97,4 +97,4 @@ std::string owner_of_port(const SocketAddress& address) {
   return "a process of another user";
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -7,9 +7,9 @@
 
 #include "env/posix/address.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 /// "etcd (pid 4711)", "a process of another user", or empty if no process is found.
 [[nodiscard]] std::string owner_of_port(const SocketAddress& address);
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

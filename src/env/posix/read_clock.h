@@ -5,7 +5,7 @@
 
 #include "base/time.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 [[nodiscard]] inline Duration read_clock(clockid_t clock) {
   timespec at{};
@@ -15,4 +15,4 @@ namespace quorate::env_posix {
 
 [[nodiscard]] inline Instant monotonic_now() { return Instant(read_clock(CLOCK_MONOTONIC)); }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 /// Keeps a limited number of free blocks. Further blocks are returned to the system.
 class ReceiveBlocks::Pool : public std::enable_shared_from_this<ReceiveBlocks::Pool> {
@@ -44,7 +44,7 @@ ReceiveBlocks::ReceiveBlocks() : pool_(std::make_shared<Pool>()) {}
 ReceiveBlocks::~ReceiveBlocks() = default;
 
 std::span<char> ReceiveBlocks::space() {
-  if (block_ == nullptr || kBlockBytes - used_ < kLeastSpace) {
+  if (block_ == nullptr || kBlockBytes - used_ < kMinSpace) {
     block_ = pool_->take();
     used_ = 0;
   }
@@ -61,4 +61,4 @@ Buffer ReceiveBlocks::take(std::size_t size) {
   return Buffer::share(block_, bytes);
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

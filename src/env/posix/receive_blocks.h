@@ -15,20 +15,20 @@
 
 #include "base/bytes.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class ReceiveBlocks {
  public:
   static constexpr std::size_t kBlockBytes = 64U << 10;
   static constexpr std::size_t kShareFrom = 4U << 10;    ///< smaller pieces are copied
-  static constexpr std::size_t kLeastSpace = 16U << 10;  ///< minimum space for a receive call
+  static constexpr std::size_t kMinSpace = 16U << 10;  ///< minimum space for a receive call
 
   ReceiveBlocks();
   ~ReceiveBlocks();
   ReceiveBlocks(const ReceiveBlocks&) = delete;
   ReceiveBlocks& operator=(const ReceiveBlocks&) = delete;
 
-  /// Space for the next receive call, at least kLeastSpace.
+  /// Space for the next receive call, at least kMinSpace.
   [[nodiscard]] std::span<char> space();
   /// Returns the first `size` bytes of space(), which were filled.
   [[nodiscard]] Buffer take(std::size_t size);
@@ -40,4 +40,4 @@ class ReceiveBlocks {
   std::size_t used_ = 0;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

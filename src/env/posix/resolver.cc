@@ -8,35 +8,35 @@
 #include <thread>
 #include <utility>
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 struct Resolver::Shared {
   using Key = std::pair<std::string, std::uint16_t>;
   struct Name {
-    std::vector<Answer> waiting;  ///< not empty: a lookup runs or is queued
-    std::vector<SocketAddress> last_answer;
+    std::vector<LookupCallback> waiting;  ///< not empty: a lookup runs or is queued
+    std::vector<SocketAddress> last_result;
   };
 
-  std::shared_ptr<Poster> poster;
+  std::shared_ptr<TaskRunner> task_runner;
   std::mutex mutex;  // guards the members below
   std::map<Key, Name> names;
   std::deque<Key> queue;
   std::size_t threads = 0;
 
-  void reply(Answer answer, Result<std::vector<SocketAddress>> result) const {
-    poster->post([answer = std::move(answer), result = std::move(result)]() mutable { answer(std::move(result)); });
+  void reply(LookupCallback callback, Result<std::vector<SocketAddress>> result) const {
+    task_runner->post([callback = std::move(callback), result = std::move(result)]() mutable { callback(std::move(result)); });
   }
   void finish(const Key& key, const Result<std::vector<SocketAddress>>& result) {
     Name& name = names[key];
-    name.last_answer = result.value_or(std::vector<SocketAddress>());
-    for (Answer& answer : std::exchange(name.waiting, {})) {
-      reply(std::move(answer), result);
+    name.last_result = result.value_or(std::vector<SocketAddress>());
+    for (LookupCallback& callback : std::exchange(name.waiting, {})) {
+      reply(std::move(callback), result);
     }
   }
 };
 
-Resolver::Resolver(std::shared_ptr<Poster> poster) : shared_(std::make_shared<Shared>()) {
-  shared_->poster = std::move(poster);
+Resolver::Resolver(std::shared_ptr<TaskRunner> task_runner) : shared_(std::make_shared<Shared>()) {
+  shared_->task_runner = std::move(task_runner);
 }
 
 Resolver::~Resolver() {
@@ -44,13 +44,13 @@ Resolver::~Resolver() {
   shared_->queue.clear();
 }
 
-std::vector<SocketAddress> Resolver::last_answer(const HostPort& host) const {
+std::vector<SocketAddress> Resolver::last_result(const HostPort& host) const {
   const std::lock_guard lock(shared_->mutex);
   const auto name = shared_->names.find({host.host, host.port});
-  return name == shared_->names.end() ? std::vector<SocketAddress>() : name->second.last_answer;
+  return name == shared_->names.end() ? std::vector<SocketAddress>() : name->second.last_result;
 }
 
-void Resolver::look_up(HostPort host, Answer answer) {
+void Resolver::look_up(HostPort host, LookupCallback callback) {
   const std::lock_guard lock(shared_->mutex);
   const Shared::Key key(std::move(host.host), host.port);
   auto& names = shared_->names;
@@ -58,10 +58,10 @@ void Resolver::look_up(HostPort host, Answer answer) {
     std::erase_if(names, [](const auto& name) { return name.second.waiting.empty(); });
   }
   if (names.contains(key) ? names[key].waiting.size() >= kMaxWaiting : names.size() >= kMaxNames) {
-    shared_->reply(std::move(answer), fail(ErrorCode::busy, "'" + key.first + "' does not resolve (too many lookups)"));
+    shared_->reply(std::move(callback), fail(ErrorCode::busy, "'" + key.first + "' does not resolve (too many lookups)"));
     return;
   }
-  names[key].waiting.push_back(std::move(answer));
+  names[key].waiting.push_back(std::move(callback));
   if (names[key].waiting.size() > 1) {
     return;
   }
@@ -86,11 +86,11 @@ void Resolver::work(const std::shared_ptr<Shared>& shared) {
     const Shared::Key key = std::move(shared->queue.front());
     shared->queue.pop_front();
     lock.unlock();
-    const Result<std::vector<SocketAddress>> result = env_posix::look_up({key.first, key.second}, Lookup::full);
+    const Result<std::vector<SocketAddress>> result = posix::look_up({key.first, key.second}, Lookup::full);
     lock.lock();
     shared->finish(key, result);
   }
   --shared->threads;
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -14,26 +14,26 @@
 
 #include "base/result.h"
 #include "env/posix/address.h"
-#include "env/posix/poster.h"
+#include "env/posix/task_runner.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class Resolver {
  public:
-  using Answer = std::function<void(Result<std::vector<SocketAddress>>)>;
+  using LookupCallback = std::function<void(Result<std::vector<SocketAddress>>)>;
   static constexpr std::size_t kMaxThreads = 16;
   static constexpr std::size_t kMaxNames = 1024;
   static constexpr std::size_t kMaxWaiting = 1024;
 
-  explicit Resolver(std::shared_ptr<Poster> poster);
+  explicit Resolver(std::shared_ptr<TaskRunner> task_runner);
   ~Resolver();
   Resolver(const Resolver&) = delete;
   Resolver& operator=(const Resolver&) = delete;
 
-  /// Calls `answer` on the loop in a later iteration, unless the loop has ended.
-  void look_up(HostPort host, Answer answer);
+  /// Calls `callback` on the loop in a later iteration, unless the loop has ended.
+  void look_up(HostPort host, LookupCallback callback);
   /// The result of the last finished lookup; empty if there was none, or if it failed.
-  [[nodiscard]] std::vector<SocketAddress> last_answer(const HostPort& host) const;
+  [[nodiscard]] std::vector<SocketAddress> last_result(const HostPort& host) const;
 
  private:
   struct Shared;
@@ -41,4 +41,4 @@ class Resolver {
   std::shared_ptr<Shared> shared_;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -6,7 +6,7 @@
 // write itself (docs/internals/decisions/sync-on-the-loop.md).
 // Invariants:
 // 1. A large write never runs on the loop.
-// 2. After a slow or large write, all writes go to the thread until kCalmWrites in a row were small and fast.
+// 2. After a slow or large write, all writes go to the thread until kMinFastWrites in a row were small and fast.
 // A disk that hangs during a write on the loop also stops the node's heartbeats, so the other nodes elect a new leader
 // soon.
 // Owned by PosixFiles, on the loop.
@@ -15,13 +15,13 @@
 
 #include "base/time.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class SyncPolicy {
  public:
   static constexpr std::size_t kSmallBytes = 4U << 10;
   static constexpr Duration kQuick = std::chrono::milliseconds(2);
-  static constexpr unsigned kCalmWrites = 16;
+  static constexpr unsigned kMinFastWrites = 16;
 
   /// `quick`: writes run on the loop only while their average time is at most this.
   explicit SyncPolicy(Duration quick = kQuick) : quick_(quick) {}
@@ -29,20 +29,20 @@ class SyncPolicy {
   /// Called before a write of `bytes`. True if it runs on the loop.
   [[nodiscard]] bool is_loop_for(std::size_t bytes) {
     if (bytes > kSmallBytes) {
-      calm_ = 0;
+      fast_writes_ = 0;
     }
-    return calm_ >= kCalmWrites && average_ <= quick_;
+    return fast_writes_ >= kMinFastWrites && average_ <= quick_;
   }
   /// Called after the write. `took` includes the sync.
   void on_written(Duration took) {
-    calm_ += calm_ < kCalmWrites ? 1 : 0;
+    fast_writes_ += fast_writes_ < kMinFastWrites ? 1 : 0;
     average_ += (took - average_) / 8;
   }
 
  private:
   Duration quick_;
   Duration average_{};  ///< average time of the last writes
-  unsigned calm_ = 0;   ///< number of small, fast writes in a row
+  unsigned fast_writes_ = 0;   ///< number of small, fast writes in a row
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -4,7 +4,7 @@
 #include <string>
 #include <system_error>
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 ErrorCode code_of(int number) {
@@ -23,4 +23,4 @@ Error system_error(std::string_view what, int number) {
   return {code_of(number), "cannot " + std::string(what) + ": " + std::generic_category().message(number)};
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -13,7 +13,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 constexpr std::size_t kChunksPerWrite = 256;
@@ -390,4 +390,4 @@ void TcpStream::close_descriptor() {
   }
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -26,7 +26,7 @@
 #include "env/timer.h"
 #include "env/transport.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class TcpStream final : public env::Stream, private Source {
  public:
@@ -120,4 +120,4 @@ class TcpStream final : public env::Stream, private Source {
   std::vector<SocketAddress> addresses_;  ///< still to try; the last one is next
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -15,7 +15,7 @@
 #include "env/posix/unix_socket.h"
 #include "env/timer.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 constexpr int kAcceptsPerIteration = 64;
@@ -61,7 +61,7 @@ Descriptor open_listener_for(const SocketAddress& address) {
   return open_listener(address);
 }
 
-Error why_not_listening(std::string_view text, const SocketAddress& address, int failure) {
+Error listen_error(std::string_view text, const SocketAddress& address, int failure) {
   const std::string prefix = "cannot listen on " + std::string(text) + ": ";
   if (failure == EADDRNOTAVAIL) {
     return {ErrorCode::invalid, prefix + "this machine has no such address; `ip address` lists those that it has"};
@@ -168,7 +168,7 @@ TcpTransport::TcpTransport(EventLoop& loop, Duration connect_limit)
     : loop_(loop),
       connect_limit_(connect_limit),
       blocks_(std::make_shared<ReceiveBlocks>()),
-      resolver_(loop.shared_poster()) {}
+      resolver_(loop.shared_task_runner()) {}
 TcpTransport::~TcpTransport() = default;
 
 std::unique_ptr<env::Stream> TcpTransport::connect(std::string_view address, env::StreamEvents& events) {
@@ -182,7 +182,7 @@ std::unique_ptr<env::Stream> TcpTransport::connect(std::string_view address, env
     stream->connect_to(std::move(*numeric));
     return stream;
   }
-  stream->await_addresses(resolver_.last_answer(*host));
+  stream->await_addresses(resolver_.last_result(*host));
   resolver_.look_up(*host, [&loop = loop_, id = stream->id()](Result<std::vector<SocketAddress>> found) {
     if (TcpStream* const waiting = TcpStream::find(loop, id); waiting != nullptr) {
       waiting->on_resolved(std::move(found));
@@ -207,7 +207,7 @@ Status TcpTransport::listen(std::string_view address, env::AcceptEvents& events)
   }
   Descriptor descriptor = open_listener_for(found->front());
   if (!descriptor.is_open()) {
-    return std::unexpected<Error>(why_not_listening(address, found->front(), errno));
+    return std::unexpected<Error>(listen_error(address, found->front(), errno));
   }
   SocketAddress bound;
   bound.size = sizeof bound.storage;
@@ -223,4 +223,4 @@ Status TcpTransport::accept_from(Descriptor descriptor, std::string path, env::A
   return {};
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

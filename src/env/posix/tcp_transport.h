@@ -22,7 +22,7 @@
 #include "env/posix/resolver.h"
 #include "env/transport.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class TcpTransport final : public env::Transport {
  public:
@@ -55,4 +55,4 @@ class TcpTransport final : public env::Transport {
   std::uint16_t last_port_ = 0;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -14,7 +14,7 @@
 
 #include "env/posix/address.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 using std::chrono::milliseconds;
@@ -31,8 +31,8 @@ struct End : env::StreamEvents {
     }
   }
   void on_drained() override { ++drained; }
-  void on_closed(env::CloseReason why, std::string_view text) override {
-    closed = why;
+  void on_closed(env::CloseReason reason, std::string_view text) override {
+    closed = reason;
     detail = text;
     if (drop_when_closed) {
       stream.reset();
@@ -276,7 +276,7 @@ TEST_F(TcpTransportTest, APausedStreamReadsNothingUntilItMayAgain) {
   EXPECT_EQ(server.received, "firstsecond");
 }
 
-TEST_F(TcpTransportTest, AnAnswerReachesAClientThatHasClosedItsHalf) {
+TEST_F(TcpTransportTest, AResponseReachesAClientThatHasClosedItsHalf) {
   const std::string address = listen();
   const int raw = ::socket(AF_INET, SOCK_STREAM, 0);
   const SocketAddress to = look_up(*parse_host_port(address), Lookup::numeric_only)->front();
@@ -287,8 +287,8 @@ TEST_F(TcpTransportTest, AnAnswerReachesAClientThatHasClosedItsHalf) {
   ASSERT_EQ(::send(raw, "word", 4, 0), 4);
   ::shutdown(raw, SHUT_WR);
   ASSERT_TRUE(run_until([&] { return server.closed.has_value(); }));
-  char answer[16];
-  EXPECT_EQ(::recv(raw, answer, sizeof answer, 0), 6);
+  char response[16];
+  EXPECT_EQ(::recv(raw, response, sizeof response, 0), 6);
   ::close(raw);
 }
 
@@ -343,4 +343,4 @@ TEST(AddressTest, ReadsAndRefuses) {
 }
 
 }  // namespace
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 env::TimerId TimerHeap::arm(Instant deadline, Callback<> fired) {
   std::uint32_t slot = free_;
@@ -98,4 +98,4 @@ void TimerHeap::release(std::uint32_t slot) {
   free_ = slot;
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -14,7 +14,7 @@
 #include "base/time.h"
 #include "env/loop.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class TimerHeap {
  public:
@@ -58,4 +58,4 @@ class TimerHeap {
   std::uint32_t free_ = kNoSlot;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -9,7 +9,7 @@
 
 #include "env/posix/system_error.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 const sockaddr* as_any(const sockaddr_un& address) {
@@ -52,4 +52,4 @@ Result<Descriptor> listen_on_unix_socket(const std::string& path) {
   return descriptor;
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

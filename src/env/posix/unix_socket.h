@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "env/posix/files.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 /// Prefix of a unix socket's address; the path follows.
 inline constexpr std::string_view kUnixPrefix = "unix:";
@@ -20,4 +20,4 @@ inline constexpr std::size_t kMaxSocketPathBytes = sizeof(sockaddr_un::sun_path)
 /// a socket. ErrorCode::invalid: the path is too long. ErrorCode::io: any other system error.
 [[nodiscard]] Result<Descriptor> listen_on_unix_socket(const std::string& path);
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

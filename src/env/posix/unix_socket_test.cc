@@ -14,7 +14,7 @@
 
 #include "env/posix/tcp_transport.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 /// Sends each byte back.
@@ -58,11 +58,11 @@ TEST_F(UnixSocketTest, ClientsConnectToItAndItsFileIsRemovedWithTheListener) {
     ASSERT_EQ(::connect(client.get(), static_cast<const sockaddr*>(static_cast<const void*>(&address)), sizeof address),
               0);
     ASSERT_EQ(::send(client.get(), "x", 1, 0), 1);
-    char answer = '\0';
-    for (int i = 0; i < 1000 && ::recv(client.get(), &answer, 1, MSG_DONTWAIT) != 1; ++i) {
+    char response = '\0';
+    for (int i = 0; i < 1000 && ::recv(client.get(), &response, 1, MSG_DONTWAIT) != 1; ++i) {
       loop->run_once(std::chrono::milliseconds(10));
     }
-    EXPECT_EQ(answer, 'x');
+    EXPECT_EQ(response, 'x');
     EXPECT_EQ(echo.remote, "unix");
     EXPECT_NE(error_of_listening().find("another process does"), std::string::npos) << error_of_listening();
   }
@@ -85,4 +85,4 @@ TEST_F(UnixSocketTest, AFileIsLeftAloneAndALongPathRefused) {
 }
 
 }  // namespace
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -6,11 +6,11 @@
 
 #include "env/posix/read_clock.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 /// A loop that uses less than this part of a processor mostly waits, as for a slow disk.
-constexpr int kLeastShareOfCpu = 50;
+constexpr int kMinShareOfCpu = 50;
 
 }  // namespace
 
@@ -48,7 +48,7 @@ void Watchdog::run(clockid_t cpu_clock) {
     wake_.wait_for(lock, interval);
     const Instant now = monotonic_now();
     const Duration busy = now - std::min(now, began_.load(std::memory_order_relaxed));
-    if (busy == Duration() || read_clock(cpu_clock) - cpu_before < interval / kLeastShareOfCpu) {
+    if (busy == Duration() || read_clock(cpu_clock) - cpu_before < interval / kMinShareOfCpu) {
       continue;
     }
     for (const auto& [stream, keepalive] : entries_) {
@@ -59,4 +59,4 @@ void Watchdog::run(clockid_t cpu_clock) {
   }
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

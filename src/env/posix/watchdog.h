@@ -19,7 +19,7 @@
 #include "env/posix/worker_thread.h"
 #include "env/transport.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class Watchdog {
  public:
@@ -53,4 +53,4 @@ class Watchdog {
   std::unique_ptr<WorkerThread> thread_;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

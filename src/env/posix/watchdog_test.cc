@@ -7,7 +7,7 @@
 
 #include "env/posix/loop.h"
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 namespace {
 
 using namespace std::chrono_literals;
@@ -60,4 +60,4 @@ TEST_F(WatchdogTest, ALoopThatIsStuckFallsSilent) {
 }
 
 }  // namespace
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

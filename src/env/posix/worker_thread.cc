@@ -6,7 +6,7 @@
 
 #include <pthread.h>
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 WorkerThread::WorkerThread(const std::string& name) {
   sigset_t all;
@@ -56,4 +56,4 @@ void WorkerThread::run() {
   }
 }
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -14,7 +14,7 @@
 #include <string>
 #include <thread>
 
-namespace quorate::env_posix {
+namespace quorate::posix {
 
 class WorkerThread {
  public:
@@ -38,4 +38,4 @@ class WorkerThread {
   std::thread thread_;
 };
 
-}  // namespace quorate::env_posix
+}  // namespace quorate::posix

@@ -11,18 +11,18 @@
 
 #include "env/rocksdb/options.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 namespace {
 
-constexpr int kBacklogFiles = kPushBackFiles / 3;  ///< with more files in level 0, compactions do not pause
+constexpr int kBacklogFiles = kBackpressureFiles / 3;  ///< with more files in level 0, compactions do not pause
 constexpr std::int64_t kCompactedBytesPerSecond = 128 << 20;
 constexpr std::int64_t kFlushedBytesPerSecond = 256 << 20;
 constexpr std::int64_t kBytesBetweenPauses = 1 << 20;
 constexpr std::int64_t kDeletedBytesPerSecond = 256 << 20;
 constexpr std::uint64_t kDeletedBytesAtOnce = 4 << 20;
 /// Old files are deleted at once if those that wait exceed both this share of all files, and this size.
-constexpr double kMostTrashRatio = 0.25;
-constexpr double kMostTrashBytes = 1 << 30;
+constexpr double kMaxTrashRatio = 0.25;
+constexpr double kMaxTrashBytes = 1 << 30;
 
 /// RocksDB's own limiter does not know of a backlog.
 class WriteLimiter final : public rocksdb::RateLimiter {
@@ -60,7 +60,7 @@ class TrashLimit final : public rocksdb::EventListener {
 
   void OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
     const auto all_bytes = static_cast<double>(files_->GetTotalSize() + 1);
-    files_->SetMaxTrashDBRatio(std::max(kMostTrashRatio, kMostTrashBytes / all_bytes));
+    files_->SetMaxTrashDBRatio(std::max(kMaxTrashRatio, kMaxTrashBytes / all_bytes));
   }
 
  private:
@@ -72,9 +72,9 @@ class TrashLimit final : public rocksdb::EventListener {
 void limit_background_work(rocksdb::Options& options, std::function<Backlog()> backlog) {
   options.rate_limiter = std::make_shared<WriteLimiter>(*options.env, std::move(backlog));
   options.sst_file_manager.reset(rocksdb::NewSstFileManager(options.env, nullptr, "", kDeletedBytesPerSecond,
-                                                            /*delete_existing_trash=*/true, nullptr, kMostTrashRatio,
+                                                            /*delete_existing_trash=*/true, nullptr, kMaxTrashRatio,
                                                             kDeletedBytesAtOnce));
   options.listeners.push_back(std::make_shared<TrashLimit>(options.sst_file_manager));
 }
 
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

@@ -9,7 +9,7 @@
 
 #include <rocksdb/options.h>
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 
 struct Backlog {
   int sealed_memtables = 0;  ///< with the one that is being flushed
@@ -20,4 +20,4 @@ struct Backlog {
 /// RocksDB's threads call `backlog`.
 void limit_background_work(rocksdb::Options& options, std::function<Backlog()> backlog);
 
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

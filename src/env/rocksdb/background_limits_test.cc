@@ -15,7 +15,7 @@
 #include "env/rocksdb/options.h"
 #include "env/rocksdb/selection.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 namespace {
 
 class CountedPauses final : public rocksdb::EnvWrapper {
@@ -63,7 +63,7 @@ TEST_F(RocksDbBackground, FlushesAndCompactionsPause) {
 
 TEST_F(RocksDbBackground, PausesEndBeforeWritersMustWait) {
   env_.paused_us = 0;
-  backlog_ = {.sealed_memtables = kPushBackMemtables - 1, .level0_files = kPushBackFiles / 2};
+  backlog_ = {.sealed_memtables = kBackpressureMemtables - 1, .level0_files = kBackpressureFiles / 2};
   flush_a_file();
   ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
   EXPECT_EQ(env_.paused_us, 0);
@@ -85,4 +85,4 @@ TEST_F(RocksDbBackground, AScanKeepsItsViewWithoutASnapshot) {
 }
 
 }  // namespace
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

@@ -11,7 +11,7 @@
 
 #include "env/rocksdb/selection.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 namespace {
 
 rocksdb::CompressionType light_compression() {
@@ -43,7 +43,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.max_open_files = -1;
 
   out.write_buffer_size = options.memtable_bytes;
-  out.max_write_buffer_number = kMostMemtables;
+  out.max_write_buffer_number = kMaxMemtables;
   out.allow_concurrent_memtable_write = false;  // there is one writer
   out.level0_file_num_compaction_trigger = 4;
   out.level0_slowdown_writes_trigger = kSlowdownFiles;
@@ -78,4 +78,4 @@ Error engine_error(const char* what, const rocksdb::Status& status) {
   return {code, "the record store cannot " + std::string(what) + ": " + status.ToString()};
 }
 
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

@@ -10,18 +10,18 @@
 #include "base/result.h"
 #include "env/rocksdb/store.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 
-/// RocksDB itself slows writes down at kSlowdownFiles; the store's stalled() is true from kPushBackFiles on.
-inline constexpr int kPushBackFiles = 24;  ///< files in level 0
+/// RocksDB itself slows writes down at kSlowdownFiles; the store's stalled() is true from kBackpressureFiles on.
+inline constexpr int kBackpressureFiles = 24;  ///< files in level 0
 inline constexpr int kSlowdownFiles = 64;
 inline constexpr int kStopFiles = 128;
-inline constexpr int kPushBackMemtables = 3;  ///< memtables that wait for a flush
-inline constexpr int kMostMemtables = 8;
+inline constexpr int kBackpressureMemtables = 3;  ///< memtables that wait for a flush
+inline constexpr int kMaxMemtables = 8;
 
 [[nodiscard]] rocksdb::Options make_rocksdb_options(const EngineOptions& options);
 
 /// Converts a RocksDB error; `what` names the failed operation.
 [[nodiscard]] Error engine_error(const char* what, const rocksdb::Status& status);
 
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

@@ -7,11 +7,11 @@
 
 #include "env/rocksdb/options.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 namespace {
 
 /// The loop steps over at most so many erased or overwritten records to find the next one.
-constexpr std::uint64_t kMostSkippedOnTheLoop = 1000;
+constexpr std::uint64_t kMaxSkippedOnTheLoop = 1000;
 
 /// Blocks that this thread has missed in the cache, and has not loaded into it.
 thread_local std::uint64_t blocks_not_loaded = 0;
@@ -49,7 +49,7 @@ rocksdb::ReadOptions cursor_options() {
 /// The position in a selection. It reads nothing before settle().
 class SelectionWalk {
  public:
-  SelectionWalk(rocksdb::DB& db, env::Selection selection)
+  SelectionWalk(rocksdb::DB& db, Selection selection)
       : db_(db), selection_(std::move(selection)), snapshot_(is_over() ? nullptr : db.GetSnapshot()) {}
   ~SelectionWalk() {
     iterator_.reset();
@@ -70,7 +70,7 @@ class SelectionWalk {
   /// Finds the next record or the end. False if that needs the disk, and `may_wait` is false.
   [[nodiscard]] bool settle(bool may_wait) {
     while (!is_settled_ && !is_over()) {
-      env::Selection::Interval& interval = selection_.intervals[at_];
+      Selection::Interval& interval = selection_.intervals[at_];
       const rocksdb::Status status = interval.to.empty() ? look_up(interval.from, may_wait) : step(interval, may_wait);
       is_settled_ = status.ok();
       if (is_settled_) {
@@ -99,7 +99,7 @@ class SelectionWalk {
     }
   }
 
-  void jump_to(const env::Selection::Interval& interval) {
+  void jump_to(const Selection::Interval& interval) {
     iterator_.reset();
     passed_key_.clear();
     is_settled_ = false;
@@ -112,7 +112,7 @@ class SelectionWalk {
     rocksdb::ReadOptions out = cursor_options();
     out.snapshot = snapshot_;
     out.read_tier = may_wait ? rocksdb::kReadAllTier : rocksdb::kBlockCacheTier;
-    out.max_skippable_internal_keys = may_wait ? 0 : kMostSkippedOnTheLoop;
+    out.max_skippable_internal_keys = may_wait ? 0 : kMaxSkippedOnTheLoop;
     return out;
   }
 
@@ -122,7 +122,7 @@ class SelectionWalk {
   }
 
   /// NotFound: the interval has no more.
-  [[nodiscard]] rocksdb::Status step(env::Selection::Interval& interval, bool may_wait) {
+  [[nodiscard]] rocksdb::Status step(Selection::Interval& interval, bool may_wait) {
     const std::uint64_t not_loaded = blocks_not_loaded;
     if (iterator_ && iterator_may_wait_ == may_wait) {
       selection_.is_backward ? iterator_->Prev() : iterator_->Next();
@@ -136,7 +136,7 @@ class SelectionWalk {
   }
 
   /// Opens an iterator on the rest of the interval. False if that is empty.
-  [[nodiscard]] bool open_iterator(env::Selection::Interval& interval, bool may_wait) {
+  [[nodiscard]] bool open_iterator(Selection::Interval& interval, bool may_wait) {
     iterator_.reset();
     if (!passed_key_.empty() && selection_.is_backward) {
       interval.to = passed_key_;
@@ -158,7 +158,7 @@ class SelectionWalk {
   }
 
   rocksdb::DB& db_;
-  env::Selection selection_;
+  Selection selection_;
   std::size_t at_ = 0;  ///< the current interval
   const rocksdb::Snapshot* const snapshot_;
   bool is_settled_ = false;
@@ -171,17 +171,17 @@ class SelectionWalk {
   Status status_;
 };
 
-class SelectionCursor final : public env::RecordCursor {
+class SelectionCursor final : public RecordCursor {
  public:
-  SelectionCursor(rocksdb::DB& db, env::Selection selection) : walk_(db, std::move(selection)) {}
+  SelectionCursor(rocksdb::DB& db, Selection selection) : walk_(db, std::move(selection)) {}
 
   [[nodiscard]] bool valid() const override { return walk_.settle(true) && !walk_.is_over(); }
   [[nodiscard]] ByteView key() const override { return walk_.key(); }
   [[nodiscard]] ByteView value() const override { return walk_.value(); }
   void next() override { walk_.pass(); }
   [[nodiscard]] Status status() const override { return walk_.status(); }
-  [[nodiscard]] bool is_at_hand() override { return walk_.settle(false); }
-  void jump_to(const env::Selection::Interval& interval) override { walk_.jump_to(interval); }
+  [[nodiscard]] bool is_cached() override { return walk_.settle(false); }
+  void jump_to(const Selection::Interval& interval) override { walk_.jump_to(interval); }
 
  private:
   mutable SelectionWalk walk_;
@@ -189,7 +189,7 @@ class SelectionCursor final : public env::RecordCursor {
 
 /// Its iterator pins the view. It takes no snapshot: when one is released, RocksDB writes all files again that have
 /// moved to the last level unchanged. In a store of revisions, these are nearly all files.
-class ScanCursor final : public env::RecordCursor {
+class ScanCursor final : public RecordCursor {
  public:
   ScanCursor(rocksdb::DB& db, ByteView from, ByteView to) : from_(from), to_(to) {
     rocksdb::ReadOptions options = cursor_options();
@@ -226,12 +226,12 @@ class ScanCursor final : public env::RecordCursor {
 
 std::shared_ptr<rocksdb::Statistics> make_miss_counter() { return std::make_shared<MissCounter>(); }
 
-std::unique_ptr<env::RecordCursor> open_selection(rocksdb::DB& db, env::Selection selection) {
+std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selection) {
   return std::make_unique<SelectionCursor>(db, std::move(selection));
 }
 
-std::unique_ptr<env::RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to) {
+std::unique_ptr<RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to) {
   return from < to ? std::make_unique<ScanCursor>(db, from, to) : open_selection(db, {});
 }
 
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

@@ -11,13 +11,13 @@
 
 #include "env/record_store.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 
 /// The database must have this as its statistics: it tells the cursors of blocks that were not read.
 [[nodiscard]] std::shared_ptr<rocksdb::Statistics> make_miss_counter();
 
-[[nodiscard]] std::unique_ptr<env::RecordCursor> open_selection(rocksdb::DB& db, env::Selection selection);
+[[nodiscard]] std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selection);
 /// See RecordStore::scan(). It reads nothing before the first valid(), and is never at hand.
-[[nodiscard]] std::unique_ptr<env::RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to);
+[[nodiscard]] std::unique_ptr<RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to);
 
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

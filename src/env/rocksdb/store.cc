@@ -29,20 +29,20 @@
 #include "env/rocksdb/options.h"
 #include "env/rocksdb/selection.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 namespace {
 
-constexpr std::size_t kMostFetchedRecords = 1024;
+constexpr std::size_t kMaxFetchedRecords = 1024;
 /// So many reads of clients can wait for the disk at the same time.
 constexpr std::size_t kClientReaders = 4;
 /// Prefetching has threads of its own, so no client waits behind it. Hints above the limit are dropped.
 constexpr std::size_t kPrefetchers = 4;
-constexpr std::size_t kMostPrefetchedKeys = 1024;
+constexpr std::size_t kMaxPrefetchedKeys = 1024;
 constexpr std::size_t kKeysOfAPrefetch = 16;
 /// After each erased range, the next read sorts all those of the memtable again. So it is flushed when it has this
 /// many.
-constexpr std::size_t kMostErasedRanges = 256;
-constexpr std::size_t kMostKeptBatchBytes = 4U << 20;
+constexpr std::size_t kMaxErasedRanges = 256;
+constexpr std::size_t kMaxKeptBatchBytes = 4U << 20;
 /// Pause between two files while all of them are verified.
 constexpr auto kPauseBetweenFiles = std::chrono::milliseconds(500);
 constexpr auto kPauseSlice = std::chrono::milliseconds(50);
@@ -75,7 +75,7 @@ class Watcher final : public rocksdb::EventListener {
       file_bytes_ = value;
     }
   }
-  [[nodiscard]] bool stalled() const { return sealed_ >= kPushBackMemtables || level0_files_ >= kPushBackFiles; }
+  [[nodiscard]] bool stalled() const { return sealed_ >= kBackpressureMemtables || level0_files_ >= kBackpressureFiles; }
   [[nodiscard]] Backlog backlog() const { return {.sealed_memtables = sealed_, .level0_files = level0_files_}; }
   [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
 
@@ -127,21 +127,21 @@ class NoDeletions final : public rocksdb::EnvWrapper {
 /// A read of many records. Each of the clients' threads reads a part, so that their waits for the disk overlap.
 struct SharedRead {
   std::vector<Buffer> keys;
-  std::array<Result<env::RecordPage>, kClientReaders> parts;
+  std::array<Result<RecordPage>, kClientReaders> parts;
   std::atomic<std::size_t> parts_left = kClientReaders;
 
   [[nodiscard]] std::span<const Buffer> keys_of(std::size_t part) const {
     return {keys.data() + keys.size() * part / parts.size(), keys.data() + keys.size() * (part + 1) / parts.size()};
   }
-  [[nodiscard]] Result<env::RecordPage> join() const {
-    env::RecordPage all;
+  [[nodiscard]] Result<RecordPage> join() const {
+    RecordPage all;
     std::size_t bytes = 0;
-    for (const Result<env::RecordPage>& part : parts) {
+    for (const Result<RecordPage>& part : parts) {
       QUORATE_TRY(part);
       bytes += part->bytes.size();
     }
     all.bytes.reserve(bytes);
-    for (const Result<env::RecordPage>& part : parts) {
+    for (const Result<RecordPage>& part : parts) {
       all.bytes += part->bytes;
       all.sizes.insert(all.sizes.end(), part->sizes.begin(), part->sizes.end());
     }
@@ -149,7 +149,7 @@ struct SharedRead {
   }
 };
 
-class RocksDbStore final : public env::RecordStore {
+class RocksDbStore final : public RecordStore {
  public:
   explicit RocksDbStore(EngineHooks hooks) : hooks_(std::move(hooks)) {
     write_options_.disableWAL = true;
@@ -186,28 +186,28 @@ class RocksDbStore final : public env::RecordStore {
     }
     db_.reset(db);
     watcher_->look(db);
-    reader_ = std::make_unique<env_posix::WorkerThread>("engine-read");
-    scanner_ = std::make_unique<env_posix::WorkerThread>("engine-scan");
-    flusher_ = std::make_unique<env_posix::WorkerThread>("engine-flush");
-    verifier_ = std::make_unique<env_posix::WorkerThread>("engine-verify");
+    reader_ = std::make_unique<posix::WorkerThread>("engine-read");
+    scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
+    flusher_ = std::make_unique<posix::WorkerThread>("engine-flush");
+    verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
     return {};
   }
 
-  [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) override;
+  [[nodiscard]] Lookup get(ByteView key, Callback<> ready) override;
   void prefetch(std::vector<std::string> keys) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
-  [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to) override {
+  [[nodiscard]] std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to) override {
     return open_scan(*db_, from, to);
   }
-  void read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
-                       Callback<Result<env::RecordPage>> done) override;
-  [[nodiscard]] std::unique_ptr<env::RecordCursor> select(env::Selection selection) override {
+  void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                       Callback<Result<RecordPage>> done) override;
+  [[nodiscard]] std::unique_ptr<RecordCursor> select(Selection selection) override {
     return open_selection(*db_, std::move(selection));
   }
-  void read_page_for_client(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
-                            Callback<Result<env::RecordPage>> done) override;
-  void read_async(std::vector<Buffer> keys, Callback<Result<env::RecordPage>> done) override;
-  [[nodiscard]] Status write(env::RecordBatch batch) override;
+  void read_page_for_client(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                            Callback<Result<RecordPage>> done) override;
+  void read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done) override;
+  [[nodiscard]] Status write(RecordBatch batch) override;
   void flush(Callback<Status> done) override;
   void verify(Callback<Status> done) override;
   void drain(Callback<> done) override;
@@ -225,8 +225,8 @@ class RocksDbStore final : public env::RecordStore {
   void start_fetch(const std::string& key);
   void on_fetched(const std::string& key, const Result<std::optional<Buffer>>& value);
   void forget(ByteView from, ByteView to);
-  [[nodiscard]] Result<env::RecordPage> read_records(std::span<const Buffer> keys) const;
-  [[nodiscard]] env_posix::WorkerThread& next_client_reader();
+  [[nodiscard]] Result<RecordPage> read_records(std::span<const Buffer> keys) const;
+  [[nodiscard]] posix::WorkerThread& next_client_reader();
   [[nodiscard]] Status verify_files() const;
 
   const EngineHooks hooks_;
@@ -238,42 +238,42 @@ class RocksDbStore final : public env::RecordStore {
   std::unique_ptr<rocksdb::DB> db_;
   std::map<std::string, Fetch, std::less<>> fetches_;
   std::uint64_t unflushed_bytes_ = 0;
-  std::unique_ptr<env_posix::WorkerThread> reader_;
-  std::unique_ptr<env_posix::WorkerThread> scanner_;
-  std::vector<std::unique_ptr<env_posix::WorkerThread>> client_readers_;  ///< started when they are first needed
+  std::unique_ptr<posix::WorkerThread> reader_;
+  std::unique_ptr<posix::WorkerThread> scanner_;
+  std::vector<std::unique_ptr<posix::WorkerThread>> client_readers_;  ///< started when they are first needed
   std::size_t client_pages_ = 0;
-  std::vector<std::unique_ptr<env_posix::WorkerThread>> prefetchers_;  ///< started when they are first needed
+  std::vector<std::unique_ptr<posix::WorkerThread>> prefetchers_;  ///< started when they are first needed
   std::size_t prefetches_ = 0;
   std::atomic<std::size_t> keys_to_prefetch_ = 0;
   std::size_t erased_ranges_ = 0;  ///< since the last flush began
-  std::unique_ptr<env_posix::WorkerThread> flusher_;
-  std::unique_ptr<env_posix::WorkerThread> verifier_;
+  std::unique_ptr<posix::WorkerThread> flusher_;
+  std::unique_ptr<posix::WorkerThread> verifier_;
   std::atomic<bool> is_closing_ = false;  ///< the verifier stops at the next file
 };
 
-env::Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
+Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
   QUORATE_ASSERT(static_cast<bool>(ready), "a lookup may be pending: it needs a callback");
   rocksdb::PinnableSlice value;
   const rocksdb::Status status = db_->Get(cached_only_, db_->DefaultColumnFamily(), slice_of(key), &value);
   if (status.ok()) {
-    return {env::Lookup::State::value, Buffer::copy_of(view_of(value))};
+    return {Lookup::State::value, Buffer::copy_of(view_of(value))};
   }
   if (status.IsNotFound()) {
-    return {env::Lookup::State::absent, {}};
+    return {Lookup::State::absent, {}};
   }
   // The record is not in memory, or cannot be read. The reader thread finds out which is the case.
   const auto [fetch, inserted] = fetches_.try_emplace(std::string(key));
   if (!inserted && fetch->second.waiting.empty() && !fetch->second.stale) {
     std::optional<Buffer> found = std::move(fetch->second.value);
     fetches_.erase(fetch);
-    return found.has_value() ? env::Lookup{env::Lookup::State::value, std::move(*found)}
-                             : env::Lookup{env::Lookup::State::absent, {}};
+    return found.has_value() ? Lookup{Lookup::State::value, std::move(*found)}
+                             : Lookup{Lookup::State::absent, {}};
   }
   fetch->second.waiting.push_back(ready);
   if (inserted) {
     start_fetch(fetch->first);
   }
-  return {env::Lookup::State::pending, {}};
+  return {Lookup::State::pending, {}};
 }
 
 void RocksDbStore::start_fetch(const std::string& key) {
@@ -297,7 +297,7 @@ void RocksDbStore::on_fetched(const std::string& key, const Result<std::optional
     return;  // stays pending forever: "absent" would be wrong
   }
   const std::vector<Callback<>> waiting = std::exchange(found->second.waiting, {});
-  if (found->second.stale || fetches_.size() > kMostFetchedRecords) {
+  if (found->second.stale || fetches_.size() > kMaxFetchedRecords) {
     fetches_.erase(found);  // the block is in the cache now, or the record in a memtable
   } else {
     found->second.value = *value;
@@ -309,13 +309,13 @@ void RocksDbStore::on_fetched(const std::string& key, const Result<std::optional
 
 /// It only fills the block cache. A later get() meets any error again, and reports it.
 void RocksDbStore::prefetch(std::vector<std::string> keys) {
-  while (!keys.empty() && keys_to_prefetch_ < kMostPrefetchedKeys) {
+  while (!keys.empty() && keys_to_prefetch_ < kMaxPrefetchedKeys) {
     const auto end = keys.begin() + static_cast<std::ptrdiff_t>(std::min(keys.size(), kKeysOfAPrefetch));
     std::vector<std::string> part(std::make_move_iterator(keys.begin()), std::make_move_iterator(end));
     keys.erase(keys.begin(), end);
     keys_to_prefetch_ += part.size();
     if (prefetchers_.size() < kPrefetchers) {
-      prefetchers_.push_back(std::make_unique<env_posix::WorkerThread>("engine-prefetch"));
+      prefetchers_.push_back(std::make_unique<posix::WorkerThread>("engine-prefetch"));
     }
     prefetchers_[prefetches_++ % kPrefetchers]->add([this, part = std::move(part)] {
       for (const std::string& key : part) {
@@ -352,10 +352,10 @@ Result<std::optional<Buffer>> RocksDbStore::get_blocking(ByteView key) {
 }
 
 /// Runs on a thread of its own, so that lookups do not wait for a long scan.
-void RocksDbStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
-                                   Callback<Result<env::RecordPage>> done) {
+void RocksDbStore::read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                                   Callback<Result<RecordPage>> done) {
   scanner_->add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
-    Result<env::RecordPage> page = env::read_page(*cursor, max_bytes);
+    Result<RecordPage> page = read_page(*cursor, max_bytes);
     hooks_.post([done, alive, page = std::move(page)]() mutable {
       if (*alive) {
         done(std::move(page));
@@ -364,17 +364,17 @@ void RocksDbStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, st
   });
 }
 
-env_posix::WorkerThread& RocksDbStore::next_client_reader() {
+posix::WorkerThread& RocksDbStore::next_client_reader() {
   if (client_readers_.size() < kClientReaders) {
-    client_readers_.push_back(std::make_unique<env_posix::WorkerThread>("engine-client"));
+    client_readers_.push_back(std::make_unique<posix::WorkerThread>("engine-client"));
   }
   return *client_readers_[client_pages_++ % kClientReaders];
 }
 
-void RocksDbStore::read_page_for_client(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
-                                        Callback<Result<env::RecordPage>> done) {
+void RocksDbStore::read_page_for_client(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                                        Callback<Result<RecordPage>> done) {
   next_client_reader().add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
-    hooks_.post([this, done, alive, page = env::read_page(*cursor, max_bytes)]() mutable {
+    hooks_.post([this, done, alive, page = read_page(*cursor, max_bytes)]() mutable {
       if (!*alive) {
         return;
       }
@@ -386,7 +386,7 @@ void RocksDbStore::read_page_for_client(std::shared_ptr<env::RecordCursor> curso
   });
 }
 
-void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<env::RecordPage>> done) {
+void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done) {
   const auto read = std::make_shared<SharedRead>();
   read->keys = std::move(keys);
   for (std::size_t part = 0; part < kClientReaders; ++part) {
@@ -410,13 +410,13 @@ void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<env::Rec
 
 /// Records that were written one after the other are adjacent, so the next record is often the next one wanted.
 /// But a seek reads a block of every level, and a lookup only one. So scattered records are looked up.
-Result<env::RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) const {
+Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) const {
   constexpr std::size_t kRecordsPerSeek = 4;
   constexpr std::size_t kFreeSeeks = 2;
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
-  env::RecordPage page;
+  RecordPage page;
   const auto add = [&page](const Buffer& key, const rocksdb::Slice& value) {
     page.sizes.push_back({static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value.size())});
     page.bytes.append(key.view()).append(view_of(value));
@@ -450,19 +450,19 @@ Result<env::RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys)
   return page;
 }
 
-Status RocksDbStore::write(env::RecordBatch batch) {
-  using Kind = env::RecordBatch::Op::Kind;
-  batch = env::merge_erasures(std::move(batch));
+Status RocksDbStore::write(RecordBatch batch) {
+  using Kind = RecordBatch::Op::Kind;
+  batch = merge_erasures(std::move(batch));
   rocksdb::WriteBatch& out = write_batch_;
   out.Clear();
-  for (const env::RecordBatch::Op& op : batch.ops) {
+  for (const RecordBatch::Op& op : batch.ops) {
     const rocksdb::Slice key = slice_of(op.key.view());
     rocksdb::Status status;
     switch (op.kind) {
       case Kind::put: status = out.Put(key, slice_of(op.value.view())); break;
       case Kind::erase: status = out.Delete(key); break;
       case Kind::erase_range: status = out.DeleteRange(key, slice_of(op.value.view())); break;
-      case Kind::move: QUORATE_UNREACHABLE("only MovedRecords moves records");
+      case Kind::move: QUORATE_UNREACHABLE("only RemappingStore moves records");
     }
     if (!status.ok()) {
       return std::unexpected(engine_error("take a batch", status));
@@ -477,10 +477,10 @@ Status RocksDbStore::write(env::RecordBatch batch) {
   if (const rocksdb::Status status = db_->Write(write_options_, &out); !status.ok()) {
     return std::unexpected(engine_error("write", status));
   }
-  if (out.Data().capacity() > kMostKeptBatchBytes) {
+  if (out.Data().capacity() > kMaxKeptBatchBytes) {
     out = rocksdb::WriteBatch();
   }
-  if (erased_ranges_ >= kMostErasedRanges) {
+  if (erased_ranges_ >= kMaxErasedRanges) {
     flush({});
   }
   return {};
@@ -512,7 +512,7 @@ void RocksDbStore::drain(Callback<> done) {
     threads.push_back(thread.get());
   }
   const auto left = std::make_shared<std::size_t>(threads.size());  // used on the loop only
-  for (env_posix::WorkerThread* thread : threads) {
+  for (posix::WorkerThread* thread : threads) {
     thread->add([this, done, left, alive = alive_] {
       hooks_.post([done, left, alive] {
         if (*alive && --*left == 0) {
@@ -555,7 +555,7 @@ Status RocksDbStore::verify_files() const {
 
 }  // namespace
 
-Result<std::unique_ptr<env::RecordStore>> open_rocksdb_store(const std::string& directory, const EngineOptions& options,
+Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory, const EngineOptions& options,
                                                              EngineHooks hooks) {
   auto store = std::make_unique<RocksDbStore>(std::move(hooks));
   QUORATE_TRY(store->open(directory, options));
@@ -583,4 +583,4 @@ Status check_rocksdb_files(const std::string& directory) {
   return {};
 }
 
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

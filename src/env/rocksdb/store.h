@@ -17,7 +17,7 @@
 #include "base/result.h"
 #include "env/record_store.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 
 struct EngineOptions {
   std::size_t memtable_bytes = 64U << 20;
@@ -38,7 +38,7 @@ struct EngineHooks {
 };
 
 /// Opens or creates the engine in `directory`, whose parent must exist. Blocking.
-[[nodiscard]] Result<std::unique_ptr<env::RecordStore>> open_rocksdb_store(const std::string& directory,
+[[nodiscard]] Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory,
                                                                            const EngineOptions& options,
                                                                            EngineHooks hooks);
 
@@ -46,4 +46,4 @@ struct EngineHooks {
 /// pauses. The error names the first damaged file.
 [[nodiscard]] Status check_rocksdb_files(const std::string& directory);
 
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

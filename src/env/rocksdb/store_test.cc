@@ -14,7 +14,7 @@
 
 #include "testing/fakes/record_store_conformance_for_test.h"
 
-namespace quorate::engine_rocksdb {
+namespace quorate::env {
 namespace {
 
 /// Replaces the loop: runs the work that the engine's threads posted.
@@ -61,10 +61,10 @@ class TemporaryDirectory {
   std::string path;
 };
 
-class RocksDbSubject final : public storage::ConformanceSubject {
+class RocksDbSubject final : public fakes::ConformanceSubject {
  public:
   RocksDbSubject() { reopen(); }
-  [[nodiscard]] env::RecordStore& store() override { return *store_; }
+  [[nodiscard]] RecordStore& store() override { return *store_; }
   void kill_and_reopen() override {
     store_.reset();
     posted_.drop_all();
@@ -82,18 +82,18 @@ class RocksDbSubject final : public storage::ConformanceSubject {
   }
   TemporaryDirectory directory_;
   Posted posted_;
-  std::unique_ptr<env::RecordStore> store_;
+  std::unique_ptr<RecordStore> store_;
 };
 
 TEST(RocksDbStore, Conforms) {
   for (std::uint64_t seed = 1; seed <= 4 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     RocksDbSubject subject;
-    storage::check_conformance(subject, seed, 400);
+    fakes::check_conformance(subject, seed, 400);
   }
 }
 
-struct Told {
+struct CompletionRecorder {
   int ready = 0;
   int flushed = 0;
   void on_ready(std::uint64_t) { ++ready; }
@@ -104,7 +104,7 @@ struct Told {
 class RocksDbSelection : public ::testing::Test {
  protected:
   void SetUp() override {
-    env::RecordBatch batch;
+    RecordBatch batch;
     for (const ByteView key : {"a", "b", "c-target", "d"}) {
       batch.put(Buffer::copy_of(key), Buffer::copy_of(std::string(20'000, 'v')));
     }
@@ -113,36 +113,36 @@ class RocksDbSelection : public ::testing::Test {
     batch = {};
     batch.erase_range(Buffer::copy_of("b"), Buffer::copy_of("c"));
     ASSERT_TRUE(store_->write(std::move(batch)).has_value());
-    Told told;
-    store_->flush(Callback<Status>::to<&Told::on_flushed>(&told));
-    while (told.flushed == 0 && !posted_.failure) {
+    CompletionRecorder reported;
+    store_->flush(Callback<Status>::to<&CompletionRecorder::on_flushed>(&reported));
+    while (reported.flushed == 0 && !posted_.failure) {
       posted_.run_one();
     }
-    ASSERT_EQ(env::read_page(*earlier, SIZE_MAX)->sizes.size(), 2U);
+    ASSERT_EQ(read_page(*earlier, SIZE_MAX)->sizes.size(), 2U);
   }
 
   TemporaryDirectory directory_;
   Posted posted_;
-  std::unique_ptr<env::RecordStore> store_ =
+  std::unique_ptr<RecordStore> store_ =
       open_rocksdb_store(directory_.path + "/engine", {}, posted_.hooks()).value();
 };
 
 TEST_F(RocksDbSelection, StopsOnTheLoopWhereTheCacheEnds) {
   const auto cursor = store_->select({{{"a", "z"}}});
-  ASSERT_TRUE(cursor->is_at_hand());
+  ASSERT_TRUE(cursor->is_cached());
   EXPECT_EQ(cursor->key(), "a");
   cursor->next();
-  EXPECT_FALSE(cursor->is_at_hand());
+  EXPECT_FALSE(cursor->is_cached());
   ASSERT_TRUE(cursor->valid());
   EXPECT_EQ(cursor->key(), "c-target");
 }
 
 TEST_F(RocksDbSelection, JumpsWithinItsMoment) {
   const auto cursor = store_->select({.intervals = {{"a", "z"}}, .may_jump = true});
-  env::RecordBatch batch;
+  RecordBatch batch;
   batch.erase_range(Buffer::copy_of("a"), Buffer::copy_of("z"));
   ASSERT_TRUE(store_->write(std::move(batch)).has_value());
-  const auto keys_after_jump = [&](const env::Selection::Interval& interval) {
+  const auto keys_after_jump = [&](const Selection::Interval& interval) {
     std::string keys;
     for (cursor->jump_to(interval); cursor->valid(); cursor->next()) {
       keys.append(cursor->key()).append(" ");
@@ -156,7 +156,7 @@ TEST_F(RocksDbSelection, JumpsWithinItsMoment) {
 }
 
 TEST_F(RocksDbSelection, APrefetchFillsTheCache) {
-  const auto is_cached = [&] { return store_->select({{{"d"}}})->is_at_hand(); };
+  const auto is_cached = [&] { return store_->select({{{"d"}}})->is_cached(); };
   ASSERT_FALSE(is_cached());
   store_->prefetch({"c", "d"});
   for (int waits = 0; waits < 600 && !is_cached(); ++waits) {
@@ -174,33 +174,33 @@ TEST_F(RocksDbSelection, FailsAtADamagedBlockAfterAnErasedRange) {
     }
   }
   for (const auto& cursor : {store_->scan("a", "z"), store_->select({{{"a", "z"}}})}) {
-    const Result<env::RecordPage> page = env::read_page(*cursor, SIZE_MAX);
+    const Result<RecordPage> page = read_page(*cursor, SIZE_MAX);
     ASSERT_FALSE(page.has_value());
     EXPECT_EQ(page.error().code, ErrorCode::corrupt);
   }
 }
 
-TEST(RocksDbStore, ALookupFromTheDiskIsPendingThenAnswersWhatIsNewest) {
+TEST(RocksDbStore, ALookupFromTheDiskIsPendingThenReturnsWhatIsNewest) {
   RocksDbSubject subject;
-  Told told;
-  env::RecordBatch batch;
+  CompletionRecorder reported;
+  RecordBatch batch;
   batch.put(Buffer::copy_of("a"), Buffer::copy_of("old"));
   batch.put(Buffer::copy_of("b"), Buffer::copy_of("kept"));
   ASSERT_TRUE(subject.store().write(std::move(batch)).has_value());
-  subject.store().flush(Callback<Status>::to<&Told::on_flushed>(&told));
-  for (int i = 0; i < 100 && told.flushed == 0; ++i) {
+  subject.store().flush(Callback<Status>::to<&CompletionRecorder::on_flushed>(&reported));
+  for (int i = 0; i < 100 && reported.flushed == 0; ++i) {
     subject.let_run();
   }
-  const auto ready = Callback<>::to<&Told::on_ready>(&told);
-  ASSERT_EQ(subject.store().get("a", ready).state, env::Lookup::State::pending);
-  ASSERT_EQ(subject.store().get("b", ready).state, env::Lookup::State::pending);
-  env::RecordBatch newer;
+  const auto ready = Callback<>::to<&CompletionRecorder::on_ready>(&reported);
+  ASSERT_EQ(subject.store().get("a", ready).state, Lookup::State::pending);
+  ASSERT_EQ(subject.store().get("b", ready).state, Lookup::State::pending);
+  RecordBatch newer;
   newer.put(Buffer::copy_of("a"), Buffer::copy_of("new"));
   ASSERT_TRUE(subject.store().write(std::move(newer)).has_value());
-  for (int i = 0; i < 100 && told.ready < 2; ++i) {
+  for (int i = 0; i < 100 && reported.ready < 2; ++i) {
     subject.let_run();
   }
-  ASSERT_EQ(told.ready, 2);
+  ASSERT_EQ(reported.ready, 2);
   EXPECT_EQ(subject.store().get("a", ready).value.view(), "new");
   EXPECT_EQ(subject.store().get("b", ready).value.view(), "kept");
 }
@@ -210,17 +210,17 @@ TEST(RocksDbStore, ADamagedRecordIsNeverAbsent) {
   Posted posted;
   const std::string path = directory.path + "/engine";
   const EngineOptions options{.block_cache_bytes = 0};
-  Told told;
+  CompletionRecorder reported;
   {
     auto store = open_rocksdb_store(path, options, posted.hooks());
     ASSERT_TRUE(store.has_value());
-    env::RecordBatch batch;
+    RecordBatch batch;
     for (int i = 0; i < 2000; ++i) {
       batch.put(Buffer::adopt("key" + std::to_string(10000 + i)), Buffer::adopt(std::string(100, 'v')));
     }
     ASSERT_TRUE((*store)->write(std::move(batch)).has_value());
-    (*store)->flush(Callback<Status>::to<&Told::on_flushed>(&told));
-    for (int i = 0; i < 100 && told.flushed == 0; ++i) {
+    (*store)->flush(Callback<Status>::to<&CompletionRecorder::on_flushed>(&reported));
+    for (int i = 0; i < 100 && reported.flushed == 0; ++i) {
       posted.run_one();
     }
   }
@@ -233,14 +233,14 @@ TEST(RocksDbStore, ADamagedRecordIsNeverAbsent) {
   }
   auto store = open_rocksdb_store(path, options, posted.hooks());
   ASSERT_TRUE(store.has_value()) << store.error().text;
-  const auto found = (*store)->get("key10001", Callback<>::to<&Told::on_ready>(&told));
-  EXPECT_EQ(found.state, env::Lookup::State::pending);
+  const auto found = (*store)->get("key10001", Callback<>::to<&CompletionRecorder::on_ready>(&reported));
+  EXPECT_EQ(found.state, Lookup::State::pending);
   for (int i = 0; i < 50 && !posted.failure.has_value(); ++i) {
     posted.run_one();
   }
   ASSERT_TRUE(posted.failure.has_value());
   EXPECT_EQ(posted.failure->code, ErrorCode::corrupt) << posted.failure->text;
-  EXPECT_EQ(told.ready, 0);
+  EXPECT_EQ(reported.ready, 0);
   const auto cursor = (*store)->scan("key1", "key2");
   while (cursor->valid()) {
     cursor->next();
@@ -260,14 +260,14 @@ TEST(RocksDbStore, VerifyFindsADamagedFile) {
   const std::string path = directory.path + "/engine";
   auto store = open_rocksdb_store(path, {}, posted.hooks());
   ASSERT_TRUE(store.has_value());
-  env::RecordBatch batch;
+  RecordBatch batch;
   for (int i = 0; i < 2000; ++i) {
     batch.put(Buffer::adopt("key" + std::to_string(10000 + i)), Buffer::adopt(std::string(100, 'v')));
   }
   ASSERT_TRUE((*store)->write(std::move(batch)).has_value());
-  Told told;
-  (*store)->flush(Callback<Status>::to<&Told::on_flushed>(&told));
-  for (int i = 0; i < 100 && told.flushed == 0; ++i) {
+  CompletionRecorder reported;
+  (*store)->flush(Callback<Status>::to<&CompletionRecorder::on_flushed>(&reported));
+  for (int i = 0; i < 100 && reported.flushed == 0; ++i) {
     posted.run_one();
   }
   const auto verify = [&] {
@@ -309,7 +309,7 @@ TEST(RocksDbStore, AnOrderlyCloseKeepsEverything) {
     auto store = open_rocksdb_store(directory.path + "/engine", {}, posted.hooks());
     ASSERT_TRUE(store.has_value());
     if (incarnation == 0) {
-      env::RecordBatch batch;
+      RecordBatch batch;
       batch.put(Buffer::copy_of("a"), Buffer::copy_of("1"));
       ASSERT_TRUE((*store)->write(std::move(batch)).has_value());
       EXPECT_GT((*store)->size_bytes(), 0U);
@@ -321,4 +321,4 @@ TEST(RocksDbStore, AnOrderlyCloseKeepsEverything) {
 }
 
 }  // namespace
-}  // namespace quorate::engine_rocksdb
+}  // namespace quorate::env

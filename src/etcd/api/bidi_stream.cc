@@ -16,9 +16,9 @@ BidiStream::BidiStream(BidiStreams& streams, const Request& request)
       group_(request.group),
       needs_leader_(requires_leader(call_)) {
   call_.owner = this;
-  if (const Admission::Wait wait = identify(api_, call_, group_).wait; wait != Admission::Wait::none) {
+  if (const Authentication::Wait wait = identify(api_, call_, group_).wait; wait != Authentication::Wait::none) {
     call_.pause_messages();
-    ticket_ = wait_for_state(group_, wait, call_.deadline(), service::AnswerTo::to<&BidiStream::on_state>(this));
+    ticket_ = wait_for_state(group_, wait, call_.deadline(), service::ResponseCallback::to<&BidiStream::on_state>(this));
   }
 }
 
@@ -28,7 +28,7 @@ BidiStream::~BidiStream() {
   }
 }
 
-void BidiStream::on_state(std::uint64_t, const service::Answer&) {
+void BidiStream::on_state(std::uint64_t, const service::Response&) {
   ticket_ = 0;
   call_.resume_messages();
 }

@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "env/timer.h"
-#include "etcd/api/admission.h"
+#include "etcd/api/authentication.h"
 #include "etcd/api/call_list.h"
 
 namespace quorate::etcd {
@@ -35,7 +35,7 @@ class BidiStream : public rpc::CallOwner {
   void finish(RpcStatus status);
   void on_call_gone(rpc::Call& call) override;
 
-  std::size_t place = 0;  ///< see CallList
+  std::size_t list_index = 0;  ///< see CallList
 
  protected:
   BidiStreams& streams_;
@@ -44,10 +44,10 @@ class BidiStream : public rpc::CallOwner {
   Group& group_;
 
  private:
-  void on_state(std::uint64_t, const service::Answer& answer);
+  void on_state(std::uint64_t, const service::Response& response);
 
   const bool needs_leader_;
-  service::Ticket ticket_ = 0;  ///< identifies the wait for a newer state
+  Ticket ticket_ = 0;  ///< identifies the wait for a newer state
 };
 
 class BidiStreams {

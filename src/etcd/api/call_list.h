@@ -16,15 +16,15 @@ template <class Item>
 class CallList {
  public:
   Item& add(std::unique_ptr<Item> item) {
-    item->place = items_.size();
+    item->list_index = items_.size();
     return *items_.emplace_back(std::move(item));
   }
   /// The last item moves into the freed position. So a loop that removes items must run backwards.
   std::unique_ptr<Item> remove(const Item& item) {
-    const std::size_t place = item.place;
-    QUORATE_ASSERT(place < items_.size() && items_[place].get() == &item, "a call ends once", place);
-    std::swap(items_[place], items_.back());
-    items_[place]->place = place;
+    const std::size_t list_index = item.list_index;
+    QUORATE_ASSERT(list_index < items_.size() && items_[list_index].get() == &item, "a call ends once", list_index);
+    std::swap(items_[list_index], items_.back());
+    items_[list_index]->list_index = list_index;
     std::unique_ptr<Item> removed = std::move(items_.back());
     items_.pop_back();
     return removed;
@@ -38,7 +38,7 @@ class CallList {
 
   [[nodiscard]] std::size_t size() const { return items_.size(); }
   [[nodiscard]] bool empty() const { return items_.empty(); }
-  [[nodiscard]] Item& operator[](std::size_t place) const { return *items_[place]; }
+  [[nodiscard]] Item& operator[](std::size_t list_index) const { return *items_[list_index]; }
   [[nodiscard]] Item& back() const { return *items_.back(); }
 
  private:

@@ -12,7 +12,7 @@
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/loop.h"
-#include "etcd/api/call_times.h"
+#include "etcd/api/call_latencies.h"
 #include "etcd/api/headers.h"
 #include "etcd/service/authorizer.h"
 #include "service/operator_call.h"
@@ -28,8 +28,8 @@ class ClientMemory;
 
 namespace quorate::etcd {
 
-class Passwords;     // etcd/api/credentials.h
-class SignedTokens;  // etcd/api/credentials.h
+class PasswordHasher;     // etcd/api/credentials.h
+class TokenSigner;  // etcd/api/credentials.h
 class Methods;
 class Requests;
 class Responder;
@@ -49,7 +49,7 @@ struct NodeReport {
 struct ApiConfig {
   ClusterId cluster;
   NodeId self;
-  bool is_founder = true;  ///< false if this node joined an existing cluster
+  bool is_initial_member = true;  ///< false if this node joined an existing cluster
   std::size_t max_request_bytes = 1'572'864;
   std::int64_t quota_bytes = 2LL << 30;  ///< as shown by Status
   Duration election_timeout = std::chrono::milliseconds(1000);
@@ -60,10 +60,10 @@ struct ApiConfig {
   service::OperatorCalls operator_calls;       ///< of the other services of this member
   const history::NodeHistory* history = nullptr;
   history::SentMessages* sent_messages = nullptr;  ///< null: nobody can watch the sent messages
-  Passwords* passwords = nullptr;                  ///< users with passwords need this and `entropy`
+  PasswordHasher* passwords = nullptr;                  ///< users with passwords need this and `entropy`
   env::Entropy* entropy = nullptr;
   rpc::ClientMemory* client_memory = nullptr;  ///< counts the large answers that are in memory; null: no limit
-  SignedTokens* signed_tokens = nullptr;       ///< --auth-token=jwt; null: simple tokens
+  TokenSigner* token_signer = nullptr;       ///< --auth-token=jwt; null: simple tokens
   bool has_certificate_users = false;          ///< --client-cert-auth: the common name of a certificate is a user
   Duration slow_call = Duration::max();        ///< unary calls that take longer are reported to `on_slow_call`
   std::function<void(const SlowCall&)> on_slow_call;
@@ -72,8 +72,8 @@ struct ApiConfig {
 
 /// The key-value group that the API serves.
 struct Group {
-  service::KvService* service = nullptr;
-  std::unique_ptr<service::Authorizer> authorizer;
+  KvService* service = nullptr;
+  std::unique_ptr<Authorizer> authorizer;
   Headers headers;
   std::int64_t events_revision = -1;  ///< the revision of events_header
   Buffer events_header;               ///< the header for watch responses

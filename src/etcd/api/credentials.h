@@ -16,9 +16,9 @@
 namespace quorate::etcd {
 
 /// Hashes passwords with bcrypt. One hash takes some 50 ms, so this happens on a thread of its own.
-class Passwords {
+class PasswordHasher {
  public:
-  virtual ~Passwords() = default;
+  virtual ~PasswordHasher() = default;
   /// Answers with the hash as etcd stores it. False if too many passwords wait already; then `done` is not called.
   [[nodiscard]] virtual bool hash(std::string password, Callback<std::string> done) = 0;
   /// Answers whether the password matches this hash. An empty hash matches no password, and takes as long to check as
@@ -27,13 +27,13 @@ class Passwords {
 };
 
 /// JSON Web Tokens, which prove by a signature who a client is.
-class SignedTokens {
+class TokenSigner {
  public:
   struct Claims {
     Buffer user;
     std::uint64_t revision = 0;  ///< the auth revision at which the token was made
   };
-  virtual ~SignedTokens() = default;
+  virtual ~TokenSigner() = default;
   /// Fails if this node has only the public key.
   [[nodiscard]] virtual Result<std::string> sign(std::string_view user, std::uint64_t revision) = 0;
   /// Nothing if the signature is wrong, or the token has expired.

@@ -16,7 +16,7 @@ constexpr std::size_t kMaxHeaderBytes = 2 + 4 * (1 + codec::kMaxVarintBytes);
 
 }  // namespace
 
-char* Pieces::room(std::size_t size) {
+char* BufferArena::reserve(std::size_t size) {
   if (block_ == nullptr || size_ - used_ < size) {
     size_ = std::max(size, kBlockBytes);
     block_ = std::make_shared_for_overwrite<char[]>(size_);
@@ -25,7 +25,7 @@ char* Pieces::room(std::size_t size) {
   return block_.get() + used_;
 }
 
-Buffer Pieces::commit(const char* end) {
+Buffer BufferArena::commit(const char* end) {
   const char* begin = block_.get() + used_;
   const auto size = static_cast<std::size_t>(end - begin);
   QUORATE_ASSERT(size <= size_ - used_, "a part fits into its reserved space", size, size_, used_);
@@ -40,7 +40,7 @@ const Buffer& Headers::header(std::int64_t revision, Term term) {
   if (is_set_ && revision == revision_ && term == term_) {
     return header_;
   }
-  char* begin = pieces_.room(kMaxHeaderBytes);
+  char* begin = arena_.reserve(kMaxHeaderBytes);
   char* to = std::copy(identity_.begin(), identity_.end(), begin + 2);
   if (revision != 0) {
     *to++ = kRevisionTag;
@@ -52,7 +52,7 @@ const Buffer& Headers::header(std::int64_t revision, Term term) {
   }
   begin[0] = kHeaderTag;
   begin[1] = static_cast<char>(to - begin - 2);  // at most 44 bytes, so the length is one byte
-  header_ = pieces_.commit(to);
+  header_ = arena_.commit(to);
   revision_ = revision;
   term_ = term;
   is_set_ = true;

@@ -17,10 +17,10 @@
 namespace quorate::etcd {
 
 /// Returns small Buffers that share memory blocks.
-class Pieces {
+class BufferArena {
  public:
   /// Space for `size` bytes. The next commit() returns the filled part.
-  [[nodiscard]] char* room(std::size_t size);
+  [[nodiscard]] char* reserve(std::size_t size);
   [[nodiscard]] Buffer commit(const char* end);
 
  private:
@@ -37,11 +37,11 @@ class Headers {
   /// Field 1 of a response, the whole ResponseHeader: tag, length and content. A zero revision is omitted.
   [[nodiscard]] const Buffer& header(std::int64_t revision, Term term);
 
-  [[nodiscard]] Pieces& pieces() { return pieces_; }
+  [[nodiscard]] BufferArena& arena() { return arena_; }
 
  private:
   std::string identity_;  ///< cluster_id and member_id, encoded
-  Pieces pieces_;
+  BufferArena arena_;
   bool is_set_ = false;
   std::int64_t revision_ = 0;
   Term term_;

@@ -11,19 +11,19 @@
 #include <unordered_map>
 #include <vector>
 
-#include "etcd/api/call_times.h"
+#include "etcd/api/call_latencies.h"
 #include "net/rpc/server.h"
 
 namespace quorate::etcd {
 
 struct Request;
 
-/// Selects the part that checks the rights of a call, and the state that it uses. admission.cc acts on this value.
-enum class Rights : std::uint8_t {
+/// Selects the part that checks the rights of a call, and the state that it uses. authentication.cc acts on this value.
+enum class AuthPolicy : std::uint8_t {
   /// The service checks the request when it executes it. It refuses a request whose auth revision is old.
   service,
   /// The service or the Authorizer checks rights against the newest state. The token must be valid in that state too.
-  newest,
+  linearizable,
   /// The service checks each watcher, and checks it again whenever rights change.
   watch,
   /// The next three are answered from this member's own state. Before the handler runs, the Authorizer checks the
@@ -40,19 +40,19 @@ enum class Rights : std::uint8_t {
 
 enum class CallKind : std::uint8_t { unary, server_stream, bidi_stream };
 enum class OnLearner : std::uint8_t { refused, served, if_serializable };
-/// The histogram of CallTimes that counts the method.
+/// The histogram of CallLatencies that counts the method.
 enum class Timing : std::uint8_t { none, range, txn, hash, hash_kv, backup };
 
 struct MethodTraits {
   CallKind kind = CallKind::unary;
-  bool may_last = false;  ///< see rpc::Method
+  bool is_long_lived = false;  ///< see rpc::Method
   OnLearner on_learner = OnLearner::refused;
   Timing timing = Timing::none;
 };
 
 struct Method {
   std::string_view path;
-  Rights rights;
+  AuthPolicy auth_policy;
   void (*handler)(Request&);  ///< ends the call, or gives it to an owner (rpc::Call::owner)
   MethodTraits traits = {};
 };
@@ -67,7 +67,7 @@ struct MethodStats {
   std::uint64_t sent = 0;
   std::array<std::uint64_t, 17> handled{};
   Histogram times{kHandlingBounds};         ///< durations of all calls, from the headers to the end
-  TimesBySuccess requests{kLatencyBounds};  ///< latencies of requests that the service answered
+  LatencyBySuccess requests{kLatencyBounds};  ///< latencies of requests that the service answered
 };
 
 class Methods {

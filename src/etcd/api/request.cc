@@ -17,7 +17,7 @@ void Request::reply_without_header(const Buffer& body) {
   finish({});
 }
 
-Requests::Slot& Requests::occupy(Request&& request, Purpose purpose, Then then) {
+Requests::Slot& Requests::occupy(Request&& request, Purpose purpose, Continuation then) {
   if (free_.empty()) {
     free_.push_back(slots_.emplace_back(std::make_unique<Slot>()).get());
   }
@@ -39,28 +39,28 @@ Request Requests::Slot::release() {
   return released;
 }
 
-void Requests::Slot::on_answer(std::uint64_t, const service::Answer& answer) {
-  Request answered = release();
-  answered.took = answer.took;
-  if (purpose == Purpose::answer) {
-    Responder& responder = answered.api.responder;
-    responder.count_answer(answered.call, answer);
-    responder.report_if_slow(answered.call, {.took = answer.took,
-                                             .request = answered.message.view(),
-                                             .answer_bytes = answer.body.size(),
-                                             .is_read = answer.is_read});
-    if (answer.outcome != service::Outcome::ok) {
-      answered.fail(answer);
+void Requests::Slot::on_response(std::uint64_t, const service::Response& response) {
+  Request completed = release();
+  completed.took = response.took;
+  if (purpose == Purpose::response) {
+    Responder& responder = completed.api.responder;
+    responder.count_response(completed.call, response);
+    responder.report_if_slow(completed.call, {.took = response.took,
+                                             .request = completed.message.view(),
+                                             .response_bytes = response.body.size(),
+                                             .is_read = response.is_read});
+    if (response.outcome != service::Outcome::ok) {
+      completed.fail(response);
       return;
     }
   }
-  then(answered, answer);
+  then(completed, response);
 }
 
 void Requests::Slot::on_call_gone(rpc::Call& call) {
   const Request gone = release();
   gone.group.authorizer->abandon(ticket);
-  const ByteView message = purpose == Purpose::answer ? gone.message.view() : ByteView();
+  const ByteView message = purpose == Purpose::response ? gone.message.view() : ByteView();
   gone.api.responder.report_if_slow(
       call, {.took = gone.api.responder.age_of(call), .request = message, .is_abandoned = true});
 }

@@ -18,29 +18,29 @@ void Responder::finish(rpc::Call& call, RpcStatus status, Duration took) {
   call.finish(status.code, status.text);
 }
 
-RpcStatus Responder::status_for(const rpc::Call& call, const service::Answer& answer) const {
-  const bool has_timed_out = answer.outcome == service::Outcome::timed_out ||
-                             answer.outcome == service::Outcome::timed_out_leader_lost ||
-                             answer.outcome == service::Outcome::timed_out_connection ||
-                             answer.outcome == service::Outcome::timed_out_transfer;
+RpcStatus Responder::status_for(const rpc::Call& call, const service::Response& response) const {
+  const bool has_timed_out = response.outcome == service::Outcome::timed_out ||
+                             response.outcome == service::Outcome::timed_out_leader_lost ||
+                             response.outcome == service::Outcome::timed_out_connection ||
+                             response.outcome == service::Outcome::timed_out_transfer;
   if (has_timed_out && call.deadline() != Instant::max() && clock_.now() >= call.deadline()) {
     return kDeadlinePassed;  // the client's own deadline, not the server's
   }
-  if (answer.outcome == service::Outcome::member_is_needed && !answer.body.empty()) {
-    return {rpc::Code::failed_precondition, answer.body.view()};  // the call ends while the answer lives
+  if (response.outcome == service::Outcome::member_is_needed && !response.body.empty()) {
+    return {rpc::Code::failed_precondition, response.body.view()};  // the call ends while the answer lives
   }
-  return status_of(answer.outcome, answer.failure.as<kv::Failure>());
+  return status_of(response.outcome, response.failure.as<store::Failure>());
 }
 
-void Responder::count_answer(const rpc::Call& call, const service::Answer& answer) {
+void Responder::count_response(const rpc::Call& call, const service::Response& response) {
   const Timing timing = methods_.of(call).traits.timing;
-  const bool is_ok = answer.outcome == service::Outcome::ok;
-  (timing == Timing::txn && answer.is_read ? times_.read_txns : methods_.stats_of(call).requests)
-      .add(is_ok, answer.took);
+  const bool is_ok = response.outcome == service::Outcome::ok;
+  (timing == Timing::txn && response.is_read ? times_.read_txns : methods_.stats_of(call).requests)
+      .add(is_ok, response.took);
   switch (timing) {
-    case Timing::range: times_.ranges.add(is_ok, answer.took); break;
-    case Timing::hash: times_.hashes.add(answer.took); break;
-    case Timing::hash_kv: times_.hashes_at_revision.add(answer.took); break;
+    case Timing::range: times_.ranges.add(is_ok, response.took); break;
+    case Timing::hash: times_.hashes.add(response.took); break;
+    case Timing::hash_kv: times_.hashes_at_revision.add(response.took); break;
     default: break;
   }
 }

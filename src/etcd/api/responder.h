@@ -23,19 +23,19 @@ class Responder {
   /// `took`: the duration of a unary call. For a stream, its age is counted instead.
   void finish(rpc::Call& call, RpcStatus status, Duration took = {});
   /// The status for an answer that is not `ok`.
-  [[nodiscard]] RpcStatus status_for(const rpc::Call& call, const service::Answer& answer) const;
+  [[nodiscard]] RpcStatus status_for(const rpc::Call& call, const service::Response& response) const;
 
-  void count_answer(const rpc::Call& call, const service::Answer& answer);
+  void count_response(const rpc::Call& call, const service::Response& response);
   void count_end(const rpc::Call& call, rpc::Code code, Duration took);
   void report_if_slow(const rpc::Call& call, SlowCall report) const;
   [[nodiscard]] Duration age_of(const rpc::Call& call) const;
-  [[nodiscard]] const CallTimes& times() const { return times_; }
+  [[nodiscard]] const CallLatencies& times() const { return times_; }
 
  private:
   const ApiConfig& config_;
   const env::Clock& clock_;
   Methods& methods_;
-  CallTimes times_;
+  CallLatencies times_;
 };
 
 }  // namespace quorate::etcd

@@ -29,9 +29,9 @@ inline constexpr RpcStatus kDeadlinePassed = {rpc::Code::deadline_exceeded, "con
 inline constexpr RpcStatus kInvalidApiVersion = {rpc::Code::invalid_argument, "etcdserver: invalid client api version"};
 inline constexpr RpcStatus kMalformed = {rpc::Code::internal, "grpc: error unmarshalling request: not a valid message"};
 
-[[nodiscard]] RpcStatus status_of(kv::Failure failure);
-[[nodiscard]] RpcStatus status_of(auth::Refusal refusal);
-[[nodiscard]] RpcStatus status_of(service::Outcome outcome, kv::Failure failure);
+[[nodiscard]] RpcStatus status_of(store::Failure failure);
+[[nodiscard]] RpcStatus status_of(auth::AuthError auth_error);
+[[nodiscard]] RpcStatus status_of(service::Outcome outcome, store::Failure failure);
 
 /// "OK", "NotFound", ...: the names in gRPC metrics.
 [[nodiscard]] std::string_view name_of(rpc::Code code);

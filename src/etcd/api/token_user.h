@@ -10,16 +10,16 @@
 
 namespace quorate::etcd {
 
-/// Returns a client without a user if the token is not valid. `signed_tokens`: null for simple tokens.
-[[nodiscard]] inline service::Client client_of_token(std::string_view token, service::KvService& service,
-                                                     SignedTokens* signed_tokens, Instant now, Instant deadline) {
-  if (signed_tokens != nullptr) {
-    std::optional<SignedTokens::Claims> claims = signed_tokens->verify(token);
-    return claims ? service::Client(deadline, std::move(claims->user), claims->revision) : service::Client(deadline);
+/// Returns a client without a user if the token is not valid. `token_signer`: null for simple tokens.
+[[nodiscard]] inline Client client_of_token(std::string_view token, KvService& service,
+                                                     TokenSigner* token_signer, Instant now, Instant deadline) {
+  if (token_signer != nullptr) {
+    std::optional<TokenSigner::Claims> claims = token_signer->verify(token);
+    return claims ? Client(deadline, std::move(claims->user), claims->revision) : Client(deadline);
   }
   std::optional<Buffer> user = service.tokens().use(token, now);
-  return user ? service::Client(deadline, std::move(*user), service.store().auth().revision())
-              : service::Client(deadline);
+  return user ? Client(deadline, std::move(*user), service.store().auth().revision())
+              : Client(deadline);
 }
 
 }  // namespace quorate::etcd

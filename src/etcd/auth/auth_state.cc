@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 namespace {
 
 ChangedRecord record_of(ByteView name, const User& user) {
@@ -30,143 +30,143 @@ const User* AuthState::find_user(ByteView name) const {
 
 // ---- commands ---------------------------------------------------------------------------------------------------
 
-Refusal AuthState::execute(Operation operation, const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::apply(Operation operation, const Request& request, std::vector<ChangedRecord>& changed) {
   if (operation == Operation::enable) {
     const bool was_enabled = status_.is_enabled;
-    const Refusal refusal = enable();
+    const AuthError auth_error = enable();
     if (status_.is_enabled != was_enabled) {
       changed.push_back({.value = encode_status(status_)});
     }
-    return refusal;
+    return auth_error;
   }
   const std::size_t before = changed.size();
-  Refusal refusal = Refusal::none;
+  AuthError auth_error = AuthError::none;
   switch (operation) {
     case Operation::disable:
       if (std::exchange(status_.is_enabled, false)) {
         ++status_.revision;
         changed.push_back({.value = encode_status(status_)});
       }
-      return Refusal::none;
-    case Operation::user_add: refusal = add_user(request, changed); break;
-    case Operation::user_delete: refusal = delete_user(request, changed); break;
-    case Operation::user_change_password: refusal = change_password(request, changed); break;
-    case Operation::user_grant_role: refusal = grant_role(request, changed); break;
-    case Operation::user_revoke_role: refusal = revoke_role(request, changed); break;
-    case Operation::role_add: refusal = add_role(request, changed); break;
-    case Operation::role_delete: refusal = delete_role(request, changed); break;
-    case Operation::role_grant_permission: refusal = grant_permission(request, changed); break;
-    case Operation::role_revoke_permission: refusal = revoke_permission(request, changed); break;
-    default: return Refusal::malformed;
+      return AuthError::none;
+    case Operation::user_add: auth_error = add_user(request, changed); break;
+    case Operation::user_delete: auth_error = delete_user(request, changed); break;
+    case Operation::user_change_password: auth_error = change_password(request, changed); break;
+    case Operation::user_grant_role: auth_error = grant_role(request, changed); break;
+    case Operation::user_revoke_role: auth_error = revoke_role(request, changed); break;
+    case Operation::role_add: auth_error = add_role(request, changed); break;
+    case Operation::role_delete: auth_error = delete_role(request, changed); break;
+    case Operation::role_grant_permission: auth_error = grant_permission(request, changed); break;
+    case Operation::role_revoke_permission: auth_error = revoke_permission(request, changed); break;
+    default: return AuthError::malformed;
   }
   if (changed.size() > before) {
     ++status_.revision;
     changed.push_back({.value = encode_status(status_)});
   }
-  return refusal;
+  return auth_error;
 }
 
-Refusal AuthState::enable() {
+AuthError AuthState::enable() {
   const User* root = find_user(kRoot);
   if (status_.is_enabled) {
-    return Refusal::none;
+    return AuthError::none;
   }
   if (root == nullptr) {
-    return Refusal::root_user_missing;
+    return AuthError::root_user_missing;
   }
   if (!root->has_role(kRoot)) {
-    return Refusal::root_role_missing;
+    return AuthError::root_role_missing;
   }
   status_.is_enabled = true;
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::add_user(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::add_user(const Request& request, std::vector<ChangedRecord>& changed) {
   if (request.name.empty()) {
-    return Refusal::user_name_empty;
+    return AuthError::user_name_empty;
   }
   const auto [at, is_new] = users_.try_emplace(request.name);
   if (!is_new) {
-    return Refusal::user_exists;
+    return AuthError::user_exists;
   }
   User& user = at->second.user;
   user.no_password = request.no_password;
   user.password = request.no_password ? std::string() : request.password;
   changed.push_back(record_of(request.name, user));
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::delete_user(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::delete_user(const Request& request, std::vector<ChangedRecord>& changed) {
   if (status_.is_enabled && request.name == kRoot) {
-    return Refusal::invalid_management;
+    return AuthError::invalid_management;
   }
   if (users_.erase(request.name) == 0) {
-    return Refusal::user_not_found;
+    return AuthError::user_not_found;
   }
   changed.push_back({ChangedRecord::Kind::user, request.name, std::nullopt});
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::change_password(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::change_password(const Request& request, std::vector<ChangedRecord>& changed) {
   const auto found = users_.find(request.name);
   if (found == users_.end()) {
-    return Refusal::user_not_found;
+    return AuthError::user_not_found;
   }
   User& user = found->second.user;
   user.password = user.no_password ? std::string() : request.password;
   changed.push_back(record_of(request.name, user));
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::grant_role(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::grant_role(const Request& request, std::vector<ChangedRecord>& changed) {
   const auto found = users_.find(request.name);
   if (found == users_.end()) {
-    return Refusal::user_not_found;
+    return AuthError::user_not_found;
   }
   if (request.role != kRoot && !roles_.contains(request.role)) {
-    return Refusal::role_not_found;
+    return AuthError::role_not_found;
   }
   User& user = found->second.user;
   if (!user.has_role(request.role)) {
     user.roles.insert(std::ranges::upper_bound(user.roles, request.role), request.role);
     changed.push_back(record_of(request.name, user));
   }
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::revoke_role(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::revoke_role(const Request& request, std::vector<ChangedRecord>& changed) {
   if (status_.is_enabled && request.name == kRoot && request.role == kRoot) {
-    return Refusal::invalid_management;
+    return AuthError::invalid_management;
   }
   const auto found = users_.find(request.name);
   if (found == users_.end()) {
-    return Refusal::user_not_found;
+    return AuthError::user_not_found;
   }
   if (std::erase(found->second.user.roles, request.role) == 0) {
-    return Refusal::role_not_granted;
+    return AuthError::role_not_granted;
   }
   changed.push_back(record_of(request.name, found->second.user));
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::add_role(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::add_role(const Request& request, std::vector<ChangedRecord>& changed) {
   if (request.name.empty()) {
-    return Refusal::role_name_empty;
+    return AuthError::role_name_empty;
   }
   const auto [at, is_new] = roles_.try_emplace(request.name);
   if (!is_new) {
-    return Refusal::role_exists;
+    return AuthError::role_exists;
   }
   changed.push_back(record_of(request.name, at->second));
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::delete_role(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::delete_role(const Request& request, std::vector<ChangedRecord>& changed) {
   if (status_.is_enabled && request.name == kRoot) {
-    return Refusal::invalid_management;
+    return AuthError::invalid_management;
   }
   if (roles_.erase(request.name) == 0) {
-    return Refusal::role_not_found;
+    return AuthError::role_not_found;
   }
   changed.push_back({ChangedRecord::Kind::role, request.name, std::nullopt});
   for (auto& [name, entry] : users_) {
@@ -174,19 +174,19 @@ Refusal AuthState::delete_role(const Request& request, std::vector<ChangedRecord
       changed.push_back(record_of(name, entry.user));
     }
   }
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::grant_permission(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::grant_permission(const Request& request, std::vector<ChangedRecord>& changed) {
   if (!request.has_permission) {
-    return Refusal::permission_not_given;
+    return AuthError::permission_not_given;
   }
   if (!is_valid_range(request.permission)) {
-    return Refusal::invalid_management;
+    return AuthError::invalid_management;
   }
   const auto found = roles_.find(request.name);
   if (found == roles_.end()) {
-    return Refusal::role_not_found;
+    return AuthError::role_not_found;
   }
   std::vector<Permission>& permissions = found->second.permissions;
   const auto same = std::ranges::find_if(permissions, [&](const Permission& one) {
@@ -199,27 +199,27 @@ Refusal AuthState::grant_permission(const Request& request, std::vector<ChangedR
                        request.permission);
   }
   changed.push_back(record_of(request.name, found->second));
-  return Refusal::none;
+  return AuthError::none;
 }
 
-Refusal AuthState::revoke_permission(const Request& request, std::vector<ChangedRecord>& changed) {
+AuthError AuthState::revoke_permission(const Request& request, std::vector<ChangedRecord>& changed) {
   const auto found = roles_.find(request.name);
   if (found == roles_.end()) {
-    return Refusal::role_not_found;
+    return AuthError::role_not_found;
   }
   const auto is_same = [&](const Permission& one) {
     return one.key == request.permission.key && one.range_end == request.permission.range_end;
   };
   if (std::erase_if(found->second.permissions, is_same) == 0) {
-    return Refusal::permission_not_granted;
+    return AuthError::permission_not_granted;
   }
   changed.push_back(record_of(request.name, found->second));
-  return Refusal::none;
+  return AuthError::none;
 }
 
 // ---- reads ------------------------------------------------------------------------------------------------------
 
-Refusal AuthState::read(Operation operation, const Request& request, Buffer& body) const {
+AuthError AuthState::read(Operation operation, const Request& request, Buffer& body) const {
   const auto names_of = [](const auto& map) {
     std::vector<std::string> names;
     for (const auto& [name, value] : map) {
@@ -228,38 +228,38 @@ Refusal AuthState::read(Operation operation, const Request& request, Buffer& bod
     return names_reply(names);
   };
   switch (operation) {
-    case Operation::status: body = status_reply(status_.is_enabled, status_.revision); return Refusal::none;
-    case Operation::user_list: body = names_of(users_); return Refusal::none;
-    case Operation::role_list: body = names_of(roles_); return Refusal::none;
+    case Operation::status: body = status_reply(status_.is_enabled, status_.revision); return AuthError::none;
+    case Operation::user_list: body = names_of(users_); return AuthError::none;
+    case Operation::role_list: body = names_of(roles_); return AuthError::none;
     case Operation::user_get: {
       const User* user = find_user(request.name);
       if (user == nullptr) {
-        return Refusal::user_not_found;
+        return AuthError::user_not_found;
       }
       body = names_reply(user->roles);
-      return Refusal::none;
+      return AuthError::none;
     }
     case Operation::role_get: {
       const auto found = roles_.find(request.name);
       if (found == roles_.end()) {
-        return Refusal::role_not_found;
+        return AuthError::role_not_found;
       }
       const Permission everything{.type = Permission::read_write, .range_end = std::string(kOpenEnd)};
       body = permissions_reply(request.name == kRoot ? std::vector{everything} : found->second.permissions);
-      return Refusal::none;
+      return AuthError::none;
     }
-    default: return Refusal::malformed;
+    default: return AuthError::malformed;
   }
 }
 
 // ---- checks -----------------------------------------------------------------------------------------------------
 
-const AuthState::Rights& AuthState::rights_of(const Entry& entry) const {
-  Rights& rights = entry.rights;
-  if (rights.revision == status_.revision) {
-    return rights;
+const AuthState::RangePermissions& AuthState::range_permissions_of(const Entry& entry) const {
+  RangePermissions& range_permissions = entry.range_permissions;
+  if (range_permissions.revision == status_.revision) {
+    return range_permissions;
   }
-  rights = Rights{.revision = status_.revision, .is_root = entry.user.has_role(kRoot)};
+  range_permissions = RangePermissions{.revision = status_.revision, .is_root = entry.user.has_role(kRoot)};
   for (const std::string& name : entry.user.roles) {
     const auto role = roles_.find(name);
     if (role == roles_.end()) {
@@ -267,81 +267,81 @@ const AuthState::Rights& AuthState::rights_of(const Entry& entry) const {
     }
     for (const Permission& permission : role->second.permissions) {
       if (permission.type == Permission::read || permission.type == Permission::read_write) {
-        rights.read.add(permission.key, permission.range_end);
+        range_permissions.read.add(permission.key, permission.range_end);
       }
       if (permission.type == Permission::write || permission.type == Permission::read_write) {
-        rights.write.add(permission.key, permission.range_end);
+        range_permissions.write.add(permission.key, permission.range_end);
       }
     }
   }
-  rights.read.merge();
-  rights.write.merge();
-  return rights;
+  range_permissions.read.merge();
+  range_permissions.write.merge();
+  return range_permissions;
 }
 
-Refusal AuthState::check_range(const Caller& caller, ByteView key, ByteView range_end, Access access) const {
-  if (is_free_for_all(caller)) {
-    return Refusal::none;
+AuthError AuthState::check_range(const Caller& caller, ByteView key, ByteView range_end, Access access) const {
+  if (skips_checks(caller)) {
+    return AuthError::none;
   }
   if (caller.kind == Caller::Kind::anonymous) {
-    return Refusal::user_name_empty;
+    return AuthError::user_name_empty;
   }
   if (caller.revision < status_.revision) {
-    return Refusal::old_revision;
+    return AuthError::old_revision;
   }
   const auto found = users_.find(caller.user);
   if (found == users_.end()) {
-    return Refusal::permission_denied;
+    return AuthError::permission_denied;
   }
-  const Rights& rights = rights_of(found->second);
-  const KeyIntervals& granted = access == Access::read ? rights.read : rights.write;
-  return rights.is_root || granted.contains(key, range_end) ? Refusal::none : Refusal::permission_denied;
+  const RangePermissions& range_permissions = range_permissions_of(found->second);
+  const KeyIntervals& granted = access == Access::read ? range_permissions.read : range_permissions.write;
+  return range_permissions.is_root || granted.contains(key, range_end) ? AuthError::none : AuthError::permission_denied;
 }
 
-Refusal AuthState::check_root(const Caller& caller) const {
-  if (is_free_for_all(caller)) {
-    return Refusal::none;
+AuthError AuthState::check_root(const Caller& caller) const {
+  if (skips_checks(caller)) {
+    return AuthError::none;
   }
   if (caller.kind == Caller::Kind::anonymous || caller.user.empty()) {
-    return Refusal::user_name_empty;
+    return AuthError::user_name_empty;
   }
   const User* user = find_user(caller.user);
   if (user == nullptr) {
-    return Refusal::user_not_found;
+    return AuthError::user_not_found;
   }
-  return user->has_role(kRoot) ? Refusal::none : Refusal::permission_denied;
+  return user->has_role(kRoot) ? AuthError::none : AuthError::permission_denied;
 }
 
-Refusal AuthState::check_user(const Caller& caller) const {
-  if (is_free_for_all(caller)) {
-    return Refusal::none;
+AuthError AuthState::check_user(const Caller& caller) const {
+  if (skips_checks(caller)) {
+    return AuthError::none;
   }
   if (caller.kind == Caller::Kind::anonymous) {
-    return Refusal::user_name_empty;
+    return AuthError::user_name_empty;
   }
-  return find_user(caller.user) == nullptr ? Refusal::permission_denied : Refusal::none;
+  return find_user(caller.user) == nullptr ? AuthError::permission_denied : AuthError::none;
 }
 
-Refusal AuthState::check_operation(const Caller& caller, Operation operation, const Request& request) const {
+AuthError AuthState::check_operation(const Caller& caller, Operation operation, const Request& request) const {
   if (operation == Operation::status) {
-    return Refusal::none;
+    return AuthError::none;
   }
   if (operation == Operation::authenticate) {
     // A node sends this request for a client that has no token yet. It checked the password at `caller.revision`.
-    return caller.kind != Caller::Kind::node     ? Refusal::permission_denied
-           : !status_.is_enabled                 ? Refusal::not_enabled
-           : caller.revision != status_.revision ? Refusal::old_revision
-           : find_user(request.name) == nullptr  ? Refusal::authentication_failed
-                                                 : Refusal::none;
+    return caller.kind != Caller::Kind::node     ? AuthError::permission_denied
+           : !status_.is_enabled                 ? AuthError::not_enabled
+           : caller.revision != status_.revision ? AuthError::old_revision
+           : find_user(request.name) == nullptr  ? AuthError::authentication_failed
+                                                 : AuthError::none;
   }
-  const Refusal refusal = check_root(caller);
-  if (refusal == Refusal::none || caller.kind == Caller::Kind::anonymous) {
-    return refusal;
+  const AuthError auth_error = check_root(caller);
+  if (auth_error == AuthError::none || caller.kind == Caller::Kind::anonymous) {
+    return auth_error;
   }
   const User* user = find_user(caller.user);
   const bool is_own = user != nullptr && ((operation == Operation::user_get && request.name == caller.user) ||
                                           (operation == Operation::role_get && user->has_role(request.name)));
-  return is_own ? Refusal::none : refusal;
+  return is_own ? AuthError::none : auth_error;
 }
 
 // ---- records ----------------------------------------------------------------------------------------------------
@@ -376,4 +376,4 @@ void AuthState::hash_into(Hasher& hasher) const {
   }
 }
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -19,9 +19,9 @@
 #include "etcd/auth/caller.h"
 #include "etcd/auth/key_intervals.h"
 #include "etcd/auth/messages.h"
-#include "etcd/auth/refusal.h"
+#include "etcd/auth/auth_error.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 
 inline constexpr ByteView kRoot = "root";  ///< the name of the user and of the role
 
@@ -76,17 +76,17 @@ class AuthState {
   [[nodiscard]] const User* find_user(ByteView name) const;
 
   /// Executes a command other than `authenticate`. If it succeeds, the changed records are appended to `changed`.
-  [[nodiscard]] Refusal execute(Operation operation, const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError apply(Operation operation, const Request& request, std::vector<ChangedRecord>& changed);
   /// Answers a read.
-  [[nodiscard]] Refusal read(Operation operation, const Request& request, Buffer& body) const;
+  [[nodiscard]] AuthError read(Operation operation, const Request& request, Buffer& body) const;
 
   // ---- checks. All of them pass while authentication is off, and for the cluster's own nodes.
-  [[nodiscard]] Refusal check_range(const Caller& caller, ByteView key, ByteView range_end, Access access) const;
-  [[nodiscard]] Refusal check_root(const Caller& caller) const;
+  [[nodiscard]] AuthError check_range(const Caller& caller, ByteView key, ByteView range_end, Access access) const;
+  [[nodiscard]] AuthError check_root(const Caller& caller) const;
   /// Refuses callers that are not an existing user.
-  [[nodiscard]] Refusal check_user(const Caller& caller) const;
+  [[nodiscard]] AuthError check_user(const Caller& caller) const;
   /// Checks the rights for a request of the Auth service.
-  [[nodiscard]] Refusal check_operation(const Caller& caller, Operation operation, const Request& request) const;
+  [[nodiscard]] AuthError check_operation(const Caller& caller, Operation operation, const Request& request) const;
 
   /// Adds a record. False if it is not readable.
   [[nodiscard]] bool restore(ChangedRecord::Kind kind, ByteView name, ByteView value);
@@ -95,7 +95,7 @@ class AuthState {
 
  private:
   /// The keys that a user may read and write. Made at the first check after a change.
-  struct Rights {
+  struct RangePermissions {
     std::uint64_t revision = 0;  ///< 0: not made
     bool is_root = false;
     KeyIntervals read;
@@ -103,29 +103,29 @@ class AuthState {
   };
   struct Entry {
     User user;
-    mutable Rights rights;
+    mutable RangePermissions range_permissions;
   };
   using Users = std::map<std::string, Entry, std::less<>>;
   using Roles = std::map<std::string, Role, std::less<>>;
 
-  [[nodiscard]] bool is_free_for_all(const Caller& caller) const {
+  [[nodiscard]] bool skips_checks(const Caller& caller) const {
     return !status_.is_enabled || caller.kind == Caller::Kind::node;
   }
-  [[nodiscard]] const Rights& rights_of(const Entry& entry) const;
-  [[nodiscard]] Refusal enable();
-  [[nodiscard]] Refusal add_user(const Request& request, std::vector<ChangedRecord>& changed);
-  [[nodiscard]] Refusal delete_user(const Request& request, std::vector<ChangedRecord>& changed);
-  [[nodiscard]] Refusal change_password(const Request& request, std::vector<ChangedRecord>& changed);
-  [[nodiscard]] Refusal grant_role(const Request& request, std::vector<ChangedRecord>& changed);
-  [[nodiscard]] Refusal revoke_role(const Request& request, std::vector<ChangedRecord>& changed);
-  [[nodiscard]] Refusal add_role(const Request& request, std::vector<ChangedRecord>& changed);
-  [[nodiscard]] Refusal delete_role(const Request& request, std::vector<ChangedRecord>& changed);
-  [[nodiscard]] Refusal grant_permission(const Request& request, std::vector<ChangedRecord>& changed);
-  [[nodiscard]] Refusal revoke_permission(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] const RangePermissions& range_permissions_of(const Entry& entry) const;
+  [[nodiscard]] AuthError enable();
+  [[nodiscard]] AuthError add_user(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError delete_user(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError change_password(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError grant_role(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError revoke_role(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError add_role(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError delete_role(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError grant_permission(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] AuthError revoke_permission(const Request& request, std::vector<ChangedRecord>& changed);
 
   AuthStatus status_;
   Users users_;
   Roles roles_;
 };
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -6,9 +6,9 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 
-Buffer encode(const CallersRequest& request) {
+Buffer encode(const AuthenticatedRequest& request) {
   QUORATE_ASSERT(request.caller.kind != Caller::Kind::anonymous, "there is a caller to name", request.kind);
   codec::Writer head;
   head.u8(static_cast<std::uint8_t>(request.caller.kind));
@@ -19,9 +19,9 @@ Buffer encode(const CallersRequest& request) {
   return Buffer::concat(parts);
 }
 
-std::optional<CallersRequest> read_callers_request(ByteView bytes) {
+std::optional<AuthenticatedRequest> read_authenticated_request(ByteView bytes) {
   codec::Reader in(bytes);
-  CallersRequest read;
+  AuthenticatedRequest read;
   read.caller.kind = static_cast<Caller::Kind>(in.u8());
   read.kind = in.u8();
   read.caller.revision = in.varint();
@@ -51,4 +51,4 @@ Caller read_caller(ByteView bytes) {
   return in.ok() && caller.kind <= Caller::Kind::node ? caller : Caller();
 }
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 
 struct Caller {
   enum class Kind : std::uint8_t {
@@ -26,16 +26,16 @@ struct Caller {
 };
 
 /// A request with its caller. The views point into the encoded bytes.
-struct CallersRequest {
+struct AuthenticatedRequest {
   Caller caller;
   std::uint8_t kind = 0;
   ByteView request;
 };
 
 /// `caller` must not be anonymous. Anonymous requests are sent without this encoding.
-[[nodiscard]] Buffer encode(const CallersRequest& request);
+[[nodiscard]] Buffer encode(const AuthenticatedRequest& request);
 /// Nothing if malformed.
-[[nodiscard]] std::optional<CallersRequest> read_callers_request(ByteView bytes);
+[[nodiscard]] std::optional<AuthenticatedRequest> read_authenticated_request(ByteView bytes);
 
 /// A caller of any kind without a request, for a question to the leader: the kind (1 byte), the auth revision (varint),
 /// the user's name (sized).
@@ -43,4 +43,4 @@ struct CallersRequest {
 /// Anonymous if malformed.
 [[nodiscard]] Caller read_caller(ByteView bytes);
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 
 void KeyIntervals::add(ByteView key, ByteView range_end) {
   Interval interval{.from = std::string(key), .to = std::string(range_end), .is_open = range_end == kOpenEnd};
@@ -42,4 +42,4 @@ bool KeyIntervals::contains(ByteView key, ByteView range_end) const {
   return is_point ? key < found.to : range_end != kOpenEnd && range_end <= found.to;
 }
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 
 /// range_end for every key from `key` on.
 inline constexpr ByteView kOpenEnd{"\0", 1};
@@ -34,4 +34,4 @@ class KeyIntervals {
   std::vector<Interval> intervals_;
 };
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

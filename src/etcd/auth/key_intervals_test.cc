@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 namespace {
 
 /// Cuts all keys into pieces at the ends of all ranges. A range is covered if each of its pieces is in some other
@@ -24,9 +24,9 @@ class Pieces {
       ends_.insert(name + '\0');
     }
   }
-  [[nodiscard]] bool covers(const std::vector<Range>& granted, const Range& asked) const {
+  [[nodiscard]] bool covers(const std::vector<Range>& granted, const Range& requested) const {
     return std::ranges::all_of(ends_, [&](const std::string& begin) {
-      return !holds(asked, begin) || std::ranges::any_of(granted, [&](const Range& one) { return holds(one, begin); });
+      return !holds(requested, begin) || std::ranges::any_of(granted, [&](const Range& one) { return holds(one, begin); });
     });
   }
 
@@ -65,10 +65,10 @@ TEST(KeyIntervals, agree_with_a_simple_model) {
       intervals.add(range.first, range.second);
     }
     intervals.merge();
-    const Pieces::Range asked = some_range();
-    const bool expected = pieces.covers(granted, asked);
+    const Pieces::Range requested = some_range();
+    const bool expected = pieces.covers(granted, requested);
     covered += expected ? 1 : 0;
-    ASSERT_EQ(intervals.contains(asked.first, asked.second), expected) << asked.first << " to " << asked.second;
+    ASSERT_EQ(intervals.contains(requested.first, requested.second), expected) << requested.first << " to " << requested.second;
   }
   EXPECT_GT(covered, 2000);
 }
@@ -103,4 +103,4 @@ TEST(KeyIntervals, an_empty_range_needs_its_first_key) {
 }
 
 }  // namespace
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -5,7 +5,7 @@
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 namespace {
 
 std::string permission_fields(const Permission& permission) {
@@ -129,4 +129,4 @@ Buffer permissions_reply(const std::vector<Permission>& permissions) {
 
 Buffer token_reply(ByteView token) { return codec::FieldWriter().bytes_if_set(2, token).take_buffer(); }
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 
 /// authpb.Permission
 struct Permission {
@@ -67,4 +67,4 @@ struct Request {
 /// AuthenticateResponse
 [[nodiscard]] Buffer token_reply(ByteView token);
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -4,7 +4,7 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 
 Buffer encode_status(const AuthStatus& status) {
   codec::Writer out;
@@ -21,7 +21,7 @@ Result<AuthStatus> decode_status(ByteView value) {
   if (codec::skip_added_fields(in, &unknown) && enabled <= 1 && status.revision > 0) {
     return status;
   }
-  return unknown.is_there() ? fail(ErrorCode::newer_format, "the record of the authentication has " + unknown.text())
+  return unknown.is_present() ? fail(ErrorCode::newer_format, "the record of the authentication has " + unknown.text())
                             : fail(ErrorCode::corrupt, "the record of the authentication is not readable");
 }
 
@@ -30,4 +30,4 @@ std::optional<AuthStatus> read_status(ByteView value) {
   return status ? std::optional(*status) : std::nullopt;
 }
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

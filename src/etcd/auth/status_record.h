@@ -8,9 +8,9 @@
 #include "base/result.h"
 #include "etcd/auth/auth_state.h"
 
-namespace quorate::auth {
+namespace quorate::etcd::auth {
 
 /// As read_status(). ErrorCode::newer_format: the text names the critical field that this program does not know.
 [[nodiscard]] Result<AuthStatus> decode_status(ByteView value);
 
-}  // namespace quorate::auth
+}  // namespace quorate::etcd::auth

@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 constexpr std::size_t kHashBytes = 60;
@@ -62,4 +62,4 @@ bool bcrypt_matches(const std::string& password, const std::string& hash) {
   return difference == 0;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 /// "$2a$10$..." of `password`; the salt has 16 random bytes. Blocking. Empty if the password has a zero byte.
 [[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost);
@@ -15,4 +15,4 @@ namespace quorate::server {
 /// Blocking. False also for a hash that is not readable.
 [[nodiscard]] bool bcrypt_matches(const std::string& password, const std::string& hash);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -20,11 +20,11 @@
 #include "codec/proto_fields.h"
 #include "env/posix/system_error.h"
 #include "etcd/files/backup/command.h"
-#include "etcd/files/backup/log.h"
+#include "etcd/files/backup/etcd_wal.h"
 #include "etcd/files/bcrypt.h"
 #include "etcd/files/snapshot_file.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 namespace fs = std::filesystem;
@@ -33,9 +33,9 @@ constexpr std::uint32_t kEtcdBcryptCost = 10;  // etcd's default
 
 /// While etcd runs, it holds a lock on its database.
 Status check_stopped(const std::string& database) {
-  const env_posix::Descriptor file(::open(database.c_str(), O_RDONLY | O_CLOEXEC));
+  const posix::Descriptor file(::open(database.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.is_open()) {
-    return std::unexpected(env_posix::system_error("open '" + database + "'", errno));
+    return std::unexpected(posix::system_error("open '" + database + "'", errno));
   }
   if (::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     return fail(ErrorCode::invalid, "etcd still runs on '" + database + "'; stop it first");
@@ -67,7 +67,7 @@ Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t
   }
   std::ranges::sort(files);
   if (error && error != std::errc::no_such_file_or_directory) {
-    return std::unexpected(env_posix::system_error("list '" + directory.string() + "'", error.value()));
+    return std::unexpected(posix::system_error("list '" + directory.string() + "'", error.value()));
   }
   if (files.empty()) {
     return fail(ErrorCode::not_found, "there are no log files of etcd in '" + directory.string() +
@@ -83,10 +83,10 @@ Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t
   return files;
 }
 
-Result<backup::EtcdLog> read_log(const fs::path& directory, std::uint64_t applied, bool with_older = false) {
+Result<backup::EtcdWal> read_log(const fs::path& directory, std::uint64_t applied, bool with_older = false) {
   const Result<std::vector<fs::path>> files = log_files(directory, applied, with_older);
   QUORATE_TRY(files);
-  backup::EtcdLog log(applied);
+  backup::EtcdWal log(applied);
   for (const fs::path& path : *files) {
     std::ostringstream bytes;
     std::ifstream file(path, std::ios::binary);
@@ -101,7 +101,7 @@ Result<backup::EtcdLog> read_log(const fs::path& directory, std::uint64_t applie
   return log;
 }
 
-struct ContentHash final : state::RecordSink {
+struct ContentHash final : group::RecordSink {
   Status put(Buffer key, Buffer value) override {
     hash = codec::crc32c(value.view(), codec::crc32c(key.view(), hash));
     return {};
@@ -110,8 +110,8 @@ struct ContentHash final : state::RecordSink {
 };
 
 /// `change`: a raftpb.ConfChange, whose context describes the member in JSON.
-std::optional<MemberIdentity> added_member(ByteView change) {
-  MemberIdentity member;
+std::optional<server::MemberIdentity> added_member(ByteView change) {
+  server::MemberIdentity member;
   std::string context;
   for (codec::FieldReader fields(change); fields.next();) {
     member.id = fields.is_varint(3) ? NodeId(fields.value()) : member.id;
@@ -125,22 +125,22 @@ std::optional<MemberIdentity> added_member(ByteView change) {
   return member.id.is_none() || member.peer_urls.empty() ? std::nullopt : std::optional(member);
 }
 
-Result<ClusterIdentity> restored_identity(const backup::EtcdLog& log, const std::string& wal_dir) {
-  ClusterIdentity identity{.cluster = ClusterId(log.cluster_id()), .self = NodeId(log.member_id()), .members = {}};
+Result<server::ClusterIdentity> restored_identity(const backup::EtcdWal& log, const std::string& wal_dir) {
+  server::ClusterIdentity identity{.cluster = ClusterId(log.cluster_id()), .self = NodeId(log.member_id()), .members = {}};
   for (const backup::EtcdEntry& entry : log.entries()) {
-    const std::optional<MemberIdentity> member = added_member(entry.data);
+    const std::optional<server::MemberIdentity> member = added_member(entry.data);
     if (!member) {
       return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "': a member is not readable");
     }
-    const Result<std::vector<Url>> urls = parse_urls("initial-cluster", join(member->peer_urls, ","));
-    if (!urls || std::ranges::any_of(*urls, &Url::is_unix)) {
+    const Result<std::vector<server::Url>> urls = server::parse_urls("initial-cluster", join(member->peer_urls, ","));
+    if (!urls || std::ranges::any_of(*urls, &server::Url::is_unix)) {
       return fail(ErrorCode::invalid, "the restore has the peer URL " + join(member->peer_urls, ",") +
                                           "; restore again with http://HOST:PORT or https://HOST:PORT");
     }
     identity.members.push_back(*member);
   }
-  std::ranges::sort(identity.members, {}, &MemberIdentity::id);
-  if (identity.cluster.is_none() || std::ranges::count(identity.members, identity.self, &MemberIdentity::id) != 1) {
+  std::ranges::sort(identity.members, {}, &server::MemberIdentity::id);
+  if (identity.cluster.is_none() || std::ranges::count(identity.members, identity.self, &server::MemberIdentity::id) != 1) {
     return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "' does not say whose it is");
   }
   return identity;
@@ -156,20 +156,20 @@ Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::stri
   if (files ? files->size() > 1 : files.error().code == ErrorCode::corrupt) {  // a restore writes only the first file
     return has_run();
   }
-  const Result<backup::EtcdLog> log = read_log(wal_dir, 0);
+  const Result<backup::EtcdWal> log = read_log(wal_dir, 0);
   QUORATE_TRY(log);
   if (!log->is_only_restored()) {
     return has_run();
   }
-  Result<ClusterIdentity> identity = restored_identity(*log, wal_dir);
+  Result<server::ClusterIdentity> identity = restored_identity(*log, wal_dir);
   QUORATE_TRY(identity);
   Result<SnapshotFile> file = SnapshotFile::open(database);
   QUORATE_TRY(file);
   ContentHash content;
-  const Result<backup::Figures> figures =
-      file->import(backup::Importer({GroupId(1), state::kFirstGeneration}, LogIndex(1), &content));
-  QUORATE_TRY(figures);
-  if (figures->applied > log->last_index()) {
+  const Result<backup::ImportStats> stats =
+      file->import(backup::Importer({GroupId(1), group::kFirstGeneration}, LogIndex(1), &content));
+  QUORATE_TRY(stats);
+  if (stats->applied > log->last_index()) {
     return fail(ErrorCode::not_found, "the log in '" + wal_dir + "' is not that of '" + database + "'");
   }
   return EtcdRestore{database, std::move(*identity), content.hash};
@@ -186,10 +186,10 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
   QUORATE_TRY(check_stopped(directory.database));
   const Result<SnapshotStatus> status = read_snapshot_status(directory.database, false);
   QUORATE_TRY(status);
-  const Result<backup::EtcdLog> log =
-      read_log(wal_dir.empty() ? member / "wal" : fs::path(wal_dir), status->figures.applied);
+  const Result<backup::EtcdWal> log =
+      read_log(wal_dir.empty() ? member / "wal" : fs::path(wal_dir), status->stats.applied);
   QUORATE_TRY(log);
-  backup::EtcdCommands commands(status->figures.alarms, [](const std::string& password, ByteView salt) {
+  backup::EtcdCommands commands(status->stats.alarms, [](const std::string& password, ByteView salt) {
     return bcrypt_hash(password, kEtcdBcryptCost, salt);
   });
   for (const backup::EtcdEntry& entry : log->entries()) {
@@ -198,7 +198,7 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
       return fail(command.error().code, "'" + path + "': " + command.error().text);
     }
     if (*command) {
-      directory.later.push_back(std::move(**command));
+      directory.commands_to_replay.push_back(std::move(**command));
     }
   }
   directory.last_index = log->last_index();
@@ -210,7 +210,7 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
 /// The bucket `members` cannot be used: after a restore, etcd 3.4 leaves the members of the old cluster in it.
 Result<EtcdMembership> read_etcd_membership(const std::string& member, const std::string& wal_dir) {
   constexpr std::uint64_t kAllApplied = std::numeric_limits<std::int64_t>::max();  // so no entry is kept
-  const Result<backup::EtcdLog> log = read_log(wal_dir, kAllApplied, /*with_older=*/true);
+  const Result<backup::EtcdWal> log = read_log(wal_dir, kAllApplied, /*with_older=*/true);
   QUORATE_TRY(log);
   const auto padded = [](std::uint64_t number) { return std::string(16 - hex(number).size(), '0') + hex(number); };
   std::ostringstream snapshot;
@@ -224,9 +224,9 @@ Result<EtcdMembership> read_etcd_membership(const std::string& member, const std
                         .began_with_restore = log->began_with_restore()};
 }
 
-const EtcdDirectory& newest(const std::vector<EtcdDirectory>& directories) {
+const EtcdDirectory& most_up_to_date(const std::vector<EtcdDirectory>& directories) {
   return *std::ranges::max_element(
       directories, {}, [](const EtcdDirectory& each) { return std::tuple(each.last_term, each.last_index); });
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -13,12 +13,12 @@
 #include "base/result.h"
 #include "server/members/identity.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 struct EtcdDirectory {
   std::string path;              ///< as the user named it
   std::string database;          ///< path of member/snap/db
-  std::vector<Buffer> later;     ///< commands to execute after the database's state, in order
+  std::vector<Buffer> commands_to_replay;     ///< commands to execute after the database's state, in order
   std::uint64_t last_index = 0;  ///< the index of etcd's newest log entry
   std::uint64_t last_term = 0;   ///< the term of that entry
   bool is_corrupt = false;       ///< the alarm CORRUPT is active
@@ -30,7 +30,7 @@ struct EtcdDirectory {
 
 /// The directory with the newest log. Only that one is sure to have every acknowledged write: etcd acknowledges a write
 /// when it is in the logs of a majority.
-[[nodiscard]] const EtcdDirectory& newest(const std::vector<EtcdDirectory>& directories);
+[[nodiscard]] const EtcdDirectory& most_up_to_date(const std::vector<EtcdDirectory>& directories);
 
 /// The place of a stopped etcd member in its cluster.
 struct EtcdMembership {
@@ -46,7 +46,7 @@ struct EtcdMembership {
 /// The result of `etcdutl snapshot restore`.
 struct EtcdRestore {
   std::string database;
-  ClusterIdentity identity;        ///< from the flags of that command; the members have no names
+  server::ClusterIdentity identity;        ///< from the flags of that command; the members have no names
   std::uint32_t content_hash = 0;  ///< covers keys, leases and users; the same with every version of that command
 };
 
@@ -54,4 +54,4 @@ struct EtcdRestore {
 /// log in `wal_dir`.
 [[nodiscard]] Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::string& wal_dir);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

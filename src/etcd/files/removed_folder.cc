@@ -8,9 +8,9 @@
 
 #include "base/text.h"
 #include "env/posix/data_directory.h"
-#include "server/data/log_location.h"
+#include "server/data/wal_directory.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 namespace fs = std::filesystem;
@@ -21,7 +21,7 @@ constexpr const char* kLeavingFolder = "removed-member.moving";
 Result<std::vector<std::string>> node_data_in(const fs::path& data) {
   Result<std::vector<std::string>> names = movable_names(data);
   if (names) {
-    std::erase_if(*names, [](const std::string& name) { return !env_posix::is_node_data_name(name); });
+    std::erase_if(*names, [](const std::string& name) { return !posix::is_node_data_name(name); });
     std::ranges::stable_partition(*names, [](const std::string& name) { return name == "identity"; });
   }
   return names;
@@ -33,19 +33,19 @@ Status check_only_etcd(const fs::path& data, const std::vector<std::string>& nam
     return {};
   }
   std::error_code error;
-  const std::string marker = (data / env_posix::kMarkerFolder).string();
+  const std::string marker = (data / posix::kMarkerFolder).string();
   return fail(ErrorCode::foreign,
               "'" + marker + "' was removed, which for etcd means a start without data. But there is also " + other +
                   ". To go on with all data, run `mkdir -m 700 '" + marker + "'`. To start without any, run `cd '" +
-                  data.string() + "' && mv " + join(names, " ") + " \"$(mktemp -d " + std::string(kRemovedPrefix) +
+                  data.string() + "' && mv " + join(names, " ") + " \"$(mktemp -d " + std::string(server::kRemovedPrefix) +
                   "XXXXXX)\"`" + (fs::is_symlink(data / "log", error) ? ", and name an empty --wal-dir" : ""));
 }
 
 /// The log of --wal-dir stays on its disk. Its file `owner` moves last, because it shows whose the other files are.
-Status set_log_aside(const fs::path& leaving, std::uint64_t birth, const std::string& aside) {
+Status set_log_aside(const fs::path& leaving, std::uint64_t data_dir_id, const std::string& aside) {
   std::error_code error;
   const fs::path wal = fs::read_symlink(leaving / "log", error);
-  if (error || !has_own_log(leaving, birth)) {
+  if (error || !server::has_own_wal(leaving, data_dir_id)) {
     return {};
   }
   Result<std::vector<std::string>> names = movable_names(wal);
@@ -56,33 +56,33 @@ Status set_log_aside(const fs::path& leaving, std::uint64_t birth, const std::st
 
 }  // namespace
 
-Status set_aside_if_removed(const MemberOptions& options, const OtherServices& others, EventLog& log) {
+Status set_aside_if_removed(const server::MemberOptions& options, const OtherServices& others, server::EventLog& log) {
   const fs::path data(options.data_dir);
   const fs::path leaving = data / kLeavingFolder;
-  const bool was_interrupted = is_there(leaving / "identity");
-  if (!was_interrupted && !env_posix::DataDirectory::has_lost_marker(data)) {
+  const bool was_interrupted = path_exists(leaving / "identity");
+  if (!was_interrupted && !posix::DataDirectory::has_lost_marker(data)) {
     return {};
   }
-  const Result<env_posix::Descriptor> lock = lock_for_moves(data);
+  const Result<posix::Descriptor> lock = lock_for_moves(data);
   QUORATE_TRY(lock);
   const Result<std::vector<std::string>> names = node_data_in(data);
   QUORATE_TRY(names);
-  if (was_interrupted && is_there(data / "identity")) {
+  if (was_interrupted && path_exists(data / "identity")) {
     return fail(ErrorCode::invalid, "'" + leaving.string() +
                                         "' is left from an interrupted start, and another member has "
                                         "run in the data directory since; move that folder away");
   }
   QUORATE_TRY(check_only_etcd(data, *names, others));
   QUORATE_TRY(move_entries(data, *names, leaving));
-  const auto stored = env_posix::DataDirectory::look(leaving);
+  const auto stored = posix::DataDirectory::look(leaving);
   QUORATE_TRY(stored);
-  const std::uint64_t birth = stored->value_or(env_posix::StoredIdentity()).birth;
-  std::string aside = std::string(kRemovedPrefix) + hex(birth);
-  while (is_there(data / aside)) {  // a copy of this data was set aside before
+  const std::uint64_t data_dir_id = stored->value_or(posix::StoredIdentity()).data_dir_id;
+  std::string aside = std::string(server::kRemovedPrefix) + hex(data_dir_id);
+  while (path_exists(data / aside)) {  // a copy of this data was set aside before
     aside += "-again";
   }
-  QUORATE_TRY(set_log_aside(leaving, birth, aside));
-  QUORATE_TRY(make_folder_durably(leaving / env_posix::kMarkerFolder));  // so that a member can start on it
+  QUORATE_TRY(set_log_aside(leaving, data_dir_id, aside));
+  QUORATE_TRY(make_folder_durably(leaving / posix::kMarkerFolder));  // so that a member can start on it
   QUORATE_TRY(rename_durably(leaving, data / aside));
   log.warn("the folder `member` was removed, so this member starts without data, as etcd would",
            {{"old data", (data / aside).string()},
@@ -90,4 +90,4 @@ Status set_aside_if_removed(const MemberOptions& options, const OtherServices& o
   return {};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -7,44 +7,44 @@
 #include "group/host/restored_log.h"
 #include "server/data/new_member.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
-  Result<MemberPlan> plan = plan_member(options.member, options.identity);
+  Result<server::MemberPlan> plan = server::plan_member(options.member, options.identity);
   QUORATE_TRY(plan);
   if (!plan->protocol->keeps_log()) {
     return fail(ErrorCode::invalid, "--consensus=" + std::string(plan->protocol->name()) +
                                         " does not serve etcd's API, so it cannot begin with a snapshot");
   }
   // Reads the whole file before anything is created from it.
-  const Result<SnapshotStatus> checked = read_snapshot_status(options.file, options.needs_sum);
+  const Result<SnapshotStatus> checked = read_snapshot_status(options.file, options.needs_checksum);
   QUORATE_TRY(checked);
-  const std::int64_t revision = checked->figures.revision + options.bump_revision;
-  std::uint32_t hash = options.content_hash.value_or(checked->figures.hash);
-  for (const Buffer& command : options.later) {
+  const std::int64_t revision = checked->stats.revision + options.bump_revision;
+  std::uint32_t hash = options.content_hash.value_or(checked->stats.hash);
+  for (const Buffer& command : options.commands_to_replay) {
     hash = codec::crc32c(command.view(), hash);
   }
   plan->restored = std::uint64_t{hash} << 32U | (static_cast<std::uint64_t>(revision) & 0xFFFF'FFFFU);
   RestoredMember member{.revision = revision, .cluster = {}, .member = plan->identity.self};
-  const auto write_records = [&](state::RecordSink& sink) -> Status {
+  const auto write_records = [&](group::RecordSink& sink) -> Status {
     Result<SnapshotFile> file = SnapshotFile::open(options.file);
     QUORATE_TRY(file);
-    const Result<backup::Figures> figures = file->import(backup::Importer(
-        {kRestoredGroup, state::kFirstGeneration}, group::kRestoredEntry.index, &sink, options.bump_revision));
-    QUORATE_TRY(figures);
-    member.revision = figures->revision;
+    const Result<backup::ImportStats> stats = file->import(backup::Importer(
+        {kRestoredGroup, group::kFirstGeneration}, group::kRestoredEntry.index, &sink, options.bump_revision));
+    QUORATE_TRY(stats);
+    member.revision = stats->revision;
     return {};
   };
-  const NewGroup groups[] = {{kRestoredGroup, plan->protocol, write_records, options.later}};
-  const Result<ClusterId> cluster = create_member(*plan, groups);
+  const server::NewGroup groups[] = {{kRestoredGroup, plan->protocol, write_records, options.commands_to_replay}};
+  const Result<ClusterId> cluster = server::create_member(*plan, groups);
   QUORATE_TRY(cluster);
   member.cluster = *cluster;
   return member;
 }
 
-Status write_empty_store(state::RecordSink& sink) {
-  QUORATE_TRY(backup::Importer({kRestoredGroup, state::kFirstGeneration}, group::kRestoredEntry.index, &sink).finish());
+Status write_empty_store(group::RecordSink& sink) {
+  QUORATE_TRY(backup::Importer({kRestoredGroup, group::kFirstGeneration}, group::kRestoredEntry.index, &sink).finish());
   return {};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -11,25 +11,25 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "group/machine/record_sink.h"
+#include "group/state_machine/record_sink.h"
 #include "node/service.h"
 #include "server/config/options.h"
 #include "server/members/identity.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 inline constexpr GroupId kRestoredGroup = node::kFirstGroup;  ///< a backup contains one group
 
 struct RestoreOptions {
   std::string file;
-  bool needs_sum = true;
+  bool needs_checksum = true;
   /// Added to the revision; all earlier revisions are marked as compacted. So clients that saw later revisions of the
   /// lost cluster notice that these are gone. 0: revisions continue where the snapshot ends.
   std::int64_t bump_revision = 0;
   /// Commands that the new cluster executes after the snapshot's state, in order.
-  std::vector<Buffer> later;
-  MemberOptions member;                       ///< with all defaults filled in
-  std::optional<ClusterIdentity> identity{};  ///< if set, replaces name, initial cluster and token
+  std::vector<Buffer> commands_to_replay;
+  server::MemberOptions member;                       ///< with all defaults filled in
+  std::optional<server::ClusterIdentity> identity{};  ///< if set, replaces name, initial cluster and token
   /// If set, replaces the hash of the file. That hash differs between copies that other programs have changed.
   std::optional<std::uint32_t> content_hash{};
 };
@@ -45,6 +45,6 @@ struct RestoredMember {
 [[nodiscard]] Result<RestoredMember> restore_snapshot(const RestoreOptions& options);
 
 /// Writes the records of a store without keys, for a new member whose data are those of another service.
-[[nodiscard]] Status write_empty_store(state::RecordSink& sink);
+[[nodiscard]] Status write_empty_store(group::RecordSink& sink);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

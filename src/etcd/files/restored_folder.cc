@@ -11,11 +11,11 @@
 #include "env/posix/data_directory.h"
 #include "etcd/files/directory.h"
 #include "etcd/files/restore.h"
-#include "server/data/log_location.h"
+#include "server/data/wal_directory.h"
 #include "server/data/unused_directory.h"
-#include "server/members/kept_identity.h"
+#include "server/members/stored_identity.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 namespace fs = std::filesystem;
@@ -30,12 +30,12 @@ bool is_etcd_log_name(std::string_view name) { return name.ends_with(".wal") || 
 /// If an old `member` folder still exists, `mv` and `cp` put the restored folder inside it.
 fs::path restored_member_of(const fs::path& data) {
   const fs::path member = data / "member";
-  return is_there(member / "member") && !is_there(member / "snap") ? member / "member" : member;
+  return path_exists(member / "member") && !path_exists(member / "snap") ? member / "member" : member;
 }
 
 class RestoredFolder {
  public:
-  RestoredFolder(const MemberOptions& options, const OtherServices& others, EventLog& log)
+  RestoredFolder(const server::MemberOptions& options, const OtherServices& others, server::EventLog& log)
       : options_(options), others_(others), log_(log), data_(options.data_dir) {
     // As at any start, a log on a separate disk stays there even if --wal-dir is not given.
     std::error_code error;
@@ -50,14 +50,14 @@ class RestoredFolder {
       discard(kUnfinishedFolder);
       return check_nothing_waits();
     }
-    const Result<env_posix::Descriptor> lock = lock_for_moves(data_);
+    const Result<posix::Descriptor> lock = lock_for_moves(data_);
     QUORATE_TRY(lock);
     // While etcd's database is still in place, the member is built again. The operator may have replaced the database
     // since an interrupted start.
-    if (is_there(restored_member_of(data_) / "snap")) {
+    if (path_exists(restored_member_of(data_) / "snap")) {
       QUORATE_TRY(build());
     }
-    if (is_there(data_ / kBuiltFolder)) {
+    if (path_exists(data_ / kBuiltFolder)) {
       QUORATE_TRY(set_old_data_aside());
     }
     return move_in();
@@ -103,7 +103,7 @@ class RestoredFolder {
 
   [[nodiscard]] Result<RestoreOptions> read_source() const {
     const fs::path member = restored_member_of(data_);
-    if (is_there(member / "member")) {
+    if (path_exists(member / "member")) {
       return unclear("has both `snap` and another `member`");
     }
     const Result<std::vector<std::string>> in_wal = movable_names(wal_);
@@ -141,20 +141,20 @@ class RestoredFolder {
   /// etcd has run on `member`. Only a single member is sure to have every acknowledged write. And members that took
   /// over different ends of the log would not form a cluster.
   [[nodiscard]] Result<RestoreOptions> read_used_source(const fs::path& member, const fs::path& wal) const {
-    const Result<EtcdMembership> place = read_etcd_membership(member, wal);
-    QUORATE_TRY(place);
-    const auto refuse = [&](const std::string& why) {
+    const Result<EtcdMembership> membership = read_etcd_membership(member, wal);
+    QUORATE_TRY(membership);
+    const auto refuse = [&](const std::string& reason) {
       return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' is etcd's, and etcd has run on it" +
-                                          why +
+                                          reason +
                                           import_command(wal == wal_ ? " --etcd-wal-dir='" + wal_.string() + "'" : ""));
     };
-    if (!place->is_alone && !options_.force_new_cluster) {
+    if (!membership->is_alone && !options_.force_new_cluster) {
       return refuse(
           " with other members, whose logs may have newer writes. Stop them all. All must import the same data: copy "
           "their directories here, and name them after this one (docs/etcd/moving-from-etcd.md). Run ");
     }
     // etcd does not see our data. If it is started here by mistake, it begins an empty cluster.
-    if (has_begun(data_) && !place->began_with_restore) {
+    if (server::is_bootstrapped(data_) && !membership->began_with_restore) {
       return refuse(", beside data of Quorate. To keep Quorate's data, run: " + keep_command() +
                     ". To take etcd's, run ");
     }
@@ -163,16 +163,16 @@ class RestoredFolder {
     if (directory->is_corrupt) {
       return refuse(" and raised the alarm CORRUPT. Restore a backup; or, to take the data as it is, run ");
     }
-    const MemberIdentity self{place->self, options_.name, url_texts(options_.advertise_peer_urls)};
+    const server::MemberIdentity self{membership->self, options_.name, server::url_texts(options_.advertise_peer_urls)};
     return RestoreOptions{.file = directory->database,
-                          .later = std::move(directory->later),
-                          .identity = ClusterIdentity{.cluster = place->cluster, .self = self.id, .members = {self}}};
+                          .commands_to_replay = std::move(directory->commands_to_replay),
+                          .identity = server::ClusterIdentity{.cluster = membership->cluster, .self = self.id, .members = {self}}};
   }
 
   [[nodiscard]] bool is_own_log_in_wal() const {
     std::error_code error;
-    const auto old = env_posix::DataDirectory::look(data_);
-    return fs::equivalent(data_ / "log", wal_, error) && (!old || !*old || has_own_log(data_, (*old)->birth));
+    const auto old = posix::DataDirectory::look(data_);
+    return fs::equivalent(data_ / "log", wal_, error) && (!old || !*old || server::has_own_wal(data_, (*old)->data_dir_id));
   }
 
   /// The folder itself must stay: see removed_folder.h.
@@ -183,8 +183,8 @@ class RestoredFolder {
 
   /// `flags`: more flags of that command.
   [[nodiscard]] std::string import_command(const std::string& flags) const {
-    const std::string members = join(options_.initial_cluster, ",", [](const InitialMember& one) {
-      return join(one.peer_urls, ",", [&one](const Url& url) { return one.name + "=" + url.text(); });
+    const std::string members = join(options_.initial_cluster, ",", [](const server::InitialMember& one) {
+      return join(one.peer_urls, ",", [&one](const server::Url& url) { return one.name + "=" + url.text(); });
     });
     return "`quorate import etcd '" + restored_member_of(data_).parent_path().string() + "' --data-dir='" +
            (data_ / "imported").string() + "' --name='" + options_.name + "' --initial-cluster='" + members +
@@ -209,20 +209,20 @@ class RestoredFolder {
                       ". To begin a cluster with only the restored keys, run: " + restore_command());
     }
     if (options_.initial_cluster_state == "new") {  // every later start makes this check too
-      ClusterIdentity kept = *source->identity;
-      for (MemberIdentity& member : kept.members) {
-        member.name = name_of(member.peer_urls, options_);
+      server::ClusterIdentity kept = *source->identity;
+      for (server::MemberIdentity& member : kept.members) {
+        member.name = server::name_of(member.peer_urls, options_);
       }
-      QUORATE_TRY(check_kept_identity(options_, kept, log_));
+      QUORATE_TRY(server::check_stored_identity(options_, kept, log_));
     }
     for (const char* folder : {kUnfinishedFolder, kBuiltFolder, kMovingFolder}) {
-      if (is_there(data_ / folder)) {
+      if (path_exists(data_ / folder)) {
         // A half-removed folder must not keep its name.
         QUORATE_TRY(rename_durably(data_ / folder, data_ / kUnfinishedFolder));
         discard(kUnfinishedFolder);
       }
     }
-    MemberOptions member = options_;
+    server::MemberOptions member = options_;
     member.data_dir = data_ / kBuiltFolder;
     if (!wal_.empty()) {
       member.wal_dir = wal_ / kNewLogFolder;
@@ -230,12 +230,12 @@ class RestoredFolder {
       fs::remove_all(member.wal_dir, error);
       QUORATE_TRY(make_folder_durably(wal_));
     }
-    source->needs_sum = false;
+    source->needs_checksum = false;
     source->member = std::move(member);
     const Result<RestoredMember> built = restore_snapshot(*source);
     QUORATE_TRY(built);
     revision_ = built->revision;
-    later_requests_ = source->later.size();
+    replayed_requests_ = source->commands_to_replay.size();
     return {};
   }
 
@@ -243,14 +243,14 @@ class RestoredFolder {
   Result<std::uint64_t> find_new_member(const fs::path& folder) {
     std::error_code error;
     wal_ = fs::read_symlink(folder / "log", error).parent_path();
-    const auto stored = env_posix::DataDirectory::look(is_there(folder / "identity") ? folder : data_);
+    const auto stored = posix::DataDirectory::look(path_exists(folder / "identity") ? folder : data_);
     QUORATE_TRY(stored);
     if (!*stored) {
       return fail(ErrorCode::corrupt,
                   "'" + folder.string() + "' of an interrupted restore has no identity; restore again");
     }
-    aside_ = std::string(kAsidePrefix) + hex((*stored)->birth);
-    return (*stored)->birth;
+    aside_ = std::string(kAsidePrefix) + hex((*stored)->data_dir_id);
+    return (*stored)->data_dir_id;
   }
 
   Status set_old_data_aside() {
@@ -263,11 +263,11 @@ class RestoredFolder {
     QUORATE_TRY(of_log);
     // The database is moved first. Once it has moved, any later start finishes this restore.
     std::ranges::stable_partition(*of_etcd, [](const std::string& name) { return name == "snap" || name == "member"; });
-    std::erase_if(*of_node, [](const std::string& name) { return !env_posix::is_node_data_name(name); });
+    std::erase_if(*of_node, [](const std::string& name) { return !posix::is_node_data_name(name); });
     QUORATE_TRY(move_entries(data_ / "member", *of_etcd, data_ / "member" / aside_));
     QUORATE_TRY(move_entries(data_, *of_node, data_ / aside_));
-    if (is_there(data_ / aside_)) {  // so that a member can start on the old data
-      QUORATE_TRY(make_folder_durably(data_ / aside_ / env_posix::kMarkerFolder));
+    if (path_exists(data_ / aside_)) {  // so that a member can start on the old data
+      QUORATE_TRY(make_folder_durably(data_ / aside_ / posix::kMarkerFolder));
     }
     QUORATE_TRY(move_entries(wal_, *of_log, wal_ / aside_));
     return rename_durably(data_ / kBuiltFolder, data_ / kMovingFolder);
@@ -275,8 +275,8 @@ class RestoredFolder {
 
   Status move_in() {
     const fs::path folder = data_ / kMovingFolder;
-    const Result<std::uint64_t> birth = find_new_member(folder);
-    QUORATE_TRY(birth);
+    const Result<std::uint64_t> data_dir_id = find_new_member(folder);
+    QUORATE_TRY(data_dir_id);
     Result<std::vector<std::string>> names = movable_names(folder);
     QUORATE_TRY(names);
     std::erase(*names, "lock");
@@ -285,41 +285,41 @@ class RestoredFolder {
       const Result<std::vector<std::string>> of_log = movable_names(wal_ / kNewLogFolder);
       QUORATE_TRY(of_log);
       QUORATE_TRY(move_entries(wal_ / kNewLogFolder, *of_log, wal_));
-      QUORATE_TRY(settle_log_location(data_, wal_, *birth));
+      QUORATE_TRY(server::prepare_wal_directory(data_, wal_, *data_dir_id));
     }
     // The identity is moved last, so that an older program does not start on incomplete data.
     std::ranges::stable_partition(*names, [](const std::string& name) { return name != "identity"; });
     QUORATE_TRY(move_entries(folder, *names, data_));
-    std::vector<Field> fields = {{"from", (data_ / "member").string()}};
+    std::vector<server::Field> fields = {{"from", (data_ / "member").string()}};
     if (revision_) {
       fields.emplace_back("revision", std::to_string(*revision_));
-      fields.emplace_back("later requests", std::to_string(later_requests_));
+      fields.emplace_back("later requests", std::to_string(replayed_requests_));
     }
-    fields.emplace_back("old data", is_there(data_ / aside_) ? (data_ / aside_).string() : "none");
-    log_.write_line(Level::warn, "took over a restored snapshot", fields);
+    fields.emplace_back("old data", path_exists(data_ / aside_) ? (data_ / aside_).string() : "none");
+    log_.write_line(server::Level::warn, "took over a restored snapshot", fields);
     discard(kMovingFolder);
-    return sync_directory(data_);
+    return server::sync_directory(data_);
   }
 
-  const MemberOptions& options_;
+  const server::MemberOptions& options_;
   const OtherServices& others_;
-  EventLog& log_;
+  server::EventLog& log_;
   const fs::path data_;
   fs::path wal_;                          ///< empty: the log is in the data directory
   std::string aside_;                     ///< the name of the folders to which replaced data is moved
   std::optional<std::int64_t> revision_;  ///< not known if an earlier start has built the member
-  std::size_t later_requests_ = 0;        ///< from the log of an etcd that has run
+  std::size_t replayed_requests_ = 0;        ///< from the log of an etcd that has run
 };
 
 }  // namespace
 
 bool has_restored_folder(const std::string& data_dir) {
   const fs::path data(data_dir);
-  return is_there(restored_member_of(data) / "snap") || is_there(data / kBuiltFolder) || is_there(data / kMovingFolder);
+  return path_exists(restored_member_of(data) / "snap") || path_exists(data / kBuiltFolder) || path_exists(data / kMovingFolder);
 }
 
-Status take_over_restored_folder(const MemberOptions& options, const OtherServices& others, EventLog& log) {
+Status take_over_restored_folder(const server::MemberOptions& options, const OtherServices& others, server::EventLog& log) {
   return RestoredFolder(options, others, log).take_over();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

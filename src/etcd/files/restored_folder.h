@@ -12,18 +12,18 @@
 #include <string>
 
 #include "base/result.h"
-#include "etcd/files/moves.h"
+#include "etcd/files/move_aside.h"
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 /// True if the directory has data of etcd, or if a start was interrupted while it took such data over.
 [[nodiscard]] bool has_restored_folder(const std::string& data_dir);
 
 /// Call it before the data directory is opened. Does nothing if it has no etcd data. `options` must have their defaults
 /// filled in.
-[[nodiscard]] Status take_over_restored_folder(const MemberOptions& options, const OtherServices& others,
-                                               EventLog& log);
+[[nodiscard]] Status take_over_restored_folder(const server::MemberOptions& options, const OtherServices& others,
+                                               server::EventLog& log);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

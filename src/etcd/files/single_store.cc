@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "env/posix/data_directory.h"
-#include "etcd/files/moves.h"
+#include "etcd/files/move_aside.h"
 #include "server/data/stopped_directory.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 Status check_single_store(const std::string& data_dir, std::span<const GroupId> groups) {
   constexpr GroupId kMaxStoreGroup{4096};  // the limit of --groups; all other services use higher numbers
@@ -23,13 +23,13 @@ Status check_single_store(const std::string& data_dir, std::span<const GroupId> 
                   "cluster of its own: docs/operating/upgrades.md#migrating-from-multiple-stores");
 }
 
-Status check_single_store_before_upgrade(const MemberOptions& options) {
+Status check_single_store_before_upgrade(const server::MemberOptions& options) {
   const std::filesystem::path data(options.data_dir);
   // Versions after 0.2 create the marker at every start, unless they run with a zoo.cfg, which 0.2 could not.
-  if (options.server_file || !is_there(data / "identity") || is_there(data / env_posix::kMarkerFolder)) {
+  if (options.server_file || !path_exists(data / "identity") || path_exists(data / posix::kMarkerFolder)) {
     return {};
   }
-  return check_single_store(options.data_dir, groups_in_log(options.data_dir).value_or(std::vector<GroupId>()));
+  return check_single_store(options.data_dir, server::groups_in_log(options.data_dir).value_or(std::vector<GroupId>()));
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

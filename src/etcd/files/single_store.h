@@ -9,13 +9,13 @@
 #include "base/result.h"
 #include "server/config/options.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 /// `groups`: those that have data in the log of `data_dir`. The error says how to export the stores.
 [[nodiscard]] Status check_single_store(const std::string& data_dir, std::span<const GroupId> groups);
 
 /// The same check before the directory is opened, so that a refused directory stays unchanged. Blocking. It reads the
 /// whole log, so it skips directories that a version after 0.2 has already opened.
-[[nodiscard]] Status check_single_store_before_upgrade(const MemberOptions& options);
+[[nodiscard]] Status check_single_store_before_upgrade(const server::MemberOptions& options);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -10,7 +10,7 @@
 #include "codec/sha256.h"
 #include "env/posix/system_error.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 /// etcd's rule: the size of a database is a multiple of this. If a file is longer by the size of a hash, it ends with a
@@ -24,17 +24,17 @@ std::unexpected<Error> in_file(const std::string& path, const Error& error) {
 
 }  // namespace
 
-SnapshotFile::SnapshotFile(std::string path, env_posix::Descriptor file, std::uint64_t file_bytes)
+SnapshotFile::SnapshotFile(std::string path, posix::Descriptor file, std::uint64_t file_bytes)
     : path_(std::move(path)), file_(std::move(file)), file_bytes_(file_bytes) {
-  const bool has_sum = file_bytes_ % kUnitBytes == codec::kSha256Bytes;
-  database_bytes_ = has_sum ? file_bytes_ - codec::kSha256Bytes : file_bytes_;
+  const bool has_checksum = file_bytes_ % kUnitBytes == codec::kSha256Bytes;
+  database_bytes_ = has_checksum ? file_bytes_ - codec::kSha256Bytes : file_bytes_;
 }
 
 Result<SnapshotFile> SnapshotFile::open(const std::string& path) {
-  env_posix::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  posix::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat about{};
   if (!file.is_open() || ::fstat(file.get(), &about) != 0) {
-    return std::unexpected(env_posix::system_error("open '" + path + "'", errno));
+    return std::unexpected(posix::system_error("open '" + path + "'", errno));
   }
   if (!S_ISREG(about.st_mode)) {
     return fail(ErrorCode::invalid, "'" + path + "' is not a file");
@@ -47,7 +47,7 @@ Result<std::string> SnapshotFile::read(std::uint64_t offset, std::size_t size) {
   for (std::size_t done = 0; done < size;) {
     const ssize_t got = ::pread(file_.get(), bytes.data() + done, size - done, static_cast<off_t>(offset + done));
     if (got < 0) {
-      return std::unexpected(env_posix::system_error("read '" + path_ + "'", errno));
+      return std::unexpected(posix::system_error("read '" + path_ + "'", errno));
     }
     if (got == 0) {
       return fail(ErrorCode::corrupt, "'" + path_ + "' became shorter while it was read");
@@ -57,7 +57,7 @@ Result<std::string> SnapshotFile::read(std::uint64_t offset, std::size_t size) {
   return bytes;
 }
 
-Status SnapshotFile::check_sum() {
+Status SnapshotFile::verify_checksum() {
   if (database_bytes_ == file_bytes_) {
     return fail(ErrorCode::corrupt,
                 "'" + path_ + "' has no SHA-256 at its end: it was cut off, or is no snapshot; a copy of etcd's " +
@@ -80,7 +80,7 @@ Status SnapshotFile::check_sum() {
   return {};
 }
 
-Result<backup::Figures> SnapshotFile::import(backup::Importer importer) {
+Result<backup::ImportStats> SnapshotFile::import(backup::Importer importer) {
   Result<bbolt::Reader> reader = bbolt::Reader::open(*this);
   if (!reader) {
     return in_file(path_, reader.error());
@@ -88,20 +88,20 @@ Result<backup::Figures> SnapshotFile::import(backup::Importer importer) {
   if (const Status walked = reader->walk(importer); !walked) {
     return in_file(path_, walked.error());
   }
-  Result<backup::Figures> figures = importer.finish();
-  return figures ? figures : in_file(path_, figures.error());
+  Result<backup::ImportStats> stats = importer.finish();
+  return stats ? stats : in_file(path_, stats.error());
 }
 
-Result<SnapshotStatus> read_snapshot_status(const std::string& path, bool needs_sum) {
+Result<SnapshotStatus> read_snapshot_status(const std::string& path, bool needs_checksum) {
   Result<SnapshotFile> file = SnapshotFile::open(path);
   QUORATE_TRY(file);
-  if (needs_sum) {
-    QUORATE_TRY(file->check_sum());
+  if (needs_checksum) {
+    QUORATE_TRY(file->verify_checksum());
   }
-  const Result<backup::Figures> figures =
-      file->import(backup::Importer({GroupId(1), state::kFirstGeneration}, LogIndex(1), nullptr));
-  QUORATE_TRY(figures);
-  return SnapshotStatus{*figures, file->size_bytes(), needs_sum};
+  const Result<backup::ImportStats> stats =
+      file->import(backup::Importer({GroupId(1), group::kFirstGeneration}, LogIndex(1), nullptr));
+  QUORATE_TRY(stats);
+  return SnapshotStatus{*stats, file->size_bytes(), needs_checksum};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -13,36 +13,36 @@
 #include "etcd/files/backup/importer.h"
 #include "etcd/files/bbolt/reader.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 class SnapshotFile final : public bbolt::Source {
  public:
   [[nodiscard]] static Result<SnapshotFile> open(const std::string& path);
 
   /// Reads the whole file and checks the hash. A file without one is refused.
-  [[nodiscard]] Status check_sum();
+  [[nodiscard]] Status verify_checksum();
   /// Reads the whole database and passes its records to the importer.
-  [[nodiscard]] Result<backup::Figures> import(backup::Importer importer);
+  [[nodiscard]] Result<backup::ImportStats> import(backup::Importer importer);
 
   [[nodiscard]] std::uint64_t size_bytes() const override { return database_bytes_; }
   [[nodiscard]] Result<std::string> read(std::uint64_t offset, std::size_t size) override;
 
  private:
-  SnapshotFile(std::string path, env_posix::Descriptor file, std::uint64_t file_bytes);
+  SnapshotFile(std::string path, posix::Descriptor file, std::uint64_t file_bytes);
 
   std::string path_;
-  env_posix::Descriptor file_;
+  posix::Descriptor file_;
   std::uint64_t file_bytes_;
   std::uint64_t database_bytes_;  ///< less than the file's size if it has a hash
 };
 
 /// The output of `quorate snapshot status`, after the whole file was read and checked.
 struct SnapshotStatus {
-  backup::Figures figures;
+  backup::ImportStats stats;
   std::uint64_t database_bytes = 0;
-  bool has_sum = true;
+  bool has_checksum = true;
 };
-/// `needs_sum` false: also accepts a file without a hash, such as a copy of etcd's member/snap/db.
-[[nodiscard]] Result<SnapshotStatus> read_snapshot_status(const std::string& path, bool needs_sum);
+/// `needs_checksum` false: also accepts a file without a hash, such as a copy of etcd's member/snap/db.
+[[nodiscard]] Result<SnapshotStatus> read_snapshot_status(const std::string& path, bool needs_checksum);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -14,7 +14,7 @@
 #include "net/rpc/grpc_message.h"
 #include "net/rpc/websocket/websocket.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 constexpr std::string_view kPrefix = "/v3/";
@@ -74,7 +74,7 @@ void Gateway::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResp
     responder->respond(error_page(rpc::Code::not_found, "Not Found"));
     return;
   }
-  const bool is_websocket = rpc::asks_for_websocket(request);
+  const bool is_websocket = rpc::is_websocket_upgrade(request);
   if (request.method != "POST" && !is_websocket) {
     responder->respond(error_page(rpc::Code::unimplemented, "Method Not Allowed"));
     return;
@@ -105,4 +105,4 @@ void Gateway::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResp
   call->feed();
 }
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

@@ -12,7 +12,7 @@
 #include "env/loop.h"
 #include "net/rpc/server.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 
 class GatewayCall;
 
@@ -43,4 +43,4 @@ class Gateway : public rpc::HttpHandler {
   std::unordered_map<const GatewayCall*, std::shared_ptr<GatewayCall>> open_;
 };
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

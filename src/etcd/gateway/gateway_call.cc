@@ -8,7 +8,7 @@
 #include "etcd/gateway/json_values.h"
 #include "etcd/gateway/translate.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 constexpr int kMessagesPerIteration = 64;
@@ -33,8 +33,8 @@ GatewayCall::GatewayCall(Gateway& gateway, const Route& route, const rpc::Method
       deadline_timer_(gateway.loop(), Callback<>::to<&GatewayCall::on_deadline>(this)),
       next_iteration_(gateway.loop(), Callback<>::to<&GatewayCall::on_next_iteration>(this)) {
   responder_->set_producer(this);
-  if (method_.client_streams || method_.may_last) {
-    responder_->let_last();
+  if (method_.client_streams || method_.is_long_lived) {
+    responder_->set_long_lived();
   }
   if (deadline_ != Instant::max()) {
     deadline_timer_.arm(deadline_ + kDeadlineGrace);
@@ -182,7 +182,7 @@ void GatewayCall::send(std::span<const Buffer> parts) {
   std::optional<std::string> json = json_from_message(*route_.output, Buffer::concat(views).view());
   if (!method_.server_streams) {
     is_broken_ = !json.has_value();
-    answer_ = std::move(json).value_or(std::string());
+    response_ = std::move(json).value_or(std::string());
   } else if (json.has_value()) {
     send_text("{\"result\":" + *json + "}\n");
   } else {
@@ -190,10 +190,10 @@ void GatewayCall::send(std::span<const Buffer> parts) {
   }
 }
 
-void GatewayCall::begin_message(std::size_t /*size*/) { long_answer_.emplace(*route_.output); }
+void GatewayCall::begin_message(std::size_t /*size*/) { long_response_.emplace(*route_.output); }
 
 void GatewayCall::add_part(Buffer bytes) {
-  std::optional<std::string> text = long_answer_->add(bytes.view());
+  std::optional<std::string> text = long_response_->add(bytes.view());
   is_broken_ = is_broken_ || !text.has_value();
   if (!is_broken_ && !text->empty()) {
     send_text(std::move(*text));
@@ -203,7 +203,7 @@ void GatewayCall::add_part(Buffer bytes) {
 void GatewayCall::finish(rpc::Code code, std::string_view text) {
   const std::shared_ptr<GatewayCall> self = shared_from_this();  // keeps this object alive until the function returns
   is_over_ = true;
-  answer_end(code, text);
+  send_end(code, text);
   leave();
 }
 
@@ -213,11 +213,11 @@ void GatewayCall::refuse(rpc::Code code, std::string_view text) {
   if (has_begun_) {
     gateway_.calls().on_call_gone(*this);
   }
-  answer_end(code, text);
+  send_end(code, text);
   leave();
 }
 
-void GatewayCall::answer_end(rpc::Code code, std::string_view text) {
+void GatewayCall::send_end(rpc::Code code, std::string_view text) {
   if (code == rpc::Code::ok && is_broken_) {
     code = rpc::Code::internal;
     text = kUntranslatable;
@@ -238,14 +238,14 @@ void GatewayCall::answer_end(rpc::Code code, std::string_view text) {
       responder_->abort();
       return;
     }
-    responder_->add(long_answer_->end());
+    responder_->add(long_response_->end());
     responder_->end();
   } else if (has_failed) {
     responder_->respond(error_page(code, text));
   } else {
-    rpc::HttpResponse answer = head_of_success();
-    answer.body = std::move(answer_);
-    responder_->respond(std::move(answer));
+    rpc::HttpResponse response = head_of_success();
+    response.body = std::move(response_);
+    responder_->respond(std::move(response));
   }
 }
 
@@ -265,4 +265,4 @@ void GatewayCall::on_writable() {
   }
 }
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

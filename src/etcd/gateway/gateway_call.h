@@ -21,7 +21,7 @@
 #include "net/rpc/server.h"
 #include "net/rpc/websocket/websocket.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 
 class Gateway;
 
@@ -69,7 +69,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   /// Ends the call without the handler.
   void refuse(rpc::Code code, std::string_view text);
   void send_text(std::string text);
-  void answer_end(rpc::Code code, std::string_view text);
+  void send_end(rpc::Code code, std::string_view text);
   void leave();
 
   Gateway& gateway_;
@@ -89,8 +89,8 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   bool is_paused_ = false;
   bool has_head_ = false;   ///< a part of the answer was sent
   bool is_broken_ = false;  ///< the answer could not be translated
-  std::string answer_;      ///< the answer of a unary call
-  std::optional<LongMessage> long_answer_;
+  std::string response_;      ///< the answer of a unary call
+  std::optional<LongMessage> long_response_;
 };
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

@@ -10,7 +10,7 @@
 #include "etcd/service/fake_service_for_test.h"
 #include "net/rpc/service_for_test.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -60,7 +60,7 @@ class GatewayTest : public ::testing::Test {
  protected:
   using Headers = std::vector<std::pair<std::string, std::string>>;
 
-  std::shared_ptr<TestResponder> ask(std::string_view target, std::string_view body, Headers headers = {},
+  std::shared_ptr<TestResponder> send_request(std::string_view target, std::string_view body, Headers headers = {},
                                      std::string_view method = "POST") {
     auto responder = std::make_shared<TestResponder>();
     gateway.on_request({.method = std::string(method),
@@ -82,22 +82,22 @@ class GatewayTest : public ::testing::Test {
 
   Calls calls;
   rpc::testing::TestHttp pages;
-  service::testing::FakeTime time;
+  testing::FakeTime time;
   Gateway gateway{calls, pages, time, time};
 };
 
 TEST_F(GatewayTest, TranslatesAUnaryCall) {
-  const auto page = ask("/v3/kv/range?pretty", R"({"key":"Zm9v"} and more)");
+  const auto page = send_request("/v3/kv/range?pretty", R"({"key":"Zm9v"} and more)");
   pb::RangeRequest request;
   ASSERT_EQ(calls.messages.size(), 1U);
   EXPECT_TRUE(request.ParseFromString(calls.messages[0]));
   EXPECT_EQ(request.key(), "foo");
-  EXPECT_EQ(page->answers, 0);
+  EXPECT_EQ(page->response_count, 0);
   pb::RangeResponse response;
   response.set_count(3);
   send(response);
   calls.last->finish(rpc::Code::ok);
-  EXPECT_EQ(page->answers, 1);
+  EXPECT_EQ(page->response_count, 1);
   EXPECT_EQ(page->response.status, 200);
   EXPECT_EQ(page->response.content_type, "application/json");
   EXPECT_EQ(page->response.body, R"({"count":"3"})");
@@ -107,7 +107,7 @@ TEST_F(GatewayTest, TranslatesAUnaryCall) {
 }
 
 TEST_F(GatewayTest, TranslatesErrors) {
-  const auto page = ask("/v3/kv/range", "");
+  const auto page = send_request("/v3/kv/range", "");
   EXPECT_EQ(calls.messages, std::vector<std::string>{""}) << "no body is an empty message";
   calls.last->finish(rpc::Code::out_of_range, "etcdserver: \"x\"");
   EXPECT_EQ(page->response.status, 400);
@@ -115,21 +115,21 @@ TEST_F(GatewayTest, TranslatesErrors) {
 }
 
 TEST_F(GatewayTest, RefusesWhatItCannotTranslate) {
-  EXPECT_EQ(ask("/v3/kv/range", "{")->response.body, R"({"code":3,"message":"unexpected EOF"})");
-  EXPECT_EQ(ask("/v3/kv/range", R"({"key":5})")->response.status, 400);
-  EXPECT_EQ(ask("/v3/kv/nothing", "{}")->response.status, 404);
-  EXPECT_EQ(ask("/v3/kv/put", "{}")->response.status, 404) << "the handler has no such method";
-  EXPECT_EQ(ask("/v3/kv/range", "", {}, "GET")->response.status, 501);
-  EXPECT_EQ(ask("/v3/kv/range", "", {{"grpc-timeout", "soon"}})->response.status, 400);
+  EXPECT_EQ(send_request("/v3/kv/range", "{")->response.body, R"({"code":3,"message":"unexpected EOF"})");
+  EXPECT_EQ(send_request("/v3/kv/range", R"({"key":5})")->response.status, 400);
+  EXPECT_EQ(send_request("/v3/kv/nothing", "{}")->response.status, 404);
+  EXPECT_EQ(send_request("/v3/kv/put", "{}")->response.status, 404) << "the handler has no such method";
+  EXPECT_EQ(send_request("/v3/kv/range", "", {}, "GET")->response.status, 501);
+  EXPECT_EQ(send_request("/v3/kv/range", "", {{"grpc-timeout", "soon"}})->response.status, 400);
   EXPECT_EQ(calls.begun, 0);
-  ask("/v3beta/kv/range", "{}");
+  send_request("/v3beta/kv/range", "{}");
   EXPECT_EQ(calls.begun, 1);
-  ask("/other", "", {}, "GET");
+  send_request("/other", "", {}, "GET");
   EXPECT_EQ(pages.requests.at(0).target, "/other");
 }
 
 TEST_F(GatewayTest, PassesMetadataOn) {
-  ask("/v3/kv/range", "{}", {{"authorization", "secret"}, {"grpc-metadata-hasleader", "true"}, {"token", "no"}});
+  send_request("/v3/kv/range", "{}", {{"authorization", "secret"}, {"grpc-metadata-hasleader", "true"}, {"token", "no"}});
   EXPECT_EQ(calls.last->metadata("authorization"), "secret");
   EXPECT_EQ(calls.last->metadata("hasleader"), "true");
   EXPECT_EQ(calls.last->metadata("token"), "") << "an HTTP header of this name is no metadata";
@@ -137,23 +137,23 @@ TEST_F(GatewayTest, PassesMetadataOn) {
 }
 
 TEST_F(GatewayTest, StreamsInBothDirections) {
-  const auto page = ask("/v3/lease/keepalive", "{\"ID\":5} {\"ID\":\"6\"}\n");
+  const auto page = send_request("/v3/lease/keepalive", "{\"ID\":5} {\"ID\":\"6\"}\n");
   EXPECT_EQ(calls.messages.size(), 2U);
   EXPECT_EQ(calls.half_closed, 1);
   renewals(5);
   EXPECT_EQ(page->response.body, "{\"result\":{\"ID\":\"5\"}}\n");
-  EXPECT_EQ(page->answers, 0);
+  EXPECT_EQ(page->response_count, 0);
   renewals(6);
   calls.last->finish(rpc::Code::unavailable, "etcdserver: no leader");
   EXPECT_EQ(page->response.status, 200) << "the head was sent before";
   EXPECT_EQ(page->response.body,
             "{\"result\":{\"ID\":\"5\"}}\n{\"result\":{\"ID\":\"6\"}}\n"
             "{\"error\":{\"code\":14,\"message\":\"etcdserver: no leader\"}}\n");
-  EXPECT_EQ(page->answers, 1);
+  EXPECT_EQ(page->response_count, 1);
 }
 
 TEST_F(GatewayTest, AStreamMayFailBeforeItsFirstMessage) {
-  const auto page = ask("/v3/maintenance/snapshot", "{}");
+  const auto page = send_request("/v3/maintenance/snapshot", "{}");
   EXPECT_EQ(calls.half_closed, 0) << "the client sends one message";
   calls.last->finish(rpc::Code::unavailable, "etcdserver: server stopped");
   EXPECT_EQ(page->response.status, 503);
@@ -161,7 +161,7 @@ TEST_F(GatewayTest, AStreamMayFailBeforeItsFirstMessage) {
 }
 
 TEST_F(GatewayTest, AnErrorInTheMiddleOfARequestEndsTheCall) {
-  const auto page = ask("/v3/lease/keepalive", "{\"ID\":5} {bad");
+  const auto page = send_request("/v3/lease/keepalive", "{\"ID\":5} {bad");
   EXPECT_EQ(calls.gone, 1);
   EXPECT_EQ(page->response.status, 400);
   EXPECT_EQ(gateway.call_count(), 0U);
@@ -172,7 +172,7 @@ TEST_F(GatewayTest, FeedsAFewMessagesInEachLoopIteration) {
   for (int i = 0; i < 100; ++i) {
     body += "{}";
   }
-  ask("/v3/lease/keepalive", body);
+  send_request("/v3/lease/keepalive", body);
   EXPECT_EQ(calls.messages.size(), 64U);
   time.pass({});
   EXPECT_EQ(calls.messages.size(), 100U);
@@ -181,7 +181,7 @@ TEST_F(GatewayTest, FeedsAFewMessagesInEachLoopIteration) {
 
 TEST_F(GatewayTest, StopsFeedingAPausedCall) {
   calls.pauses = true;
-  ask("/v3/lease/keepalive", "{}{}");
+  send_request("/v3/lease/keepalive", "{}{}");
   EXPECT_EQ(calls.messages.size(), 1U);
   calls.last->resume_messages();
   EXPECT_EQ(calls.messages.size(), 1U) << "never inside the handler's call";
@@ -193,7 +193,7 @@ TEST_F(GatewayTest, KeepsTheFirstMessageOfACallThatBeginsPaused) {
   calls.pauses_first = true;
   for (const char* target : {"/v3/lease/keepalive", "/v3/maintenance/snapshot"}) {
     calls.messages.clear();
-    ask(target, "{}");
+    send_request(target, "{}");
     EXPECT_EQ(calls.messages.size(), 0U);
     calls.last->resume_messages();
     time.pass({});
@@ -203,20 +203,20 @@ TEST_F(GatewayTest, KeepsTheFirstMessageOfACallThatBeginsPaused) {
   EXPECT_EQ(calls.half_closed, 1);
 }
 
-TEST_F(GatewayTest, TranslatesALargeAnswerInParts) {
+TEST_F(GatewayTest, TranslatesALargeResponseInParts) {
   pb::RangeResponse response;
   response.add_kvs()->set_key("a");
   response.add_kvs()->set_key("b");
   const std::string bytes = response.SerializeAsString();
-  const auto page = ask("/v3/kv/range", "{}");
+  const auto page = send_request("/v3/kv/range", "{}");
   calls.last->begin_message(bytes.size());
   calls.last->add_part(Buffer::copy_of(bytes.substr(0, 7)));
   EXPECT_EQ(page->response.body, R"({"kvs":[{"key":"YQ=="})");
   calls.last->add_part(Buffer::copy_of(bytes.substr(7)));
   calls.last->finish(rpc::Code::ok);
   EXPECT_EQ(page->response.body, R"({"kvs":[{"key":"YQ=="},{"key":"Yg=="}]})");
-  EXPECT_EQ(page->answers, 1);
-  const auto broken = ask("/v3/kv/range", "{}");
+  EXPECT_EQ(page->response_count, 1);
+  const auto broken = send_request("/v3/kv/range", "{}");
   calls.last->begin_message(bytes.size());
   calls.last->add_part(Buffer::copy_of(bytes.substr(0, 7)));
   calls.last->finish(rpc::Code::unavailable);
@@ -224,7 +224,7 @@ TEST_F(GatewayTest, TranslatesALargeAnswerInParts) {
 }
 
 TEST_F(GatewayTest, TellsTheHandlerOfTheClient) {
-  const auto page = ask("/v3/kv/range", "{}");
+  const auto page = send_request("/v3/kv/range", "{}");
   page->producer->on_writable();
   EXPECT_EQ(calls.writable, 1);
   page->producer->on_client_gone();
@@ -233,7 +233,7 @@ TEST_F(GatewayTest, TellsTheHandlerOfTheClient) {
 }
 
 TEST_F(GatewayTest, KeepsTheClientsDeadline) {
-  const auto page = ask("/v3/kv/range", "{}", {{"grpc-timeout", "2S"}});
+  const auto page = send_request("/v3/kv/range", "{}", {{"grpc-timeout", "2S"}});
   EXPECT_EQ(calls.last->deadline(), time.now() + std::chrono::seconds(2));
   time.pass(std::chrono::seconds(3));
   EXPECT_EQ(calls.gone, 1);
@@ -241,4 +241,4 @@ TEST_F(GatewayTest, KeepsTheClientsDeadline) {
 }
 
 }  // namespace
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

@@ -7,7 +7,7 @@
 #include "codec/json.h"
 #include "net/rpc/server.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 
 [[nodiscard]] constexpr int http_status_of(rpc::Code code) {
   switch (code) {
@@ -40,4 +40,4 @@ namespace quorate::gateway {
   return {.status = http_status_of(code), .content_type = "application/json", .body = error_json(code, text)};
 }
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

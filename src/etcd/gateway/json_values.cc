@@ -2,7 +2,7 @@
 
 #include <bitset>
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
@@ -233,4 +233,4 @@ std::optional<JsonValue> next_json_value(std::string_view& rest) {
   return JsonValue{.text = text};
 }
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

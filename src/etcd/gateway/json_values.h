@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 
 inline constexpr std::size_t kMaxDepth = 100;
 inline constexpr std::size_t kMaxParts = 20'000;
@@ -25,4 +25,4 @@ struct JsonValue {
 /// Takes the next value from the front of `rest`. None if there is only space left.
 [[nodiscard]] std::optional<JsonValue> next_json_value(std::string_view& rest);
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

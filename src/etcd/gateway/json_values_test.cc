@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 std::string error_of(std::string_view text) {
@@ -59,4 +59,4 @@ TEST(JsonValues, AreBoundedInDepthAndParts) {
 }
 
 }  // namespace
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

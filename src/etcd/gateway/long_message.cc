@@ -5,7 +5,7 @@
 #include "codec/varint.h"
 #include "etcd/gateway/translate.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 constexpr std::size_t kLargeMessageBytes = 64U << 10;
@@ -122,4 +122,4 @@ bool LongMessage::begin_large_message(std::string& text) {
   return true;
 }
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

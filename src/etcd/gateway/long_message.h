@@ -16,7 +16,7 @@ namespace google::protobuf {
 class Descriptor;
 }
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 
 class LongMessage {
  public:
@@ -57,4 +57,4 @@ class LongMessage {
   std::string bytes_;       ///< the beginning of an incomplete field
 };
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

@@ -11,7 +11,7 @@
 #include "etcd/lock.pb.h"
 #include "etcd/rpc.pb.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 constexpr Route kRoutes[] = {
@@ -103,4 +103,4 @@ const Route* find_route(std::string_view path) {
   return found == routes.end() || found->path != path ? nullptr : &*found;
 }
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

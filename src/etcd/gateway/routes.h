@@ -8,7 +8,7 @@ namespace google::protobuf {
 class Descriptor;
 }
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 
 struct Route {
   std::string_view path;                                ///< "/v3/kv/range"
@@ -21,4 +21,4 @@ struct Route {
 /// Null if there is no such path.
 [[nodiscard]] const Route* find_route(std::string_view path);
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

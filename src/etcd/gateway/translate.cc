@@ -9,7 +9,7 @@
 #include <google/protobuf/util/type_resolver.h>
 #include <google/protobuf/util/type_resolver_util.h>
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 namespace util = google::protobuf::util;
@@ -96,4 +96,4 @@ std::optional<std::string> json_from_message(const google::protobuf::Descriptor&
   return status.ok() ? std::optional(std::move(json)) : std::nullopt;
 }
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

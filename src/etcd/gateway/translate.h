@@ -14,7 +14,7 @@ namespace google::protobuf {
 class Descriptor;
 }
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 
 /// Unknown fields are ignored. If nothing is returned, `error` says why.
 [[nodiscard]] std::optional<Buffer> message_from_json(const google::protobuf::Descriptor& type, std::string_view json,
@@ -22,4 +22,4 @@ namespace quorate::gateway {
 /// None if the bytes cannot be decoded as this type.
 [[nodiscard]] std::optional<std::string> json_from_message(const google::protobuf::Descriptor& type, ByteView message);
 
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

@@ -8,7 +8,7 @@
 #include "etcd/gateway/routes.h"
 #include "etcd/rpc.pb.h"
 
-namespace quorate::gateway {
+namespace quorate::etcd::gateway {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -121,4 +121,4 @@ TEST(Routes, LeadToMethods) {
 }
 
 }  // namespace
-}  // namespace quorate::gateway
+}  // namespace quorate::etcd::gateway

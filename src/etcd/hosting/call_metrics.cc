@@ -4,7 +4,7 @@
 
 #include "etcd/hosting/metrics.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 constexpr std::string_view kCodeNames[] = {
@@ -16,8 +16,8 @@ constexpr std::string_view kCodeNames[] = {
 double count_of(std::uint64_t count) { return static_cast<double>(count); }
 std::string success_text(std::size_t succeeded) { return succeeded == 0 ? "false" : "true"; }
 
-void add_method(Metrics& metrics, const etcd::MethodStats& stats, bool is_extensive) {
-  const Metrics::Labels labels = {{"grpc_method", std::string(stats.method)},
+void add_method(server::Metrics& metrics, const MethodStats& stats, bool is_extensive) {
+  const server::Metrics::Labels labels = {{"grpc_method", std::string(stats.method)},
                                   {"grpc_service", std::string(stats.service)},
                                   {"grpc_type", std::string(stats.type)}};
   metrics.counter("grpc_server_started_total", "Total number of RPCs started on the server.", count_of(stats.started),
@@ -27,7 +27,7 @@ void add_method(Metrics& metrics, const etcd::MethodStats& stats, bool is_extens
   metrics.counter("grpc_server_msg_sent_total", "Total number of gRPC stream messages sent by the server.",
                   count_of(stats.sent), labels);
   for (std::size_t code = 0; code < stats.handled.size(); ++code) {
-    Metrics::Labels with_code = labels;
+    server::Metrics::Labels with_code = labels;
     with_code.insert(with_code.begin(), {"grpc_code", std::string(kCodeNames[code])});
     metrics.counter("grpc_server_handled_total",
                     "Total number of RPCs completed on the server, regardless of success or failure.",
@@ -37,24 +37,24 @@ void add_method(Metrics& metrics, const etcd::MethodStats& stats, bool is_extens
     metrics.histogram("grpc_server_handling_seconds",
                       "Histogram of response latency (seconds) of gRPC that had been application-level handled by the "
                       "server.",
-                      stats.times, kNsPerSecond, labels);
+                      stats.times, server::kNsPerSecond, labels);
   }
 }
 
-void add_times(Metrics& metrics, std::string_view name, std::string_view help, const etcd::TimesBySuccess& times,
-               const Metrics::Labels& labels) {
+void add_times(server::Metrics& metrics, std::string_view name, std::string_view help, const LatencyBySuccess& times,
+               const server::Metrics::Labels& labels) {
   for (std::size_t succeeded = 0; succeeded < times.histograms.size(); ++succeeded) {
     if (const Histogram& histogram = times.histograms[succeeded]; histogram.count() > 0) {
-      Metrics::Labels with_success = labels;
+      server::Metrics::Labels with_success = labels;
       with_success.emplace_back("success", success_text(succeeded));
-      metrics.histogram(name, help, histogram, kNsPerSecond, std::move(with_success));
+      metrics.histogram(name, help, histogram, server::kNsPerSecond, std::move(with_success));
     }
   }
 }
 
 /// The type of a request, as etcd names it: "Put", "Compaction", "AuthUserAdd". Empty if etcd does not time this
 /// method.
-std::string request_type(const etcd::MethodStats& stats) {
+std::string request_type(const MethodStats& stats) {
   if (stats.service == "etcdserverpb.Auth") {
     return (stats.method.starts_with("Auth") ? "" : "Auth") + std::string(stats.method);
   }
@@ -66,14 +66,14 @@ std::string request_type(const etcd::MethodStats& stats) {
 
 }  // namespace
 
-void add_call_load(ServiceLoad& load, const etcd::Api& api) {
-  const auto add_latencies = [&load](const etcd::TimesBySuccess& times) {
+void add_call_load(server::ServiceLoad& load, const Api& api) {
+  const auto add_latencies = [&load](const LatencyBySuccess& times) {
     for (const Histogram& histogram : times.histograms) {
       load.add_latencies(histogram);
     }
   };
-  add_latencies(api.call_times().read_txns);
-  for (const etcd::MethodStats& stats : api.method_stats()) {
+  add_latencies(api.call_latencies().read_txns);
+  for (const MethodStats& stats : api.method_stats()) {
     const std::string_view name = stats.service.substr(stats.service.rfind('.') + 1);
     if (name == "KV" || name == "Lease") {
       add_latencies(stats.requests);
@@ -87,26 +87,26 @@ void add_call_load(ServiceLoad& load, const etcd::Api& api) {
   }
 }
 
-void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive) {
+void add_call_metrics(server::Metrics& metrics, const Api& api, bool is_extensive) {
   constexpr std::string_view kRequests = "etcd_server_request_duration_seconds";
   constexpr std::string_view kRequestsHelp = "Response latency distribution in seconds for each type.";
-  for (const etcd::MethodStats& stats : api.method_stats()) {
+  for (const MethodStats& stats : api.method_stats()) {
     add_method(metrics, stats, is_extensive);
     if (const std::string type = request_type(stats); !type.empty()) {
       add_times(metrics, kRequests, kRequestsHelp, stats.requests, {{"type", type}});
     }
   }
-  const etcd::CallTimes& times = api.call_times();
+  const CallLatencies& times = api.call_latencies();
   add_times(metrics, kRequests, kRequestsHelp, times.read_txns, {{"type", "ReadonlyTxn"}});
   add_times(metrics, "etcd_server_range_duration_seconds", "The latency distributions of txn.Range", times.ranges, {});
   metrics.histogram("etcd_mvcc_hash_duration_seconds", "The latency distribution of storage hash operation.",
-                    times.hashes, kNsPerSecond);
+                    times.hashes, server::kNsPerSecond);
   metrics.histogram("etcd_mvcc_hash_rev_duration_seconds",
                     "The latency distribution of storage hash by revision operation.", times.hashes_at_revision,
-                    kNsPerSecond);
+                    server::kNsPerSecond);
   metrics.histogram("etcd_disk_backend_snapshot_duration_seconds", "The latency distribution of backend snapshots.",
-                    times.backups, kNsPerSecond);
-  for (const etcd::ClientVersions::Row& row : api.client_versions().rows()) {
+                    times.backups, server::kNsPerSecond);
+  for (const ClientVersions::Row& row : api.client_versions().rows()) {
     for (const auto& [type, count] : {std::pair("unary", row.unary), std::pair("stream", row.stream)}) {
       if (count > 0) {
         metrics.counter("etcd_server_client_requests_total", "The total number of client requests per client version.",
@@ -114,7 +114,7 @@ void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive)
       }
     }
   }
-  for (const etcd::MethodStats& stats : api.method_stats()) {
+  for (const MethodStats& stats : api.method_stats()) {
     if (stats.method == "MemberPromote") {
       metrics.counter("etcd_server_learner_promote_successes",
                       "The total number of successful learner promotions while this member is leader.",
@@ -123,4 +123,4 @@ void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive)
   }
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

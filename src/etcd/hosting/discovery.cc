@@ -14,23 +14,23 @@
 #include "server/data/unused_directory.h"
 #include "server/members/identity.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 constexpr std::string_view kRegistry = "/_etcd/registry/";
 constexpr useconds_t kPollMicros = 500'000;
-constexpr std::size_t kMostMembers = 1000;
+constexpr std::size_t kMaxMembers = 1000;
 
 /// Asks the endpoints in turn until one answers.
-Result<std::string> ask_registry(const DiscoveryOptions& discovery, std::string_view path, const Buffer& request) {
+Result<std::string> query_registry(const DiscoveryOptions& discovery, std::string_view path, const Buffer& request) {
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(discovery.timeout).count();
   Error last{ErrorCode::invalid, "no endpoint"};
   for (const std::string& endpoint : discovery.endpoints) {
-    Result<std::string> answer = client::call_node(endpoint, path, request.view(), static_cast<int>(timeout));
-    if (answer) {
-      return answer;
+    Result<std::string> response = client::call_node(endpoint, path, request.view(), static_cast<int>(timeout));
+    if (response) {
+      return response;
     }
-    last = Error{ErrorCode::not_found, endpoint + ": " + answer.error().text};
+    last = Error{ErrorCode::not_found, endpoint + ": " + response.error().text};
   }
   return std::unexpected(std::move(last));
 }
@@ -39,10 +39,10 @@ Result<std::vector<RegisteredMember>> read_keys(const DiscoveryOptions& discover
                                                 bool is_prefix) {
   std::string end = key;
   ++end.back();
-  const Result<std::string> answer =
-      ask_registry(discovery, "/etcdserverpb.KV/Range",
-                   codec::encode_request(codec::RangeRequest{.key = key, .range_end = is_prefix ? end : ""}));
-  return answer ? Result<std::vector<RegisteredMember>>(read_registry(*answer)) : std::unexpected(answer.error());
+  const Result<std::string> response =
+      query_registry(discovery, "/etcdserverpb.KV/Range",
+                   wire::encode_request(wire::RangeRequest{.key = key, .range_end = is_prefix ? end : ""}));
+  return response ? Result<std::vector<RegisteredMember>>(read_registry(*response)) : std::unexpected(response.error());
 }
 
 Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::string& registry) {
@@ -52,7 +52,7 @@ Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::stri
   std::size_t size = 0;
   const std::string text = found->empty() ? "" : found->front().value;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
-  if (error != std::errc() || end != text.data() + text.size() || size == 0 || size > kMostMembers) {
+  if (error != std::errc() || end != text.data() + text.size() || size == 0 || size > kMaxMembers) {
     return fail(ErrorCode::invalid, "the discovery service has no number of members under " + key +
                                         "; put it there before the members start, as in: etcdctl put " + key + " 3");
   }
@@ -60,15 +60,15 @@ Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::stri
 }
 
 /// Registers this member and waits for the others.
-Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const MemberOptions& options, EventLog& log) {
+Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const server::MemberOptions& options, server::EventLog& log) {
   const std::string registry = std::string(kRegistry) + discovery.token;
   const Result<std::size_t> size = read_size(discovery, registry);
   QUORATE_TRY(size);
-  const Result<ClusterIdentity> identity = identify(options);  // only this member's identity, as in etcd
+  const Result<server::ClusterIdentity> identity = server::identify(options);  // only this member's identity, as in etcd
   QUORATE_TRY(identity);
   const std::string own_key = registry + "/members/" + hex(identity->self.value());
   std::string own_value;
-  for (const Url& url : options.advertise_peer_urls) {
+  for (const server::Url& url : options.advertise_peer_urls) {
     own_value += (own_value.empty() ? "" : ",") + options.name + "=" + url.text();
   }
   bool is_registered = false;
@@ -80,8 +80,8 @@ Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const M
     }
     if (!is_registered) {
       const Result<std::string> written =
-          ask_registry(discovery, "/etcdserverpb.KV/Put",
-                       codec::encode_request(codec::PutRequest{.key = own_key, .value = own_value}));
+          query_registry(discovery, "/etcdserverpb.KV/Put",
+                       wire::encode_request(wire::PutRequest{.key = own_key, .value = own_value}));
       QUORATE_TRY(written);
       is_registered = true;
       continue;
@@ -128,9 +128,9 @@ Result<std::string> cluster_of(std::vector<RegisteredMember> members, std::size_
   return cluster;
 }
 
-Status discover_members(const DiscoveryOptions& discovery, MemberOptions& options, EventLog& log) {
+Status discover_members(const DiscoveryOptions& discovery, server::MemberOptions& options, server::EventLog& log) {
   const bool has_token = !discovery.token.empty() || !discovery.endpoints.empty();
-  if ((discovery.srv.empty() && !has_token) || options.has_restored_data || has_begun(options.data_dir)) {
+  if ((discovery.srv.empty() && !has_token) || options.has_restored_data || server::is_bootstrapped(options.data_dir)) {
     return {};
   }
   if (!options.initial_cluster.empty() || (has_token && !discovery.srv.empty())) {
@@ -140,30 +140,30 @@ Status discover_members(const DiscoveryOptions& discovery, MemberOptions& option
   if (has_token && (discovery.token.empty() || discovery.endpoints.empty())) {
     return fail(ErrorCode::invalid, "--discovery-token and --discovery-endpoints need each other");
   }
-  MemberOptions known = options;
+  server::MemberOptions known = options;
   if (known.advertise_peer_urls.empty()) {
-    known.advertise_peer_urls = {Url{"http", "localhost", 2380}};
+    known.advertise_peer_urls = {server::Url{"http", "localhost", 2380}};
   }
   if (!has_token) {
-    Result<std::vector<InitialMember>> members = discover_by_srv(discovery, known);
+    Result<std::vector<server::InitialMember>> members = discover_by_srv(discovery, known);
     QUORATE_TRY(members);
     options.initial_cluster = std::move(*members);
   } else {
-    known.initial_cluster = {InitialMember{known.name, known.advertise_peer_urls}};
+    known.initial_cluster = {server::InitialMember{known.name, known.advertise_peer_urls}};
     known.initial_cluster_token = discovery.token;
     const Result<std::string> cluster = discover_by_token(discovery, known, log);
     QUORATE_TRY(cluster);
     options.initial_cluster_token = discovery.token;
-    Result<std::vector<InitialMember>> members = parse_initial_cluster(*cluster);
+    Result<std::vector<server::InitialMember>> members = server::parse_initial_cluster(*cluster);
     QUORATE_TRY(members);
     options.initial_cluster = std::move(*members);
   }
   std::string names;
-  for (const InitialMember& member : options.initial_cluster) {
-    names += (names.empty() ? "" : ",") + member.name + "=" + urls_text(member.peer_urls);
+  for (const server::InitialMember& member : options.initial_cluster) {
+    names += (names.empty() ? "" : ",") + member.name + "=" + server::urls_text(member.peer_urls);
   }
   log.info("discovery found the cluster", {{"initial-cluster", names}});
   return {};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

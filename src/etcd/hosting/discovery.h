@@ -17,7 +17,7 @@
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 struct DiscoveryOptions {
   std::string srv;
@@ -28,7 +28,7 @@ struct DiscoveryOptions {
 };
 
 /// Sets `initial_cluster` if one of these flags is set. ErrorCode::not_found: try again later.
-[[nodiscard]] Status discover_members(const DiscoveryOptions& discovery, MemberOptions& options, EventLog& log);
+[[nodiscard]] Status discover_members(const DiscoveryOptions& discovery, server::MemberOptions& options, server::EventLog& log);
 
 struct RegisteredMember {
   std::string key;
@@ -43,4 +43,4 @@ struct RegisteredMember {
 [[nodiscard]] Result<std::string> cluster_of(std::vector<RegisteredMember> members, std::size_t size,
                                              std::string_view own_key);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

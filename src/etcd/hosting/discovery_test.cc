@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 TEST(Discovery, TheFirstThatRegisteredAreTheCluster) {
@@ -23,4 +23,4 @@ TEST(Discovery, ReadsTheRegistry) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -5,7 +5,7 @@
 
 #include "server/config/flag_values.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 constexpr std::string_view kGates = "feature-gates";
@@ -46,14 +46,14 @@ Status FeatureGates::parse(std::string_view text) {
     const std::size_t equals = item.find('=');
     const std::string_view name = item.substr(0, equals);
     if (equals == std::string_view::npos) {
-      return bad_value(kGates, text, "missing bool value for feature gate " + std::string(name));
+      return server::bad_value(kGates, text, "missing bool value for feature gate " + std::string(name));
     }
-    const std::optional<bool> is_on = parse_bool(item.substr(equals + 1));
+    const std::optional<bool> is_on = server::parse_bool(item.substr(equals + 1));
     if (!is_on) {
-      return bad_value(kGates, text, "invalid value of feature gate " + std::string(name) + ": must be true or false");
+      return server::bad_value(kGates, text, "invalid value of feature gate " + std::string(name) + ": must be true or false");
     }
     if (find_feature(name) == nullptr) {
-      return bad_value(kGates, text, "unrecognized feature gate: " + std::string(name));
+      return server::bad_value(kGates, text, "unrecognized feature gate: " + std::string(name));
     }
     set(name, *is_on);
   }
@@ -72,11 +72,11 @@ bool FeatureGates::is_on(std::string_view name) const {
 std::string FeatureGates::without_effect() const {
   std::string text;
   for (const Feature& feature : kFeatures) {
-    if (!feature.here.empty() && is_on(feature.name) != feature.is_on_by_default) {
-      text += (text.empty() ? "" : ", ") + std::string(feature.name) + " (" + std::string(feature.here) + ")";
+    if (!feature.substitute.empty() && is_on(feature.name) != feature.is_on_by_default) {
+      text += (text.empty() ? "" : ", ") + std::string(feature.name) + " (" + std::string(feature.substitute) + ")";
     }
   }
   return text;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -9,13 +9,13 @@
 
 #include "base/result.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 struct Feature {
   std::string_view name;
   std::string_view stage;  ///< as in etcd's metric
   bool is_on_by_default = false;
-  std::string_view here;  ///< what Quorate does instead; empty: the gate works as in etcd
+  std::string_view substitute;  ///< what Quorate does instead; empty: the gate works as in etcd
 };
 
 /// All gates of etcd 3.7, by name.
@@ -37,4 +37,4 @@ class FeatureGates {
   std::map<std::string, bool, std::less<>> set_;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

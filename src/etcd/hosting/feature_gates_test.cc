@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 TEST(FeatureGates, HaveEtcdsDefaultsAndErrors) {
@@ -27,4 +27,4 @@ TEST(FeatureGates, AStageCanBeSwitchedAtOnce) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -11,24 +11,24 @@
 #include "etcd/hosting/options.h"
 #include "server/config/server_flags.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
-struct Options : ServerOptions, EtcdOptions {};
-struct Parsed : ParsedFlags {
+struct Options : server::ServerOptions, EtcdOptions {};
+struct Parsed : server::ParsedFlags {
   Options options;
 };
-using Values = decltype(Variables::values);
+using Values = decltype(server::EnvironmentVariables::values);
 
 Result<Parsed> parse_all(const std::vector<std::string>& arguments, const Values& variables) {
   Parsed parsed;
-  Flags flags = server_flags(parsed.options);
+  server::Flags flags = server::server_flags(parsed.options);
   std::ranges::move(etcd_flags(parsed.options), std::back_inserter(flags));
-  const Result<ParsedFlags> notes = parse_flags(flags, arguments, {"ETCD_", variables});
+  const Result<server::ParsedFlags> notes = server::parse_flags(flags, arguments, {"ETCD_", variables});
   QUORATE_TRY(notes);
-  static_cast<ParsedFlags&>(parsed) = *notes;
+  static_cast<server::ParsedFlags&>(parsed) = *notes;
   return parsed;
 }
 
@@ -49,7 +49,7 @@ class FlagsTest : public ::testing::Test {
   static std::string refusal(const std::vector<std::string>& arguments, const Values& variables = {}) {
     Result<Parsed> parsed = parse_all(arguments, variables);
     const auto compaction = parsed ? parsed->options.auto_compaction() : std::unexpected(parsed.error());
-    const Status completed = compaction ? complete_options(parsed->options) : std::unexpected(compaction.error());
+    const Status completed = compaction ? server::complete_options(parsed->options) : std::unexpected(compaction.error());
     return completed ? "accepted" : completed.error().text;
   }
   std::string refusal_of_file(const std::string& text) {
@@ -85,7 +85,7 @@ TEST_F(FlagsTest, TheCommandLineWinsOverTheEnvironmentAndTheFileOverBoth) {
   std::ofstream(file_) << "name: c\n";
   const Parsed parsed = parse({"--name=a"}, {{"ETCD_MAX_WALS", "9"}, {"ETCD_PORT", "1"}, {"ETCD_CONFIG_FILE", file_}});
   EXPECT_EQ(parsed.options.member.name, "c");
-  EXPECT_EQ(parsed.overruled, (std::vector<std::string>{"--name", "ETCD_MAX_WALS"}));
+  EXPECT_EQ(parsed.overridden, (std::vector<std::string>{"--name", "ETCD_MAX_WALS"}));
 }
 
 TEST_F(FlagsTest, TlsSettingsComeFromEverySource) {
@@ -119,7 +119,7 @@ TEST_F(FlagsTest, TlsSettingsComeFromEverySource) {
 TEST_F(FlagsTest, TlsIsNeverReplacedByPlaintext) {
   const auto problem = [this](const std::vector<std::string>& flags) {
     Options options = parse(flags).options;
-    const Status completed = complete_options(options);
+    const Status completed = server::complete_options(options);
     return completed ? "" : completed.error().text;
   };
   const std::string client = "--listen-client-urls=https://localhost:2379";
@@ -219,7 +219,7 @@ TEST_F(FlagsTest, UnknownKeysOfAFileAreNamed) {
 
 TEST_F(FlagsTest, OnlyVariablesOfEtcdAreRead) {
   const char* const environment[] = {"HOME=/root", "ETCD_NAME=a=b", "ETCDCTL_API=3", "ETCD_", nullptr};
-  EXPECT_EQ(variables_of("ETCD_", environment).values, (Values{{"ETCD_NAME", "a=b"}}));
+  EXPECT_EQ(server::read_environment("ETCD_", environment).values, (Values{{"ETCD_NAME", "a=b"}}));
 }
 
 TEST_F(FlagsTest, InAFileAnEmptyKeyMeansTheDefaultAndListsAreAllowed) {
@@ -251,7 +251,7 @@ TEST_F(FlagsTest, AutomaticCompactionIsReadAsEtcdReadsIt) {
   EXPECT_FALSE(compaction("periodic", "0").is_on());
   EXPECT_EQ(compaction("periodic", "8").period, 8h) << "bare numbers are hours";
   EXPECT_EQ(compaction("periodic", "1h30m").period, 90min);
-  EXPECT_EQ(compaction("revision", "1000"), (service::AutoCompactionConfig{.revisions = 1000}));
+  EXPECT_EQ(compaction("revision", "1000"), (AutoCompactionConfig{.revisions = 1000}));
   EXPECT_EQ(parse_file("auto-compaction-retention: \"1\"\n").options.auto_compaction()->period, 1h);
   expect_text(refusal({"--auto-compaction-mode=daily"}), {"must be periodic or revision"});
   expect_text(refusal({"--auto-compaction-retention=often"}), {"=often", "hours, or a duration"});
@@ -284,9 +284,9 @@ TEST_F(FlagsTest, UrlsMayHaveSpacesBeRepeatedAndBeUnixSockets) {
 
 TEST(ServeFlags, AProgramHasItsOwnFlagsAndVariables) {
   std::uint32_t limit = 9;
-  const Flags flags = {flag("counter-limit", "9", "the largest number", limit).at_least_one().common()};
+  const server::Flags flags = {server::flag("counter-limit", "9", "the largest number", limit).at_least_one().common()};
   const auto parse = [&](const std::vector<std::string>& arguments, const Values& variables = {}) {
-    const Result<ParsedFlags> parsed = parse_flags(flags, arguments, {"MY_", variables});
+    const Result<server::ParsedFlags> parsed = server::parse_flags(flags, arguments, {"MY_", variables});
     return parsed ? std::to_string(limit) : parsed.error().text;
   };
   EXPECT_EQ(parse({"--counter-limit=5"}), "5");
@@ -295,9 +295,9 @@ TEST(ServeFlags, AProgramHasItsOwnFlagsAndVariables) {
   EXPECT_EQ(parse({"--counter-limit=4294967296"}), "--counter-limit=4294967296: must be at most 4294967295");
   EXPECT_EQ(parse({}, {{"MY_COUNTER_LIMIT", "0"}}), "MY_COUNTER_LIMIT: --counter-limit=0: must be at least 1");
   EXPECT_TRUE(parse({"--counter-limt=5"}).contains("did you mean --counter-limit?"));
-  EXPECT_TRUE(short_help(flags).contains("  --counter-limit                the largest number\n"));
-  EXPECT_TRUE(long_help(flags).contains("--counter-limit (9)\n    the largest number\n"));
+  EXPECT_TRUE(server::short_help(flags).contains("  --counter-limit                the largest number\n"));
+  EXPECT_TRUE(server::long_help(flags).contains("--counter-limit (9)\n    the largest number\n"));
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::etcd

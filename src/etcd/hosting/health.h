@@ -6,12 +6,12 @@
 
 #include "node/health/report.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 [[nodiscard]] inline health::ServiceReport etcd_health(std::uint64_t revision) {
   return {.name = "etcd",
           .revision = revision,
-          .way_back =
+          .recovery_advice =
               "do not restart the survivors, run `quorate snapshot save FILE --endpoints ENDPOINT`, and follow "
               "docs/operating/disaster-recovery.md#quorum-loss"};
 }
@@ -22,7 +22,7 @@ namespace quorate::server {
   return {.urgency = health::Urgency::now,
           .kind = is_no_space ? "alarm_no_space" : "alarm_corrupt",
           .headline = alarm + ", raised by member " + member + ": writes are refused",
-          .means = is_no_space ? "the database of that member has reached --quota-backend-bytes; all members refuse "
+          .impact = is_no_space ? "the database of that member has reached --quota-backend-bytes; all members refuse "
                                  "writes, except deletions"
                                : "the members' data differ; all members refuse writes",
           .advice = is_no_space
@@ -30,7 +30,7 @@ namespace quorate::server {
                           "docs/operating/maintenance.md#space-quota"
                         : "compare the members with `etcdctl endpoint hashkv`, replace the one that differs, then "
                           "`etcdctl alarm disarm`",
-          .over = alarm + " of member " + member + " is cleared"};
+          .resolved_message = alarm + " of member " + member + " is cleared"};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -19,7 +19,7 @@
 #include "codec/sha256.h"
 #include "server/config/flag_values.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 constexpr std::string_view kBase64Digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -114,7 +114,7 @@ Result<AuthTokenOptions> parse_auth_token(std::string_view text) {
   const std::string_view type = text.substr(0, text.find(','));
   AuthTokenOptions options{.is_jwt = type == "jwt"};
   if (type != "simple" && type != "jwt") {
-    return bad_value("auth-token", text, kForm);
+    return server::bad_value("auth-token", text, kForm);
   }
   std::string_view rest = text.substr(type.size());
   while (!rest.empty()) {
@@ -123,7 +123,7 @@ Result<AuthTokenOptions> parse_auth_token(std::string_view text) {
     rest.remove_prefix(item.size());
     const std::size_t equals = item.find('=');
     if (equals == std::string_view::npos) {
-      return bad_value("auth-token", text, kForm);
+      return server::bad_value("auth-token", text, kForm);
     }
     const std::string_view name = item.substr(0, equals);
     const std::string value(item.substr(equals + 1));
@@ -134,13 +134,13 @@ Result<AuthTokenOptions> parse_auth_token(std::string_view text) {
     } else if (name == "sign-method") {
       options.method = value;
     } else if (name == "ttl") {
-      const auto time = parse_duration(value);
+      const auto time = server::parse_duration(value);
       if (!time || *time <= Duration()) {
-        return bad_value("auth-token", text, "ttl must be a duration such as 5m");
+        return server::bad_value("auth-token", text, "ttl must be a duration such as 5m");
       }
       options.time_to_live = *time;
     } else {
-      return bad_value("auth-token", text, "knows pub-key, priv-key, sign-method and ttl");
+      return server::bad_value("auth-token", text, "knows pub-key, priv-key, sign-method and ttl");
     }
   }
   return options;
@@ -294,7 +294,7 @@ Result<std::string> Jwt::sign(std::string_view user, std::uint64_t revision) {
 }
 
 /// JSON is YAML too. Both parts are signed, so they come from someone who has the key.
-std::optional<Jwt::Known> Jwt::read_claims(std::string_view head, std::string_view payload) const {
+std::optional<Jwt::CachedToken> Jwt::read_claims(std::string_view head, std::string_view payload) const {
   try {
     const YAML::Node header = YAML::Load(std::string(head));
     const YAML::Node claims = YAML::Load(std::string(payload));
@@ -309,7 +309,7 @@ std::optional<Jwt::Known> Jwt::read_claims(std::string_view head, std::string_vi
     if (revision < 0) {
       return std::nullopt;
     }
-    return Known{
+    return CachedToken{
         .claims = {Buffer::copy_of(claims["username"].as<std::string>()), static_cast<std::uint64_t>(revision)},
         .expires = number("exp", INT64_MAX),
         .begins = number("nbf", 0)};
@@ -318,12 +318,12 @@ std::optional<Jwt::Known> Jwt::read_claims(std::string_view head, std::string_vi
   }
 }
 
-std::optional<etcd::SignedTokens::Claims> Jwt::verify(std::string_view token) {
+std::optional<TokenSigner::Claims> Jwt::verify(std::string_view token) {
   codec::Sha256 sum;
   sum.add(token);
   const std::string hash = sum.finish();
-  auto found = known_.find(hash);
-  if (found == known_.end()) {
+  auto found = cache_.find(hash);
+  if (found == cache_.end()) {
     const std::size_t first = token.find('.');
     const std::size_t last = token.rfind('.');
     if (first == std::string_view::npos || last == first || token.find('.', first + 1) != last) {
@@ -335,18 +335,18 @@ std::optional<etcd::SignedTokens::Claims> Jwt::verify(std::string_view token) {
     if (!signature || !head || !payload || !is_signed(token.substr(0, last), std::move(*signature))) {
       return std::nullopt;
     }
-    std::optional<Known> known = read_claims(*head, *payload);
+    std::optional<CachedToken> known = read_claims(*head, *payload);
     if (!known) {
       return std::nullopt;
     }
-    if (known_.size() >= kMaxKnown) {
-      known_.clear();
+    if (cache_.size() >= kMaxCachedTokens) {
+      cache_.clear();
     }
-    found = known_.emplace(hash, std::move(*known)).first;
+    found = cache_.emplace(hash, std::move(*known)).first;
   }
   const std::int64_t now = clock_.wall().unix_ms / 1000;
   return now < found->second.expires && now >= found->second.begins ? std::optional(found->second.claims)
                                                                     : std::nullopt;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -17,7 +17,7 @@
 
 struct evp_pkey_st;
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 /// --auth-token, split.
 struct AuthTokenOptions {
@@ -30,7 +30,7 @@ struct AuthTokenOptions {
 /// "simple", or "jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m".
 [[nodiscard]] Result<AuthTokenOptions> parse_auth_token(std::string_view text);
 
-class Jwt final : public etcd::SignedTokens {
+class Jwt final : public TokenSigner {
  public:
   /// Reads the keys. An error names the option and the file.
   [[nodiscard]] static Result<std::unique_ptr<Jwt>> open(const AuthTokenOptions& options, const env::Clock& clock);
@@ -39,7 +39,7 @@ class Jwt final : public etcd::SignedTokens {
   [[nodiscard]] std::optional<Claims> verify(std::string_view token) override;
 
  private:
-  static constexpr std::size_t kMaxKnown = 4096;
+  static constexpr std::size_t kMaxCachedTokens = 4096;
 
   enum class Family : std::uint8_t { rsa, rsa_pss, ecdsa, ed25519, hmac };
   struct Method {
@@ -48,7 +48,7 @@ class Jwt final : public etcd::SignedTokens {
     int key_bits = 0;            ///< size of the curve
     std::size_t part_bytes = 0;  ///< size of each of the two numbers in an ECDSA signature
   };
-  struct Known {
+  struct CachedToken {
     Claims claims;
     std::int64_t expires = 0;  ///< seconds since 1970
     std::int64_t begins = 0;
@@ -60,7 +60,7 @@ class Jwt final : public etcd::SignedTokens {
   [[nodiscard]] Status read_keys(const AuthTokenOptions& options);
   [[nodiscard]] std::string signature_of(std::string_view text) const;
   [[nodiscard]] bool is_signed(std::string_view text, std::string signature) const;
-  [[nodiscard]] std::optional<Known> read_claims(std::string_view head, std::string_view payload) const;
+  [[nodiscard]] std::optional<CachedToken> read_claims(std::string_view head, std::string_view payload) const;
 
   const std::string name_;  ///< the signing method's name
   const Duration time_to_live_;
@@ -69,7 +69,7 @@ class Jwt final : public etcd::SignedTokens {
   Key private_;
   Key public_;
   std::string secret_;
-  std::map<std::string, Known> known_;  ///< by SHA-256 of the token
+  std::map<std::string, CachedToken> cache_;  ///< by SHA-256 of the token
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

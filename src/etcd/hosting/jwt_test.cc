@@ -9,7 +9,7 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 class FixedClock final : public env::Clock {
@@ -119,19 +119,19 @@ TEST_F(JwtTest, refuses_strange_tokens) {
 }
 
 TEST_F(JwtTest, names_what_is_wrong_with_the_options) {
-  const auto why = [this](const std::string& options) {
+  const auto reason = [this](const std::string& options) {
     const Result<std::unique_ptr<Jwt>> made = open(options);
     return made ? std::string() : made.error().text;
   };
-  EXPECT_NE(why("priv-key=" + path("rsa")).find("sign-method"), std::string::npos);
-  EXPECT_NE(why("sign-method=none,priv-key=" + path("rsa")).find("'none'"), std::string::npos);
-  EXPECT_NE(why("sign-method=RS256").find("needs priv-key or pub-key"), std::string::npos);
-  EXPECT_NE(why("sign-method=RS256,priv-key=/no/file").find("/no/file"), std::string::npos);
-  EXPECT_NE(why("sign-method=RS256,priv-key=" + path("p256")).find("no PEM key for sign-method=RS256"),
+  EXPECT_NE(reason("priv-key=" + path("rsa")).find("sign-method"), std::string::npos);
+  EXPECT_NE(reason("sign-method=none,priv-key=" + path("rsa")).find("'none'"), std::string::npos);
+  EXPECT_NE(reason("sign-method=RS256").find("needs priv-key or pub-key"), std::string::npos);
+  EXPECT_NE(reason("sign-method=RS256,priv-key=/no/file").find("/no/file"), std::string::npos);
+  EXPECT_NE(reason("sign-method=RS256,priv-key=" + path("p256")).find("no PEM key for sign-method=RS256"),
             std::string::npos);
-  EXPECT_NE(why("sign-method=ES384,priv-key=" + path("p256")).find("ES384"), std::string::npos);
+  EXPECT_NE(reason("sign-method=ES384,priv-key=" + path("p256")).find("ES384"), std::string::npos);
   write("other", EVP_RSA_gen(2048));
-  EXPECT_NE(why("sign-method=RS256,priv-key=" + path("rsa") + ",pub-key=" + path("other.pub")).find("belong together"),
+  EXPECT_NE(reason("sign-method=RS256,priv-key=" + path("rsa") + ",pub-key=" + path("other.pub")).find("belong together"),
             std::string::npos);
   EXPECT_FALSE(parse_auth_token("jwt,ttl=x"));
   EXPECT_FALSE(parse_auth_token("jwt,any"));
@@ -140,4 +140,4 @@ TEST_F(JwtTest, names_what_is_wrong_with_the_options) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -8,7 +8,7 @@
 #include "server/members/identity.h"
 #include "server/metrics/node_metrics.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 double number(std::uint64_t count) { return static_cast<double>(count); }
@@ -16,47 +16,47 @@ double number(std::uint64_t count) { return static_cast<double>(count); }
 /// Turns "3.6.14" into "3.6".
 std::string minor_version(std::string_view version) { return std::string(version.substr(0, version.rfind('.'))); }
 
-void add_role(Metrics& metrics, const EtcdFigures& figures) {
-  const consensus::CoreStatus status = figures.service.status();
+void add_role(server::Metrics& metrics, const EtcdMetricSources& sources) {
+  const consensus::CoreStatus status = sources.service.status();
   metrics.gauge("etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not.",
                 status.leader.is_none() ? 0 : 1);
   metrics.gauge("etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise.",
                 status.role == consensus::Role::leader ? 1 : 0);
   metrics.gauge("etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise.",
-                figures.service.is_learner() ? 1 : 0);
+                sources.service.is_learner() ? 1 : 0);
   metrics.counter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.",
-                  number(figures.leader_changes));
+                  number(sources.leader_changes));
   metrics.gauge("etcd_server_proposals_committed_total", "The total number of consensus proposals committed.",
                 number(status.commit.value()));
   metrics.gauge("etcd_server_proposals_applied_total", "The total number of consensus proposals applied.",
-                number(figures.service.store().applied().value()));
+                number(sources.service.store().applied().value()));
 }
 
-void add_identity(Metrics& metrics, const EtcdFigures& figures) {
-  const std::string self = hex(figures.self.value());
+void add_identity(server::Metrics& metrics, const EtcdMetricSources& sources) {
+  const std::string self = hex(sources.self.value());
   metrics.gauge("etcd_server_version", "Which version is running. 1 for 'server_version' label with current version.",
-                1, {{"server_version", std::string(etcd::kServerVersion)}});
+                1, {{"server_version", std::string(kServerVersion)}});
   metrics.gauge("etcd_cluster_version",
                 "Which version is running. 1 for 'cluster_version' label with current cluster version", 1,
-                {{"cluster_version", minor_version(etcd::kClusterVersion)}});
+                {{"cluster_version", minor_version(kClusterVersion)}});
   metrics.gauge("etcd_server_go_version",
                 "Which Go version server is running with. 1 for 'server_go_version' label with current version.", 1,
                 {{"server_go_version", "none: C++, gcc " __VERSION__}});
-  metrics.gauge("quorate_cluster_version", kClusterVersionHelp, static_cast<double>(figures.service.cluster_version()));
+  metrics.gauge("quorate_cluster_version", server::kClusterVersionHelp, static_cast<double>(sources.service.cluster_version()));
   metrics.gauge("etcd_server_id", "Server or member ID in hexadecimal format. 1 for 'server_id' label with current ID.",
                 1, {{"server_id", self}});
   metrics.gauge("etcd_debugging_auth_revision", "The current revision of auth store.",
-                number(figures.service.store().auth().revision()));
+                number(sources.service.store().auth().revision()));
   for (const Feature& feature : all_features()) {
     metrics.gauge("etcd_server_feature_enabled", "Whether or not a feature is enabled. 1 is enabled, 0 is not.",
-                  figures.features.is_on(feature.name) ? 1 : 0,
+                  sources.features.is_on(feature.name) ? 1 : 0,
                   {{"name", std::string(feature.name)}, {"stage", std::string(feature.stage)}});
   }
-  for (const consensus::MemberUrls& member : figures.service.member_urls()) {
+  for (const consensus::MemberUrls& member : sources.service.member_urls()) {
     metrics.gauge("etcd_network_known_peers", "The current number of known peers.", 1,
                   {{"Local", self}, {"Remote", hex(member.node.value())}});
   }
-  for (const kv::Alarm& alarm : figures.service.store().alarms()) {
+  for (const store::Alarm& alarm : sources.service.store().alarms()) {
     metrics.gauge("etcd_debugging_server_alarms",
                   "Alarms for every member in cluster. 1 for 'server_id' label with current ID. 2 for 'alarm_type' "
                   "label with type of this alarm",
@@ -64,7 +64,7 @@ void add_identity(Metrics& metrics, const EtcdFigures& figures) {
   }
 }
 
-void add_requests(Metrics& metrics, const EtcdFigures& figures, const service::KvStats& stats) {
+void add_requests(server::Metrics& metrics, const EtcdMetricSources& sources, const KvStats& stats) {
   metrics.gauge("etcd_server_proposals_pending", "The current number of pending proposals to commit.",
                 number(stats.pending_writes));
   metrics.counter("etcd_server_proposals_failed_total", "The total number of failed proposals seen.",
@@ -76,17 +76,17 @@ void add_requests(Metrics& metrics, const EtcdFigures& figures, const service::K
       "The total number of pending read indexes not in sync with leader's or timed out read index requests.",
       number(stats.slow_reads));
   metrics.counter("promhttp_metric_handler_requests_total", "Total number of scrapes by HTTP status code.",
-                  number(figures.health.metrics_reads - 1), {{"code", "200"}});
+                  number(sources.health.metrics_reads - 1), {{"code", "200"}});
   metrics.gauge("promhttp_metric_handler_requests_in_flight", "Current number of scrapes being served.", 1);
   metrics.counter("etcd_server_health_success", "The total number of successful health checks",
-                  number(figures.health.successes));
+                  number(sources.health.successes));
   metrics.counter("etcd_server_health_failures", "The total number of failed health checks",
-                  number(figures.health.failures));
-  for (const auto& [check, counts] : figures.health.checks) {
-    const Metrics::Labels labels = {{"type", std::string(check.first)}, {"name", std::string(check.second)}};
+                  number(sources.health.failures));
+  for (const auto& [check, counts] : sources.health.checks) {
+    const server::Metrics::Labels labels = {{"type", std::string(check.first)}, {"name", std::string(check.second)}};
     metrics.gauge("etcd_server_healthcheck", "The result of each kind of healthcheck.", counts.is_ok ? 1 : 0, labels);
     for (const auto& [status, count] : {std::pair("success", counts.successes), std::pair("error", counts.failures)}) {
-      Metrics::Labels with_status = labels;
+      server::Metrics::Labels with_status = labels;
       with_status.emplace_back("status", status);
       metrics.counter("etcd_server_healthchecks_total", "The total number of each kind of healthcheck.", number(count),
                       std::move(with_status));
@@ -94,11 +94,11 @@ void add_requests(Metrics& metrics, const EtcdFigures& figures, const service::K
   }
 }
 
-void add_store(Metrics& metrics, const EtcdFigures& figures) {
-  const kv::Store& store = figures.service.store();
-  const kv::StoreStats& stats = store.stats();
+void add_store(server::Metrics& metrics, const EtcdMetricSources& sources) {
+  const store::Store& store = sources.service.store();
+  const store::StoreStats& stats = store.stats();
   metrics.gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.",
-                static_cast<double>(figures.quota_bytes));
+                static_cast<double>(sources.quota_bytes));
   // Both gauges report the size that counts against the quota, so that alerts fire when the quota is nearly reached.
   metrics.gauge("etcd_mvcc_db_total_size_in_bytes",
                 "Total size of the underlying database physically allocated in bytes.", number(store.size_bytes()));
@@ -106,7 +106,7 @@ void add_store(Metrics& metrics, const EtcdFigures& figures) {
                 "Total size of the underlying database logically in use in bytes.", number(store.size_bytes()));
   metrics.gauge("quorate_record_store_bytes",
                 "Size of the record store's files, which keep what was deleted until they are written again.",
-                number(figures.engine_bytes));
+                number(sources.engine_bytes));
   metrics.gauge(
       "quorate_saved_index_revision",
       "Revision of the saved key index. A start reads only later values. 0: there is none, as in a small store.",
@@ -132,41 +132,41 @@ void add_store(Metrics& metrics, const EtcdFigures& figures) {
                   number(stats.slow_commands));
 }
 
-std::string_view operation_name(kv::CommandKind kind) {
+std::string_view operation_name(store::CommandKind kind) {
   switch (kind) {
-    case kv::CommandKind::put: return "Put";
-    case kv::CommandKind::delete_range: return "DeleteRange";
-    case kv::CommandKind::txn: return "Txn";
-    case kv::CommandKind::compact: return "Compaction";
-    case kv::CommandKind::lease_grant: return "LeaseGrant";
-    case kv::CommandKind::lease_revoke: return "LeaseRevoke";
-    case kv::CommandKind::alarm: return "Alarm";
-    case kv::CommandKind::publish_member: return "ClusterMemberAttrSet";
-    case kv::CommandKind::raise_version: return "ClusterVersionSet";
+    case store::CommandKind::put: return "Put";
+    case store::CommandKind::delete_range: return "DeleteRange";
+    case store::CommandKind::txn: return "Txn";
+    case store::CommandKind::compact: return "Compaction";
+    case store::CommandKind::lease_grant: return "LeaseGrant";
+    case store::CommandKind::lease_revoke: return "LeaseRevoke";
+    case store::CommandKind::alarm: return "Alarm";
+    case store::CommandKind::publish_member: return "ClusterMemberAttrSet";
+    case store::CommandKind::raise_version: return "ClusterVersionSet";
     default: return "unknown";
   }
 }
 
-void add_execution(Metrics& metrics, const EtcdFigures& figures, const service::KvStats& stats) {
-  for (const auto& [key, times] : figures.service.store().stats().execution_times) {
+void add_apply_times(server::Metrics& metrics, const EtcdMetricSources& sources, const KvStats& stats) {
+  for (const auto& [key, times] : sources.service.store().stats().apply_times) {
     metrics.histogram("etcd_server_apply_duration_seconds", "The latency distributions of v2 apply called by backend.",
-                      times, kNsPerSecond,
+                      times, server::kNsPerSecond,
                       {{"version", "v3"},
                        {"op", std::string(operation_name(key.first))},
                        {"success", key.second ? "true" : "false"}});
   }
   metrics.histogram("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
-                    "Bucketed histogram of index compaction pause duration.", stats.index_pauses, kNsPerMillisecond);
+                    "Bucketed histogram of index compaction pause duration.", stats.index_pauses, server::kNsPerMillisecond);
   metrics.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
-                    "Bucketed histogram of db compaction pause duration.", stats.compaction_pauses, kNsPerMillisecond);
+                    "Bucketed histogram of db compaction pause duration.", stats.compaction_pauses, server::kNsPerMillisecond);
   metrics.histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
-                    "Bucketed histogram of db compaction total duration.", stats.compactions, kNsPerMillisecond);
+                    "Bucketed histogram of db compaction total duration.", stats.compactions, server::kNsPerMillisecond);
   metrics.gauge("etcd_debugging_mvcc_db_compaction_last",
                 "The unix time of the last db compaction. Resets to 0 on start.",
                 static_cast<double>(stats.last_compaction_ms / 1000));
 }
 
-void add_leases_and_watches(Metrics& metrics, const EtcdFigures& figures, const service::KvStats& stats) {
+void add_leases_and_watches(server::Metrics& metrics, const EtcdMetricSources& sources, const KvStats& stats) {
   metrics.counter("etcd_debugging_lease_granted_total", "The total number of granted leases.",
                   number(stats.leases_granted));
   metrics.counter("etcd_debugging_lease_revoked_total", "The total number of revoked leases.",
@@ -176,9 +176,9 @@ void add_leases_and_watches(Metrics& metrics, const EtcdFigures& figures, const 
   metrics.histogram("etcd_debugging_lease_ttl_total", "Bucketed histogram of lease TTLs.", stats.lease_ttls, 1);
   metrics.counter("etcd_debugging_server_lease_expired_total", "The total number of expired leases.",
                   number(stats.expired));
-  const service::WatchHub& watches = figures.service.watches();
+  const WatchHub& watches = sources.service.watches();
   metrics.gauge("etcd_debugging_mvcc_watch_stream_total", "Total number of watch streams.",
-                number(figures.api.watch_stream_count()));
+                number(sources.api.watch_stream_count()));
   metrics.gauge("etcd_debugging_mvcc_watcher_total", "Total number of watchers.", number(watches.watcher_count()));
   metrics.gauge("etcd_debugging_mvcc_slow_watcher_total", "Total number of unsynced slow watchers.",
                 number(watches.slow_watcher_count()));
@@ -188,12 +188,12 @@ void add_leases_and_watches(Metrics& metrics, const EtcdFigures& figures, const 
   metrics.gauge("etcd_debugging_mvcc_pending_events_total", "Total number of pending events to be sent.", 0);
 }
 
-void add_snapshots(Metrics& metrics, const node::SnapshotCounts& counts) {
+void add_snapshots(server::Metrics& metrics, const node::SnapshotCounts& counts) {
   const auto add = [&metrics](const std::map<NodeId, node::SnapshotCounts::Row>& rows, const std::string& what,
                               const std::string& label) {
     const std::string name = "etcd_network_snapshot_" + what;
     for (const auto& [peer, row] : rows) {
-      const Metrics::Labels labels = {{label, hex(peer.value())}};
+      const server::Metrics::Labels labels = {{label, hex(peer.value())}};
       metrics.counter(name + "_success", "Total number of successful snapshot " + what + "s", number(row.successes),
                       labels);
       metrics.counter(name + "_failures", "Total number of snapshot " + what + " failures", number(row.failures),
@@ -201,7 +201,7 @@ void add_snapshots(Metrics& metrics, const node::SnapshotCounts& counts) {
       metrics.gauge(name + "_inflights_total", "Total number of inflight snapshot " + what + "s", number(row.running),
                     labels);
       metrics.histogram(name + "_total_duration_seconds", "Total latency distributions of v3 snapshot " + what + "s",
-                        row.times, kNsPerSecond, labels);
+                        row.times, server::kNsPerSecond, labels);
     }
   };
   add(counts.sent(), "send", "To");
@@ -214,9 +214,9 @@ void add_snapshots(Metrics& metrics, const node::SnapshotCounts& counts) {
                 "1 if the server is applying the incoming snapshot. 0 if none.", receiving > 0 ? 1 : 0);
 }
 
-void add_stages(Metrics& metrics, const EtcdFigures& figures) {
+void add_stages(server::Metrics& metrics, const EtcdMetricSources& sources) {
   for (std::size_t i = 0; i < group::PutStages::kNames.size(); ++i) {
-    const group::PutStages::Sum& sum = figures.stages.sums()[i];
+    const group::PutStages::Sum& sum = sources.stages.sums()[i];
     metrics.summary_of("quorate_put_stage_seconds", "Time spent in each stage of a put, sampled.", sum.count,
                        std::chrono::duration<double>(sum.total).count(),
                        {{"stage", std::string(group::PutStages::kNames[i])}});
@@ -225,18 +225,18 @@ void add_stages(Metrics& metrics, const EtcdFigures& figures) {
 
 }  // namespace
 
-void add_etcd_metrics(Metrics& metrics, const EtcdFigures& figures) {
-  const service::KvStats stats = figures.service.stats();
-  add_role(metrics, figures);
-  add_identity(metrics, figures);
-  add_requests(metrics, figures, stats);
-  add_store(metrics, figures);
-  add_execution(metrics, figures, stats);
-  add_leases_and_watches(metrics, figures, stats);
-  add_snapshots(metrics, figures.snapshots);
-  add_stages(metrics, figures);
-  add_call_metrics(metrics, figures.api, figures.is_extensive);
-  add_metrics_without_subject(metrics);
+void add_etcd_metrics(server::Metrics& metrics, const EtcdMetricSources& sources) {
+  const KvStats stats = sources.service.stats();
+  add_role(metrics, sources);
+  add_identity(metrics, sources);
+  add_requests(metrics, sources, stats);
+  add_store(metrics, sources);
+  add_apply_times(metrics, sources, stats);
+  add_leases_and_watches(metrics, sources, stats);
+  add_snapshots(metrics, sources.snapshots);
+  add_stages(metrics, sources);
+  add_call_metrics(metrics, sources.api, sources.is_extensive);
+  add_placeholder_metrics(metrics);
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -5,37 +5,37 @@
 
 #include "etcd/api/server/api.h"
 #include "etcd/hosting/feature_gates.h"
-#include "etcd/http/pages.h"
+#include "etcd/http/http_endpoints.h"
 #include "etcd/service/kv_service.h"
 #include "group/replica/put_stages.h"
 #include "node/snapshot_counts.h"
 #include "server/metrics/load.h"
 #include "server/metrics/metrics.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
-struct EtcdFigures {
+struct EtcdMetricSources {
   NodeId self;
-  const etcd::Api& api;
+  const Api& api;
   const http::HealthCounts& health;
   std::uint64_t engine_bytes = 0;
   std::int64_t quota_bytes = 0;  ///< negative: none
   std::uint64_t leader_changes = 0;
   const node::SnapshotCounts& snapshots;
   const group::PutStages& stages;
-  service::KvService& service;
+  KvService& service;
   const FeatureGates& features;
   bool is_extensive = false;  ///< --metrics=extensive: with the times of all calls
 };
 
-void add_etcd_metrics(Metrics& metrics, const EtcdFigures& figures);
+void add_etcd_metrics(server::Metrics& metrics, const EtcdMetricSources& sources);
 /// The calls of each gRPC method, and how long requests took.
-void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive);
+void add_call_metrics(server::Metrics& metrics, const Api& api, bool is_extensive);
 /// The same for the page. It leaves out the calls with which tools, and the page itself, watch the cluster.
-void add_call_load(ServiceLoad& load, const etcd::Api& api);
+void add_call_load(server::ServiceLoad& load, const Api& api);
 
 /// Adds metrics for the parts of etcd that do not exist here, so that no dashboard panel is empty. They are 0, as in an
 /// etcd that does not use these parts.
-void add_metrics_without_subject(Metrics& metrics);
+void add_placeholder_metrics(server::Metrics& metrics);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

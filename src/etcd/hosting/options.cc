@@ -7,64 +7,64 @@
 #include "etcd/hosting/jwt.h"
 #include "net/client/tcp_connect.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
-Flags store_flags(EtcdOptions& options) {
+server::Flags store_flags(EtcdOptions& options) {
   const auto set_auth_token = [&options](std::string_view /*flag*/, std::string_view value) {
     const Result<AuthTokenOptions> parsed = parse_auth_token(value);
     options.auth_token = value;
     return parsed ? Status() : std::unexpected(parsed.error());
   };
   return {
-      flag("max-learners", "1", "how many learners there may be; 0: no limit", options.max_learners),
-      flag("auto-compaction-mode", "periodic", "`periodic` or `revision`: what --auto-compaction-retention counts",
+      server::flag("max-learners", "1", "how many learners there may be; 0: no limit", options.max_learners),
+      server::flag("auto-compaction-mode", "periodic", "`periodic` or `revision`: what --auto-compaction-retention counts",
            options.auto_compaction_mode),
-      flag("auto-compaction-retention", "0",
+      server::flag("auto-compaction-retention", "0",
            "how much history is kept: hours, or a duration such as 30m; with `revision`, a number of revisions; 0: all",
            options.auto_compaction_retention),
-      flag("quota-backend-bytes", "0", "database size that raises the NOSPACE alarm; 0: 2 GiB, negative: no limit",
+      server::flag("quota-backend-bytes", "0", "database size that raises the NOSPACE alarm; 0: 2 GiB, negative: no limit",
            options.quota_backend_bytes)
           .common(),
-      flag("max-txn-ops", "128", "most operations in a transaction", options.max_txn_ops).at_least_one(),
-      flag("watch-progress-notify-interval", "10m", "interval of progress notifications to a watch without events",
+      server::flag("max-txn-ops", "128", "most operations in a transaction", options.max_txn_ops).at_least_one(),
+      server::flag("watch-progress-notify-interval", "10m", "interval of progress notifications to a watch without events",
            options.progress_interval),
-      Flag{"auth-token", "simple",
+      server::Flag{"auth-token", "simple",
            "what clients get when they log in: `simple`, or signed tokens with "
            "`jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m`",
            set_auth_token},
-      flag("auth-token-ttl", "300", "seconds that a simple token lives without being used", options.auth_token_ttl_s),
-      flag("bcrypt-cost", "10", "strength of the hashes of passwords, 4 to 31; each step doubles the time of a login",
+      server::flag("auth-token-ttl", "300", "seconds that a simple token lives without being used", options.auth_token_ttl_s),
+      server::flag("bcrypt-cost", "10", "strength of the hashes of passwords, 4 to 31; each step doubles the time of a login",
            options.bcrypt_cost)
           .require([&options] { return options.bcrypt_cost >= 4 && options.bcrypt_cost <= 31; }, "must be 4 to 31"),
-      flag("enable-grpc-gateway", "true", "serves every gRPC method also as JSON over HTTP, under /v3/",
+      server::flag("enable-grpc-gateway", "true", "serves every gRPC method also as JSON over HTTP, under /v3/",
            options.json_gateway),
-      flag("enable-pprof", "false", "Go's profiles do not exist here: /debug/pprof says what to use",
+      server::flag("enable-pprof", "false", "Go's profiles do not exist here: /debug/pprof says what to use",
            options.profile_pages),
-      flag("ui", "true",
+      server::flag("ui", "true",
            "serves the page of the cluster at /ui, which shows members, latencies, events and keys; Quorate's own flag",
            options.has_page),
-      flag("ui-write", "false",
+      server::flag("ui-write", "false",
            "lets that page also change keys and move the leader, with the rights of the user who has logged in. "
            "Without authentication, everybody who reaches this node can do this. Quorate's own flag",
            options.page_writes),
   };
 }
 
-Flags discovery_flags(DiscoveryOptions& options) {
+server::Flags discovery_flags(DiscoveryOptions& options) {
   return {
-      flag("discovery-srv", "", "the DNS domain whose SRV records name all members, in place of --initial-cluster",
+      server::flag("discovery-srv", "", "the DNS domain whose SRV records name all members, in place of --initial-cluster",
            options.srv),
-      flag("discovery-srv-name", "", "for _etcd-server-NAME._tcp.DOMAIN in place of _etcd-server._tcp.DOMAIN",
+      server::flag("discovery-srv-name", "", "for _etcd-server-NAME._tcp.DOMAIN in place of _etcd-server._tcp.DOMAIN",
            options.srv_name),
-      flag("discovery-token", "", "the name under which the members of a new cluster find each other at another one",
+      server::flag("discovery-token", "", "the name under which the members of a new cluster find each other at another one",
            options.token),
-      flag("discovery-endpoints", "", "client addresses of that other cluster, HOST:PORT", options.endpoints),
-      flag("discovery-request-timeout", "5s", "time limit for each answer of that cluster", options.timeout),
+      server::flag("discovery-endpoints", "", "client addresses of that other cluster, HOST:PORT", options.endpoints),
+      server::flag("discovery-request-timeout", "5s", "time limit for each answer of that cluster", options.timeout),
   };
 }
 
-Flags monitoring_flags(EtcdOptions& options) {
+server::Flags monitoring_flags(EtcdOptions& options) {
   const auto set_metrics = [&options](std::string_view /*flag*/, std::string_view value) {
     options.has_extensive_metrics = value == "extensive";
     return Status();
@@ -75,58 +75,58 @@ Flags monitoring_flags(EtcdOptions& options) {
   const auto set_gate = [&options](std::string_view gate) {  // sets a gate by the flag that it had before etcd 3.6
     return [&options, gate](std::string_view flag, std::string_view value) {
       bool is_on = false;
-      const Status read = read_value(flag, value, is_on);
+      const Status read = server::read_value(flag, value, is_on);
       options.features.set(gate, is_on);
       return read;
     };
   };
   TracingOptions& tracing = options.tracing;
   return {
-      Flag{"metrics", "basic", "`extensive`: also histograms of the times of all gRPC calls", set_metrics}.one_of(
+      server::Flag{"metrics", "basic", "`extensive`: also histograms of the times of all gRPC calls", set_metrics}.one_of(
           {"basic", "extensive"}, "must be basic or extensive"),
-      Flag{"feature-gates", "", "etcd's features to switch on or off: Name=true,Name=false", set_gates},
-      Flag{"experimental-initial-corrupt-check", "false", "the older name of the feature gate InitialCorruptCheck",
-           set_gate("InitialCorruptCheck"), FlagForm::boolean},
-      Flag{"experimental-compact-hash-check-enabled", "false", "the older name of the feature gate CompactHashCheck",
-           set_gate("CompactHashCheck"), FlagForm::boolean},
-      flag("corrupt-check-time", "0s",
+      server::Flag{"feature-gates", "", "etcd's features to switch on or off: Name=true,Name=false", set_gates},
+      server::Flag{"experimental-initial-corrupt-check", "false", "the older name of the feature gate InitialCorruptCheck",
+           set_gate("InitialCorruptCheck"), server::FlagType::boolean},
+      server::Flag{"experimental-compact-hash-check-enabled", "false", "the older name of the feature gate CompactHashCheck",
+           set_gate("CompactHashCheck"), server::FlagType::boolean},
+      server::flag("corrupt-check-time", "0s",
            "how often the leader compares all members' data; a difference raises the alarm CORRUPT; 0: never",
            options.corrupt_check_interval),
-      flag("compact-hash-check-time", "1m",
+      server::flag("compact-hash-check-time", "1m",
            "how often the leader compares them at the compacted revision, with the feature gate CompactHashCheck",
            options.compacted_check_interval),
-      flag("enable-distributed-tracing", "false", "send a span of each sampled call to an OpenTelemetry collector",
+      server::flag("enable-distributed-tracing", "false", "send a span of each sampled call to an OpenTelemetry collector",
            tracing.is_on),
-      flag("distributed-tracing-address", "localhost:4317",
+      server::flag("distributed-tracing-address", "localhost:4317",
            "HOST:PORT of the collector, which gets the spans over OTLP and gRPC", tracing.address)
           .require([&tracing] { return client::Endpoint::parse(tracing.address).has_value(); }, "must be HOST:PORT"),
-      flag("distributed-tracing-service-name", "etcd", "the attribute service.name of the traces",
+      server::flag("distributed-tracing-service-name", "etcd", "the attribute service.name of the traces",
            tracing.service_name),
-      flag("distributed-tracing-instance-id", "", "the attribute service.instance.id, different on each member",
+      server::flag("distributed-tracing-instance-id", "", "the attribute service.instance.id, different on each member",
            tracing.instance_id),
-      flag("distributed-tracing-sampling-rate", "0",
+      server::flag("distributed-tracing-sampling-rate", "0",
            "how many of a million calls are sampled; for a call with the header traceparent, that header decides",
            tracing.samples_per_million)
           .require([&tracing] { return tracing.samples_per_million <= 1'000'000; }, "must be at most 1000000"),
-      Flag{"logger", "zap", "there is one logger; its lines have zap's form", {}}.one_of({"zap"}, "must be zap"),
-      flag("warning-apply-duration", "100ms", "a read, or the execution of a write, that takes longer is logged",
+      server::Flag{"logger", "zap", "there is one logger; its lines have zap's form", {}}.one_of({"zap"}, "must be zap"),
+      server::flag("warning-apply-duration", "100ms", "a read, or the execution of a write, that takes longer is logged",
            options.warning_apply),
-      flag("warning-unary-request-duration", "300ms",
+      server::flag("warning-unary-request-duration", "300ms",
            "a request that takes longer is logged, with the stages in which the time went", options.warning_unary),
   };
 }
 
-Flags flags_without_effect() {
+server::Flags flags_without_effect() {
   constexpr std::string_view kOwnPace = "the record store decides this itself";
   constexpr std::string_view kNoOwnClient = "a node does not connect to its own client port";
   constexpr std::string_view kNoProxy = "there is no v2 proxy; etcd removed it too";
   constexpr std::string_view kDiscovery = "the discovery service gets short calls, each on a new connection";
   constexpr std::string_view kLeases = "a new leader gives each lease its full time again";
-  constexpr FlagForm kBoolean = FlagForm::boolean;
-  constexpr FlagForm kDuration = FlagForm::duration;
+  constexpr server::FlagType kBoolean = server::FlagType::boolean;
+  constexpr server::FlagType kDuration = server::FlagType::duration;
   const auto flag = [](std::string_view name, std::string_view default_text, std::string_view instead,
-                       FlagForm form = FlagForm::text) {
-    return Flag{std::string(name), std::string(default_text), std::string(instead), {}, form, FlagEffect::no_effect};
+                       server::FlagType type = server::FlagType::text) {
+    return server::Flag{std::string(name), std::string(default_text), std::string(instead), {}, type, server::FlagEffect::no_effect};
   };
   return {
       flag("snapshot-count", "10000", "the log is cut as soon as the record store has its entries on disk"),
@@ -169,16 +169,16 @@ Flags flags_without_effect() {
   };
 }
 
-Flags refused_flags() {
+server::Flags refused_flags() {
   constexpr std::string_view kOldDiscovery =
       "etcd has removed its v2 discovery; use --discovery-token and --discovery-endpoints, or --discovery-srv";
   constexpr std::string_view kSecureDiscovery =
       "the discovery service is asked without TLS and password; use one that allows this, or --initial-cluster";
-  const auto flag = [](std::string_view name, std::string_view default_text, std::string_view why,
-                       FlagForm form = FlagForm::text) {
-    return Flag{std::string(name), std::string(default_text), std::string(why), {}, form, FlagEffect::refused};
+  const auto flag = [](std::string_view name, std::string_view default_text, std::string_view reason,
+                       server::FlagType type = server::FlagType::text) {
+    return server::Flag{std::string(name), std::string(default_text), std::string(reason), {}, type, server::FlagEffect::refused};
   };
-  Flags flags;
+  server::Flags flags;
   for (const std::string_view name : {"discovery", "discovery-proxy"}) {
     flags.push_back(flag(name, "", kOldDiscovery));
   }
@@ -186,8 +186,8 @@ Flags refused_flags() {
        {"discovery-cert", "discovery-key", "discovery-cacert", "discovery-user", "discovery-password"}) {
     flags.push_back(flag(name, "", kSecureDiscovery));
   }
-  flags.push_back(flag("discovery-insecure-transport", "true", kSecureDiscovery, FlagForm::boolean));
-  flags.push_back(flag("discovery-insecure-skip-tls-verify", "false", kSecureDiscovery, FlagForm::boolean));
+  flags.push_back(flag("discovery-insecure-transport", "true", kSecureDiscovery, server::FlagType::boolean));
+  flags.push_back(flag("discovery-insecure-skip-tls-verify", "false", kSecureDiscovery, server::FlagType::boolean));
   flags.push_back(flag("groups", "1",
                        "multiple key-value stores are no longer supported; export them with Quorate 0.2: "
                        "docs/operating/upgrades.md#migrating-from-multiple-stores"));
@@ -197,33 +197,33 @@ Flags refused_flags() {
 }  // namespace
 
 /// etcd's rule: in periodic mode, a number without a unit means hours.
-Result<service::AutoCompactionConfig> EtcdOptions::auto_compaction() const {
+Result<AutoCompactionConfig> EtcdOptions::auto_compaction() const {
   constexpr std::string_view kRetention = "auto-compaction-retention";
-  constexpr std::int64_t kMostHours = 24L * 365 * 100;
+  constexpr std::int64_t kMaxHours = 24L * 365 * 100;
   const std::string& value = auto_compaction_retention;
-  const std::optional<std::int64_t> count = is_whole_number(value) ? parse_number<std::int64_t>(value) : std::nullopt;
+  const std::optional<std::int64_t> count = server::is_whole_number(value) ? parse_number<std::int64_t>(value) : std::nullopt;
   if (auto_compaction_mode == "revision") {
-    return count ? Result<service::AutoCompactionConfig>({.revisions = *count})
-                 : bad_value(kRetention, value, "with --auto-compaction-mode=revision it must be a whole number");
+    return count ? Result<AutoCompactionConfig>({.revisions = *count})
+                 : server::bad_value(kRetention, value, "with --auto-compaction-mode=revision it must be a whole number");
   }
   if (auto_compaction_mode != "periodic") {
-    return bad_value("auto-compaction-mode", auto_compaction_mode, "must be periodic or revision");
+    return server::bad_value("auto-compaction-mode", auto_compaction_mode, "must be periodic or revision");
   }
-  if (count && *count <= kMostHours) {
-    return service::AutoCompactionConfig{.period = std::chrono::hours(*count)};
+  if (count && *count <= kMaxHours) {
+    return AutoCompactionConfig{.period = std::chrono::hours(*count)};
   }
-  const auto period = parse_duration(value);
-  return period ? Result<service::AutoCompactionConfig>({.period = *period})
-                : bad_value(kRetention, value, "must be hours, or a duration such as 30m or 1h30m");
+  const auto period = server::parse_duration(value);
+  return period ? Result<AutoCompactionConfig>({.period = *period})
+                : server::bad_value(kRetention, value, "must be hours, or a duration such as 30m or 1h30m");
 }
 
-Flags etcd_flags(EtcdOptions& options) {
-  Flags all;
-  for (Flags part : {store_flags(options), discovery_flags(options.discovery), monitoring_flags(options),
+server::Flags etcd_flags(EtcdOptions& options) {
+  server::Flags all;
+  for (server::Flags part : {store_flags(options), discovery_flags(options.discovery), monitoring_flags(options),
                      flags_without_effect(), refused_flags()}) {
     std::ranges::move(part, std::back_inserter(all));
   }
   return all;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

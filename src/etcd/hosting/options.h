@@ -12,7 +12,7 @@
 #include "etcd/service/auto_compaction.h"
 #include "server/config/flag.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 struct EtcdOptions {
   std::uint32_t max_learners = 1;  ///< the limit of MemberAdd
@@ -32,7 +32,7 @@ struct EtcdOptions {
   bool page_writes = false;  ///< --ui-write
   bool profile_pages = false;
   bool has_extensive_metrics = false;                                       ///< also the times of all gRPC calls
-  std::chrono::nanoseconds warning_apply = std::chrono::milliseconds(100);  ///< see SlowLimits
+  std::chrono::nanoseconds warning_apply = std::chrono::milliseconds(100);  ///< see SlowThresholds
   std::chrono::nanoseconds warning_unary = std::chrono::milliseconds(300);
   TracingOptions tracing;
   DiscoveryOptions discovery;
@@ -44,10 +44,10 @@ struct EtcdOptions {
                                      : static_cast<std::uint64_t>(quota_backend_bytes);
   }
   /// Fails if the flags for mode and retention do not agree.
-  [[nodiscard]] Result<service::AutoCompactionConfig> auto_compaction() const;
+  [[nodiscard]] Result<AutoCompactionConfig> auto_compaction() const;
 };
 
 /// `options` must outlive the returned flags.
-[[nodiscard]] Flags etcd_flags(EtcdOptions& options);
+[[nodiscard]] server::Flags etcd_flags(EtcdOptions& options);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -7,7 +7,7 @@
 #include "codec/writer.h"
 #include "net/client/rpc_client.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 constexpr Duration kBatchInterval = std::chrono::seconds(1);
@@ -131,7 +131,7 @@ std::optional<TraceParent> parse_trace_parent(std::string_view header) {
   return parent;
 }
 
-OtlpTraces::OtlpTraces(const TracingOptions& options, env_posix::EventLoop& loop, EventLog& log)
+OtlpTraces::OtlpTraces(const TracingOptions& options, posix::EventLoop& loop, server::EventLog& log)
     : options_(options), loop_(loop), log_(log), worker_("traces") {}
 
 OtlpTraces::~OtlpTraces() {
@@ -193,9 +193,9 @@ void OtlpTraces::send_batch(std::uint64_t) {
   }
   is_sending_ = true;
   worker_.add([request = encode_export(options_, std::exchange(spans_, {})), count = std::exchange(waiting_, 0),
-               address = options_.address, loop = loop_.shared_poster(), owner = std::weak_ptr(self_)] {
-    const Result<std::string> answer = client::call_node(address, kExport, request, kCollectorTimeoutMs);
-    loop->post([owner, count, result = answer ? Status() : std::unexpected(answer.error())] {
+               address = options_.address, loop = loop_.shared_task_runner(), owner = std::weak_ptr(self_)] {
+    const Result<std::string> response = client::call_node(address, kExport, request, kCollectorTimeoutMs);
+    loop->post([owner, count, result = response ? Status() : std::unexpected(response.error())] {
       if (const std::shared_ptr<OtlpTraces*> traces = owner.lock()) {
         (*traces)->on_sent(count, result);
       }
@@ -216,7 +216,7 @@ void OtlpTraces::on_sent(std::uint64_t count, const Status& result) {
   }
 }
 
-void OtlpTraces::add_metrics(Metrics& metrics) const {
+void OtlpTraces::add_metrics(server::Metrics& metrics) const {
   for (const auto& [result, count] : {std::pair("sent", sent_), std::pair("dropped", dropped_)}) {
     metrics.counter("quorate_trace_spans_total",
                     "Spans of calls that were sent to the collector of traces, or dropped.", static_cast<double>(count),
@@ -224,4 +224,4 @@ void OtlpTraces::add_metrics(Metrics& metrics) const {
   }
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -24,7 +24,7 @@
 #include "server/logging/event_log.h"
 #include "server/metrics/metrics.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 struct TracingOptions {
   bool is_on = false;
@@ -47,22 +47,22 @@ class OtlpTraces {
  public:
   static constexpr std::size_t kMaxWaiting = 4096;
 
-  OtlpTraces(const TracingOptions& options, env_posix::EventLoop& loop, EventLog& log);
+  OtlpTraces(const TracingOptions& options, posix::EventLoop& loop, server::EventLog& log);
   ~OtlpTraces();
   OtlpTraces(const OtlpTraces&) = delete;
   OtlpTraces& operator=(const OtlpTraces&) = delete;
 
   void on_call_end(const rpc::Call& call, rpc::Code code);
-  void add_metrics(Metrics& metrics) const;
+  void add_metrics(server::Metrics& metrics) const;
 
  private:
   void send_batch(std::uint64_t);
   void on_sent(std::uint64_t count, const Status& result);
 
   const TracingOptions& options_;
-  env_posix::EventLoop& loop_;
-  EventLog& log_;
-  env_posix::SystemEntropy entropy_;
+  posix::EventLoop& loop_;
+  server::EventLog& log_;
+  posix::SystemEntropy entropy_;
   std::string spans_;  ///< waiting, as fields of the message ScopeSpans
   std::uint64_t waiting_ = 0;
   std::uint64_t sent_ = 0;
@@ -71,7 +71,7 @@ class OtlpTraces {
   /// Armed while spans wait.
   env::Timer timer_{loop_, Callback<>::to<&OtlpTraces::send_batch>(this)};
   std::shared_ptr<OtlpTraces*> self_ = std::make_shared<OtlpTraces*>(this);  ///< for results that come too late
-  env_posix::WorkerThread worker_;
+  posix::WorkerThread worker_;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 const std::string kTrace = "0af7651916cd43dd8448eb211c80319c";
@@ -34,4 +34,4 @@ TEST(TraceParentTest, IsIgnoredIfItIsInvalid) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -4,9 +4,9 @@
 
 #include "etcd/files/bcrypt.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
-PasswordThread::PasswordThread(std::uint32_t cost, std::shared_ptr<env_posix::Poster> loop)
+PasswordThread::PasswordThread(std::uint32_t cost, std::shared_ptr<posix::TaskRunner> loop)
     : cost_(cost), loop_(std::move(loop)), worker_("passwords") {}
 
 bool PasswordThread::hash(std::string password, Callback<std::string> done) {
@@ -27,20 +27,20 @@ bool PasswordThread::hash(std::string password, Callback<std::string> done) {
 }
 
 /// A dummy hash that matches no password. It has the cost of a real hash, so checking it takes as long.
-const std::string& PasswordThread::decoy() {
-  if (decoy_.empty()) {
-    decoy_ = "$2a$" + std::string(cost_ < 10 ? "0" : "") + std::to_string(cost_) + "$" + std::string(53, '.');
+const std::string& PasswordThread::dummy_hash() {
+  if (dummy_hash_.empty()) {
+    dummy_hash_ = "$2a$" + std::string(cost_ < 10 ? "0" : "") + std::to_string(cost_) + "$" + std::string(53, '.');
   }
-  return decoy_;
+  return dummy_hash_;
 }
 
 bool PasswordThread::check(std::string password, std::string hash, Callback<bool> done) {
   if (hash.empty()) {
-    hash = decoy();
+    hash = dummy_hash();
   }
   std::string key = hash + password;
   if (const auto same = state_->checks.find(key); same != state_->checks.end()) {
-    if (same->second.size() >= kMaxSharers) {
+    if (same->second.size() >= kMaxWaitersPerCheck) {
       return false;
     }
     same->second.push_back(done);
@@ -60,8 +60,8 @@ bool PasswordThread::check(std::string password, std::string hash, Callback<bool
         return;
       }
       --present->waiting;
-      const auto sharers = present->checks.extract(key);  // the callbacks may ask for a new check
-      for (const Callback<bool>& each : sharers.mapped()) {
+      const auto waiters = present->checks.extract(key);  // the callbacks may ask for a new check
+      for (const Callback<bool>& each : waiters.mapped()) {
         each(fits);
       }
     });
@@ -69,4 +69,4 @@ bool PasswordThread::check(std::string password, std::string hash, Callback<bool
   return true;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

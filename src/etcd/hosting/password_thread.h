@@ -17,19 +17,19 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "env/posix/poster.h"
+#include "env/posix/task_runner.h"
 #include "env/posix/worker_thread.h"
 #include "etcd/api/credentials.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
-class PasswordThread final : public etcd::Passwords {
+class PasswordThread final : public PasswordHasher {
  public:
   static constexpr std::size_t kMaxWaiting = 64;
-  static constexpr std::size_t kMaxSharers = 4096;  ///< clients that wait for one check
+  static constexpr std::size_t kMaxWaitersPerCheck = 4096;  ///< clients that wait for one check
 
   /// `cost`: the logarithm of bcrypt's work, 4 to 31.
-  PasswordThread(std::uint32_t cost, std::shared_ptr<env_posix::Poster> loop);
+  PasswordThread(std::uint32_t cost, std::shared_ptr<posix::TaskRunner> loop);
 
   [[nodiscard]] bool hash(std::string password, Callback<std::string> done) override;
   [[nodiscard]] bool check(std::string password, std::string hash, Callback<bool> done) override;
@@ -39,13 +39,13 @@ class PasswordThread final : public etcd::Passwords {
     std::map<std::string, std::vector<Callback<bool>>> checks;  ///< by hash and password
     std::size_t waiting = 0;
   };
-  [[nodiscard]] const std::string& decoy();
+  [[nodiscard]] const std::string& dummy_hash();
 
   const std::uint32_t cost_;
-  std::shared_ptr<env_posix::Poster> loop_;
+  std::shared_ptr<posix::TaskRunner> loop_;
   std::shared_ptr<State> state_ = std::make_shared<State>();  ///< used only on the loop
-  std::string decoy_;                                         ///< a hash that matches no password
-  env_posix::WorkerThread worker_;
+  std::string dummy_hash_;                                         ///< a hash that matches no password
+  posix::WorkerThread worker_;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

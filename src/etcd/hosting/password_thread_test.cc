@@ -9,7 +9,7 @@
 #include "env/posix/loop.h"
 #include "etcd/files/bcrypt.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 /// Hashes that etcd's own library made. Debian's libcrypt has another result for some of them under the name "2a".
@@ -48,11 +48,11 @@ TEST(Bcrypt, makes_hashes_as_etcd) {
 
 class PasswordThreadTest : public ::testing::Test {
  protected:
-  PasswordThreadTest() : loop(std::move(*env_posix::EventLoop::make())), thread(4, loop->shared_poster()) {}
+  PasswordThreadTest() : loop(std::move(*posix::EventLoop::make())), thread(4, loop->shared_task_runner()) {}
 
   void on_checked(std::uint64_t number, bool fits) {
-    answers.emplace_back(number, fits);
-    if (answers.size() == expected) {
+    responses.emplace_back(number, fits);
+    if (responses.size() == expected) {
       loop->stop();
     }
   }
@@ -60,9 +60,9 @@ class PasswordThreadTest : public ::testing::Test {
     return thread.check(password, hash, Callback<bool>::to<&PasswordThreadTest::on_checked>(this, number));
   }
 
-  std::unique_ptr<env_posix::EventLoop> loop;
+  std::unique_ptr<posix::EventLoop> loop;
   PasswordThread thread;
-  std::vector<std::pair<std::uint64_t, bool>> answers;
+  std::vector<std::pair<std::uint64_t, bool>> responses;
   std::size_t expected = 0;
 };
 
@@ -73,8 +73,8 @@ TEST_F(PasswordThreadTest, clients_with_the_same_password_share_one_check) {
     ASSERT_TRUE(check(i, "secret", hash));
   }
   loop->run();
-  EXPECT_EQ(answers.size(), expected);
-  EXPECT_TRUE(answers.front().second && answers.back().second);
+  EXPECT_EQ(responses.size(), expected);
+  EXPECT_TRUE(responses.front().second && responses.back().second);
 }
 
 TEST_F(PasswordThreadTest, refuses_more_than_it_can_do) {
@@ -85,9 +85,9 @@ TEST_F(PasswordThreadTest, refuses_more_than_it_can_do) {
   EXPECT_EQ(accepted, PasswordThread::kMaxWaiting);
   expected = accepted;
   loop->run();
-  EXPECT_FALSE(answers.front().second);
+  EXPECT_FALSE(responses.front().second);
   EXPECT_TRUE(check(0, "again", {})) << "there is room again";
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -8,23 +8,23 @@
 #include "etcd/files/single_store.h"
 #include "etcd/hosting/service.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 /// The log that is kept for slow members may take as much disk space as the database, within limits.
-constexpr std::uint64_t kLeastCatchUpBytes = 512ULL << 20;
+constexpr std::uint64_t kMinCatchUpBytes = 512ULL << 20;
 constexpr std::uint64_t kCatchUpBytesWithoutQuota = 8ULL << 30;
 
-class EtcdProduct final : public Product {
+class EtcdProduct final : public server::Product {
  public:
-  explicit EtcdProduct(PageMaker make_page) : make_page_(std::move(make_page)) {}
+  explicit EtcdProduct(server::WebUiFactory make_page) : make_page_(std::move(make_page)) {}
 
-  [[nodiscard]] Flags flags(ServerOptions& /*server*/) override { return etcd_flags(options_); }
+  [[nodiscard]] server::Flags flags(server::ServerOptions& /*server*/) override { return etcd_flags(options_); }
 
-  [[nodiscard]] Status complete(ServerOptions& server, EventLog& log) override {
+  [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& log) override {
     const std::uint64_t quota = options_.quota_bytes();
     server.replication.log_catch_up_bytes =
-        quota == 0 ? kCatchUpBytesWithoutQuota : std::max(quota, kLeastCatchUpBytes);
+        quota == 0 ? kCatchUpBytesWithoutQuota : std::max(quota, kMinCatchUpBytes);
     server.member.has_restored_data = has_restored_folder(server.member.data_dir);
     QUORATE_TRY(options_.auto_compaction());
     return discover_members(options_.discovery, server.member, log);
@@ -35,9 +35,9 @@ class EtcdProduct final : public Product {
     return gates.empty() ? std::vector<std::string>() : std::vector{"--feature-gates: " + gates};
   }
 
-  [[nodiscard]] Status prepare(const ServerOptions& server, std::span<Product* const> all, EventLog& log) override {
+  [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all, server::EventLog& log) override {
     QUORATE_TRY(check_single_store_before_upgrade(server.member));
-    const OtherServices others{.are_wanted = std::ranges::any_of(all, &Product::is_wanted),
+    const OtherServices others{.are_wanted = std::ranges::any_of(all, &server::Product::is_wanted),
                                .name_of = [all](GroupId group) {
                                  return server::describe(group, all).value_or(health::ServiceReport()).name;
                                }};
@@ -45,7 +45,7 @@ class EtcdProduct final : public Product {
     return take_over_restored_folder(server.member, others, log);
   }
 
-  [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override {
+  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(const server::ServiceContext& context) override {
     if (context.protocol.keeps_log()) {
       return std::make_unique<EtcdService>(context, options_, make_page_);
     }
@@ -53,14 +53,14 @@ class EtcdProduct final : public Product {
   }
 
  private:
-  const PageMaker make_page_;
+  const server::WebUiFactory make_page_;
   EtcdOptions options_;
 };
 
 }  // namespace
 
-std::unique_ptr<Product> make_etcd_product(PageMaker make_page) {
+std::unique_ptr<server::Product> make_etcd_product(server::WebUiFactory make_page) {
   return std::make_unique<EtcdProduct>(std::move(make_page));
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

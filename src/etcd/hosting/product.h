@@ -3,12 +3,12 @@
 
 #include <memory>
 
-#include "server/operator_page.h"
+#include "server/web_ui_context.h"
 #include "server/product.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 /// `make_page` makes the page at /ui. It may be null.
-[[nodiscard]] std::unique_ptr<Product> make_etcd_product(PageMaker make_page = {});
+[[nodiscard]] std::unique_ptr<server::Product> make_etcd_product(server::WebUiFactory make_page = {});
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -13,37 +13,37 @@
 #include "etcd/hosting/health.h"
 #include "etcd/hosting/jwt.h"
 #include "etcd/hosting/metrics.h"
-#include "etcd/hosting/page_access.h"
+#include "etcd/hosting/http_access.h"
 #include "etcd/hosting/password_thread.h"
 #include "etcd/hosting/slow_requests.h"
-#include "etcd/http/pages.h"
+#include "etcd/http/http_endpoints.h"
 #include "etcd/service/lease_ttl.h"
 #include "etcd/service/watch_hub.h"
 #include "node/health/rules.h"
 #include "server/listen/client_port.h"
-#include "server/members/stop_calls.h"
+#include "server/members/can_stop.h"
 #include "server/metrics/debug_vars.h"
 #include "server/metrics/node_metrics.h"
 #include "server/serve.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
-service::KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptions& node) {
-  service::KvConfig config;
+KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptions& node) {
+  KvConfig config;
   static_cast<service::ServiceConfig&>(config) = node.service;
   config.max_txn_ops = options.max_txn_ops;
   config.quota_bytes = options.quota_bytes();
-  config.min_lease_ttl = service::min_lease_ttl(node.core);
+  config.min_lease_ttl = min_lease_ttl(node.core);
   config.progress_interval = options.progress_interval;
   config.auth_token_ttl = std::chrono::seconds(options.auth_token_ttl_s);
   return config;
 }
 
-kv::StoreLimits store_limits_of(const EtcdOptions& options, const node::NodeOptions& node,
-                                const kv::SavedIndexOptions& saved_index) {
+store::StoreOptions store_limits_of(const EtcdOptions& options, const node::NodeOptions& node,
+                                const store::SavedIndexOptions& saved_index) {
   return {.version = node.core.version,
-          .min_lease_ttl = service::min_lease_ttl(node.core),
+          .min_lease_ttl = min_lease_ttl(node.core),
           .recent_bytes = node.cache_bytes / 3 * 2,
           .cache_bytes = node.cache_bytes / 3,
           .slow_command = options.warning_apply,
@@ -54,24 +54,24 @@ kv::StoreLimits store_limits_of(const EtcdOptions& options, const node::NodeOpti
 
 /// The members are constructed in this order, and destroyed in the reverse order.
 struct EtcdService::FrontEnd {
-  FrontEnd(const EtcdOptions& options, env_posix::EventLoop& loop)
-      : passwords(options.bcrypt_cost, loop.shared_poster()) {}
+  FrontEnd(const EtcdOptions& options, posix::EventLoop& loop)
+      : passwords(options.bcrypt_cost, loop.shared_task_runner()) {}
 
-  env_posix::SystemEntropy entropy;
+  posix::SystemEntropy entropy;
   PasswordThread passwords;
-  std::unique_ptr<Jwt> signed_tokens;
+  std::unique_ptr<Jwt> token_signer;
   std::unique_ptr<SlowRequests> slow_requests;
   std::unique_ptr<OtlpTraces> traces;  ///< null: not wanted
-  std::unique_ptr<etcd::Api> api;
-  std::unique_ptr<http::Pages> pages;
-  std::unique_ptr<MonitoringPages> monitoring_pages;
+  std::unique_ptr<Api> api;
+  std::unique_ptr<http::HttpEndpoints> pages;
+  std::unique_ptr<MonitoringEndpoints> monitoring_endpoints;
   std::unique_ptr<gateway::Gateway> gateway;
   std::unique_ptr<rpc::HttpHandler> operator_page;  ///< null: none
-  std::unique_ptr<TreePageAccess> tree_page;
-  std::unique_ptr<ClientPort> port;
+  std::unique_ptr<ZnodeUiAccess> tree_page;
+  std::unique_ptr<server::ClientPort> port;
 };
 
-EtcdService::EtcdService(const ServiceContext& context, const EtcdOptions& options, PageMaker make_page)
+EtcdService::EtcdService(const server::ServiceContext& context, const EtcdOptions& options, server::WebUiFactory make_page)
     : context_(context), node_(context.node), options_(options), make_page_(std::move(make_page)) {}
 EtcdService::~EtcdService() = default;
 
@@ -79,56 +79,56 @@ EtcdService::~EtcdService() = default;
 
 Status EtcdService::open() {
   QUORATE_TRY(check_single_store(context_.member.data_dir, node_.host().absent_groups()));
-  env_posix::EventLoop& loop = *context_.home.loop;
+  posix::EventLoop& loop = *context_.resources.loop;
   const GroupId id = node::kFirstGroup;
   const NodeId self = node_.identity().self;
   // An engine in memory has no directory.
-  index_files_ = env_posix::PosixFiles::open(context_.member.data_dir + "/engine", loop).value_or(nullptr);
+  index_files_ = posix::PosixFiles::open(context_.member.data_dir + "/engine", loop).value_or(nullptr);
   sent_ = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
-  service_ = service::KvService::make(kv_config_of(options_, node_.options()), id, self,
-                                      context_.home.instance.incarnation, loop, loop, node_.environment().traces);
-  const kv::SavedIndexOptions saved_index{
+  service_ = KvService::make(kv_config_of(options_, node_.options()), id, self,
+                                      context_.resources.instance.incarnation, loop, loop, node_.environment().traces);
+  const store::SavedIndexOptions saved_index{
       .files = index_files_.get(), .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this)};
-  store_ = kv::Store::make(id, node_.environment().records, store_limits_of(options_, node_.options(), saved_index),
+  store_ = store::Store::make(id, node_.environment().records, store_limits_of(options_, node_.options(), saved_index),
                            *service_);
-  members_ = std::make_unique<service::StoreMembers>(*service_, *store_);
+  members_ = std::make_unique<StoreMembers>(*service_, *store_);
   const node::GroupSpec spec{.id = id,
                              .cores = history::watched(context_.protocol.cores, *sent_),
                              .is_quiet = false,
                              .members = members_.get()};
   QUORATE_TRY(node_.start_group(*this, spec, *store_, service_->events()));
   service_->attach(node_.host().replica(id), *store_);
-  if (const service::AutoCompactionConfig compaction = *options_.auto_compaction(); compaction.is_on()) {
-    compaction_ = std::make_unique<service::AutoCompaction>(
+  if (const AutoCompactionConfig compaction = *options_.auto_compaction(); compaction.is_on()) {
+    compaction_ = std::make_unique<AutoCompaction>(
         compaction, *service_, loop, loop,
-        Callback<const service::AutoCompaction::Report&>::to<&EtcdService::on_compacted>(this));
+        Callback<const AutoCompaction::Report&>::to<&EtcdService::on_compacted>(this));
   }
-  const service::CorruptionCheckConfig check{
+  const CorruptionCheckConfig check{
       .interval = options_.corrupt_check_interval,
       .compacted_interval = options_.features.compares_compacted() ? options_.compacted_check_interval : Duration()};
-  corruption_ = std::make_unique<service::CorruptionCheck>(
+  corruption_ = std::make_unique<CorruptionCheck>(
       check, *service_, self, loop, loop,
-      Callback<const service::CorruptionCheck::Report&>::to<&EtcdService::on_data_compared>(this));
+      Callback<const CorruptionCheck::Report&>::to<&EtcdService::on_data_compared>(this));
   return {};
 }
 
 void EtcdService::on_failed_save(std::uint64_t, const Error& error) {
-  context_.log.write(Level::warn, "cannot save the key index; until a later save succeeds, a start reads all values",
+  context_.log.write(server::Level::warn, "cannot save the key index; until a later save succeeds, a start reads all values",
                      {{"error", error.text}});
 }
 
-void EtcdService::on_compacted(std::uint64_t, const service::AutoCompaction::Report& report) {
-  context_.log.write(report.done ? Level::info : Level::warn,
+void EtcdService::on_compacted(std::uint64_t, const AutoCompaction::Report& report) {
+  context_.log.write(report.done ? server::Level::info : server::Level::warn,
                      report.done ? "compacted by --auto-compaction-retention"
                                  : "automatic compaction failed; it is tried again at the next interval",
                      {{"revision", std::to_string(report.revision)}});
 }
 
-void EtcdService::on_data_compared(std::uint64_t, const service::CorruptionCheck::Report& report) {
-  const Field revision{"revision", std::to_string(report.revision)};
-  const Field compared{"members compared", std::to_string(report.compared) + " of " + std::to_string(report.members)};
+void EtcdService::on_data_compared(std::uint64_t, const CorruptionCheck::Report& report) {
+  const server::Field revision{"revision", std::to_string(report.revision)};
+  const server::Field compared{"members compared", std::to_string(report.compared) + " of " + std::to_string(report.members)};
   const auto name_of = [this](NodeId member) {
-    return member == service::CorruptionCheck::kWholeCluster ? "no majority has equal data" : node_.name_of(member);
+    return member == CorruptionCheck::kWholeCluster ? "no majority has equal data" : node_.name_of(member);
   };
   if (report.differs.empty()) {
     context_.log.debug("finished peer corruption check", {revision, compared});
@@ -161,13 +161,13 @@ void EtcdService::start(const std::function<void()>& ready) {
   }
 }
 
-Result<etcd::ApiConfig> EtcdService::api_config() {
-  env_posix::EventLoop& loop = *context_.home.loop;
-  const ClusterIdentity& identity = node_.identity();
-  etcd::ApiConfig config;
+Result<ApiConfig> EtcdService::api_config() {
+  posix::EventLoop& loop = *context_.resources.loop;
+  const server::ClusterIdentity& identity = node_.identity();
+  ApiConfig config;
   config.cluster = identity.cluster;
   config.self = identity.self;
-  config.is_founder = identity.founded;
+  config.is_initial_member = identity.bootstrapped;
   config.max_request_bytes = context_.clients.max_request_bytes;
   config.quota_bytes = static_cast<std::int64_t>(options_.quota_bytes());
   config.election_timeout = node_.options().core.election_timeout;
@@ -188,14 +188,14 @@ Result<etcd::ApiConfig> EtcdService::api_config() {
   if (tokens->is_jwt) {
     Result<std::unique_ptr<Jwt>> opened = Jwt::open(*tokens, loop);
     QUORATE_TRY(opened);
-    front_end_->signed_tokens = std::move(*opened);
-    config.signed_tokens = front_end_->signed_tokens.get();
+    front_end_->token_signer = std::move(*opened);
+    config.token_signer = front_end_->token_signer.get();
   }
-  const SlowLimits slow{.apply = options_.warning_apply, .unary = options_.warning_unary};
+  const SlowThresholds slow{.apply = options_.warning_apply, .unary = options_.warning_unary};
   front_end_->slow_requests =
       std::make_unique<SlowRequests>(slow, loop, node_.host().put_stages(node::kFirstGroup), context_.log);
-  config.slow_call = SlowRequests::least(slow);
-  config.on_slow_call = [report = front_end_->slow_requests.get()](const etcd::SlowCall& call) {
+  config.slow_call = SlowRequests::min_threshold(slow);
+  config.on_slow_call = [report = front_end_->slow_requests.get()](const SlowCall& call) {
     report->on_slow(call);
   };
   if (options_.tracing.is_on) {
@@ -208,18 +208,18 @@ Result<etcd::ApiConfig> EtcdService::api_config() {
 }
 
 Status EtcdService::listen() {
-  env_posix::EventLoop& loop = *context_.home.loop;
+  posix::EventLoop& loop = *context_.resources.loop;
   front_end_ = std::make_unique<FrontEnd>(options_, loop);
-  Result<etcd::ApiConfig> config = api_config();
+  Result<ApiConfig> config = api_config();
   QUORATE_TRY(config);
-  front_end_->api = std::make_unique<etcd::Api>(std::move(*config), *service_, loop, loop);
-  front_end_->pages = std::make_unique<http::Pages>(
+  front_end_->api = std::make_unique<Api>(std::move(*config), *service_, loop, loop);
+  front_end_->pages = std::make_unique<http::HttpEndpoints>(
       *service_, loop, context_.metrics,
-      http::Versions{std::string(etcd::kServerVersion), std::string(etcd::kClusterVersion),
-                     std::string(etcd::kStorageVersion)});
-  front_end_->pages->serve_vars(debug_vars);
+      http::Versions{std::string(kServerVersion), std::string(kClusterVersion),
+                     std::string(kStorageVersion)});
+  front_end_->pages->serve_vars(server::debug_vars);
   front_end_->pages->check_services([this] { return check_other_services(); });
-  front_end_->pages->serve_stop_check([this](auto responder) { serve_can_stop_page(node_, std::move(responder)); });
+  front_end_->pages->serve_stop_check([this](auto responder) { server::serve_can_stop(node_, std::move(responder)); });
   if (options_.profile_pages) {
     front_end_->pages->serve_profiles();
   }
@@ -228,18 +228,18 @@ Status EtcdService::listen() {
     front_end_->gateway = std::make_unique<gateway::Gateway>(*front_end_->api, *http, loop, loop);
     http = front_end_->gateway.get();
   }
-  std::optional<Url> page_socket;
+  std::optional<server::Url> page_socket;
   if (options_.has_page && make_page_) {
-    PageContext place = place_of_page(context_.clients, loop, *http, {context_.page_parts(), options_.page_writes});
-    page_socket = avoid_server_certificate(context_, place);
-    front_end_->operator_page = make_page_(std::move(place));
+    server::WebUiContext ui_context = server::make_web_ui_context(context_.clients, loop, *http, {context_.ui_handlers(), options_.page_writes});
+    page_socket = avoid_server_certificate(context_, ui_context);
+    front_end_->operator_page = make_page_(std::move(ui_context));
     front_end_->tree_page =
-        std::make_unique<TreePageAccess>(*front_end_->operator_page, *service_, front_end_->signed_tokens.get(), loop);
+        std::make_unique<ZnodeUiAccess>(*front_end_->operator_page, *service_, front_end_->token_signer.get(), loop);
     http = front_end_->tree_page.get();
   }
-  front_end_->port = std::make_unique<ClientPort>(context_, *front_end_->api, *http);
-  front_end_->monitoring_pages = std::make_unique<MonitoringPages>(*front_end_->pages);
-  QUORATE_TRY(front_end_->port->listen_at_client_urls(*front_end_->monitoring_pages));
+  front_end_->port = std::make_unique<server::ClientPort>(context_, *front_end_->api, *http);
+  front_end_->monitoring_endpoints = std::make_unique<MonitoringEndpoints>(*front_end_->pages);
+  QUORATE_TRY(front_end_->port->listen_at_client_urls(*front_end_->monitoring_endpoints));
   if (page_socket) {
     QUORATE_TRY(front_end_->port->listen({*page_socket}));
     QUORATE_TRY(keep_private(*page_socket));
@@ -249,13 +249,13 @@ Status EtcdService::listen() {
 
 // ---- stop -----------------------------------------------------------------------------------------------
 
-void EtcdService::begin_to_stop() {
+void EtcdService::begin_graceful_stop() {
   front_end_->api->set_serving(false);
-  front_end_->port->begin_to_stop();
+  front_end_->port->begin_graceful_stop();
   front_end_->api->drain();
 }
 
-bool EtcdService::is_answering() const { return front_end_->api->waiting_calls() > 0; }
+bool EtcdService::has_pending_requests() const { return front_end_->api->waiting_calls() > 0; }
 
 bool EtcdService::has_clients() const { return front_end_->port->has_clients(); }
 
@@ -283,17 +283,17 @@ health::ServiceReport EtcdService::health() const {
                   std::to_string(options_.auth_token_ttl_s);
   report.quorum_sizes = node_.identity().quorum_sizes;
   report.limits = front_end_->port->clients().reached_limits();
-  for (const kv::Alarm& alarm : store_->alarms()) {
+  for (const store::Alarm& alarm : store_->alarms()) {
     report.alarms.push_back(etcd_alarm(alarm.type == kNoSpaceAlarm, node_.name_of(NodeId(alarm.member))));
   }
   return report;
 }
 
-etcd::NodeReport EtcdService::report_node() const {
+NodeReport EtcdService::report_node() const {
   const health::NodeReport health = node_.health().report();
   // Older command-line tools do not read the health report. They read the tree's members from a separate field.
   const auto tree = std::ranges::find(health.services, "zookeeper", &health::ServiceReport::name);
-  return {.version = version_number(),
+  return {.version = server::version_number(),
           .not_ready = health.not_ready,
           .disk_free_bytes = health.disk.free_bytes,
           .disk_bytes = health.disk.total_bytes,
@@ -312,8 +312,8 @@ std::vector<http::ServiceCheck> EtcdService::check_other_services() const {
   return checks;
 }
 
-void EtcdService::add_load(std::vector<ServiceLoad>& services) const {
-  ServiceLoad load{.name = name(), .protocol = std::string(context_.protocol.name())};
+void EtcdService::add_load(std::vector<server::ServiceLoad>& services) const {
+  server::ServiceLoad load{.name = name(), .protocol = std::string(context_.protocol.name())};
   add_call_load(load, *front_end_->api);
   load.own["watchers"] = service_->watches().watcher_count();
   load.shared["keys"] = store_->key_count();
@@ -321,7 +321,7 @@ void EtcdService::add_load(std::vector<ServiceLoad>& services) const {
   services.push_back(std::move(load));
 }
 
-void EtcdService::add_metrics(Metrics& metrics) const {
+void EtcdService::add_metrics(server::Metrics& metrics) const {
   const node::GroupObserver& observer = node_.observer_of(node::kFirstGroup);
   add_etcd_metrics(metrics,
                    {.self = node_.identity().self,
@@ -339,7 +339,7 @@ void EtcdService::add_metrics(Metrics& metrics) const {
   if (front_end_->traces != nullptr) {
     front_end_->traces->add_metrics(metrics);
   }
-  add_client_metrics(metrics, front_end_->port->clients());
+  server::add_client_metrics(metrics, front_end_->port->clients());
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -8,64 +8,64 @@
 
 #include "etcd/api/server/api.h"
 #include "etcd/hosting/options.h"
-#include "etcd/http/pages.h"
+#include "etcd/http/http_endpoints.h"
 #include "etcd/service/auto_compaction.h"
 #include "etcd/service/corruption_check.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/store_members.h"
 #include "node/history/sent_messages.h"
 #include "server/hosted_service.h"
-#include "server/operator_page.h"
+#include "server/web_ui_context.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
-class EtcdService final : public HostedService {
+class EtcdService final : public server::HostedService {
  public:
   /// `options` are checked, and outlive the service. `make_page`: null if the program has no page.
-  EtcdService(const ServiceContext& context, const EtcdOptions& options, PageMaker make_page);
+  EtcdService(const server::ServiceContext& context, const EtcdOptions& options, server::WebUiFactory make_page);
   ~EtcdService() override;
   EtcdService(const EtcdService&) = delete;
   EtcdService& operator=(const EtcdService&) = delete;
 
   [[nodiscard]] std::string name() const override { return "etcd"; }
-  [[nodiscard]] bool keeps_members() const override { return true; }
+  [[nodiscard]] bool owns_membership() const override { return true; }
   [[nodiscard]] Status open() override;
   void start(const std::function<void()>& ready) override;
   [[nodiscard]] health::ServiceReport health() const override;
-  [[nodiscard]] bool is_answering() const override;
+  [[nodiscard]] bool has_pending_requests() const override;
   void shut_down() override;
   void close() override;
 
   [[nodiscard]] Status listen() override;
-  void begin_to_stop() override;
+  void begin_graceful_stop() override;
   [[nodiscard]] bool has_clients() const override;
-  void add_metrics(Metrics& metrics) const override;
-  void add_load(std::vector<ServiceLoad>& services) const override;
+  void add_metrics(server::Metrics& metrics) const override;
+  void add_load(std::vector<server::ServiceLoad>& services) const override;
 
  private:
   struct FrontEnd;
 
-  [[nodiscard]] Result<etcd::ApiConfig> api_config();
-  [[nodiscard]] etcd::NodeReport report_node() const;
+  [[nodiscard]] Result<ApiConfig> api_config();
+  [[nodiscard]] NodeReport report_node() const;
   [[nodiscard]] std::vector<http::ServiceCheck> check_other_services() const;
   void on_failed_save(std::uint64_t, const Error& error);
-  void on_compacted(std::uint64_t, const service::AutoCompaction::Report& report);
-  void on_data_compared(std::uint64_t, const service::CorruptionCheck::Report& report);
+  void on_compacted(std::uint64_t, const AutoCompaction::Report& report);
+  void on_data_compared(std::uint64_t, const CorruptionCheck::Report& report);
 
-  const ServiceContext context_;
+  const server::ServiceContext context_;
   node::Node& node_;
   const EtcdOptions& options_;
-  const PageMaker make_page_;
+  const server::WebUiFactory make_page_;
   /// The directory of the saved indexes. It has threads of its own, so the log does not wait for it. Null: none.
   std::unique_ptr<env::FileSystem> index_files_;
   std::unique_ptr<history::SentMessages> sent_;
-  std::unique_ptr<service::KvService> service_;
-  std::unique_ptr<kv::Store> store_;
-  std::unique_ptr<service::AutoCompaction> compaction_;  ///< null without --auto-compaction-retention
-  std::unique_ptr<service::CorruptionCheck> corruption_;
-  std::unique_ptr<service::StoreMembers> members_;
+  std::unique_ptr<KvService> service_;
+  std::unique_ptr<store::Store> store_;
+  std::unique_ptr<AutoCompaction> compaction_;  ///< null without --auto-compaction-retention
+  std::unique_ptr<CorruptionCheck> corruption_;
+  std::unique_ptr<StoreMembers> members_;
   std::unique_ptr<FrontEnd> front_end_;
   std::function<void()> ready_;  ///< set while the first comparison of the data runs
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

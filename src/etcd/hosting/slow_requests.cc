@@ -4,14 +4,14 @@
 
 #include "server/config/flag_values.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
-void SlowRequests::on_slow(const etcd::SlowCall& call) {
+void SlowRequests::on_slow(const SlowCall& call) {
   const Instant now = clock_.now();
   const group::StageTimeline::Times times = stages_.during(now - call.took, now);
   const auto time_of = [&times](group::PutStages::Stage stage) { return times[static_cast<std::size_t>(stage)]; };
-  const Duration execution = time_of(group::PutStages::Stage::execution);
-  const bool is_slow_apply = (call.is_read ? call.took : execution) > limits_.apply;
+  const Duration apply_time = time_of(group::PutStages::Stage::apply);
+  const bool is_slow_apply = (call.is_read ? call.took : apply_time) > limits_.apply;
   if (!is_slow_apply && call.took <= limits_.unary) {
     return;
   }
@@ -19,39 +19,39 @@ void SlowRequests::on_slow(const etcd::SlowCall& call) {
   if (!lines_left_out) {
     return;
   }
-  const std::string took = duration_text(call.took);
-  const std::string request = etcd::request_text(call.method, call.request);
-  const std::string queue = duration_text(time_of(group::PutStages::Stage::receive));
-  const std::string consensus = duration_text(time_of(group::PutStages::Stage::replication));
-  const std::string disk = duration_text(time_of(group::PutStages::Stage::sync));
-  const std::string apply = duration_text(execution);
-  const std::string left_out = std::to_string(*lines_left_out);
-  const std::string answer =
-      call.is_abandoned ? "none: the client did not wait longer" : "size:" + std::to_string(call.answer_bytes);
+  const std::string took = server::duration_text(call.took);
+  const std::string request = request_text(call.method, call.request);
+  const std::string queue = server::duration_text(time_of(group::PutStages::Stage::receive));
+  const std::string consensus = server::duration_text(time_of(group::PutStages::Stage::replication));
+  const std::string disk = server::duration_text(time_of(group::PutStages::Stage::sync));
+  const std::string apply = server::duration_text(apply_time);
+  const std::string suppressed = std::to_string(*lines_left_out);
+  const std::string response =
+      call.is_abandoned ? "none: the client did not wait longer" : "size:" + std::to_string(call.response_bytes);
   if (call.took <= limits_.unary) {
     log_.warn("apply request took too long", {{"took", took},
-                                              {"expected-duration", duration_text(limits_.apply)},
+                                              {"expected-duration", server::duration_text(limits_.apply)},
                                               {"prefix", call.is_read ? "read-only range " : ""},
                                               {"request", request},
-                                              {"response", answer},
+                                              {"response", response},
                                               {"queue", queue},
                                               {"consensus", consensus},
                                               {"disk", disk},
                                               {"apply", apply},
-                                              {"left-out", left_out}});
+                                              {"left-out", suppressed}});
     return;
   }
   log_.warn("request stats", {{"time spent", took},
                               {"remote", std::string(call.remote)},
                               {"response type", std::string(call.method)},
                               {"request size", std::to_string(call.request.size())},
-                              {"response", answer},
+                              {"response", response},
                               {"request content", request},
                               {"queue", queue},
                               {"consensus", consensus},
                               {"disk", disk},
                               {"apply", apply},
-                              {"left-out", left_out}});
+                              {"left-out", suppressed}});
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

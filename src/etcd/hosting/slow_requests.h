@@ -8,14 +8,14 @@
 #include <cstdint>
 
 #include "env/clock.h"
-#include "etcd/api/call_times.h"
+#include "etcd/api/call_latencies.h"
 #include "group/replica/put_stages.h"
 #include "server/logging/event_log.h"
-#include "server/logging/line_limit.h"
+#include "server/logging/log_rate_limiter.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
-struct SlowLimits {
+struct SlowThresholds {
   Duration apply = std::chrono::milliseconds(100);  ///< a whole read, or the execution of a write
   Duration unary = std::chrono::milliseconds(300);  ///< time from the call to its answer
 };
@@ -24,19 +24,19 @@ class SlowRequests {
  public:
   static constexpr std::uint32_t kPerSecond = 5;
 
-  SlowRequests(SlowLimits limits, const env::Clock& clock, const group::PutStages& stages, EventLog& log)
+  SlowRequests(SlowThresholds limits, const env::Clock& clock, const group::PutStages& stages, server::EventLog& log)
       : limits_(limits), clock_(clock), stages_(stages), log_(log) {}
 
   /// A call that takes less time than this is never logged.
-  [[nodiscard]] static Duration least(const SlowLimits& limits) { return std::min(limits.apply, limits.unary); }
-  void on_slow(const etcd::SlowCall& call);
+  [[nodiscard]] static Duration min_threshold(const SlowThresholds& limits) { return std::min(limits.apply, limits.unary); }
+  void on_slow(const SlowCall& call);
 
  private:
-  const SlowLimits limits_;
+  const SlowThresholds limits_;
   const env::Clock& clock_;
   const group::PutStages& stages_;
-  EventLog& log_;
-  LineLimit lines_{kPerSecond};
+  server::EventLog& log_;
+  server::LogRateLimiter lines_{kPerSecond};
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

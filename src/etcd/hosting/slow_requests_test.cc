@@ -9,7 +9,7 @@
 
 #include "etcd/service/fake_service_for_test.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 using std::chrono::milliseconds;
@@ -25,8 +25,8 @@ class SlowRequestsTest : public ::testing::Test {
   }
 
   const std::string file_ = ::testing::TempDir() + "quorate_slow_requests_" + std::to_string(::getpid());
-  EventLog log_{LogFormat::json, "info", *open_log_outputs({file_}, std::nullopt)};
-  service::testing::FakeTime time_;
+  server::EventLog log_{server::LogFormat::json, "info", *server::open_log_outputs({file_}, std::nullopt)};
+  testing::FakeTime time_;
   group::PutStages stages_{time_};
   SlowRequests slow_{{}, time_, stages_, log_};
 };
@@ -44,7 +44,7 @@ TEST_F(SlowRequestsTest, TheLineTellsWhereTheTimeWent) {
                  .remote = "10.0.0.1:77",
                  .took = milliseconds(370),
                  .request = "\x0A\x01k\x12\x03val",
-                 .answer_bytes = 20});
+                 .response_bytes = 20});
   const std::string line = lines();
   for (const std::string_view part :
        {R"("level":"warn")", R"("msg":"request stats","time spent":"370ms","remote":"10.0.0.1:77")",
@@ -73,4 +73,4 @@ TEST_F(SlowRequestsTest, ThereAreFewLinesASecond) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::etcd

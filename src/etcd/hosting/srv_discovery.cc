@@ -8,12 +8,12 @@
 #include <netinet/in.h>
 #include <resolv.h>
 
-#include "server/config/same_place.h"
+#include "server/config/same_address.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
-constexpr std::size_t kAnswerBytes = 65'536;
+constexpr std::size_t kResponseBytes = 65'536;
 constexpr std::size_t kSrvHead = 6;  ///< priority, weight and port, before the host
 
 }  // namespace
@@ -23,10 +23,10 @@ std::string srv_name(std::string_view scheme, std::string_view suffix, std::stri
          (suffix.empty() ? "" : "-" + std::string(suffix)) + "._tcp." + std::string(domain);
 }
 
-Result<std::vector<SrvRecord>> parse_srv_answer(ByteView answer) {
-  const auto* const bytes = reinterpret_cast<const unsigned char*>(answer.data());
+Result<std::vector<SrvRecord>> parse_srv_response(ByteView response) {
+  const auto* const bytes = reinterpret_cast<const unsigned char*>(response.data());
   ns_msg message{};
-  if (::ns_initparse(bytes, static_cast<int>(answer.size()), &message) != 0) {
+  if (::ns_initparse(bytes, static_cast<int>(response.size()), &message) != 0) {
     return fail(ErrorCode::corrupt, "the name server's answer cannot be read");
   }
   std::vector<SrvRecord> records;
@@ -49,20 +49,20 @@ Result<std::vector<SrvRecord>> parse_srv_answer(ByteView answer) {
   return records;
 }
 
-Result<std::vector<InitialMember>> members_of(const std::vector<SrvRecord>& records, std::string_view scheme,
-                                              const MemberOptions& options) {
-  std::vector<InitialMember> members;
+Result<std::vector<server::InitialMember>> members_of(const std::vector<SrvRecord>& records, std::string_view scheme,
+                                              const server::MemberOptions& options) {
+  std::vector<server::InitialMember> members;
   int unnamed = 0;
   for (const SrvRecord& record : records) {
-    const Url url{std::string(scheme), record.host, record.port};
+    const server::Url url{std::string(scheme), record.host, record.port};
     bool is_own = false;
-    for (const Url& own : options.advertise_peer_urls) {
-      const Result<bool> is_same = is_same_place(url, own);
+    for (const server::Url& own : options.advertise_peer_urls) {
+      const Result<bool> is_same = server::is_same_address(url, own);
       QUORATE_TRY(is_same);
       is_own = is_own || *is_same;
     }
     const std::string name = is_own ? options.name : std::to_string(unnamed++);
-    const auto known = std::ranges::find(members, name, &InitialMember::name);
+    const auto known = std::ranges::find(members, name, &server::InitialMember::name);
     if (known != members.end()) {
       known->peer_urls.push_back(url);
     } else {
@@ -72,24 +72,24 @@ Result<std::vector<InitialMember>> members_of(const std::vector<SrvRecord>& reco
   return members;
 }
 
-Result<std::vector<InitialMember>> discover_by_srv(const DiscoveryOptions& discovery, const MemberOptions& options) {
+Result<std::vector<server::InitialMember>> discover_by_srv(const DiscoveryOptions& discovery, const server::MemberOptions& options) {
   const std::string scheme = options.advertise_peer_urls.front().scheme;
   const std::string name = srv_name(scheme, discovery.srv_name, discovery.srv);
-  std::string answer(kAnswerBytes, '\0');
-  const int size = ::res_query(name.c_str(), ns_c_in, ns_t_srv, reinterpret_cast<unsigned char*>(answer.data()),
-                               static_cast<int>(answer.size()));
+  std::string response(kResponseBytes, '\0');
+  const int size = ::res_query(name.c_str(), ns_c_in, ns_t_srv, reinterpret_cast<unsigned char*>(response.data()),
+                               static_cast<int>(response.size()));
   if (size < 0) {
     return fail(ErrorCode::not_found, "the name server has no SRV records for " + name + ": " + ::hstrerror(h_errno));
   }
-  answer.resize(std::min(answer.size(), static_cast<std::size_t>(size)));
-  const Result<std::vector<SrvRecord>> records = parse_srv_answer(answer);
+  response.resize(std::min(response.size(), static_cast<std::size_t>(size)));
+  const Result<std::vector<SrvRecord>> records = parse_srv_response(response);
   QUORATE_TRY(records);
-  Result<std::vector<InitialMember>> members = members_of(*records, scheme, options);
-  if (members && std::ranges::find(*members, options.name, &InitialMember::name) == members->end()) {
+  Result<std::vector<server::InitialMember>> members = members_of(*records, scheme, options);
+  if (members && std::ranges::find(*members, options.name, &server::InitialMember::name) == members->end()) {
     return fail(ErrorCode::invalid, "the SRV records of " + name + " do not have this member: " +
-                                        "--initial-advertise-peer-urls=" + urls_text(options.advertise_peer_urls));
+                                        "--initial-advertise-peer-urls=" + server::urls_text(options.advertise_peer_urls));
   }
   return members;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "etcd/hosting/discovery.h"
 
-namespace quorate::server {
+namespace quorate::etcd {
 
 struct SrvRecord {
   std::string host;
@@ -26,14 +26,14 @@ struct SrvRecord {
 [[nodiscard]] std::string srv_name(std::string_view scheme, std::string_view suffix, std::string_view domain);
 
 /// The SRV records in a name server's answer, sorted.
-[[nodiscard]] Result<std::vector<SrvRecord>> parse_srv_answer(ByteView answer);
+[[nodiscard]] Result<std::vector<SrvRecord>> parse_srv_response(ByteView response);
 
 /// The members of the cluster. This one is recognised by its peer URLs; the others are called 0, 1 and so on.
-[[nodiscard]] Result<std::vector<InitialMember>> members_of(const std::vector<SrvRecord>& records,
-                                                            std::string_view scheme, const MemberOptions& options);
+[[nodiscard]] Result<std::vector<server::InitialMember>> members_of(const std::vector<SrvRecord>& records,
+                                                            std::string_view scheme, const server::MemberOptions& options);
 
 /// Asks the name server. ErrorCode::not_found: it has no such records; try again later.
-[[nodiscard]] Result<std::vector<InitialMember>> discover_by_srv(const DiscoveryOptions& discovery,
-                                                                 const MemberOptions& options);
+[[nodiscard]] Result<std::vector<server::InitialMember>> discover_by_srv(const DiscoveryOptions& discovery,
+                                                                 const server::MemberOptions& options);
 
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -4,13 +4,13 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::etcd {
 namespace {
 
 using namespace std::string_literals;  // NOLINT(google-build-using-namespace)
 
 /// An answer for "a.test." with two records; the hosts are "n2.a.test." and "n1.a.test.".
-std::string answer() {
+std::string response() {
   const std::string head = "\x12\x34\x81\x80\0\1\0\2\0\0\0\0"s;
   const std::string question = "\1a\4test\0\0\x21\0\1"s;
   const auto record = [](const std::string& host, const std::string& port) {
@@ -26,17 +26,17 @@ TEST(SrvDiscovery, NamesAreEtcds) {
 }
 
 TEST(SrvDiscovery, ReadsHostsAndPorts) {
-  const Result<std::vector<SrvRecord>> records = parse_srv_answer(answer());
+  const Result<std::vector<SrvRecord>> records = parse_srv_response(response());
   ASSERT_TRUE(records.has_value());
   EXPECT_EQ(*records, (std::vector<SrvRecord>{{"n1.a.test", 2379}, {"n2.a.test", 2380}}));
-  EXPECT_FALSE(parse_srv_answer("short").has_value());
-  for (std::size_t size = 12; size < answer().size(); ++size) {
-    EXPECT_FALSE(parse_srv_answer(answer().substr(0, size)).has_value()) << size;
+  EXPECT_FALSE(parse_srv_response("short").has_value());
+  for (std::size_t size = 12; size < response().size(); ++size) {
+    EXPECT_FALSE(parse_srv_response(response().substr(0, size)).has_value()) << size;
   }
 }
 
 TEST(SrvDiscovery, ThisMemberIsFoundByItsAddress) {
-  MemberOptions options;
+  server::MemberOptions options;
   options.name = "me";
   options.advertise_peer_urls = {{"http", "127.0.0.1", 2380}};
   const auto members = members_of({{"127.0.0.2", 2380}, {"localhost", 2380}, {"127.0.0.3", 2380}}, "http", options);
@@ -49,4 +49,4 @@ TEST(SrvDiscovery, ThisMemberIsFoundByItsAddress) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::etcd

@@ -9,20 +9,20 @@
 #include "etcd/store/command.h"
 #include "etcd/store/store.h"
 #include "etcd/wire/request.h"
-#include "service/answer.h"
+#include "service/response.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
-[[nodiscard]] inline Outcome check_alarms(std::span<const kv::Alarm> alarms, kv::CommandKind kind, bool may_grow) {
-  for (const kv::Alarm& alarm : alarms) {
-    if (alarm.type == codec::AlarmRequest::corrupt && kind != kv::CommandKind::alarm) {
-      return Outcome::corrupt;
+[[nodiscard]] inline service::Outcome check_alarms(std::span<const store::Alarm> alarms, store::CommandKind kind, bool may_grow) {
+  for (const store::Alarm& alarm : alarms) {
+    if (alarm.type == wire::AlarmRequest::corrupt && kind != store::CommandKind::alarm) {
+      return service::Outcome::corrupt;
     }
-    if (alarm.type == codec::AlarmRequest::no_space && may_grow) {
-      return Outcome::no_space;
+    if (alarm.type == wire::AlarmRequest::no_space && may_grow) {
+      return service::Outcome::no_space;
     }
   }
-  return Outcome::ok;
+  return service::Outcome::ok;
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

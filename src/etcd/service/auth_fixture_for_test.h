@@ -8,7 +8,7 @@
 
 #include "etcd/service/cluster_for_test.h"
 
-namespace quorate::service::test {
+namespace quorate::etcd::test {
 
 class AuthFixture : public ::testing::Test {
  protected:
@@ -16,7 +16,7 @@ class AuthFixture : public ::testing::Test {
     cluster.elect(1);
     for (auto& node : cluster.nodes) {
       node->service->publish_member(Buffer(), cluster.loop.now() + std::chrono::seconds(5), to());
-      EXPECT_EQ(result(), kv::Failure::none);
+      EXPECT_EQ(result(), store::Failure::none);
     }
     cluster.settle();
     EXPECT_EQ(cluster[1].known_cluster_version, kNewestVersion);
@@ -32,39 +32,39 @@ class AuthFixture : public ::testing::Test {
     return {cluster.loop.now() + std::chrono::seconds(5), Buffer::copy_of(user),
             cluster[node].store->auth().revision()};
   }
-  void on_answer(std::uint64_t, const Answer& answer) {
-    ++answers;
-    refusals += answer.outcome == Outcome::failed ? 1 : 0;
-    last = answer;
+  void on_response(std::uint64_t, const service::Response& response) {
+    ++responses;
+    refusals += response.outcome == service::Outcome::failed ? 1 : 0;
+    last = response;
   }
-  AnswerTo to() { return AnswerTo::to<&AuthFixture::on_answer>(this); }
+  service::ResponseCallback to() { return service::ResponseCallback::to<&AuthFixture::on_response>(this); }
   /// Passes time until the last request is answered.
-  kv::Failure result() {
-    const int before = answers;
-    for (int i = 0; i < 100 && answers == before; ++i) {
+  store::Failure result() {
+    const int before = responses;
+    for (int i = 0; i < 100 && responses == before; ++i) {
       cluster.loop.pass(std::chrono::milliseconds(1));
       cluster.commit();
     }
-    EXPECT_EQ(answers, before + 1);
-    return last.failure.as<kv::Failure>();
+    EXPECT_EQ(responses, before + 1);
+    return last.failure.as<store::Failure>();
   }
   void manage(auth::Operation operation, const auth::Request& request) {
     cluster[1].service->auth(operation, request, client(1, "root"), to());
-    EXPECT_EQ(result(), kv::Failure::none);
+    EXPECT_EQ(result(), store::Failure::none);
   }
   void permit(const std::string& key, std::int32_t type = auth::Permission::read_write) {
     manage(auth::Operation::role_grant_permission,
            {.name = "r", .has_permission = true, .permission = {type, key, {}}});
   }
-  kv::Failure range(int node, std::string_view key, const Client& by) {
-    cluster[node].service->range(codec::encode_request(codec::RangeRequest{.key = key}), by, to());
+  store::Failure range(int node, std::string_view key, const Client& by) {
+    cluster[node].service->range(wire::encode_request(wire::RangeRequest{.key = key}), by, to());
     return result();
   }
 
   Cluster cluster;
-  int answers = 0;
+  int responses = 0;
   int refusals = 0;
-  Answer last;
+  service::Response last;
 };
 
-}  // namespace quorate::service::test
+}  // namespace quorate::etcd::test

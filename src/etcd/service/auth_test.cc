@@ -7,71 +7,71 @@
 #include "etcd/service/auth_fixture_for_test.h"
 #include "etcd/service/large_reads.h"
 
-namespace quorate::service::test {
+namespace quorate::etcd::test {
 namespace {
 
 using auth::Operation;
-using auth::Refusal;
+using auth::AuthError;
 using std::chrono::seconds;
 
-constexpr kv::Failure kDeniedRead = kv::failure_of(Refusal::permission_denied);
+constexpr store::Failure kDeniedRead = store::failure_of(AuthError::permission_denied);
 
 class AuthTest : public AuthFixture {
  protected:
   AuthTest() { manage(Operation::enable, {}); }
 };
 
-TEST_F(AuthTest, a_read_is_checked_against_the_state_that_answers_it) {
-  EXPECT_EQ(range(2, "a", client(2, "u")), kv::Failure::none);
-  EXPECT_EQ(range(2, "b", client(2, "u")), kv::failure_of(Refusal::permission_denied));
-  EXPECT_EQ(range(2, "a", cluster.loop.now() + seconds(5)), kv::failure_of(Refusal::user_name_empty));
+TEST_F(AuthTest, a_read_is_checked_against_the_state_that_serves_it) {
+  EXPECT_EQ(range(2, "a", client(2, "u")), store::Failure::none);
+  EXPECT_EQ(range(2, "b", client(2, "u")), store::failure_of(AuthError::permission_denied));
+  EXPECT_EQ(range(2, "a", cluster.loop.now() + seconds(5)), store::failure_of(AuthError::user_name_empty));
   // The read begins with the right, and the round ends behind the withdrawal.
   const Client before = client(2, "u");
   manage(Operation::user_revoke_role, {.name = "u", .role = "r"});
-  EXPECT_EQ(range(2, "a", before), kv::failure_of(Refusal::old_revision));
+  EXPECT_EQ(range(2, "a", before), store::failure_of(AuthError::old_revision));
 }
 
 TEST_F(AuthTest, the_nodes_own_requests_need_no_user) {
-  cluster[1].service->compact(codec::encode_request(codec::CompactionRequest{.revision = 1}),
+  cluster[1].service->compact(wire::encode_request(wire::CompactionRequest{.revision = 1}),
                               Client::node(cluster.loop.now() + seconds(5)), to());
-  EXPECT_EQ(result(), kv::Failure::none);
-  cluster[1].service->compact(codec::encode_request(codec::CompactionRequest{.revision = 1}),
+  EXPECT_EQ(result(), store::Failure::none);
+  cluster[1].service->compact(wire::encode_request(wire::CompactionRequest{.revision = 1}),
                               cluster.loop.now() + seconds(5), to());
-  EXPECT_EQ(result(), kv::failure_of(Refusal::user_name_empty));
+  EXPECT_EQ(result(), store::failure_of(AuthError::user_name_empty));
 }
 
 TEST_F(AuthTest, a_lease_keeps_the_ttl_that_the_leader_decides) {
-  cluster[2].service->lease_grant(codec::encode_request(codec::LeaseGrantRequest{.ttl = 1, .id = 5}), client(2, "u"),
+  cluster[2].service->lease_grant(wire::encode_request(wire::LeaseGrantRequest{.ttl = 1, .id = 5}), client(2, "u"),
                                   to());
-  EXPECT_EQ(result(), kv::Failure::none);
+  EXPECT_EQ(result(), store::Failure::none);
   EXPECT_EQ(cluster[2].store->leases().at(0).id, 5);
   EXPECT_EQ(cluster[2].store->leases().at(0).granted_ttl, 2);
 }
 
 TEST_F(AuthTest, waits_until_all_members_have_published_that_they_know_it) {
-  const int before = answers;
+  const int before = responses;
   cluster[1].known_cluster_version = 0;
   cluster[1].service->auth(Operation::disable, {}, client(1, "root"), to());
   cluster.pass(seconds(1));
-  EXPECT_EQ(answers, before);
+  EXPECT_EQ(responses, before);
   cluster[1].known_cluster_version = 1;
-  EXPECT_EQ(result(), kv::Failure::none);
+  EXPECT_EQ(result(), store::Failure::none);
 }
 
 TEST_F(AuthTest, fails_if_a_member_does_not_know_it) {
-  const int before = answers;
+  const int before = responses;
   cluster[1].known_cluster_version = 0;
   cluster[1].service->auth(Operation::disable, {}, client(1, "root"), to());
   cluster.pass(seconds(4));
-  EXPECT_EQ(answers, before + 1);
-  EXPECT_EQ(last.failure, kv::failure_of(Refusal::members_too_old));
+  EXPECT_EQ(responses, before + 1);
+  EXPECT_EQ(last.failure, store::failure_of(AuthError::members_too_old));
 }
 
 TEST_F(AuthTest, every_member_knows_a_token_until_the_password_changes) {
   Client node = Client::node(cluster.loop.now() + seconds(5));
   node.auth_revision = cluster[1].store->auth().revision();
   cluster[1].service->auth(Operation::authenticate, {.name = "u", .token = "random"}, node, to());
-  EXPECT_EQ(result(), kv::Failure::none);
+  EXPECT_EQ(result(), store::Failure::none);
   const std::string token(last.body.view().substr(2));
   for (int i = 1; i <= 3; ++i) {
     const std::optional<Buffer> user = cluster[i].service->tokens().use(token, cluster.loop.now());
@@ -85,7 +85,7 @@ TEST_F(AuthTest, every_member_knows_a_token_until_the_password_changes) {
 TEST_F(AuthTest, a_range_needs_the_right_to_read_all_its_keys) {
   permit("w", auth::Permission::write);
   EXPECT_EQ(range(2, "w", client(2, "u")), kDeniedRead);
-  cluster[2].service->range(codec::encode_request(codec::RangeRequest{.key = "a", .range_end = "c"}), client(2, "u"),
+  cluster[2].service->range(wire::encode_request(wire::RangeRequest{.key = "a", .range_end = "c"}), client(2, "u"),
                             to());
   EXPECT_EQ(result(), kDeniedRead);
   // success { request_range { key "b" } }
@@ -103,46 +103,46 @@ TEST_F(AuthTest, hashes_and_lists_need_their_rights) {
   service.auth(Operation::user_list, {}, client(2, "u"), to());
   EXPECT_EQ(result(), kDeniedRead);
   service.alarm({}, nobody, to());
-  EXPECT_EQ(result(), kv::failure_of(Refusal::user_name_empty));
+  EXPECT_EQ(result(), store::failure_of(AuthError::user_name_empty));
   service.lease_leases({}, nobody, to());
-  EXPECT_EQ(result(), kv::failure_of(Refusal::user_name_empty));
+  EXPECT_EQ(result(), store::failure_of(AuthError::user_name_empty));
 }
 
 TEST_F(AuthTest, the_list_of_leases_needs_the_right_to_read_all_their_keys) {
   permit("r", auth::Permission::read);
   const auto list_with = [this](std::int64_t lease, std::string_view key) {
     KvService& service = *cluster[1].service;
-    service.lease_grant(codec::encode_request(codec::LeaseGrantRequest{.ttl = 100, .id = lease}), client(1, "root"),
+    service.lease_grant(wire::encode_request(wire::LeaseGrantRequest{.ttl = 100, .id = lease}), client(1, "root"),
                         to());
-    EXPECT_EQ(result(), kv::Failure::none);
-    service.put(codec::encode_request(codec::PutRequest{.key = key, .lease = lease}), client(1, "root"), to());
-    EXPECT_EQ(result(), kv::Failure::none);
+    EXPECT_EQ(result(), store::Failure::none);
+    service.put(wire::encode_request(wire::PutRequest{.key = key, .lease = lease}), client(1, "root"), to());
+    EXPECT_EQ(result(), store::Failure::none);
     service.lease_leases({}, client(1, "u"), to());
     return result();
   };
-  EXPECT_EQ(list_with(2, "r"), kv::Failure::none);
+  EXPECT_EQ(list_with(2, "r"), store::Failure::none);
   EXPECT_EQ(list_with(1, "secret"), kDeniedRead);
 }
 
 TEST_F(AuthTest, a_large_read_is_checked_again_when_it_gets_a_place) {
   const std::string value(600'000, 'x');
   for (const char* key : {"a", "b", "c"}) {
-    cluster[1].service->put(codec::encode_request(codec::PutRequest{.key = key, .value = value}), client(1, "root"),
+    cluster[1].service->put(wire::encode_request(wire::PutRequest{.key = key, .value = value}), client(1, "root"),
                             to());
-    EXPECT_EQ(result(), kv::Failure::none);
+    EXPECT_EQ(result(), store::Failure::none);
   }
   manage(Operation::user_grant_role, {.name = "u", .role = "root"});
-  const Buffer request = codec::encode_request(codec::RangeRequest{.key = "a", .range_end = "x"});
-  std::vector<Asked*> reads;
-  for (std::size_t i = 0; i <= LargeReads::kMaxWalks; ++i) {
+  const Buffer request = wire::encode_request(wire::RangeRequest{.key = "a", .range_end = "x"});
+  std::vector<Submitted*> reads;
+  for (std::size_t i = 0; i <= LargeReads::kMaxScans; ++i) {
     reads.push_back(
-        &cluster.ask([&](AnswerTo answer) { return cluster[1].service->range(request, client(1, "u"), answer); }));
+        &cluster.submit([&](service::ResponseCallback response) { return cluster[1].service->range(request, client(1, "u"), response); }));
   }
   cluster.settle();
   manage(Operation::user_revoke_role, {.name = "u", .role = "root"});
-  reads.front()->answer = {};
+  reads.front()->response = {};
   cluster.pass(seconds(1));
-  EXPECT_EQ(reads.back()->answer.failure, kv::failure_of(Refusal::old_revision));
+  EXPECT_EQ(reads.back()->response.failure, store::failure_of(AuthError::old_revision));
 }
 
 TEST_F(AuthTest, tokens_end_with_their_user_with_a_snapshot_and_with_authentication) {
@@ -195,7 +195,7 @@ TEST(SimpleTokens, live_as_long_as_they_are_used) {
     tokens.add("u", "t." + std::to_string(i), {}, now += seconds(1));
   }
   EXPECT_LT(tokens.size(), 200U) << "expired tokens are removed";
-  tokens.end_tokens_of("u");
+  tokens.invalidate_tokens_of("u");
   EXPECT_EQ(tokens.size(), 0U);
   EXPECT_EQ(index_of_token("abc.17"), 17U);
   EXPECT_FALSE(index_of_token("abc.17x"));
@@ -203,4 +203,4 @@ TEST(SimpleTokens, live_as_long_as_they_are_used) {
 }
 
 }  // namespace
-}  // namespace quorate::service::test
+}  // namespace quorate::etcd::test

@@ -5,57 +5,57 @@
 #include "base/injected_bug.h"
 #include "etcd/service/lease_messages.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
-/// `answer`, or the refusal in its place.
-Answer unless_refused(auth::Refusal refusal, Answer answer = {}) {
-  return refusal == auth::Refusal::none ? std::move(answer)
-                                        : Answer{.outcome = Outcome::failed, .failure = kv::failure_of(refusal)};
+/// `response`, or the refusal in its place.
+service::Response unless_refused(auth::AuthError auth_error, service::Response response = {}) {
+  return auth_error == auth::AuthError::none ? std::move(response)
+                                        : service::Response{.outcome = service::Outcome::failed, .failure = store::failure_of(auth_error)};
 }
 
 }  // namespace
 
 // ---- this member's own state ----------------------------------------------------------------------------------
 
-Answer Authorizer::check_rights(Subject subject, const Client& client) const {
+service::Response Authorizer::check_permissions(Subject subject, const Client& client) const {
   const auth::AuthState& state = service_.store().auth();
   return unless_refused(subject == Subject::maintenance ? state.check_root(client.caller())
                                                         : state.check_user(client.caller()));
 }
 
-Answer Authorizer::check(Subject subject, const Client& client) const {
-  Answer answer = check_rights(subject, client);
-  const Outcome state = service_.catch_up_state();
-  const bool is_survivor = state == Outcome::waits_for_leader && !service_.store().applied().is_none() &&
+service::Response Authorizer::check(Subject subject, const Client& client) const {
+  service::Response response = check_permissions(subject, client);
+  const service::Outcome state = service_.catch_up_state();
+  const bool is_survivor = state == service::Outcome::waits_for_leader && !service_.store().applied().is_none() &&
                            (subject == Subject::members || subject == Subject::maintenance);
-  if (answer.outcome == Outcome::ok && !is_survivor) {
-    answer.outcome = state;
+  if (response.outcome == service::Outcome::ok && !is_survivor) {
+    response.outcome = state;
   }
-  return answer;
+  return response;
 }
 
 bool Authorizer::must_wait(Subject subject) const {
-  return subject == Subject::newest_members || service_.catch_up_state() != Outcome::ok;
+  return subject == Subject::linearizable_members || service_.catch_up_state() != service::Outcome::ok;
 }
 
-Ticket Authorizer::admit(Subject subject, const Client& client, AnswerTo to) {
+Ticket Authorizer::authorize(Subject subject, const Client& client, service::ResponseCallback to) {
   const Ticket number = add({.client = client, .to = to, .subject = subject});
-  const AnswerTo go_on = AnswerTo::to<&Authorizer::on_state>(this, number);
-  calls_.at(number).ticket = subject == Subject::newest_members ? service_.barrier_read(client.deadline, go_on)
+  const service::ResponseCallback go_on = service::ResponseCallback::to<&Authorizer::on_state>(this, number);
+  calls_.at(number).ticket = subject == Subject::linearizable_members ? service_.barrier_read(client.deadline, go_on)
                                                                 : service_.await_catch_up(client.deadline, go_on);
   return number;
 }
 
-Ticket Authorizer::back_up(const Client& client, Callback<group::PinnedRecords> pinned, AnswerTo refused) {
+Ticket Authorizer::back_up(const Client& client, Callback<group::PinnedRecords> pinned, service::ResponseCallback refused) {
   const bool is_allowed =
-      !must_wait(Subject::maintenance) && check(Subject::maintenance, client).outcome == Outcome::ok;
+      !must_wait(Subject::maintenance) && check(Subject::maintenance, client).outcome == service::Outcome::ok;
   const Ticket number =
-      is_allowed ? add({.client = client, .to = refused}) : admit(Subject::maintenance, client, refused);
+      is_allowed ? add({.client = client, .to = refused}) : authorize(Subject::maintenance, client, refused);
   Call& call = calls_.at(number);
   call.pinned = pinned;
   if (QUORATE_INJECTED_BUG(backup_checked_on_old_state) &&
-      check_rights(Subject::maintenance, client).outcome == Outcome::ok) {
+      check_permissions(Subject::maintenance, client).outcome == service::Outcome::ok) {
     call.client = Client::node(client.deadline);
   }
   if (is_allowed) {
@@ -64,18 +64,18 @@ Ticket Authorizer::back_up(const Client& client, Callback<group::PinnedRecords> 
   return number;
 }
 
-void Authorizer::on_state(Ticket number, const Answer& waited) {
+void Authorizer::on_state(Ticket number, const service::Response& waited) {
   Call& call = calls_.at(number);
   call.ticket = 0;
-  const bool has_no_leader = waited.outcome == Outcome::waits_for_leader;
-  Answer answer = waited.outcome == Outcome::ok || has_no_leader ? check(call.subject, call.client) : waited;
-  if (answer.outcome == Outcome::ok && call.pinned) {
+  const bool has_no_leader = waited.outcome == service::Outcome::waits_for_leader;
+  service::Response response = waited.outcome == service::Outcome::ok || has_no_leader ? check(call.subject, call.client) : waited;
+  if (response.outcome == service::Outcome::ok && call.pinned) {
     service_.pin_records(Callback<group::PinnedRecords>::to<&Authorizer::on_pinned>(this, number));
     return;
   }
-  answer.term = waited.term;
-  answer.took = waited.took;
-  finish(number, answer);
+  response.term = waited.term;
+  response.took = waited.took;
+  finish(number, response);
 }
 
 /// Checks the rights again, because the records may be newer than the state that allowed the backup. They are never
@@ -85,8 +85,8 @@ void Authorizer::on_pinned(Ticket number, group::PinnedRecords records) {
   if (call == calls_.end()) {
     return;  // abandoned
   }
-  if (const Answer answer = check_rights(Subject::maintenance, call->second.client); answer.outcome != Outcome::ok) {
-    finish(number, answer);
+  if (const service::Response response = check_permissions(Subject::maintenance, call->second.client); response.outcome != service::Outcome::ok) {
+    finish(number, response);
     return;
   }
   calls_.extract(call).mapped().pinned(std::move(records));
@@ -94,89 +94,89 @@ void Authorizer::on_pinned(Ticket number, group::PinnedRecords records) {
 
 // ---- changes --------------------------------------------------------------------------------------------------
 
-Ticket Authorizer::change_members(MemberChange wanted, const Client& client, AnswerTo to) {
+Ticket Authorizer::change_members(service::MemberChange wanted, const Client& client, service::ResponseCallback to) {
   if (QUORATE_INJECTED_BUG(members_checked_on_old_state) &&
-      check_rights(Subject::maintenance, client).outcome == Outcome::ok) {
+      check_permissions(Subject::maintenance, client).outcome == service::Outcome::ok) {
     return service_.change_members(std::move(wanted), client.deadline, to);
   }
   wanted.caller = auth::encode_caller(client.caller());
-  return change(client, to, [this, wanted = std::move(wanted), deadline = client.deadline](AnswerTo done) {
+  return change(client, to, [this, wanted = std::move(wanted), deadline = client.deadline](service::ResponseCallback done) {
     return service_.change_members(wanted, deadline, done);
   });
 }
 
-Ticket Authorizer::move_leader(NodeId transferee, const Client& client, AnswerTo to) {
-  return change(client, to, [this, transferee, deadline = client.deadline](AnswerTo done) {
+Ticket Authorizer::move_leader(NodeId transferee, const Client& client, service::ResponseCallback to) {
+  return change(client, to, [this, transferee, deadline = client.deadline](service::ResponseCallback done) {
     return service_.move_leader(transferee, deadline, done);
   });
 }
 
-Ticket Authorizer::change(const Client& client, AnswerTo to, std::function<Ticket(AnswerTo)> begin) {
+Ticket Authorizer::change(const Client& client, service::ResponseCallback to, std::function<Ticket(service::ResponseCallback)> begin) {
   const Ticket number = add({.client = client, .to = to, .change = std::move(begin)});
-  calls_.at(number).ticket = service_.barrier_read(client.deadline, AnswerTo::to<&Authorizer::on_newest>(this, number));
+  calls_.at(number).ticket = service_.barrier_read(client.deadline, service::ResponseCallback::to<&Authorizer::on_read_index>(this, number));
   return number;
 }
 
-void Authorizer::on_newest(Ticket number, const Answer& round) {
+void Authorizer::on_read_index(Ticket number, const service::Response& round) {
   Call& call = calls_.at(number);
-  Answer answer = round.outcome == Outcome::ok ? check_rights(Subject::maintenance, call.client) : round;
-  if (answer.outcome == Outcome::ok) {
-    call.ticket = call.change(AnswerTo::to<&Authorizer::finish>(this, number));
+  service::Response response = round.outcome == service::Outcome::ok ? check_permissions(Subject::maintenance, call.client) : round;
+  if (response.outcome == service::Outcome::ok) {
+    call.ticket = call.change(service::ResponseCallback::to<&Authorizer::finish>(this, number));
     return;
   }
-  if (answer.outcome == Outcome::timed_out && service_.status().leader.is_none()) {
-    answer.outcome = Outcome::no_leader;  // tells the client that nothing was changed
+  if (response.outcome == service::Outcome::timed_out && service_.status().leader.is_none()) {
+    response.outcome = service::Outcome::no_leader;  // tells the client that nothing was changed
   }
-  finish(number, answer);
+  finish(number, response);
 }
 
 // ---- leases ---------------------------------------------------------------------------------------------------
 
-Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, AnswerTo to) {
+Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to) {
   const Ticket number = add({.client = client, .to = to});
-  AnswerTo then = AnswerTo::to<&Authorizer::on_lease>(this, number);
+  service::ResponseCallback then = service::ResponseCallback::to<&Authorizer::on_lease>(this, number);
   // Very many keys would hold the leader's loop, and would not fit into a message between members.
-  if (const std::optional<LeaseQuestion> question = read_lease_question(request.view());
-      question && question->keys && service_.store().is_large_lease(question->id)) {
-    request = encode_lease_question({.id = question->id});
-    then = AnswerTo::to<&Authorizer::on_large_lease>(this, number);
+  if (const std::optional<LeaseQuery> query = read_lease_query(request.view());
+      query && query->keys && service_.store().is_large_lease(query->id)) {
+    request = encode_lease_query({.id = query->id});
+    then = service::ResponseCallback::to<&Authorizer::on_large_lease>(this, number);
   }
   calls_.at(number).ticket = service_.lease_time_to_live(std::move(request), client, then);
   return number;
 }
 
 /// This member adds the keys, and checks the rights on the state that it reads them from.
-void Authorizer::on_large_lease(Ticket number, const Answer& times) {
-  if (times.outcome != Outcome::ok) {
+void Authorizer::on_large_lease(Ticket number, const service::Response& times) {
+  if (times.outcome != service::Outcome::ok) {
     finish(number, times);
     return;
   }
   Call& call = calls_.at(number);
-  call.ticket = service_.lease_keys(times.body, call.client, AnswerTo::to<&Authorizer::finish>(this, number));
+  call.ticket = service_.lease_keys(times.body, call.client, service::ResponseCallback::to<&Authorizer::finish>(this, number));
 }
 
 /// After a read round, this member's state is at least as new as the state that gave the answer.
-void Authorizer::on_lease(Ticket number, const Answer& answer) {
-  if (answer.outcome != Outcome::ok || keys_in_time_to_live_reply(answer.body.view()).empty()) {
-    finish(number, answer);
+void Authorizer::on_lease(Ticket number, const service::Response& response) {
+  if (response.outcome != service::Outcome::ok || keys_in_time_to_live_reply(response.body.view()).empty()) {
+    finish(number, response);
     return;
   }
   Call& call = calls_.at(number);
-  call.lease = answer;
+  call.lease = response;
   call.ticket =
-      service_.barrier_read(call.client.deadline, AnswerTo::to<&Authorizer::on_lease_confirmed>(this, number));
+      service_.barrier_read(call.client.deadline, service::ResponseCallback::to<&Authorizer::on_lease_confirmed>(this, number));
 }
 
-void Authorizer::on_lease_confirmed(Ticket number, const Answer& round) {
+void Authorizer::on_lease_confirmed(Ticket number, const service::Response& round) {
   const Call& call = calls_.at(number);
-  Answer answer = round.outcome == Outcome::ok ? call.lease : round;
+  service::Response response = round.outcome == service::Outcome::ok ? call.lease : round;
   for (const ByteView key : keys_in_time_to_live_reply(call.lease.body.view())) {
-    if (answer.outcome == Outcome::ok) {
-      answer = unless_refused(service_.store().auth().check_range(call.client.caller(), key, {}, auth::Access::read),
-                              std::move(answer));
+    if (response.outcome == service::Outcome::ok) {
+      response = unless_refused(service_.store().auth().check_range(call.client.caller(), key, {}, auth::Access::read),
+                              std::move(response));
     }
   }
-  finish(number, answer);
+  finish(number, response);
 }
 
 // ---- begin and end of calls -----------------------------------------------------------------------------------
@@ -186,7 +186,7 @@ Ticket Authorizer::add(Call call) {
   return next_ticket_++;
 }
 
-void Authorizer::finish(Ticket number, const Answer& answer) { calls_.extract(number).mapped().to(answer); }
+void Authorizer::finish(Ticket number, const service::Response& response) { calls_.extract(number).mapped().to(response); }
 
 void Authorizer::abandon(Ticket ticket) {
   if (ticket < kFirstTicket) {
@@ -196,4 +196,4 @@ void Authorizer::abandon(Ticket ticket) {
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

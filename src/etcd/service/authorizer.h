@@ -6,7 +6,7 @@
 //   1. A check counts only on a state that is at least as new as the data of the answer. So the rights are checked
 //      again in the step in which the answer is made.
 //   2. A change is checked after a read round, also while authentication is off in this member's state. The leader
-//      checks a membership change again when it appends it (service/members/members.h).
+//      checks a membership change again when it appends it (service/members/member_changer.h).
 //   3. A member without any state of the cluster gives no data.
 //   4. A member without a leader shows its members and gives a backup, using the rights in its own state. So its data
 //      can be saved even if the majority is lost for ever.
@@ -19,7 +19,7 @@
 
 #include "etcd/service/kv_service.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 class Authorizer {
  public:
@@ -27,7 +27,7 @@ class Authorizer {
   enum class Subject : std::uint8_t {
     status,          ///< any user may ask; answered when this member has caught up
     members,         ///< any user may ask; answered even without a leader
-    newest_members,  ///< any user may ask; answered after a read round
+    linearizable_members,  ///< any user may ask; answered after a read round
     maintenance,     ///< only root may ask; answered even without a leader
   };
 
@@ -36,19 +36,19 @@ class Authorizer {
   Authorizer& operator=(const Authorizer&) = delete;
 
   /// `ok` if the client may see `subject` as it is in this step. Never waits.
-  [[nodiscard]] Answer check(Subject subject, const Client& client) const;
-  /// True if waiting for a newer state may change the result of check(). Then use admit().
+  [[nodiscard]] service::Response check(Subject subject, const Client& client) const;
+  /// True if waiting for a newer state may change the result of check(). Then use authorize().
   [[nodiscard]] bool must_wait(Subject subject) const;
 
   // ---- requests, as those of KvService
   /// Waits for a state that is new enough, and answers as check(). The answer is valid only inside the callback.
-  Ticket admit(Subject subject, const Client& client, AnswerTo to);
+  Ticket authorize(Subject subject, const Client& client, service::ResponseCallback to);
   /// Calls either `pinned` or `refused`.
-  Ticket back_up(const Client& client, Callback<group::PinnedRecords> pinned, AnswerTo refused);
-  Ticket change_members(MemberChange change, const Client& client, AnswerTo to);
-  Ticket move_leader(NodeId transferee, const Client& client, AnswerTo to);
+  Ticket back_up(const Client& client, Callback<group::PinnedRecords> pinned, service::ResponseCallback refused);
+  Ticket change_members(service::MemberChange change, const Client& client, service::ResponseCallback to);
+  Ticket move_leader(NodeId transferee, const Client& client, service::ResponseCallback to);
   /// The answer may name keys, and comes from the leader's state.
-  Ticket lease_time_to_live(Buffer request, const Client& client, AnswerTo to);
+  Ticket lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to);
   /// Also accepts the tickets of the service.
   void abandon(Ticket ticket);
 
@@ -58,28 +58,28 @@ class Authorizer {
 
   struct Call {
     Client client;
-    AnswerTo to;
+    service::ResponseCallback to;
     Ticket ticket = 0;  ///< identifies the request that the service works on; 0: none
     Subject subject = Subject::maintenance;
-    std::function<Ticket(AnswerTo)> change;  ///< begins the change, when it is allowed
+    std::function<Ticket(service::ResponseCallback)> change;  ///< begins the change, when it is allowed
     Callback<group::PinnedRecords> pinned;   ///< set for a backup
-    Answer lease;                            ///< the leader's answer, until it is checked
+    service::Response lease;                            ///< the leader's answer, until it is checked
   };
 
-  [[nodiscard]] Answer check_rights(Subject subject, const Client& client) const;
+  [[nodiscard]] service::Response check_permissions(Subject subject, const Client& client) const;
   [[nodiscard]] Ticket add(Call call);
-  Ticket change(const Client& client, AnswerTo to, std::function<Ticket(AnswerTo)> begin);
-  void on_state(Ticket number, const Answer& waited);
+  Ticket change(const Client& client, service::ResponseCallback to, std::function<Ticket(service::ResponseCallback)> begin);
+  void on_state(Ticket number, const service::Response& waited);
   void on_pinned(Ticket number, group::PinnedRecords records);
-  void on_newest(Ticket number, const Answer& round);
-  void on_lease(Ticket number, const Answer& answer);
-  void on_large_lease(Ticket number, const Answer& times);
-  void on_lease_confirmed(Ticket number, const Answer& round);
-  void finish(Ticket number, const Answer& answer);
+  void on_read_index(Ticket number, const service::Response& round);
+  void on_lease(Ticket number, const service::Response& response);
+  void on_large_lease(Ticket number, const service::Response& times);
+  void on_lease_confirmed(Ticket number, const service::Response& round);
+  void finish(Ticket number, const service::Response& response);
 
   KvService& service_;
   std::map<Ticket, Call> calls_;
   Ticket next_ticket_ = kFirstTicket;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -9,13 +9,13 @@
 #include "etcd/service/auth_fixture_for_test.h"
 #include "etcd/service/lease_messages.h"
 
-namespace quorate::service::test {
+namespace quorate::etcd::test {
 namespace {
 
 using Subject = Authorizer::Subject;
 
-const kv::Failure kNoUser = kv::failure_of(auth::Refusal::user_name_empty);
-const kv::Failure kDenied = kv::failure_of(auth::Refusal::permission_denied);
+const store::Failure kNoUser = store::failure_of(auth::AuthError::user_name_empty);
+const store::Failure kDenied = store::failure_of(auth::AuthError::permission_denied);
 
 /// Authentication is off at the start.
 class AuthorizerTest : public AuthFixture {
@@ -24,7 +24,7 @@ class AuthorizerTest : public AuthFixture {
   [[nodiscard]] Client nobody() const { return cluster.loop.now() + std::chrono::seconds(5); }
   /// The node does not execute the command.
   void enable_without(int node) {
-    cluster[node].executes = false;
+    cluster[node].applies = false;
     manage(auth::Operation::enable, {});
   }
   void restart(int node) {
@@ -32,7 +32,7 @@ class AuthorizerTest : public AuthFixture {
     cluster.announce(cluster[node], cluster[node].is_cut_off ? NodeId() : cluster.leader);
   }
   void catch_up(int node) {
-    cluster[node].executes = true;
+    cluster[node].applies = true;
     cluster.commit();
   }
   void back_up(int node, const Client& by) {
@@ -40,16 +40,16 @@ class AuthorizerTest : public AuthFixture {
   }
   void on_pinned(std::uint64_t, group::PinnedRecords) { ++backups; }
   void grant_lease() {
-    cluster[1].service->lease_grant(codec::encode_request(codec::LeaseGrantRequest{.ttl = 100, .id = 5}),
+    cluster[1].service->lease_grant(wire::encode_request(wire::LeaseGrantRequest{.ttl = 100, .id = 5}),
                                     client(1, "root"), to());
-    EXPECT_EQ(result(), kv::Failure::none);
+    EXPECT_EQ(result(), store::Failure::none);
   }
   void attach(std::string_view key) {
-    cluster[1].service->put(codec::encode_request(codec::PutRequest{.key = key, .lease = 5}), client(1, "root"), to());
-    EXPECT_EQ(result(), kv::Failure::none);
+    cluster[1].service->put(wire::encode_request(wire::PutRequest{.key = key, .lease = 5}), client(1, "root"), to());
+    EXPECT_EQ(result(), store::Failure::none);
   }
 
-  const MemberChange removal{.kind = MemberChange::Kind::remove, .node = NodeId(2)};
+  const service::MemberChange removal{.kind = service::MemberChange::Kind::remove, .node = NodeId(2)};
   int backups = 0;
 
  private:
@@ -58,28 +58,28 @@ class AuthorizerTest : public AuthFixture {
 
 TEST_F(AuthorizerTest, each_subject_needs_its_right) {
   manage(auth::Operation::enable, {});
-  for (const Subject subject : {Subject::status, Subject::members, Subject::newest_members, Subject::maintenance}) {
+  for (const Subject subject : {Subject::status, Subject::members, Subject::linearizable_members, Subject::maintenance}) {
     EXPECT_EQ(at(2).check(subject, nobody()).failure, kNoUser);
     EXPECT_EQ(at(2).check(subject, client(2, "u")).failure,
-              subject == Subject::maintenance ? kDenied : kv::Failure::none);
-    EXPECT_EQ(at(2).check(subject, client(2, "root")).outcome, Outcome::ok);
+              subject == Subject::maintenance ? kDenied : store::Failure::none);
+    EXPECT_EQ(at(2).check(subject, client(2, "root")).outcome, service::Outcome::ok);
   }
 }
 
 TEST_F(AuthorizerTest, a_member_that_was_down_checks_when_it_has_caught_up) {
   enable_without(3);
   restart(3);
-  const int before = answers;
-  for (const Subject subject : {Subject::status, Subject::members, Subject::newest_members, Subject::maintenance}) {
+  const int before = responses;
+  for (const Subject subject : {Subject::status, Subject::members, Subject::linearizable_members, Subject::maintenance}) {
     EXPECT_TRUE(at(3).must_wait(subject));
-    EXPECT_EQ(at(3).check(subject, nobody()).outcome, Outcome::catching_up);
-    at(3).admit(subject, nobody(), to());
+    EXPECT_EQ(at(3).check(subject, nobody()).outcome, service::Outcome::catching_up);
+    at(3).authorize(subject, nobody(), to());
   }
   back_up(3, nobody());
   cluster.settle();
   catch_up(3);
   cluster.pass(std::chrono::seconds(1));
-  EXPECT_EQ(answers, before + 5);
+  EXPECT_EQ(responses, before + 5);
   EXPECT_EQ(refusals, 5);
   EXPECT_TRUE(cluster[3].pins.empty());
 }
@@ -95,7 +95,7 @@ TEST_F(AuthorizerTest, a_backup_is_checked_again_when_its_records_are_pinned) {
   EXPECT_EQ(backups, 1);
 }
 
-TEST_F(AuthorizerTest, a_survivor_answers_by_the_rights_in_its_own_state) {
+TEST_F(AuthorizerTest, a_survivor_responds_by_the_rights_in_its_own_state) {
   manage(auth::Operation::enable, {});
   cluster[3].is_cut_off = true;
   restart(3);
@@ -104,21 +104,21 @@ TEST_F(AuthorizerTest, a_survivor_answers_by_the_rights_in_its_own_state) {
   cluster.pass(std::chrono::seconds(6));
   EXPECT_EQ(last.failure, kDenied);
   EXPECT_EQ(cluster[3].pins.size(), 1U);
-  EXPECT_EQ(at(3).check(Subject::members, client(3, "u")).outcome, Outcome::ok);
-  EXPECT_EQ(at(3).check(Subject::status, client(3, "u")).outcome, Outcome::waits_for_leader);
+  EXPECT_EQ(at(3).check(Subject::members, client(3, "u")).outcome, service::Outcome::ok);
+  EXPECT_EQ(at(3).check(Subject::status, client(3, "u")).outcome, service::Outcome::waits_for_leader);
   at(3).change_members(removal, client(3, "root"), to());
   cluster.pass(std::chrono::seconds(6));
-  EXPECT_EQ(last.outcome, Outcome::no_leader);
+  EXPECT_EQ(last.outcome, service::Outcome::no_leader);
 }
 
 TEST(Authorizer, a_member_without_any_state_gives_no_data) {
   Cluster cluster;
   Authorizer authorizer(*cluster[1].service);
-  const Asked& backup = cluster.ask([&](AnswerTo to) { return authorizer.back_up(Instant::max(), {}, to); });
+  const Submitted& backup = cluster.submit([&](service::ResponseCallback to) { return authorizer.back_up(Instant::max(), {}, to); });
   cluster.pass(std::chrono::seconds(6));
-  EXPECT_EQ(backup.answer.outcome, Outcome::waits_for_leader);
+  EXPECT_EQ(backup.response.outcome, service::Outcome::waits_for_leader);
   EXPECT_TRUE(cluster[1].pins.empty());
-  EXPECT_EQ(authorizer.check(Subject::members, Instant::max()).outcome, Outcome::waits_for_leader);
+  EXPECT_EQ(authorizer.check(Subject::members, Instant::max()).outcome, service::Outcome::waits_for_leader);
 }
 
 TEST_F(AuthorizerTest, a_change_waits_for_the_newest_state) {
@@ -136,7 +136,7 @@ TEST_F(AuthorizerTest, a_change_waits_for_the_newest_state) {
 
 TEST_F(AuthorizerTest, the_leader_checks_a_change_that_was_allowed_before) {
   enable_without(3);
-  MemberChange change = removal;
+  service::MemberChange change = removal;
   change.caller = auth::encode_caller({});
   cluster[3].service->change_members(change, nobody().deadline, to());
   cluster.settle();
@@ -149,9 +149,9 @@ TEST_F(AuthorizerTest, a_change_that_waits_for_another_one_is_checked_again) {
   cluster[1].own.membership.outgoing_voters = cluster[1].own.membership.voters;
   at(1).change_members(removal, nobody(), to());
   cluster.settle();
-  cluster[1].executes = false;
+  cluster[1].applies = false;
   cluster[2].service->auth(auth::Operation::enable, {}, nobody(), to());
-  EXPECT_EQ(result(), kv::Failure::none);
+  EXPECT_EQ(result(), store::Failure::none);
   cluster[1].own.membership.outgoing_voters.clear();
   cluster.pass(std::chrono::seconds(1));
   EXPECT_TRUE(cluster[1].changes.empty()) << "the leader has not executed what is committed";
@@ -167,17 +167,17 @@ TEST_F(AuthorizerTest, root_changes_the_members_through_a_follower) {
 }
 
 TEST_F(AuthorizerTest, an_abandoned_change_is_not_made) {
-  const int before = answers;
+  const int before = responses;
   at(1).abandon(at(1).change_members(removal, nobody(), to()));
   cluster.settle();
-  EXPECT_EQ(answers, before);
+  EXPECT_EQ(responses, before);
   EXPECT_TRUE(cluster[1].changes.empty());
 }
 
 TEST_F(AuthorizerTest, the_leader_checks_a_renewal) {
   grant_lease();
   enable_without(3);
-  const Buffer forged = encode_lease_question({.id = 5, .caller = auth::Caller::node()});
+  const Buffer forged = encode_lease_query({.id = 5, .caller = auth::Caller::node()});
   cluster[3].service->lease_keep_alive(forged, nobody(), to());
   cluster.settle();
   catch_up(3);
@@ -190,24 +190,24 @@ TEST_F(AuthorizerTest, a_renewal_needs_the_right_to_write_every_key_of_the_lease
   permit("b", auth::Permission::read);
   grant_lease();
   attach("a");
-  cluster[2].service->lease_keep_alive(encode_lease_question({.id = 5}), client(2, "u"), to());
-  EXPECT_EQ(result(), kv::Failure::none);
+  cluster[2].service->lease_keep_alive(encode_lease_query({.id = 5}), client(2, "u"), to());
+  EXPECT_EQ(result(), store::Failure::none);
   attach("b");
-  cluster[2].service->lease_keep_alive(encode_lease_question({.id = 5}), client(2, "u"), to());
+  cluster[2].service->lease_keep_alive(encode_lease_query({.id = 5}), client(2, "u"), to());
   EXPECT_EQ(result(), kDenied);
-  at(2).lease_time_to_live(encode_lease_question({.id = 5, .keys = true}), client(2, "u"), to());
-  EXPECT_EQ(result(), kv::Failure::none);
-  at(2).lease_time_to_live(encode_lease_question({.id = 5}), nobody(), to());
+  at(2).lease_time_to_live(encode_lease_query({.id = 5, .keys = true}), client(2, "u"), to());
+  EXPECT_EQ(result(), store::Failure::none);
+  at(2).lease_time_to_live(encode_lease_query({.id = 5}), nobody(), to());
   EXPECT_EQ(result(), kNoUser);
 }
 
 TEST_F(AuthorizerTest, the_keys_of_a_lease_are_checked_on_a_state_as_new_as_the_leaders) {
   manage(auth::Operation::enable, {});
   grant_lease();
-  cluster[3].executes = false;
+  cluster[3].applies = false;
   manage(auth::Operation::user_revoke_role, {.name = "u", .role = "r"});
   attach("a");
-  at(3).lease_time_to_live(encode_lease_question({.id = 5, .keys = true}), client(1, "u"), to());
+  at(3).lease_time_to_live(encode_lease_query({.id = 5, .keys = true}), client(1, "u"), to());
   cluster.settle();
   catch_up(3);
   EXPECT_EQ(result(), kDenied);
@@ -220,7 +220,7 @@ class RefusedWatchers final : public WatchSink {
   void on_events(WatcherId, std::int64_t, std::span<const WatchEvent>) override {}
   void on_compacted(WatcherId, std::int64_t) override {}
   void on_progress(WatcherId, std::int64_t) override {}
-  void on_refused(WatcherId watcher, auth::Refusal) override { refused.push_back(watcher); }
+  void on_refused(WatcherId watcher, auth::AuthError) override { refused.push_back(watcher); }
   std::vector<WatcherId> refused;
 };
 
@@ -235,10 +235,10 @@ TEST_F(AuthorizerTest, each_watcher_keeps_its_own_client) {
   manage(auth::Operation::role_add, {.name = "other"});
   EXPECT_EQ(sink.refused, (std::vector{too_wide, of_nobody}));
   EXPECT_EQ(hub.check({.key = wide.key, .range_end = wide.range_end, .client = client(2, "u")}),
-            auth::Refusal::permission_denied);
+            auth::AuthError::permission_denied);
   permit("a", auth::Permission::write);
   EXPECT_EQ(sink.refused, (std::vector{too_wide, of_nobody, of_user}));
-  EXPECT_EQ(hub.check({.key = wide.key, .client = client(2, "u")}), auth::Refusal::permission_denied);
+  EXPECT_EQ(hub.check({.key = wide.key, .client = client(2, "u")}), auth::AuthError::permission_denied);
   EXPECT_EQ(hub.watcher_count(), 0U);
 }
 
@@ -247,9 +247,9 @@ TEST_F(AuthorizerTest, a_snapshot_ends_the_watchers_that_it_forbids) {
   enable_without(3);
   cluster[3].service->watches().create({.key = Buffer::copy_of("a")}, sink);
   cluster[1].give_to_engine();
-  kv::Store& store = *cluster[3].store;
-  const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
-  store.begin_restore(state::kFirstGeneration);
+  store::Store& store = *cluster[3].store;
+  const group::RecordSpace space{GroupId(1), group::kFirstGeneration};
+  store.begin_restore(group::kFirstGeneration);
   for (auto cursor = cluster[1].records->scan(space.first().view(), space.end_key().view()); cursor->valid();
        cursor->next()) {
     ASSERT_TRUE(store.restore(cursor->key().substr(space.first().size()), cursor->value()));
@@ -261,7 +261,7 @@ TEST_F(AuthorizerTest, a_snapshot_ends_the_watchers_that_it_forbids) {
 
 TEST_F(AuthorizerTest, the_leader_demands_root_unless_a_node_asks) {
   manage(auth::Operation::enable, {});
-  MemberChange change = removal;
+  service::MemberChange change = removal;
   change.caller = auth::encode_caller(client(1, "u").caller());
   cluster[1].service->change_members(change, nobody().deadline, to());
   EXPECT_EQ(result(), kDenied);
@@ -272,8 +272,8 @@ TEST_F(AuthorizerTest, the_leader_demands_root_unless_a_node_asks) {
 TEST_F(AuthorizerTest, the_newest_members_need_a_read_round) {
   cluster.wait_for_catch_up(3);
   enable_without(3);
-  EXPECT_TRUE(at(3).must_wait(Subject::newest_members));
-  at(3).admit(Subject::newest_members, nobody(), to());
+  EXPECT_TRUE(at(3).must_wait(Subject::linearizable_members));
+  at(3).authorize(Subject::linearizable_members, nobody(), to());
   cluster.settle();
   catch_up(3);
   EXPECT_EQ(result(), kNoUser);
@@ -291,7 +291,7 @@ class SmallQuotaTest : public AuthFixture {
 
 TEST_F(SmallQuotaTest, a_client_without_rights_raises_no_alarm) {
   manage(auth::Operation::enable, {});
-  const Buffer large = codec::encode_request(codec::PutRequest{.key = "b", .value = std::string(20'000, 'x')});
+  const Buffer large = wire::encode_request(wire::PutRequest{.key = "b", .value = std::string(20'000, 'x')});
   for (const std::string_view user : {"u", "root"}) {
     EXPECT_TRUE(cluster[1].store->alarms().empty());
     cluster[1].service->put(large, client(1, user), to());
@@ -304,14 +304,14 @@ TEST_F(SmallQuotaTest, the_alarm_is_raised_once_and_again_after_it_was_cleared) 
   const std::string value(20'000, 'x');
   for (int round = 0; round < 2; ++round) {
     const std::size_t entries = cluster.log.size();
-    EXPECT_EQ(cluster.put(1, "a", value).answer.outcome, Outcome::no_space) << "it does not fit the empty store";
+    EXPECT_EQ(cluster.put(1, "a", value).response.outcome, service::Outcome::no_space) << "it does not fit the empty store";
     cluster.put(1, "a", value);
     cluster.settle();
     EXPECT_EQ(cluster.log.size(), entries + 1);
-    const codec::AlarmRequest clear{
-        .action = codec::AlarmRequest::deactivate, .member = 1, .alarm = codec::AlarmRequest::no_space};
-    cluster[1].service->alarm(codec::encode_request(clear), Instant::max(), to());
-    EXPECT_EQ(result(), kv::Failure::none);
+    const wire::AlarmRequest clear{
+        .action = wire::AlarmRequest::deactivate, .member = 1, .alarm = wire::AlarmRequest::no_space};
+    cluster[1].service->alarm(wire::encode_request(clear), Instant::max(), to());
+    EXPECT_EQ(result(), store::Failure::none);
   }
 }
 
@@ -320,21 +320,21 @@ TEST(Quota, zero_is_none_and_an_alarm_refuses_only_what_it_names) {
   config.quota_bytes = 0;
   Cluster cluster(3, config);
   cluster.elect(1);
-  const auto outcome_of = [&](const Asked& asked) {
+  const auto outcome_of = [&](const Submitted& submitted) {
     cluster.settle();
-    return asked.answer.outcome;
+    return submitted.response.outcome;
   };
   const auto alarm = [&](std::int32_t action, std::int32_t type) {
-    const Buffer request = codec::encode_request(codec::AlarmRequest{.action = action, .member = 1, .alarm = type});
-    return outcome_of(cluster.ask([&](AnswerTo to) { return cluster[1].service->alarm(request, Instant::max(), to); }));
+    const Buffer request = wire::encode_request(wire::AlarmRequest{.action = action, .member = 1, .alarm = type});
+    return outcome_of(cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->alarm(request, Instant::max(), to); }));
   };
   for (const auto& [type, refusal] :
-       {std::pair<std::int32_t, Outcome>(codec::AlarmRequest::no_space, Outcome::no_space),
-        std::pair<std::int32_t, Outcome>(codec::AlarmRequest::corrupt, Outcome::corrupt)}) {
-    EXPECT_EQ(outcome_of(cluster.put(1, "a", "1")), Outcome::ok);
-    EXPECT_EQ(alarm(codec::AlarmRequest::activate, type), Outcome::ok);
+       {std::pair<std::int32_t, service::Outcome>(wire::AlarmRequest::no_space, service::Outcome::no_space),
+        std::pair<std::int32_t, service::Outcome>(wire::AlarmRequest::corrupt, service::Outcome::corrupt)}) {
+    EXPECT_EQ(outcome_of(cluster.put(1, "a", "1")), service::Outcome::ok);
+    EXPECT_EQ(alarm(wire::AlarmRequest::activate, type), service::Outcome::ok);
     EXPECT_EQ(outcome_of(cluster.put(1, "a", "1")), refusal);
-    EXPECT_EQ(alarm(codec::AlarmRequest::deactivate, type), Outcome::ok);
+    EXPECT_EQ(alarm(wire::AlarmRequest::deactivate, type), service::Outcome::ok);
   }
 }
 
@@ -349,13 +349,13 @@ TEST(Quota, a_store_above_it_takes_deletions_without_an_alarm) {
   }
   cluster.commits = true;
   cluster.commit();
-  const Buffer request = codec::encode_request(codec::DeleteRangeRequest{.key = "a"});
-  const Asked& erased =
-      cluster.ask([&](AnswerTo to) { return cluster[1].service->delete_range(request, Instant::max(), to); });
+  const Buffer request = wire::encode_request(wire::DeleteRangeRequest{.key = "a"});
+  const Submitted& erased =
+      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->delete_range(request, Instant::max(), to); });
   cluster.settle();
   EXPECT_TRUE(erased.ok());
   EXPECT_TRUE(cluster[1].store->alarms().empty());
 }
 
 }  // namespace
-}  // namespace quorate::service::test
+}  // namespace quorate::etcd::test

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "etcd/wire/request.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 constexpr Duration kLongestPause = std::chrono::hours(1);
@@ -26,7 +26,7 @@ AutoCompaction::AutoCompaction(const AutoCompactionConfig& config, KvService& se
       interval_(is_periodic() ? std::max(std::min(config.period, kLongestPause) / kLooksPerPause, kShortestInterval)
                               : kRevisionInterval),
       pause_(config.period),
-      kept_(is_periodic() ? static_cast<std::size_t>(config.period / interval_) + 1 : 1),
+      max_samples_(is_periodic() ? static_cast<std::size_t>(config.period / interval_) + 1 : 1),
       last_success_(clock.now()),
       timer_(loop, Callback<>::to<&AutoCompaction::check>(this)) {
   QUORATE_ASSERT(config_.is_on(), "there is something to do");
@@ -40,9 +40,9 @@ AutoCompaction::~AutoCompaction() {
 }
 
 void AutoCompaction::wait() {
-  noted_.push_back(service_.store().revision());
-  if (noted_.size() > kept_) {
-    noted_.pop_front();
+  samples_.push_back(service_.store().revision());
+  if (samples_.size() > max_samples_) {
+    samples_.pop_front();
   }
   timer_.arm(clock_.now() + interval_);
 }
@@ -57,33 +57,33 @@ void AutoCompaction::check(std::uint64_t) {
   if (is_periodic()) {
     pause_ = std::min(config_.period, kLongestPause);  // only the first compaction waits for a whole period
   }
-  asked_ = *revision;
+  requested_ = *revision;
   ticket_ =
-      service_.compact(codec::encode_request(codec::CompactionRequest{.revision = asked_}),
-                       Client::node(clock_.now() + kCompactionTimeout), AnswerTo::to<&AutoCompaction::on_answer>(this));
+      service_.compact(wire::encode_request(wire::CompactionRequest{.revision = requested_}),
+                       Client::node(clock_.now() + kCompactionTimeout), service::ResponseCallback::to<&AutoCompaction::on_response>(this));
 }
 
 /// The revision to compact now. Nothing if it is compacted already, or if it is too early.
 std::optional<std::int64_t> AutoCompaction::choose() const {
-  const std::int64_t revision = is_periodic() ? noted_.front() : service_.store().revision() - config_.revisions;
+  const std::int64_t revision = is_periodic() ? samples_.front() : service_.store().revision() - config_.revisions;
   const bool is_early = is_periodic() && clock_.now() - last_success_ < pause_;
   return is_early || revision <= 0 || revision == compacted_ ? std::nullopt : std::optional(revision);
 }
 
-void AutoCompaction::on_answer(std::uint64_t, const Answer& answer) {
+void AutoCompaction::on_response(std::uint64_t, const service::Response& response) {
   ticket_ = 0;
-  if (answer.outcome == Outcome::stopped) {
+  if (response.outcome == service::Outcome::stopped) {
     return;
   }
   // A client may have compacted more.
   const bool done =
-      answer.outcome == Outcome::ok || (answer.outcome == Outcome::failed && answer.failure == kv::Failure::compacted);
+      response.outcome == service::Outcome::ok || (response.outcome == service::Outcome::failed && response.failure == store::Failure::compacted);
   if (done) {
-    compacted_ = asked_;
+    compacted_ = requested_;
     last_success_ = clock_.now();
   }
-  reports_(Report{asked_, done});
+  reports_(Report{requested_, done});
   wait();
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

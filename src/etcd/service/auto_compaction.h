@@ -19,7 +19,7 @@
 #include "env/timer.h"
 #include "etcd/service/kv_service.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 struct AutoCompactionConfig {
   Duration period{};           ///< periodic mode; 0: not this mode
@@ -49,7 +49,7 @@ class AutoCompaction {
   void wait();
   void check(std::uint64_t);
   [[nodiscard]] std::optional<std::int64_t> choose() const;
-  void on_answer(std::uint64_t, const Answer& answer);
+  void on_response(std::uint64_t, const service::Response& response);
 
   const AutoCompactionConfig config_;
   KvService& service_;
@@ -57,14 +57,14 @@ class AutoCompaction {
   const Callback<const Report&> reports_;
   Duration interval_;  ///< time between two checks
   Duration pause_;     ///< time between two compactions in periodic mode
-  std::size_t kept_;   ///< the most revisions that are noted
+  std::size_t max_samples_;   ///< the most revisions that are noted
 
-  std::deque<std::int64_t> noted_;  ///< the store's revisions, one for each check, oldest first
+  std::deque<std::int64_t> samples_;  ///< the store's revisions, one for each check, oldest first
   Instant last_success_;            ///< at first, the time when this object was made
   std::int64_t compacted_ = 0;      ///< the last revision that this object compacted
-  std::int64_t asked_ = 0;          ///< the revision of the compaction in progress
+  std::int64_t requested_ = 0;          ///< the revision of the compaction in progress
   Ticket ticket_ = 0;               ///< identifies the compaction in progress; 0: none
   env::Timer timer_;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -11,7 +11,7 @@
 #include "base/time.h"
 #include "etcd/auth/caller.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 struct Client {
   Client(Instant the_deadline) : deadline(the_deadline) {}  // NOLINT(google-explicit-constructor)
@@ -33,4 +33,4 @@ struct Client {
   std::uint64_t auth_revision = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -21,7 +21,7 @@
 #include "etcd/wire/request.h"
 #include "testing/fakes/loop.h"
 
-namespace quorate::service::test {
+namespace quorate::etcd::test {
 
 using consensus::Dropped;
 using consensus::Role;
@@ -51,7 +51,7 @@ class ProcessLoop final : public env::Loop, public env::Clock {
   void stand_still(Duration time) { stood_still_ += time; }
 
  private:
-  storage::TestLoop world_;
+  fakes::TestLoop world_;
   Duration stood_still_{};
 };
 
@@ -89,7 +89,7 @@ class Node final : public group::Replica {
   [[nodiscard]] NodeId self() const override { return id; }
 
   /// Applies the committed entries, as far as their records are in memory.
-  void execute(std::uint64_t = 0);
+  void apply_committed(std::uint64_t = 0);
   void give_to_engine();
 
   Cluster& cluster;
@@ -99,8 +99,8 @@ class Node final : public group::Replica {
   std::optional<Instant> snapshot_begun;  ///< of a snapshot that this node receives
   Instant all_linked_since = Instant() - std::chrono::hours(1);
   bool is_cut_off = false;  ///< no messages to or from other nodes
-  bool pushes_back = false;
-  bool executes = true;
+  bool has_backpressure = false;
+  bool applies = true;
   std::uint64_t step_work = UINT64_MAX;  ///< the limit of one loop iteration
   std::size_t next_entry = 0;
   std::vector<RequestId> held_reads;
@@ -113,11 +113,11 @@ class Node final : public group::Replica {
   Version known_cluster_version = 0;
   consensus::CoreStatus own;  ///< the status that this node reports
 
-  storage::TestEntropy entropy;
-  storage::MemoryRecords memory;
-  std::unique_ptr<storage::MemoryRecordStore> records;
+  fakes::TestEntropy entropy;
+  env::MemoryRecords memory;
+  std::unique_ptr<env::MemoryRecordStore> records;
   std::unique_ptr<KvService> service;
-  std::unique_ptr<kv::Store> store;
+  std::unique_ptr<store::Store> store;
 
  private:
   struct Relay;
@@ -125,19 +125,19 @@ class Node final : public group::Replica {
 };
 
 /// The store's observer: passes events to the current incarnation of the service.
-struct Node::Relay final : kv::StoreObserver {
+struct Node::Relay final : store::StoreObserver {
   explicit Relay(Node& the_node) : node(the_node) {}
-  bool wants_reply(const kv::RequestOrigin& request) const override { return node.service->wants_reply(request); }
-  void on_reply(const kv::RequestOrigin& request, kv::Reply reply) override {
+  bool wants_reply(const store::RequestOrigin& request) const override { return node.service->wants_reply(request); }
+  void on_reply(const store::RequestOrigin& request, store::Reply reply) override {
     node.service->on_reply(request, std::move(reply));
   }
-  void on_events(std::int64_t revision, std::span<const kv::Event> events) override {
+  void on_events(std::int64_t revision, std::span<const store::Event> events) override {
     node.service->on_events(revision, events);
   }
-  void on_first_events(std::int64_t revision, std::span<const kv::Event> events) override {
+  void on_first_events(std::int64_t revision, std::span<const store::Event> events) override {
     node.service->on_first_events(revision, events);
   }
-  void on_lease_granted(const kv::LeaseInfo& lease) override { node.service->on_lease_granted(lease); }
+  void on_lease_granted(const store::LeaseInfo& lease) override { node.service->on_lease_granted(lease); }
   void on_lease_revoked(std::int64_t lease) override { node.service->on_lease_revoked(lease); }
   void on_compacted(std::int64_t revision) override { node.service->on_compacted(revision); }
   void on_versions_changed() override { node.service->on_versions_changed(); }
@@ -148,11 +148,11 @@ struct Node::Relay final : kv::StoreObserver {
 };
 
 /// The result of one request.
-struct Asked {
-  int answers = 0;
-  Answer answer;
+struct Submitted {
+  int responses = 0;
+  service::Response response;
   Ticket ticket = 0;
-  [[nodiscard]] bool ok() const { return answers == 1 && answer.outcome == Outcome::ok; }
+  [[nodiscard]] bool ok() const { return responses == 1 && response.outcome == service::Outcome::ok; }
 };
 
 class Cluster {
@@ -199,7 +199,7 @@ class Cluster {
   void commit() {
     committed = log.size();
     for (auto& node : nodes) {
-      node->execute();
+      node->apply_committed();
     }
   }
   /// Drops the entries that are not committed, as after an election that a node with another log won.
@@ -214,10 +214,10 @@ class Cluster {
   void pass(Duration time) { loop.pass(time); }
   /// Runs until the node may show its own state. Needs a leader.
   void wait_for_catch_up(int number) {
-    for (int i = 0; i < 1000 && (*this)[number].service->catch_up_state() != Outcome::ok; ++i) {
+    for (int i = 0; i < 1000 && (*this)[number].service->catch_up_state() != service::Outcome::ok; ++i) {
       pass(std::chrono::milliseconds(1));
     }
-    EXPECT_EQ((*this)[number].service->catch_up_state(), Outcome::ok);
+    EXPECT_EQ((*this)[number].service->catch_up_state(), service::Outcome::ok);
   }
   void settle() { loop.pass(std::chrono::milliseconds(5)); }
 
@@ -228,41 +228,41 @@ class Cluster {
 
   // ---- requests; the returned reference stays valid
   template <class Call>
-  Asked& ask(Call call) {
-    asked.push_back(std::make_unique<Asked>());
-    Asked& one = *asked.back();
-    one.ticket = call(AnswerTo::to<&Cluster::on_answer>(this, asked.size() - 1));
-    EXPECT_EQ(one.answers, 0) << "never inside the call";
+  Submitted& submit(Call call) {
+    submitted.push_back(std::make_unique<Submitted>());
+    Submitted& one = *submitted.back();
+    one.ticket = call(service::ResponseCallback::to<&Cluster::on_response>(this, submitted.size() - 1));
+    EXPECT_EQ(one.responses, 0) << "never inside the call";
     loop.end_iteration();
     return one;
   }
-  Asked& put(int node, ByteView key, ByteView value, std::int64_t lease = 0, Instant deadline = Instant::max()) {
-    const codec::PutRequest request{.key = key, .value = value, .lease = lease};
-    return ask([&](AnswerTo to) { return (*this)[node].service->put(codec::encode_request(request), deadline, to); });
+  Submitted& put(int node, ByteView key, ByteView value, std::int64_t lease = 0, Instant deadline = Instant::max()) {
+    const wire::PutRequest request{.key = key, .value = value, .lease = lease};
+    return submit([&](service::ResponseCallback to) { return (*this)[node].service->put(wire::encode_request(request), deadline, to); });
   }
-  Asked& range(int node, ByteView key, bool serializable = false) {
-    const codec::RangeRequest request{.key = key, .serializable = serializable};
-    return ask(
-        [&](AnswerTo to) { return (*this)[node].service->range(codec::encode_request(request), Instant::max(), to); });
+  Submitted& range(int node, ByteView key, bool serializable = false) {
+    const wire::RangeRequest request{.key = key, .serializable = serializable};
+    return submit(
+        [&](service::ResponseCallback to) { return (*this)[node].service->range(wire::encode_request(request), Instant::max(), to); });
   }
-  Asked& grant(int node, std::int64_t ttl, std::int64_t id = 0) {
-    const codec::LeaseGrantRequest request{.ttl = ttl, .id = id};
-    return ask([&](AnswerTo to) {
-      return (*this)[node].service->lease_grant(codec::encode_request(request), Instant::max(), to);
+  Submitted& grant(int node, std::int64_t ttl, std::int64_t id = 0) {
+    const wire::LeaseGrantRequest request{.ttl = ttl, .id = id};
+    return submit([&](service::ResponseCallback to) {
+      return (*this)[node].service->lease_grant(wire::encode_request(request), Instant::max(), to);
     });
   }
-  Asked& keep_alive(int node, std::int64_t id) {
-    const Buffer request = codec::encode_request(codec::LeaseRevokeRequest{.id = id});  // has the same fields
-    return ask([&](AnswerTo to) { return (*this)[node].service->lease_keep_alive(request, Instant::max(), to); });
+  Submitted& keep_alive(int node, std::int64_t id) {
+    const Buffer request = wire::encode_request(wire::LeaseRevokeRequest{.id = id});  // has the same fields
+    return submit([&](service::ResponseCallback to) { return (*this)[node].service->lease_keep_alive(request, Instant::max(), to); });
   }
-  Asked& time_to_live(int node, std::int64_t id) {
-    const Buffer request = codec::encode_request(codec::LeaseRevokeRequest{.id = id});
-    return ask([&](AnswerTo to) { return (*this)[node].service->lease_time_to_live(request, Instant::max(), to); });
+  Submitted& time_to_live(int node, std::int64_t id) {
+    const Buffer request = wire::encode_request(wire::LeaseRevokeRequest{.id = id});
+    return submit([&](service::ResponseCallback to) { return (*this)[node].service->lease_time_to_live(request, Instant::max(), to); });
   }
 
-  void on_answer(std::uint64_t number, const Answer& answer) {
-    ++asked[number]->answers;
-    asked[number]->answer = answer;
+  void on_response(std::uint64_t number, const service::Response& response) {
+    ++submitted[number]->responses;
+    submitted[number]->response = response;
   }
   void deliver(std::uint64_t number) {
     Flight flight = flights[number];
@@ -273,7 +273,7 @@ class Cluster {
       (*this)[static_cast<int>(flight.to.value())].service->events().on_service_message(flight.from, flight.message);
     }
   }
-  void answer_read(std::uint64_t number) {
+  void respond_to_read(std::uint64_t number) {
     const auto [node, incarnation, request_id] = reads[number];
     Node& reader = (*this)[static_cast<int>(node.value())];
     if (reader.incarnation != incarnation) {
@@ -316,16 +316,16 @@ class Cluster {
   std::vector<ReadInFlight> reads;
   std::vector<Entry> log;
   std::size_t committed = 0;
-  std::vector<std::unique_ptr<Asked>> asked;
+  std::vector<std::unique_ptr<Submitted>> submitted;
   std::vector<std::unique_ptr<Node>> nodes;
 };
 
 inline Node::Node(Cluster& the_cluster, NodeId the_id, KvConfig the_config)
     : cluster(the_cluster), id(the_id), config(the_config), entropy(the_id.value()) {
-  records = std::make_unique<storage::MemoryRecordStore>(memory, cluster.loop, cluster.loop, entropy);
+  records = std::make_unique<env::MemoryRecordStore>(memory, cluster.loop, cluster.loop, entropy);
   relay_ = std::make_unique<Relay>(*this);
-  store = kv::Store::make(GroupId(1), *records, {}, *relay_);
-  EXPECT_TRUE(store->recover(state::kFirstGeneration).has_value());
+  store = store::Store::make(GroupId(1), *records, {}, *relay_);
+  EXPECT_TRUE(store->recover(group::kFirstGeneration).has_value());
   for (std::uint64_t voter = 1; voter <= 3; ++voter) {
     own.membership.voters.emplace_back(voter);
   }
@@ -344,16 +344,16 @@ inline void Node::reopen() {
   give_to_engine();
   service->shut_down();
   store.reset();
-  const storage::MemoryStoreBehaviour behaviour = records->behaviour;
-  records = std::make_unique<storage::MemoryRecordStore>(memory, cluster.loop, cluster.loop, entropy);
+  const env::MemoryStoreBehaviour behaviour = records->behaviour;
+  records = std::make_unique<env::MemoryRecordStore>(memory, cluster.loop, cluster.loop, entropy);
   records->behaviour = behaviour;
-  store = kv::Store::make(GroupId(1), *records, {}, *relay_);
-  EXPECT_TRUE(store->recover(state::kFirstGeneration).has_value());
+  store = store::Store::make(GroupId(1), *records, {}, *relay_);
+  EXPECT_TRUE(store->recover(group::kFirstGeneration).has_value());
   restart();
 }
 
 inline bool Node::propose(RequestId request_id, Buffer command, NodeId /*origin*/) {
-  if (pushes_back) {
+  if (has_backpressure) {
     return false;
   }
   if (own.role != Role::leader || cluster.leader != id) {
@@ -364,7 +364,7 @@ inline bool Node::propose(RequestId request_id, Buffer command, NodeId /*origin*
   if (cluster.commits) {
     cluster.committed = cluster.log.size();
     for (auto& node : cluster.nodes) {
-      cluster.loop.arm(cluster.loop.now() + Cluster::kHop * 2, Callback<>::to<&Node::execute>(node.get()));
+      cluster.loop.arm(cluster.loop.now() + Cluster::kHop * 2, Callback<>::to<&Node::apply_committed>(node.get()));
     }
   }
   return true;
@@ -373,7 +373,7 @@ inline bool Node::propose(RequestId request_id, Buffer command, NodeId /*origin*
 inline void Node::read(RequestId request_id) {
   cluster.reads.push_back({id, incarnation, request_id});
   cluster.loop.arm(cluster.loop.now() + Cluster::kHop * 2,
-                   Callback<>::to<&Cluster::answer_read>(&cluster, cluster.reads.size() - 1));
+                   Callback<>::to<&Cluster::respond_to_read>(&cluster, cluster.reads.size() - 1));
 }
 
 inline bool Node::send_service_message(NodeId to, Buffer message) {
@@ -392,17 +392,17 @@ inline consensus::CoreStatus Node::status() const { return own; }
 
 inline LogIndex Node::committed() const { return LogIndex(cluster.committed); }
 
-inline void Node::execute(std::uint64_t) {
-  while (executes && !is_cut_off && next_entry < cluster.committed) {
+inline void Node::apply_committed(std::uint64_t) {
+  while (applies && !is_cut_off && next_entry < cluster.committed) {
     const Cluster::Entry& entry = cluster.log[next_entry];
     const EntryId entry_id{LogIndex(next_entry + 1), entry.term};
-    state::Work work{step_work};
-    const auto again = Callback<>::to<&Node::execute>(this);
-    const state::Execution execution = store->apply(entry_id, entry.command, work, again);
-    if (execution == state::Execution::paused) {
+    group::Work work{step_work};
+    const auto again = Callback<>::to<&Node::apply_committed>(this);
+    const group::WorkStatus work_status = store->apply(entry_id, entry.command, work, again);
+    if (work_status == group::WorkStatus::paused) {
       cluster.loop.arm(cluster.loop.now() + Cluster::kHop, again);
     }
-    if (execution != state::Execution::done) {
+    if (work_status != group::WorkStatus::done) {
       return;
     }
     ++next_entry;
@@ -416,4 +416,4 @@ inline void Node::give_to_engine() {
   EXPECT_TRUE(records->write(std::move(batch)).has_value());
 }
 
-}  // namespace quorate::service::test
+}  // namespace quorate::etcd::test

@@ -9,33 +9,33 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "etcd/service/kv_parts.h"
+#include "etcd/service/kv_context.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 class Compaction {
  public:
   static constexpr std::size_t kSliceRecords = 1000;
   static constexpr Duration kPause = std::chrono::milliseconds(10);
 
-  explicit Compaction(KvParts& parts) : parts_(parts) {}
+  explicit Compaction(KvContext& context) : context_(context) {}
 
   /// Called when there may be work: after a compaction was executed, and at the start.
   void begin() {
-    if (!timer_.is_armed() && !parts_.is_stopped) {
-      timer_.arm(parts_.clock.now() + kPause);
+    if (!timer_.is_armed() && !context_.is_stopped) {
+      timer_.arm(context_.clock.now() + kPause);
     }
   }
   /// A compaction was executed: there is history to remove.
   void on_applied() {
-    began_ = began_.value_or(parts_.clock.now());
+    began_ = began_.value_or(context_.clock.now());
     begin();
   }
   /// Answers the executed compaction when nothing is left to remove, however long that takes.
-  void wait(Request& request, Answer answer) {
-    request.stage = Stage::applied;
-    parts_.requests.forget_deadline(request);
-    request.result = std::move(answer);
+  void wait(service::Request& request, service::Response response) {
+    request.stage = service::Stage::applied;
+    context_.requests.forget_deadline(request);
+    request.result = std::move(response);
     waiting_.push_back(request.number);
     begin();
   }
@@ -46,35 +46,35 @@ class Compaction {
     if (!began_) {
       return;  // the work was a HashKV or a save of the index, or was left from before a restart
     }
-    const Instant now = parts_.clock.now();
-    KvStats& stats = parts_.kv_stats;
+    const Instant now = context_.clock.now();
+    KvStats& stats = context_.kv_stats;
     stats.index_pauses.add(now - before);
     stats.compaction_pauses.add(now - before);
     if (!has_more) {
       stats.compactions.add(now - *std::exchange(began_, std::nullopt));
-      stats.last_compaction_ms = parts_.clock.wall().unix_ms;
+      stats.last_compaction_ms = context_.clock.wall().unix_ms;
     }
   }
   void step(std::uint64_t) {
-    const Instant before = parts_.clock.now();
-    const bool has_more = parts_.store->compact_step(kSliceRecords);
+    const Instant before = context_.clock.now();
+    const bool has_more = context_.store->compact_step(kSliceRecords);
     measure(before, has_more);
     if (has_more) {
       begin();
       return;
     }
     for (const Ticket number : std::exchange(waiting_, {})) {
-      if (Request* request = parts_.requests.find_waiting(number); request != nullptr) {
-        Answer answer = std::move(request->result);
-        parts_.finish(*request, std::move(answer));
+      if (service::Request* request = context_.requests.find_waiting(number); request != nullptr) {
+        service::Response response = std::move(request->result);
+        context_.finish(*request, std::move(response));
       }
     }
   }
 
-  KvParts& parts_;
-  env::Timer timer_{parts_.loop, Callback<>::to<&Compaction::step>(this)};
+  KvContext& context_;
+  env::Timer timer_{context_.loop, Callback<>::to<&Compaction::step>(this)};
   std::optional<Instant> began_;  ///< when the compaction in progress was executed
   std::vector<Ticket> waiting_;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -7,14 +7,14 @@
 #include "codec/proto_fields.h"
 #include "etcd/wire/request.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 /// A member that has not answered by then is left out.
 constexpr Duration kHashTimeout = std::chrono::minutes(2);
 /// How long an unreachable member is retried.
 constexpr Duration kConnectTimeout = std::chrono::seconds(2);
-constexpr Duration kAskAgain = std::chrono::milliseconds(100);
+constexpr Duration kRetryDelay = std::chrono::milliseconds(100);
 /// The time after which a difference is compared again, before the alarm is raised.
 constexpr Duration kRecheckDelay = std::chrono::seconds(1);
 
@@ -45,7 +45,7 @@ CorruptionCheck::~CorruptionCheck() {
 void CorruptionCheck::on_periodic(std::uint64_t) {
   periodic_timer_.arm(clock_.now() + config_.interval);
   if (service_.status().role == consensus::Role::leader) {
-    begin(Why::periodic, 0);
+    begin(Trigger::periodic, 0);
   }
 }
 
@@ -53,28 +53,28 @@ void CorruptionCheck::on_compacted(std::uint64_t) {
   compacted_timer_.arm(clock_.now() + config_.compacted_interval);
   const std::int64_t revision = service_.store().compact_revision();
   if (revision > compared_until_ && service_.status().role == consensus::Role::leader) {
-    begin(Why::compacted, revision);
+    begin(Trigger::compacted, revision);
   }
 }
 
-void CorruptionCheck::compare_once() { begin(Why::once, 0); }
+void CorruptionCheck::compare_once() { begin(Trigger::once, 0); }
 
 /// Revision 0: the current one.
-void CorruptionCheck::begin(Why why, std::int64_t revision) {
+void CorruptionCheck::begin(Trigger trigger, std::int64_t revision) {
   if (run_) {
     return;  // the comparison in progress is enough
   }
-  run_.emplace(Run{.why = why, .waiting = 1});
+  run_.emplace(Run{.trigger = trigger, .waiting = 1});
   run_->tickets.push_back(service_.hash_kv(hash_request(revision), Client::node(clock_.now() + kHashTimeout),
-                                           AnswerTo::to<&CorruptionCheck::on_own_hash>(this)));
+                                           service::ResponseCallback::to<&CorruptionCheck::on_own_hash>(this)));
 }
 
-std::optional<CorruptionCheck::Hash> CorruptionCheck::read(const Answer& answer) {
-  if (answer.outcome != Outcome::ok) {
+std::optional<CorruptionCheck::Hash> CorruptionCheck::read(const service::Response& response) {
+  if (response.outcome != service::Outcome::ok) {
     return std::nullopt;
   }
   Hash hash;
-  for (codec::FieldReader fields(answer.body.view()); fields.next();) {
+  for (codec::FieldReader fields(response.body.view()); fields.next();) {
     if (fields.is_varint(2)) {
       hash.hash = static_cast<std::uint32_t>(fields.int64());
     } else if (fields.is_varint(3)) {
@@ -86,8 +86,8 @@ std::optional<CorruptionCheck::Hash> CorruptionCheck::read(const Answer& answer)
   return hash;
 }
 
-void CorruptionCheck::on_own_hash(std::uint64_t, const Answer& answer) {
-  run_->own = read(answer);
+void CorruptionCheck::on_own_hash(std::uint64_t, const service::Response& response) {
+  run_->own = read(response);
   run_->waiting = 0;
   run_->tickets.clear();
   if (!run_->own) {  // the revision was compacted in the meantime, or this node stops
@@ -103,32 +103,32 @@ void CorruptionCheck::on_own_hash(std::uint64_t, const Answer& answer) {
       run_->others.emplace(member, std::nullopt);
     }
   }
-  run_->asked = clock_.now();
-  others.empty() ? finish() : ask(others);
+  run_->requested_at = clock_.now();
+  others.empty() ? finish() : request_hashes(others);
 }
 
-void CorruptionCheck::ask(const std::vector<NodeId>& members) {
+void CorruptionCheck::request_hashes(const std::vector<NodeId>& members) {
   run_->waiting = members.size();
   const Buffer request = hash_request(run_->own->revision);
   for (const NodeId member : members) {
     run_->tickets.push_back(service_.hash_kv_of(member, request, clock_.now() + kHashTimeout,
-                                                AnswerTo::to<&CorruptionCheck::on_hash>(this, member.value())));
+                                                service::ResponseCallback::to<&CorruptionCheck::on_hash>(this, member.value())));
   }
 }
 
-void CorruptionCheck::ask_again(std::uint64_t) { ask(std::exchange(run_->unreached, {})); }
+void CorruptionCheck::resend_request(std::uint64_t) { request_hashes(std::exchange(run_->unreached, {})); }
 
-void CorruptionCheck::on_hash(std::uint64_t member, const Answer& answer) {
-  if (answer.outcome == Outcome::timed_out_connection) {
+void CorruptionCheck::on_hash(std::uint64_t member, const service::Response& response) {
+  if (response.outcome == service::Outcome::timed_out_connection) {
     run_->unreached.push_back(NodeId(member));
   } else {
-    run_->others[NodeId(member)] = read(answer);
+    run_->others[NodeId(member)] = read(response);
   }
   if (--run_->waiting > 0) {
     return;
   }
-  if (!run_->unreached.empty() && clock_.now() - run_->asked < kConnectTimeout) {
-    ask_timer_.arm(clock_.now() + kAskAgain);
+  if (!run_->unreached.empty() && clock_.now() - run_->requested_at < kConnectTimeout) {
+    retry_timer_.arm(clock_.now() + kRetryDelay);
     return;
   }
   finish();
@@ -169,10 +169,10 @@ void CorruptionCheck::finish() {
   report.is_own_data_bad =
       !report.differs.empty() &&
       (report.differs.front() == kWholeCluster || std::ranges::find(report.differs, self_) != report.differs.end());
-  if (report.differs.empty() && run.why == Why::compacted && report.compared == report.members) {
+  if (report.differs.empty() && run.trigger == Trigger::compacted && report.compared == report.members) {
     compared_until_ = std::max(compared_until_, run.own->compact_revision);
   }
-  if (run.why != Why::once) {
+  if (run.trigger != Trigger::once) {
     std::vector<NodeId> confirmed;
     std::ranges::set_intersection(report.differs, suspects_, std::back_inserter(confirmed));
     report.is_alarmed = !confirmed.empty();
@@ -181,16 +181,16 @@ void CorruptionCheck::finish() {
     }
     suspects_ = report.is_alarmed ? std::vector<NodeId>() : report.differs;
     if (!suspects_.empty()) {
-      (run.why == Why::periodic ? periodic_timer_ : compacted_timer_).arm(clock_.now() + kRecheckDelay);
+      (run.trigger == Trigger::periodic ? periodic_timer_ : compacted_timer_).arm(clock_.now() + kRecheckDelay);
     }
   }
   reports_(report);
 }
 
 void CorruptionCheck::raise_alarm(NodeId member) {
-  const codec::AlarmRequest alarm{
-      .action = codec::AlarmRequest::activate, .member = member.value(), .alarm = codec::AlarmRequest::corrupt};
-  service_.alarm(codec::encode_request(alarm), Client::node(clock_.now() + kHashTimeout), AnswerTo());
+  const wire::AlarmRequest alarm{
+      .action = wire::AlarmRequest::activate, .member = member.value(), .alarm = wire::AlarmRequest::corrupt};
+  service_.alarm(wire::encode_request(alarm), Client::node(clock_.now() + kHashTimeout), service::ResponseCallback());
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -23,7 +23,7 @@
 #include "env/timer.h"
 #include "etcd/service/kv_service.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 struct CorruptionCheckConfig {
   Duration interval{};            ///< time between periodic comparisons; 0: none
@@ -55,7 +55,7 @@ class CorruptionCheck {
   void compare_once();
 
  private:
-  enum class Why : std::uint8_t { periodic, compacted, once };
+  enum class Trigger : std::uint8_t { periodic, compacted, once };
   struct Hash {
     std::uint32_t hash = 0;
     std::int64_t compact_revision = 0;
@@ -63,26 +63,26 @@ class CorruptionCheck {
     friend auto operator<=>(const Hash&, const Hash&) = default;
   };
   struct Run {
-    Why why = Why::periodic;
+    Trigger trigger = Trigger::periodic;
     std::optional<Hash> own;
     std::map<NodeId, std::optional<Hash>> others;
     std::vector<Ticket> tickets;
     std::size_t waiting = 0;
     std::vector<NodeId> unreached;  ///< members to ask again
-    Instant asked;
+    Instant requested_at;
   };
 
   void on_periodic(std::uint64_t);
   void on_compacted(std::uint64_t);
-  void begin(Why why, std::int64_t revision);
-  void on_own_hash(std::uint64_t, const Answer& answer);
-  void ask(const std::vector<NodeId>& members);
-  void ask_again(std::uint64_t);
-  void on_hash(std::uint64_t member, const Answer& answer);
+  void begin(Trigger trigger, std::int64_t revision);
+  void on_own_hash(std::uint64_t, const service::Response& response);
+  void request_hashes(const std::vector<NodeId>& members);
+  void resend_request(std::uint64_t);
+  void on_hash(std::uint64_t member, const service::Response& response);
   void finish();
   [[nodiscard]] std::vector<NodeId> find_different(const Run& run, std::size_t& compared) const;
   void raise_alarm(NodeId member);
-  [[nodiscard]] static std::optional<Hash> read(const Answer& answer);
+  [[nodiscard]] static std::optional<Hash> read(const service::Response& response);
 
   const CorruptionCheckConfig config_;
   KvService& service_;
@@ -92,10 +92,10 @@ class CorruptionCheck {
   const Callback<const Report&> reports_;
   env::Timer periodic_timer_{loop_, Callback<>::to<&CorruptionCheck::on_periodic>(this)};
   env::Timer compacted_timer_{loop_, Callback<>::to<&CorruptionCheck::on_compacted>(this)};
-  env::Timer ask_timer_{loop_, Callback<>::to<&CorruptionCheck::ask_again>(this)};
+  env::Timer retry_timer_{loop_, Callback<>::to<&CorruptionCheck::resend_request>(this)};
   std::optional<Run> run_;           ///< the comparison in progress
   std::vector<NodeId> suspects_;     ///< differed in the last comparison
   std::int64_t compared_until_ = 0;  ///< the last compacted revision at which all members were equal
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -10,7 +10,7 @@
 #include "etcd/wire/reply.h"
 #include "etcd/wire/request.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
@@ -25,23 +25,23 @@ class CorruptionCheckTest : public ::testing::Test {
     check_.emplace(config, service_, NodeId(1), time_, time_,
                    Callback<const CorruptionCheck::Report&>::to<&CorruptionCheckTest::on_report>(this));
   }
-  static Answer hash(std::uint32_t value, std::int64_t compacted = 30) {
-    return {.body = codec::encode_hash_kv_reply(value, compacted, 50)};
+  static service::Response hash(std::uint32_t value, std::int64_t compacted = 30) {
+    return {.body = wire::encode_hash_kv_reply(value, compacted, 50)};
   }
   /// Answers the questions of one comparison, in order of the members.
-  void compare(std::vector<Answer> answers) {
-    for (const Answer& answer : answers) {
-      const std::size_t next = answered_++;
-      ASSERT_LT(next, service_.asked.size());
-      service_.answer(next, answer);
+  void compare(std::vector<service::Response> responses) {
+    for (const service::Response& response : responses) {
+      const std::size_t next = completed_++;
+      ASSERT_LT(next, service_.submitted.size());
+      service_.respond(next, response);
     }
   }
   std::vector<std::uint64_t> alarmed() {
     std::vector<std::uint64_t> members;
-    for (std::size_t i = answered_; i < service_.asked.size() && service_.asked[i].what == "alarm"; ++i, ++answered_) {
-      codec::AlarmRequest alarm;
-      EXPECT_TRUE(codec::read_request(ByteView(service_.asked[i].request), alarm));
-      EXPECT_EQ(alarm.alarm, codec::AlarmRequest::corrupt);
+    for (std::size_t i = completed_; i < service_.submitted.size() && service_.submitted[i].what == "alarm"; ++i, ++completed_) {
+      wire::AlarmRequest alarm;
+      EXPECT_TRUE(wire::read_request(ByteView(service_.submitted[i].request), alarm));
+      EXPECT_EQ(alarm.alarm, wire::AlarmRequest::corrupt);
       members.push_back(alarm.member);
     }
     return members;
@@ -50,7 +50,7 @@ class CorruptionCheckTest : public ::testing::Test {
 
   testing::FakeTime time_;
   testing::FakeService service_;
-  std::size_t answered_ = 0;
+  std::size_t completed_ = 0;
   std::vector<CorruptionCheck::Report> reports_;
   std::optional<CorruptionCheck> check_;
 };
@@ -59,13 +59,13 @@ TEST_F(CorruptionCheckTest, OnlyTheLeaderComparesAndEqualDataRaiseNothing) {
   begin({.interval = 1min});
   service_.core.role = consensus::Role::follower;
   time_.pass(1min);
-  EXPECT_TRUE(service_.asked.empty());
+  EXPECT_TRUE(service_.submitted.empty());
   service_.core.role = consensus::Role::leader;
   time_.pass(1min);
   compare({hash(7)});
-  ASSERT_EQ(service_.asked.size(), 3U);
-  EXPECT_EQ(service_.asked[1].what, "hash_kv of 2");
-  EXPECT_EQ(service_.asked[1].request, "\x08\x32") << "at the revision of the leader's own hash";
+  ASSERT_EQ(service_.submitted.size(), 3U);
+  EXPECT_EQ(service_.submitted[1].what, "hash_kv of 2");
+  EXPECT_EQ(service_.submitted[1].request, "\x08\x32") << "at the revision of the leader's own hash";
   compare({hash(7), hash(7)});
   ASSERT_EQ(reports_.size(), 1U);
   EXPECT_TRUE(reports_[0].differs.empty());
@@ -117,7 +117,7 @@ TEST_F(CorruptionCheckTest, WithoutAMajorityTheAlarmIsForTheWholeCluster) {
 TEST_F(CorruptionCheckTest, MembersThatHaveCompactedElsewhereAreNotCompared) {
   begin({.interval = 1min});
   time_.pass(1min);
-  compare({hash(7), hash(8, 29), {.outcome = Outcome::failed}});
+  compare({hash(7), hash(8, 29), {.outcome = service::Outcome::failed}});
   EXPECT_TRUE(reports_.at(0).differs.empty());
   EXPECT_EQ(reports_[0].compared, 1U);
 }
@@ -125,7 +125,7 @@ TEST_F(CorruptionCheckTest, MembersThatHaveCompactedElsewhereAreNotCompared) {
 TEST_F(CorruptionCheckTest, AMemberWithoutAConnectionIsAskedAgainForAWhile) {
   begin({.interval = 1min});
   time_.pass(1min);
-  const Answer unreached{.outcome = Outcome::timed_out_connection};
+  const service::Response unreached{.outcome = service::Outcome::timed_out_connection};
   compare({hash(7), unreached, hash(7)});
   EXPECT_TRUE(reports_.empty());
   time_.pass(100ms);
@@ -145,15 +145,15 @@ TEST_F(CorruptionCheckTest, AMemberWithoutAConnectionIsAskedAgainForAWhile) {
 TEST_F(CorruptionCheckTest, ACompactedRevisionIsComparedUntilAllMembersAreEqual) {
   begin({.compacted_interval = 1min});
   time_.pass(1min);
-  EXPECT_EQ(service_.asked.at(0).request, "\x08\x28") << "at the compacted revision";
-  compare({hash(7, 40), hash(7, 40), {.outcome = Outcome::failed}});
+  EXPECT_EQ(service_.submitted.at(0).request, "\x08\x28") << "at the compacted revision";
+  compare({hash(7, 40), hash(7, 40), {.outcome = service::Outcome::failed}});
   time_.pass(1min);
   compare({hash(7, 40), hash(7, 40), hash(7, 40)});
   time_.pass(5min);
-  EXPECT_EQ(service_.asked.size(), 6U) << "nothing was compacted since";
+  EXPECT_EQ(service_.submitted.size(), 6U) << "nothing was compacted since";
   service_.fake_store.compact_now = 45;
   time_.pass(1min);
-  EXPECT_EQ(service_.asked.size(), 7U);
+  EXPECT_EQ(service_.submitted.size(), 7U);
 }
 
 TEST_F(CorruptionCheckTest, AMemberThatStartsComparesWithoutAnAlarm) {
@@ -168,4 +168,4 @@ TEST_F(CorruptionCheckTest, AMemberThatStartsComparesWithoutAnAlarm) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -1,7 +1,7 @@
 #pragma once
 // A key-value service whose answers the test chooses, for tests of front ends.
 //
-// Requests are recorded in order and wait until answer(). Not part of the server. Owned by a test.
+// Requests are recorded in order and wait until response(). Not part of the server. Owned by a test.
 
 #include <algorithm>
 #include <string>
@@ -12,18 +12,18 @@
 #include "etcd/service/kv_service.h"
 #include "etcd/service/watch_hub.h"
 
-namespace quorate::service::testing {
+namespace quorate::etcd::testing {
 
-class FakeStore final : public kv::Store {
+class FakeStore final : public store::Store {
  public:
   std::int64_t revision_now = 1;
   LogIndex applied_now{41};
   auth::AuthState auth_now;
   std::int64_t compact_now = 0;
-  std::vector<kv::Alarm> alarms_now;
+  std::vector<store::Alarm> alarms_now;
   std::map<NodeId, Buffer> members_now;
   std::map<NodeId, Buffer> member_urls_now;
-  kv::StoreStats stats_now;
+  store::StoreStats stats_now;
 
   Result<LogIndex> recover(Generation) override { return LogIndex(0); }
   void begin_restore(Generation) override {}
@@ -31,41 +31,41 @@ class FakeStore final : public kv::Store {
   Result<LogIndex> finish_restore() override { return LogIndex(0); }
   void adopt_restored() override {}
   void abandon_restore() override {}
-  state::Execution apply(const EntryId&, const Buffer&, state::Work&, Callback<>) override {
-    return state::Execution::done;
+  group::WorkStatus apply(const EntryId&, const Buffer&, group::Work&, Callback<>) override {
+    return group::WorkStatus::done;
   }
   void skip(LogIndex) override {}
   LogIndex applied() const override { return applied_now; }
   LogIndex collect(LogIndex durable, env::RecordBatch&) override { return durable; }
   void hash_into(Hasher&) const override {}
-  state::Execution range(ByteView, kv::Reply&, Callback<>) override { return state::Execution::done; }
-  state::Execution read_txn(ByteView, kv::Reply&, Callback<>) override { return state::Execution::done; }
-  std::shared_ptr<kv::RangeWalk> walk(Buffer) override { return nullptr; }
-  std::shared_ptr<kv::RangeWalk> walk_txn(Buffer) override { return nullptr; }
-  state::Execution hash_kv(std::int64_t, kv::Reply&, Callback<>) override { return state::Execution::done; }
-  kv::HistoryPage history(kv::Revision, ByteView, ByteView, std::size_t, Callback<>) override { return {}; }
-  env::Lookup record_at(std::int64_t, std::int64_t, kv::Event&, Callback<>) override { return {}; }
+  group::WorkStatus range(ByteView, store::Reply&, Callback<>) override { return group::WorkStatus::done; }
+  group::WorkStatus read_txn(ByteView, store::Reply&, Callback<>) override { return group::WorkStatus::done; }
+  std::shared_ptr<store::IncrementalScan> scan(Buffer) override { return nullptr; }
+  std::shared_ptr<store::IncrementalScan> scan_txn(Buffer) override { return nullptr; }
+  group::WorkStatus hash_kv(std::int64_t, store::Reply&, Callback<>) override { return group::WorkStatus::done; }
+  store::HistoryPage history(store::Revision, ByteView, ByteView, std::size_t, Callback<>) override { return {}; }
+  env::Lookup record_at(std::int64_t, std::int64_t, store::Event&, Callback<>) override { return {}; }
   std::int64_t revision() const override { return revision_now; }
   std::int64_t compact_revision() const override { return compact_now; }
-  std::vector<kv::LeaseInfo> leases() const override { return {}; }
+  std::vector<store::LeaseInfo> leases() const override { return {}; }
   std::vector<Buffer> lease_keys(std::int64_t) const override { return {}; }
   bool is_large_lease(std::int64_t) const override { return false; }
-  std::shared_ptr<kv::RangeWalk> walk_lease(std::int64_t, Buffer, Callback<>) override { return nullptr; }
-  std::vector<kv::Alarm> alarms() const override { return alarms_now; }
+  std::shared_ptr<store::IncrementalScan> scan_lease(std::int64_t, Buffer, Callback<>) override { return nullptr; }
+  std::vector<store::Alarm> alarms() const override { return alarms_now; }
   [[nodiscard]] const std::map<NodeId, Buffer>& members() const override { return members_now; }
   [[nodiscard]] const std::map<NodeId, Buffer>& member_urls() const override { return member_urls_now; }
   [[nodiscard]] Version cluster_version() const override { return 1; }
   [[nodiscard]] const auth::AuthState& auth() const override { return auth_now; }
-  [[nodiscard]] kv::Failure may_execute(const auth::Caller&, kv::CommandKind, ByteView) const override {
-    return kv::Failure::none;
+  [[nodiscard]] store::Failure check_permission(const auth::Caller&, store::CommandKind, ByteView) const override {
+    return store::Failure::none;
   }
-  [[nodiscard]] kv::Failure may_use_lease(const auth::Caller&, std::int64_t, auth::Access) const override {
-    return kv::Failure::none;
+  [[nodiscard]] store::Failure may_use_lease(const auth::Caller&, std::int64_t, auth::Access) const override {
+    return store::Failure::none;
   }
   bool compact_step(std::size_t) override { return false; }
   std::uint64_t size_bytes() const override { return 12'345; }
   std::uint64_t key_count() const override { return 0; }
-  const kv::StoreStats& stats() const override { return stats_now; }
+  const store::StoreStats& stats() const override { return stats_now; }
 };
 
 class FakeHub final : public WatchHub {
@@ -83,7 +83,7 @@ class FakeHub final : public WatchHub {
   void cancel(WatcherId watcher) override {
     std::erase_if(watchers, [&](const Watcher& each) { return each.id == watcher; });
   }
-  auth::Refusal check(const WatchSpec&) const override { return auth::Refusal::none; }
+  auth::AuthError check(const WatchSpec&) const override { return auth::AuthError::none; }
   bool all_synced(std::span<const WatcherId>, std::int64_t& revision) const override {
     revision = synced_revision;
     return is_synced;
@@ -101,23 +101,23 @@ class FakeHub final : public WatchHub {
 
 class FakeService final : public KvService {
  public:
-  struct Asked {
+  struct Submitted {
     std::string what;
     std::string request;
     Instant deadline;
-    AnswerTo to;
+    service::ResponseCallback to;
     Ticket ticket = 0;
     bool waits = true;
   };
 
   /// Answers the `index`-th request.
-  void answer(std::size_t index, const Answer& answer) {
-    asked.at(index).waits = false;
-    const AnswerTo to = asked[index].to;
-    to(answer);
+  void respond(std::size_t index, const service::Response& response) {
+    submitted.at(index).waits = false;
+    const service::ResponseCallback to = submitted[index].to;
+    to(response);
   }
 
-  std::vector<Asked> asked;
+  std::vector<Submitted> submitted;
   std::vector<Ticket> abandoned;
   std::vector<Callback<group::PinnedRecords>> pins;
   consensus::CoreStatus core;
@@ -125,52 +125,52 @@ class FakeService final : public KvService {
   FakeHub hub;
   SimpleTokens known_tokens{std::chrono::minutes(5)};
   int status_calls = 0;
-  Outcome catch_up = Outcome::ok;
+  service::Outcome catch_up = service::Outcome::ok;
 
-  void attach(group::Replica&, kv::Store&) override {}
+  void attach(group::Replica&, store::Store&) override {}
   group::GroupEvents& events() override { QUORATE_UNREACHABLE("a fake has no replica"); }
-  Ticket range(Buffer r, const Client& c, AnswerTo to) override { return ask("range", r, c.deadline, to); }
-  Ticket put(Buffer r, const Client& c, AnswerTo to) override { return ask("put", r, c.deadline, to); }
-  Ticket delete_range(Buffer r, const Client& c, AnswerTo to) override {
-    return ask("delete_range", r, c.deadline, to);
+  Ticket range(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("range", r, c.deadline, to); }
+  Ticket put(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("put", r, c.deadline, to); }
+  Ticket delete_range(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("delete_range", r, c.deadline, to);
   }
-  Ticket txn(Buffer r, const Client& c, AnswerTo to) override { return ask("txn", r, c.deadline, to); }
-  Ticket compact(Buffer r, const Client& c, AnswerTo to) override { return ask("compact", r, c.deadline, to); }
-  Ticket lease_grant(Buffer r, const Client& c, AnswerTo to) override { return ask("lease_grant", r, c.deadline, to); }
-  Ticket lease_revoke(Buffer r, const Client& c, AnswerTo to) override {
-    return ask("lease_revoke", r, c.deadline, to);
+  Ticket txn(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("txn", r, c.deadline, to); }
+  Ticket compact(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("compact", r, c.deadline, to); }
+  Ticket lease_grant(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("lease_grant", r, c.deadline, to); }
+  Ticket lease_revoke(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("lease_revoke", r, c.deadline, to);
   }
-  Ticket lease_keep_alive(Buffer r, const Client& c, AnswerTo to) override {
-    return ask("lease_keep_alive", r, c.deadline, to);
+  Ticket lease_keep_alive(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("lease_keep_alive", r, c.deadline, to);
   }
-  Ticket lease_time_to_live(Buffer r, const Client& c, AnswerTo to) override {
-    return ask("lease_time_to_live", r, c.deadline, to);
+  Ticket lease_time_to_live(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("lease_time_to_live", r, c.deadline, to);
   }
-  Ticket lease_keys(Buffer r, const Client& c, AnswerTo to) override { return ask("lease_keys", r, c.deadline, to); }
-  Ticket lease_leases(Buffer r, const Client& c, AnswerTo to) override {
-    return ask("lease_leases", r, c.deadline, to);
+  Ticket lease_keys(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("lease_keys", r, c.deadline, to); }
+  Ticket lease_leases(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("lease_leases", r, c.deadline, to);
   }
-  Ticket alarm(Buffer r, const Client& c, AnswerTo to) override { return ask("alarm", r, c.deadline, to); }
-  Ticket hash_kv(Buffer r, const Client& c, AnswerTo to) override { return ask("hash_kv", r, c.deadline, to); }
-  Ticket auth(auth::Operation operation, const auth::Request& request, const Client& c, AnswerTo to) override {
-    return ask("auth " + std::to_string(static_cast<int>(operation)), auth::encode_request(request), c.deadline, to);
+  Ticket alarm(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("alarm", r, c.deadline, to); }
+  Ticket hash_kv(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("hash_kv", r, c.deadline, to); }
+  Ticket auth(auth::Operation operation, const auth::Request& request, const Client& c, service::ResponseCallback to) override {
+    return record_call("auth " + std::to_string(static_cast<int>(operation)), auth::encode_request(request), c.deadline, to);
   }
-  Ticket hash_kv_of(NodeId member, Buffer r, Instant d, AnswerTo to) override {
-    return ask("hash_kv of " + std::to_string(member.value()), r, d, to);
+  Ticket hash_kv_of(NodeId member, Buffer r, Instant d, service::ResponseCallback to) override {
+    return record_call("hash_kv of " + std::to_string(member.value()), r, d, to);
   }
   SimpleTokens& tokens() override { return known_tokens; }
-  Ticket barrier_read(Instant d, AnswerTo to) override { return ask("barrier_read", {}, d, to); }
-  Outcome catch_up_state() const override { return catch_up; }
-  Ticket await_catch_up(Instant d, AnswerTo to) override { return ask("await_catch_up", {}, d, to); }
-  Ticket publish_member(Buffer r, Instant d, AnswerTo to) override {
-    return ask("publish_member", std::move(r), d, to);
+  Ticket barrier_read(Instant d, service::ResponseCallback to) override { return record_call("barrier_read", {}, d, to); }
+  service::Outcome catch_up_state() const override { return catch_up; }
+  Ticket await_catch_up(Instant d, service::ResponseCallback to) override { return record_call("await_catch_up", {}, d, to); }
+  Ticket publish_member(Buffer r, Instant d, service::ResponseCallback to) override {
+    return record_call("publish_member", std::move(r), d, to);
   }
-  Ticket move_leader(NodeId to, Instant d, AnswerTo to_whom) override {
-    return ask("move_leader", Buffer::copy_of(std::to_string(to.value())), d, to_whom);
+  Ticket move_leader(NodeId to, Instant d, service::ResponseCallback to_whom) override {
+    return record_call("move_leader", Buffer::copy_of(std::to_string(to.value())), d, to_whom);
   }
   void pin_records(Callback<group::PinnedRecords> to) override { pins.push_back(to); }
-  Ticket change_members(MemberChange change, Instant d, AnswerTo to) override {
-    return ask("change_members", encode_member_change(change), d, to);
+  Ticket change_members(service::MemberChange change, Instant d, service::ResponseCallback to) override {
+    return record_call("change_members", service::encode_member_change(change), d, to);
   }
   Version cluster_version() const override { return 1; }
   std::vector<consensus::MemberUrls> member_urls() const override { return member_urls_now; }
@@ -185,7 +185,7 @@ class FakeService final : public KvService {
     ++const_cast<FakeService*>(this)->status_calls;
     return core;
   }
-  const kv::Store& store() const override { return fake_store; }
+  const store::Store& store() const override { return fake_store; }
   KvStats stats() const override { return {}; }
   void shut_down() override {}
 
@@ -193,18 +193,18 @@ class FakeService final : public KvService {
   Duration without_leader{};
   bool learns = false;
 
-  bool wants_reply(const kv::RequestOrigin&) const override { return false; }
-  void on_reply(const kv::RequestOrigin&, kv::Reply) override {}
-  void on_events(std::int64_t, std::span<const kv::Event>) override {}
-  void on_lease_granted(const kv::LeaseInfo&) override {}
+  bool wants_reply(const store::RequestOrigin&) const override { return false; }
+  void on_reply(const store::RequestOrigin&, store::Reply) override {}
+  void on_events(std::int64_t, std::span<const store::Event>) override {}
+  void on_lease_granted(const store::LeaseInfo&) override {}
   void on_lease_revoked(std::int64_t) override {}
   void on_compacted(std::int64_t) override {}
   void on_replaced(std::int64_t) override {}
 
  private:
-  Ticket ask(std::string what, const Buffer& request, Instant deadline, AnswerTo to) {
-    asked.push_back({std::move(what), std::string(request.view()), deadline, to, asked.size() + 1});
-    return asked.back().ticket;
+  Ticket record_call(std::string what, const Buffer& request, Instant deadline, service::ResponseCallback to) {
+    submitted.push_back({std::move(what), std::string(request.view()), deadline, to, submitted.size() + 1});
+    return submitted.back().ticket;
   }
 };
 
@@ -246,4 +246,4 @@ class FakeTime final : public env::Clock, public env::Loop {
   Instant instant = Instant{} + std::chrono::seconds(1000);
 };
 
-}  // namespace quorate::service::testing
+}  // namespace quorate::etcd::testing

@@ -6,9 +6,9 @@
 
 #include "service/service_config.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
-struct KvConfig : ServiceConfig {
+struct KvConfig : service::ServiceConfig {
   std::uint32_t max_txn_ops = 128;
   std::uint64_t quota_bytes = 2ULL << 30;  ///< 0: none
   std::int64_t min_lease_ttl = 2;          ///< seconds; the leader gives this to leases that ask for less
@@ -16,4 +16,4 @@ struct KvConfig : ServiceConfig {
   Duration auth_token_ttl = std::chrono::minutes(5);  ///< how long an unused simple token stays valid
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -4,7 +4,7 @@
 
 #include "codec/proto_fields.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 /// The revision in a HashKVRequest, which is its only field.
@@ -16,9 +16,9 @@ std::int64_t hash_revision(ByteView request) {
 
 /// A request for the current revision (0) keeps the revision of its first attempt. Otherwise each write
 /// would start the work again, and it would never end while clients write.
-std::int64_t revision_to_hash(const kv::Store& store, ByteView bytes, Request& request) {
-  if (const std::int64_t asked = hash_revision(bytes); asked != 0) {
-    return asked;
+std::int64_t revision_to_hash(const store::Store& store, ByteView bytes, service::Request& request) {
+  if (const std::int64_t requested = hash_revision(bytes); requested != 0) {
+    return requested;
   }
   const std::int64_t compacted = store.compact_revision();
   if (request.revision == 0 || request.revision <= compacted) {
@@ -30,47 +30,47 @@ std::int64_t revision_to_hash(const kv::Store& store, ByteView bytes, Request& r
 
 }  // namespace
 
-void KvReads::serve(Request& request) {
+void KvReads::serve(service::Request& request) {
   const ReadRequest read = read_of(request);
   const ReadKind kind = read.kind;
-  kv::Reply reply{.failure = check_read(*parts_.store, read), .revision = parts_.store->revision()};
-  if (reply.failure != kv::Failure::none) {
-    parts_.finish(request, KvParts::answer_of(std::move(reply)));
+  store::Reply reply{.failure = check_read(*context_.store, read), .revision = context_.store->revision()};
+  if (reply.failure != store::Failure::none) {
+    context_.finish(request, KvContext::response_of(std::move(reply)));
     return;
   }
-  state::Execution execution = state::Execution::done;
+  group::WorkStatus progress = group::WorkStatus::done;
   const Callback<> ready = Callback<>::to<&KvReads::on_fetched>(this, request.number);
   const ByteView bytes = read.bytes;
   switch (kind) {
-    case ReadKind::range: execution = parts_.store->range(bytes, reply, ready); break;
-    case ReadKind::txn: execution = parts_.store->read_txn(bytes, reply, ready); break;
+    case ReadKind::range: progress = context_.store->range(bytes, reply, ready); break;
+    case ReadKind::txn: progress = context_.store->read_txn(bytes, reply, ready); break;
     case ReadKind::hash_kv:
-      execution = parts_.store->hash_kv(revision_to_hash(*parts_.store, bytes, request), reply, ready);
+      progress = context_.store->hash_kv(revision_to_hash(*context_.store, bytes, request), reply, ready);
       break;
-    case ReadKind::lease_keys: execution = state::Execution::paused; break;
+    case ReadKind::lease_keys: progress = group::WorkStatus::paused; break;
     case ReadKind::lease_list:
     case ReadKind::alarm_list:
     case ReadKind::auth: QUORATE_UNREACHABLE("lists are always in memory", request.number);
   }
-  if (execution == state::Execution::paused) {
+  if (progress == group::WorkStatus::paused) {
     large_.add(request);
     return;
   }
-  if (execution == state::Execution::pending) {
-    parts_.trace(TracePoint::read_fetches, request.number);
-    request.stage = Stage::fetching;
+  if (progress == group::WorkStatus::pending) {
+    context_.trace(service::TracePoint::read_fetches, request.number);
+    request.stage = service::Stage::fetching;
     if (kind == ReadKind::hash_kv) {
-      parts_.requests.forget_deadline(request);  // hash_kv reads every record, however many there are
+      context_.requests.forget_deadline(request);  // hash_kv reads every record, however many there are
     }
     return;
   }
-  parts_.finish(request, KvParts::answer_of(std::move(reply)));
+  context_.finish(request, KvContext::response_of(std::move(reply)));
 }
 
 void KvReads::on_fetched(std::uint64_t number) {
-  if (Request* request = parts_.requests.find(number); request != nullptr && request->stage == Stage::fetching) {
+  if (service::Request* request = context_.requests.find(number); request != nullptr && request->stage == service::Stage::fetching) {
     serve(*request);
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

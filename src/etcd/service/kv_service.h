@@ -22,70 +22,70 @@
 #include "etcd/service/simple_tokens.h"
 #include "etcd/store/store.h"
 #include "group/host/host.h"
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/members/change.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 class WatchHub;  // etcd/service/watch_hub.h
 
-class KvService : public kv::StoreObserver {
+class KvService : public store::StoreObserver {
  public:
   [[nodiscard]] static std::unique_ptr<KvService> make(const KvConfig& config, GroupId group, NodeId self,
                                                        Incarnation incarnation, const env::Clock& clock,
                                                        env::Loop& loop, TraceSink& traces);
 
   /// Connects the service to its replica and state machine. Call before Host::start().
-  virtual void attach(group::Replica& replica, kv::Store& store) = 0;
+  virtual void attach(group::Replica& replica, store::Store& store) = 0;
   /// Must get the events of that replica.
   [[nodiscard]] virtual group::GroupEvents& events() = 0;
 
   // ---- requests. `request` is the encoded etcdserverpb message. The answer comes later, never inside the call. While
   // authentication is on, each is checked where and when it is executed.
-  virtual Ticket range(Buffer request, const Client& client, AnswerTo to) = 0;
-  virtual Ticket put(Buffer request, const Client& client, AnswerTo to) = 0;
-  virtual Ticket delete_range(Buffer request, const Client& client, AnswerTo to) = 0;
-  virtual Ticket txn(Buffer request, const Client& client, AnswerTo to) = 0;
-  virtual Ticket compact(Buffer request, const Client& client, AnswerTo to) = 0;
-  virtual Ticket lease_grant(Buffer request, const Client& client, AnswerTo to) = 0;
-  virtual Ticket lease_revoke(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket range(Buffer request, const Client& client, service::ResponseCallback to) = 0;
+  virtual Ticket put(Buffer request, const Client& client, service::ResponseCallback to) = 0;
+  virtual Ticket delete_range(Buffer request, const Client& client, service::ResponseCallback to) = 0;
+  virtual Ticket txn(Buffer request, const Client& client, service::ResponseCallback to) = 0;
+  virtual Ticket compact(Buffer request, const Client& client, service::ResponseCallback to) = 0;
+  virtual Ticket lease_grant(Buffer request, const Client& client, service::ResponseCallback to) = 0;
+  virtual Ticket lease_revoke(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// LeaseKeepAliveRequest: forwarded to the leader. TTL is 0 if the lease is unknown or expired.
-  virtual Ticket lease_keep_alive(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket lease_keep_alive(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// The keys in the answer are not checked here: see Authorizer.
-  virtual Ticket lease_time_to_live(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// A linearizable read in slices. It adds the lease's keys to `times`, a LeaseTimeToLiveResponse without keys.
-  virtual Ticket lease_keys(Buffer times, const Client& client, AnswerTo to) = 0;
-  virtual Ticket lease_leases(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket lease_keys(Buffer times, const Client& client, service::ResponseCallback to) = 0;
+  virtual Ticket lease_leases(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// AlarmRequest: GET is a local read; the other actions are replicated.
-  virtual Ticket alarm(Buffer request, const Client& client, AnswerTo to) = 0;
-  virtual Ticket hash_kv(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket alarm(Buffer request, const Client& client, service::ResponseCallback to) = 0;
+  virtual Ticket hash_kv(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// Asks another member for its hash, to compare the data. Fails if that member cannot be reached.
-  virtual Ticket hash_kv_of(NodeId member, Buffer request, Instant deadline, AnswerTo to) = 0;
+  virtual Ticket hash_kv_of(NodeId member, Buffer request, Instant deadline, service::ResponseCallback to) = 0;
   /// A request of the Auth service. Passwords are hashed already.
-  virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client, service::ResponseCallback to) = 0;
   /// The tokens of --auth-token=simple.
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
   /// A linearizable read round without a read, for MemberList, health and readiness.
-  virtual Ticket barrier_read(Instant deadline, AnswerTo to) = 0;
+  virtual Ticket barrier_read(Instant deadline, service::ResponseCallback to) = 0;
   /// `ok`: this member may show its own state (catch_up.h); it then stays `ok`. Otherwise the reason:
   /// `waits_for_leader` or `catching_up`. Serializable reads and lists check this by themselves.
-  [[nodiscard]] virtual Outcome catch_up_state() const = 0;
+  [[nodiscard]] virtual service::Outcome catch_up_state() const = 0;
   /// Answered when catch_up_state() is `ok`, or with the state at the end of the waiting time.
-  virtual Ticket await_catch_up(Instant deadline, AnswerTo to) = 0;
+  virtual Ticket await_catch_up(Instant deadline, service::ResponseCallback to) = 0;
   /// Replicates this node's etcdserverpb.Member (name and client URLs). Its success also proves that a majority can
   /// write. Used at every start ("ready to serve client requests"). Publishing the same member again changes nothing.
   /// It also publishes this node's running version. The cluster's version rises when all members run a newer one.
-  virtual Ticket publish_member(Buffer member, Instant deadline, AnswerTo to) = 0;
+  virtual Ticket publish_member(Buffer member, Instant deadline, service::ResponseCallback to) = 0;
 
   /// Transfers leadership to `to`. Only on the leader. Answered when `to` leads.
-  virtual Ticket move_leader(NodeId to, Instant deadline, AnswerTo to_whom) = 0;
+  virtual Ticket move_leader(NodeId to, Instant deadline, service::ResponseCallback to_whom) = 0;
 
   /// Pins a view of the group's records for a backup: see group::Replica. `to` must ignore a view that it no longer
   /// needs.
   virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
   /// Changes the membership; on any node. Success means: the change is committed, the joint configuration is left, and
   /// this node has executed it.
-  virtual Ticket change_members(MemberChange change, Instant deadline, AnswerTo to) = 0;
+  virtual Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) = 0;
   /// The cluster's version (base/version.h), the same for all groups of a node. Commands and formats of a later version
   /// must not be used yet.
   [[nodiscard]] virtual Version cluster_version() const = 0;
@@ -107,10 +107,10 @@ class KvService : public kv::StoreObserver {
 
   [[nodiscard]] virtual WatchHub& watches() = 0;
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
-  [[nodiscard]] virtual const kv::Store& store() const = 0;
+  [[nodiscard]] virtual const store::Store& store() const = 0;
   [[nodiscard]] virtual KvStats stats() const = 0;
   /// Answers all waiting requests with `stopped`, and refuses new ones.
   virtual void shut_down() = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -6,7 +6,7 @@
 #include "base/histogram.h"
 #include "service/request_stats.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 /// Seconds, 1 s to 97 days.
 inline constexpr auto kLeaseTtlBounds = doubling_bounds<24>(1);
@@ -17,7 +17,7 @@ inline constexpr auto kCompactionPauseBounds = doubling_bounds<13>(1'000'000);
 /// Nanoseconds, 0.1 s to 819 s.
 inline constexpr auto kCompactionBounds = doubling_bounds<14>(100'000'000);
 
-struct KvStats : RequestStats {
+struct KvStats : service::RequestStats {
   std::uint64_t leases_granted = 0;
   std::uint64_t leases_revoked = 0;
   Histogram lease_ttls{kLeaseTtlBounds};
@@ -30,4 +30,4 @@ struct KvStats : RequestStats {
   std::int64_t last_compaction_ms = 0;       ///< Unix time; 0: none yet
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

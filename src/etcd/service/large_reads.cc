@@ -5,11 +5,11 @@
 #include "etcd/service/lease_messages.h"
 #include "etcd/service/read_request.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
-void LargeReads::add(Request& request) {
-  request.stage = Stage::walking;
-  parts_.requests.forget_deadline(request);  // the read ends when it is answered, or when its client disconnects
+void LargeReads::add(service::Request& request) {
+  request.stage = service::Stage::scanning;
+  context_.requests.forget_deadline(request);  // the read ends when it is answered, or when its client disconnects
   reads_.push_back({.number = request.number});
   schedule(Duration());
 }
@@ -20,14 +20,14 @@ void LargeReads::shut_down() {
 }
 
 void LargeReads::schedule(Duration after) {
-  if (!timer_.is_armed() && !parts_.is_stopped) {
-    timer_.arm(parts_.clock.now() + after);
+  if (!timer_.is_armed() && !context_.is_stopped) {
+    timer_.arm(context_.clock.now() + after);
   }
 }
 
-bool LargeReads::has_place() {
-  std::erase_if(all_, [](const auto& walk) { return walk.expired(); });
-  return all_.size() < kMaxWalks;
+bool LargeReads::has_free_scan() {
+  std::erase_if(all_, [](const auto& scan) { return scan.expired(); });
+  return all_.size() < kMaxScans;
 }
 
 void LargeReads::step(std::uint64_t) {
@@ -35,13 +35,13 @@ void LargeReads::step(std::uint64_t) {
   for (std::size_t left = reads_.size(); left > 0 && !has_worked; --left) {
     Read read = std::move(reads_.front());
     reads_.pop_front();
-    Request* request = parts_.requests.find_waiting(read.number);
+    service::Request* request = context_.requests.find_waiting(read.number);
     if (request == nullptr) {
-      has_worked = read.walk != nullptr;  // freeing its memory took some time
+      has_worked = read.scan != nullptr;  // freeing its memory took some time
       continue;
     }
     has_worked = serve(read, *request);
-    if (request->stage == Stage::walking) {
+    if (request->stage == service::Stage::scanning) {
       reads_.push_back(std::move(read));
     }
   }
@@ -52,60 +52,60 @@ void LargeReads::step(std::uint64_t) {
   }
 }
 
-bool LargeReads::serve(Read& read, Request& request) {
+bool LargeReads::serve(Read& read, service::Request& request) {
   if (read.is_fetching) {
     return false;
   }
-  if (read.walk == nullptr) {
-    if (!has_place()) {
+  if (read.scan == nullptr) {
+    if (!has_free_scan()) {
       return false;
     }
     // The read is tried again from the start. Meanwhile the user may have lost the right, or the revision may have been
     // compacted. The response may also have become small.
-    const ReadRequest asked = read_of(request);
-    request.revision = parts_.store->revision();
-    kv::Reply reply{.failure = check_read(*parts_.store, asked), .revision = request.revision};
-    const bool is_txn = asked.kind == ReadKind::txn;
-    const bool is_lease = asked.kind == ReadKind::lease_keys;
+    const ReadRequest requested = read_of(request);
+    request.revision = context_.store->revision();
+    store::Reply reply{.failure = check_read(*context_.store, requested), .revision = request.revision};
+    const bool is_txn = requested.kind == ReadKind::txn;
+    const bool is_lease = requested.kind == ReadKind::lease_keys;
     const Callback<> ready = Callback<>::to<&LargeReads::on_fetched>(this, read.number);
-    const state::Execution execution = reply.failure != kv::Failure::none ? state::Execution::done
-                                       : is_lease                         ? state::Execution::paused
-                                       : is_txn ? parts_.store->read_txn(asked.bytes, reply, ready)
-                                                : parts_.store->range(asked.bytes, reply, {});
-    if (execution == state::Execution::done) {
-      parts_.finish(request, KvParts::answer_of(std::move(reply)));
+    const group::WorkStatus progress = reply.failure != store::Failure::none ? group::WorkStatus::done
+                                       : is_lease                         ? group::WorkStatus::paused
+                                       : is_txn ? context_.store->read_txn(requested.bytes, reply, ready)
+                                                : context_.store->range(requested.bytes, reply, {});
+    if (progress == group::WorkStatus::done) {
+      context_.finish(request, KvContext::response_of(std::move(reply)));
       return true;
     }
-    if (is_txn && execution == state::Execution::pending) {
+    if (is_txn && progress == group::WorkStatus::pending) {
       read.is_fetching = true;  // the transaction waits for a value that it must compare
       return false;
     }
-    const Buffer bytes = request.bytes.slice_of(asked.bytes);
-    read.walk = is_lease ? parts_.store->walk_lease(id_in_time_to_live_reply(asked.bytes), bytes, ready)
-                : is_txn ? parts_.store->walk_txn(bytes)
-                         : parts_.store->walk(bytes);
-    if (read.walk == nullptr) {
+    const Buffer bytes = request.bytes.slice_of(requested.bytes);
+    read.scan = is_lease ? context_.store->scan_lease(id_in_time_to_live_reply(requested.bytes), bytes, ready)
+                : is_txn ? context_.store->scan_txn(bytes)
+                         : context_.store->scan(bytes);
+    if (read.scan == nullptr) {
       read.is_fetching = true;
       return false;
     }
-    all_.push_back(read.walk);
+    all_.push_back(read.scan);
   }
-  state::Work work{kSliceKeys};
-  const state::Execution execution =
-      read.walk->prepare(work, Callback<>::to<&LargeReads::on_fetched>(this, read.number));
-  read.is_fetching = execution == state::Execution::pending;
-  if (execution != state::Execution::done) {
+  group::Work work{kSliceKeys};
+  const group::WorkStatus progress =
+      read.scan->prepare(work, Callback<>::to<&LargeReads::on_fetched>(this, read.number));
+  read.is_fetching = progress == group::WorkStatus::pending;
+  if (progress != group::WorkStatus::done) {
     return !read.is_fetching;
   }
-  if (read.walk->is_lost()) {
-    read.walk.reset();  // starts again in the new state, which replaced the old one
+  if (read.scan->is_lost()) {
+    read.scan.reset();  // starts again in the new state, which replaced the old one
     return true;
   }
-  if (const kv::Failure failure = read.walk->failure(); failure != kv::Failure::none) {
-    parts_.finish(request, KvParts::answer_of({.failure = failure, .revision = request.revision}));
+  if (const store::Failure failure = read.scan->failure(); failure != store::Failure::none) {
+    context_.finish(request, KvContext::response_of({.failure = failure, .revision = request.revision}));
     return true;
   }
-  parts_.finish(request, Answer{.revision = request.revision, .long_reply = std::move(read.walk)});
+  context_.finish(request, service::Response{.revision = request.revision, .streamed_reply = std::move(read.scan)});
   return true;
 }
 
@@ -118,4 +118,4 @@ void LargeReads::on_fetched(std::uint64_t number) {
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -5,7 +5,7 @@
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 constexpr std::uint32_t kTtlField = 3;
@@ -18,35 +18,35 @@ std::int64_t seconds_of(std::chrono::milliseconds time) {
 
 }  // namespace
 
-std::optional<LeaseQuestion> read_lease_question(ByteView bytes) {
-  LeaseQuestion question;
+std::optional<LeaseQuery> read_lease_query(ByteView bytes) {
+  LeaseQuery query;
   codec::FieldReader fields(bytes);
   while (fields.next()) {
     if (fields.is_varint(1)) {
-      question.id = fields.int64();
+      query.id = fields.int64();
     } else if (fields.is_varint(2)) {
-      question.keys = fields.boolean();
+      query.keys = fields.boolean();
     } else if (fields.is_bytes(kLeaseCallerField)) {
-      question.caller = auth::read_caller(fields.bytes());
+      query.caller = auth::read_caller(fields.bytes());
     }
   }
-  return fields.ok() ? std::optional(question) : std::nullopt;
+  return fields.ok() ? std::optional(query) : std::nullopt;
 }
 
-Buffer encode_lease_question(const LeaseQuestion& question) {
+Buffer encode_lease_query(const LeaseQuery& query) {
   return codec::FieldWriter()
-      .number_if_set(1, question.id)
-      .number_if_set(2, question.keys)
-      .bytes(kLeaseCallerField, auth::encode_caller(question.caller))
+      .number_if_set(1, query.id)
+      .number_if_set(2, query.keys)
+      .bytes(kLeaseCallerField, auth::encode_caller(query.caller))
       .take_buffer();
 }
 
-Buffer keep_alive_reply(std::int64_t id, const ExpiryTimes::View& times) {
+Buffer keep_alive_reply(std::int64_t id, const service::ExpiryTimes::View& times) {
   return codec::FieldWriter().number_if_set(2, id).number_if_set(kTtlField, seconds_of(times.ttl)).take_buffer();
 }
 
-Buffer time_to_live_reply(std::int64_t id, const ExpiryTimes::View& times, std::span<const Buffer> keys) {
-  const bool is_unknown = times.state == ExpiryTimes::State::unknown;
+Buffer time_to_live_reply(std::int64_t id, const service::ExpiryTimes::View& times, std::span<const Buffer> keys) {
+  const bool is_unknown = times.state == service::ExpiryTimes::State::unknown;
   codec::FieldWriter out;
   out.number_if_set(2, id);
   out.number_if_set(kTtlField, is_unknown ? -1 : seconds_of(times.remaining));
@@ -81,4 +81,4 @@ Buffer lease_list_reply(std::span<const std::int64_t> ids) {
   return out.take_buffer();
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

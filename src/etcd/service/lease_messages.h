@@ -10,10 +10,10 @@
 #include "etcd/auth/caller.h"
 #include "service/expiry_times.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 /// LeaseKeepAliveRequest and LeaseTimeToLiveRequest have the same first fields.
-struct LeaseQuestion {
+struct LeaseQuery {
   std::int64_t id = 0;
   bool keys = false;  ///< only in LeaseTimeToLiveRequest
   /// The node that got the client's request adds this. An older node does not add it, and checks the rights itself.
@@ -21,15 +21,15 @@ struct LeaseQuestion {
 };
 
 /// Nothing if malformed.
-[[nodiscard]] std::optional<LeaseQuestion> read_lease_question(ByteView bytes);
+[[nodiscard]] std::optional<LeaseQuery> read_lease_query(ByteView bytes);
 /// Encodes the request that is forwarded to the leader.
-[[nodiscard]] Buffer encode_lease_question(const LeaseQuestion& question);
+[[nodiscard]] Buffer encode_lease_query(const LeaseQuery& query);
 
 // The fields of the responses without their headers.
-[[nodiscard]] Buffer keep_alive_reply(std::int64_t id, const ExpiryTimes::View& times);
-[[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const ExpiryTimes::View& times, std::span<const Buffer> keys);
+[[nodiscard]] Buffer keep_alive_reply(std::int64_t id, const service::ExpiryTimes::View& times);
+[[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const service::ExpiryTimes::View& times, std::span<const Buffer> keys);
 [[nodiscard]] Buffer lease_list_reply(std::span<const std::int64_t> ids);
 [[nodiscard]] std::vector<ByteView> keys_in_time_to_live_reply(ByteView reply);
 [[nodiscard]] std::int64_t id_in_time_to_live_reply(ByteView reply);
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

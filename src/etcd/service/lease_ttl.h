@@ -1,5 +1,5 @@
 #pragma once
-// Decides the TTL that a lease gets, in seconds. The store refuses one above kv::kMaxLeaseTtl. Pure.
+// Decides the TTL that a lease gets, in seconds. The store refuses one above etcd::store::kMaxLeaseTtl. Pure.
 
 #include <algorithm>
 #include <chrono>
@@ -8,7 +8,7 @@
 #include "consensus/contract/core.h"
 #include "etcd/service/kv_config.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 /// etcd's minimum TTL of a lease: the time that replacing a leader may take, in whole seconds.
 [[nodiscard]] inline std::int64_t min_lease_ttl(const consensus::CoreConfig& timing) {
@@ -20,4 +20,4 @@ namespace quorate::service {
   return std::max(requested_ttl, config.min_lease_ttl);
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -6,37 +6,37 @@
 #include "codec/writer.h"
 #include "etcd/service/cluster_for_test.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
-using test::Asked;
+using test::Submitted;
 using test::Cluster;
 using test::Dropped;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
-std::int64_t field(const Asked& asked, std::uint32_t number) {
+std::int64_t field(const Submitted& submitted, std::uint32_t number) {
   std::int64_t value = 0;
-  for (codec::FieldReader fields(asked.answer.body.view()); fields.next();) {
+  for (codec::FieldReader fields(submitted.response.body.view()); fields.next();) {
     if (fields.is_varint(number)) {
       value = fields.int64();
     }
   }
   return value;
 }
-std::int64_t id_of(const Asked& asked) { return field(asked, 2); }
-std::int64_t ttl_of(const Asked& asked) { return field(asked, 3); }
+std::int64_t id_of(const Submitted& submitted) { return field(submitted, 2); }
+std::int64_t ttl_of(const Submitted& submitted) { return field(submitted, 3); }
 
-Asked& settled(Cluster& cluster, Asked& asked) {
+Submitted& settled(Cluster& cluster, Submitted& submitted) {
   cluster.settle();
-  return asked;
+  return submitted;
 }
 
 TEST(Leases, TheAskedNodeChoosesAnIdIfNoneWasGiven) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
-  const Asked& first = settled(cluster, cluster.grant(2, 10));
-  const Asked& second = settled(cluster, cluster.grant(3, 10));
+  const Submitted& first = settled(cluster, cluster.grant(2, 10));
+  const Submitted& second = settled(cluster, cluster.grant(3, 10));
   ASSERT_TRUE(first.ok());
   EXPECT_GT(id_of(first), 0);
   EXPECT_GT(id_of(second), 0);
@@ -62,10 +62,10 @@ TEST(Leases, ExpireWithoutAnyClientAfterTheLeaderWasBusy) {
   cluster.elect(1);
   cluster.settle();
   settled(cluster, cluster.grant(1, 20, 7));
-  cluster[1].pushes_back = true;
+  cluster[1].has_backpressure = true;
   cluster.pass(21s);
   EXPECT_EQ(cluster[3].store->leases().size(), 1U);
-  cluster[1].pushes_back = false;
+  cluster[1].has_backpressure = false;
   cluster.pass(1s);
   EXPECT_TRUE(cluster[3].store->leases().empty());
 }
@@ -78,14 +78,14 @@ TEST(Leases, DoNotExpireWhileARenewalWaitsForALongCommand) {
   for (const std::int64_t id : {7, 8, 9}) {
     settled(cluster, cluster.grant(1, 2, id));
   }
-  cluster[1].executes = false;
+  cluster[1].applies = false;
   settled(cluster, cluster.put(2, "a", "1"));
-  const Asked& at_leader = cluster.keep_alive(1, 7);
-  const Asked& at_follower = cluster.keep_alive(2, 8);
+  const Submitted& at_leader = cluster.keep_alive(1, 7);
+  const Submitted& at_follower = cluster.keep_alive(2, 8);
   cluster.pass(4s);
-  ASSERT_EQ(at_leader.answers + at_follower.answers, 0);
-  cluster[1].executes = true;
-  cluster[1].execute(0);
+  ASSERT_EQ(at_leader.responses + at_follower.responses, 0);
+  cluster[1].applies = true;
+  cluster[1].apply_committed(0);
   cluster.pass(1500ms);
   ASSERT_TRUE(at_leader.ok() && at_follower.ok());
   EXPECT_EQ(ttl_of(at_leader), 2);
@@ -102,13 +102,13 @@ TEST(Leases, KeepAlivesThroughAnyNodeKeepThem) {
   settled(cluster, cluster.grant(2, 5, 7));
   for (int i = 0; i < 10; ++i) {
     cluster.pass(2s);
-    const Asked& kept = settled(cluster, cluster.keep_alive(1 + i % 3, 7));
+    const Submitted& kept = settled(cluster, cluster.keep_alive(1 + i % 3, 7));
     ASSERT_TRUE(kept.ok());
     EXPECT_EQ(id_of(kept), 7);
     EXPECT_EQ(ttl_of(kept), 5);
-    EXPECT_EQ(kept.answer.revision, 1);
+    EXPECT_EQ(kept.response.revision, 1);
   }
-  const Asked& left = settled(cluster, cluster.time_to_live(2, 7));
+  const Submitted& left = settled(cluster, cluster.time_to_live(2, 7));
   EXPECT_EQ(ttl_of(left), 4);
   EXPECT_EQ(field(left, 4), 5);
   cluster.pass(6s);
@@ -124,9 +124,9 @@ TEST(Leases, ARenewalWaitsForARevocationInProgress) {
   cluster.commits = false;
   cluster.pass(6s);
   ASSERT_EQ(cluster.log.size(), 2U);
-  Asked& late = cluster.keep_alive(1, 7);
+  Submitted& late = cluster.keep_alive(1, 7);
   cluster.pass(1s);
-  EXPECT_EQ(late.answers, 0);
+  EXPECT_EQ(late.responses, 0);
   EXPECT_EQ(cluster.log.size(), 2U) << "one revocation at a time";
   cluster.commit();
   cluster.pass(200ms);
@@ -167,11 +167,11 @@ TEST(Leases, ADeposedLeaderRenewsNothing) {
   settled(cluster, cluster.grant(1, 5, 7));
   cluster[1].is_cut_off = true;
   cluster.elect(2);
-  Asked& kept = cluster.keep_alive(1, 7);
+  Submitted& kept = cluster.keep_alive(1, 7);
   cluster.pass(6s);
-  EXPECT_EQ(kept.answers, 0);
+  EXPECT_EQ(kept.responses, 0);
   cluster.pass(2s);
-  EXPECT_NE(kept.answer.outcome, Outcome::ok);
+  EXPECT_NE(kept.response.outcome, service::Outcome::ok);
 }
 
 TEST(Leases, AKeepAliveWhoseLeaderWasDeposedGoesToTheNext) {
@@ -180,10 +180,10 @@ TEST(Leases, AKeepAliveWhoseLeaderWasDeposedGoesToTheNext) {
   cluster.settle();
   settled(cluster, cluster.grant(1, 50, 7));
   cluster.has_quorum = false;
-  Asked& own = cluster.keep_alive(1, 7);
-  Asked& forwarded = cluster.keep_alive(3, 7);
+  Submitted& own = cluster.keep_alive(1, 7);
+  Submitted& forwarded = cluster.keep_alive(3, 7);
   cluster.pass(300ms);
-  EXPECT_EQ(own.answers + forwarded.answers, 0);
+  EXPECT_EQ(own.responses + forwarded.responses, 0);
   cluster.has_quorum = true;
   cluster.elect(2);
   cluster.pass(1s);
@@ -197,7 +197,7 @@ TEST(Leases, ARenewalCountsOnlyInTheTermOfItsRound) {
     cluster.elect(1);
     cluster.settle();
     settled(cluster, cluster.grant(1, 50, 7));
-    const Asked& kept = cluster.keep_alive(1, 7);
+    const Submitted& kept = cluster.keep_alive(1, 7);
     cluster.elect(next_leader);
     cluster.pass(1s);
     EXPECT_EQ(ttl_of(kept), 50);
@@ -211,9 +211,9 @@ TEST(Leases, WithoutALeaderQueriesFailWithNoLeader) {
   cluster.elect(1);
   cluster.wait_for_catch_up(1);
   cluster.elect(0);
-  Asked& kept = cluster.keep_alive(1, 7);
+  Submitted& kept = cluster.keep_alive(1, 7);
   cluster.pass(8s);
-  EXPECT_EQ(kept.answer.outcome, Outcome::no_leader);
+  EXPECT_EQ(kept.response.outcome, service::Outcome::no_leader);
 }
 
 TEST(Leases, ALostQueryIsSentAgain) {
@@ -222,7 +222,7 @@ TEST(Leases, ALostQueryIsSentAgain) {
   cluster.settle();
   settled(cluster, cluster.grant(1, 50, 7));
   cluster.copies = 0;
-  Asked& kept = cluster.keep_alive(2, 7);
+  Submitted& kept = cluster.keep_alive(2, 7);
   cluster.pass(100ms);
   cluster.copies = 1;
   cluster.pass(1s);
@@ -293,7 +293,7 @@ TEST(Leases, ExpireOnAFollowerThatWasCutOff) {
 
 /// Puts a key under a lease if the key does not exist; this is how clients take a lock. With a revision: puts a key if
 /// the lock still has that create_revision; this is how clients write protected data.
-Asked& put_if(Cluster& cluster, int node, ByteView compared, std::int64_t created, ByteView key, std::int64_t lease) {
+Submitted& put_if(Cluster& cluster, int node, ByteView compared, std::int64_t created, ByteView key, std::int64_t lease) {
   const auto field = [](std::uint32_t number, ByteView bytes) {
     codec::Writer out;
     out.varint(number << 3 | 2U);
@@ -307,9 +307,9 @@ Asked& put_if(Cluster& cluster, int node, ByteView compared, std::int64_t create
   codec::Writer operand;
   operand.varint(5 << 3);
   operand.varint(static_cast<std::uint64_t>(created));
-  const Buffer put = codec::encode_request(codec::PutRequest{.key = key, .value = "x", .lease = lease});
+  const Buffer put = wire::encode_request(wire::PutRequest{.key = key, .value = "x", .lease = lease});
   const std::string txn = field(1, compare.take() + compare_key + operand.take()) + field(2, field(2, put.view()));
-  return settled(cluster, cluster.ask([&](AnswerTo to) {
+  return settled(cluster, cluster.submit([&](service::ResponseCallback to) {
     return cluster[node].service->txn(Buffer::copy_of(txn), Instant::max(), to);
   }));
 }
@@ -321,19 +321,19 @@ TEST(Leases, ASuspendedLockHolderLosesTheLockAndItsTokenIsRefused) {
   cluster.elect(1);
   cluster.settle();
   settled(cluster, cluster.grant(1, 5, 7));
-  const Asked& first = put_if(cluster, 2, "lock", 0, "lock", 7);
+  const Submitted& first = put_if(cluster, 2, "lock", 0, "lock", 7);
   ASSERT_EQ(field(first, 2), 1) << "succeeded";
-  const std::int64_t first_token = first.answer.revision;
+  const std::int64_t first_token = first.response.revision;
   EXPECT_EQ(field(put_if(cluster, 2, "lock", first_token, "protected", 0), 2), 1);
   settled(cluster, cluster.grant(1, 60, 8));
   EXPECT_EQ(field(put_if(cluster, 3, "lock", 0, "lock", 8), 2), 0) << "it is held";
   cluster.pass(6s);  // the first holder sends no keep-alive
-  const Asked& second = put_if(cluster, 3, "lock", 0, "lock", 8);
+  const Submitted& second = put_if(cluster, 3, "lock", 0, "lock", 8);
   ASSERT_EQ(field(second, 2), 1);
-  EXPECT_GT(second.answer.revision, first_token);
+  EXPECT_GT(second.response.revision, first_token);
   EXPECT_EQ(field(put_if(cluster, 2, "lock", first_token, "protected", 0), 2), 0) << "it goes on where it stood";
   EXPECT_EQ(ttl_of(settled(cluster, cluster.keep_alive(2, 7))), 0) << "and learns that its lease is over";
-  EXPECT_EQ(field(put_if(cluster, 3, "lock", second.answer.revision, "protected", 0), 2), 1);
+  EXPECT_EQ(field(put_if(cluster, 3, "lock", second.response.revision, "protected", 0), 2), 1);
 }
 
 // E-09: keys are put under a lease while its revocation is in progress. Keys put before it are deleted with the lease,
@@ -345,19 +345,19 @@ TEST(Leases, NoKeyIsPutUnderAnExpiredLease) {
   settled(cluster, cluster.grant(1, 5, 7));
   cluster.pass(4900ms);
   cluster.commits = false;
-  Asked& before = cluster.put(2, "before", "1", 7);
+  Submitted& before = cluster.put(2, "before", "1", 7);
   cluster.pass(1s);
   ASSERT_EQ(cluster.log.size(), 3U) << "grant, put, expiry";
-  Asked& behind = cluster.put(3, "behind", "1", 7);
+  Submitted& behind = cluster.put(3, "behind", "1", 7);
   cluster.settle();
   ASSERT_EQ(cluster.log.size(), 4U);
   cluster.commits = true;
   cluster.commit();
   cluster.pass(10ms);
   EXPECT_TRUE(before.ok());
-  EXPECT_EQ(before.answer.failure, kv::Failure::none);
-  EXPECT_EQ(behind.answers, 1);
-  EXPECT_EQ(behind.answer.failure, kv::Failure::lease_not_found);
+  EXPECT_EQ(before.response.failure, store::Failure::none);
+  EXPECT_EQ(behind.responses, 1);
+  EXPECT_EQ(behind.response.failure, store::Failure::lease_not_found);
   for (int node = 1; node <= 3; ++node) {
     EXPECT_EQ(cluster[node].store->key_count(), 0U) << "node " << node;
     EXPECT_TRUE(cluster[node].store->leases().empty()) << "node " << node;
@@ -392,12 +392,12 @@ TEST(Leases, TheListIsLocal) {
   settled(cluster, cluster.grant(1, 50, 7));
   settled(cluster, cluster.grant(1, 5, 8));
   const auto list = [&](int node) {
-    return cluster.ask([&](AnswerTo to) { return cluster[node].service->lease_leases(Buffer(), Instant::max(), to); })
-        .answer.body;
+    return cluster.submit([&](service::ResponseCallback to) { return cluster[node].service->lease_leases(Buffer(), Instant::max(), to); })
+        .response.body;
   };
   EXPECT_EQ(list(1).view(), "\x12\x02\x08\x08\x12\x02\x08\x07") << "by expiry on the leader";
   EXPECT_EQ(list(2).view(), "\x12\x02\x08\x07\x12\x02\x08\x08");
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -1,14 +1,14 @@
-#include "service/members/members.h"
+#include "service/members/member_changer.h"
 
 #include <gtest/gtest.h>
 
 #include "etcd/service/cluster_for_test.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 using consensus::ReconfigureRefusal;
-using test::Asked;
+using test::Submitted;
 using test::Cluster;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
@@ -18,32 +18,32 @@ class MembersTest : public ::testing::Test {
   MembersTest() {
     cluster_.elect(1);
     for (int node = 1; node <= 3; ++node) {
-      cluster_.ask([&](AnswerTo to) {
+      cluster_.submit([&](service::ResponseCallback to) {
         return cluster_[node].service->publish_member(Buffer::copy_of("n"), Instant::max(), to);
       });
     }
     cluster_.settle();
   }
 
-  Asked& ask(int node, MemberChange change) {
-    Asked& asked = cluster_.ask(
-        [&](AnswerTo to) { return cluster_[node].service->change_members(std::move(change), Instant::max(), to); });
+  Submitted& submit(int node, service::MemberChange change) {
+    Submitted& submitted = cluster_.submit(
+        [&](service::ResponseCallback to) { return cluster_[node].service->change_members(std::move(change), Instant::max(), to); });
     cluster_.settle();
-    return asked;
+    return submitted;
   }
-  static MemberChange add(std::uint64_t node) {
-    return {.kind = MemberChange::Kind::add, .node = NodeId(node), .urls = "http://e:1"};
+  static service::MemberChange add(std::uint64_t node) {
+    return {.kind = service::MemberChange::Kind::add, .node = NodeId(node), .urls = "http://e:1"};
   }
 
   /// The leader's core appends the change that was requested last.
   consensus::ConfigurationChanged place(std::uint64_t index) {
-    const consensus::Reconfigure& wish = leader().changes.back();
-    leader().own.membership = wish.target;
-    leader().known_member_urls = wish.member_urls;
-    const consensus::ConfigurationChanged change{.membership = wish.target,
+    const consensus::Reconfigure& requested = leader().changes.back();
+    leader().own.membership = requested.target;
+    leader().known_member_urls = requested.member_urls;
+    const consensus::ConfigurationChanged change{.membership = requested.target,
                                                  .id = {LogIndex(index), Term(1)},
                                                  .committed = false,
-                                                 .member_urls = wish.member_urls};
+                                                 .member_urls = requested.member_urls};
     leader().service->events().on_configuration_changed(change);
     cluster_.settle();
     return change;
@@ -58,26 +58,26 @@ class MembersTest : public ::testing::Test {
   Cluster cluster_;
 };
 
-TEST_F(MembersTest, IsAnsweredWhenTheChangeIsCommitted) {
-  const Asked& wish = ask(1, add(5));
+TEST_F(MembersTest, CompletesWhenTheChangeIsCommitted) {
+  const Submitted& requested = submit(1, add(5));
   ASSERT_EQ(leader().changes.size(), 1U);
   EXPECT_EQ(leader().changes[0].target.learners, std::vector{NodeId(5)});
   const auto change = place(40);
-  EXPECT_EQ(wish.answers, 0);
+  EXPECT_EQ(requested.responses, 0);
   commit(change);
-  ASSERT_TRUE(wish.ok());
-  EXPECT_EQ(read_member_answer(wish.answer.body.view()), NodeId(5));
+  ASSERT_TRUE(requested.ok());
+  EXPECT_EQ(service::read_member_response(requested.response.body.view()), NodeId(5));
 }
 
 // A later version may add what changes the meaning of a request.
 TEST_F(MembersTest, AForwardedChangeWithAnUnknownCriticalFieldIsRefused) {
   codec::Writer change;
-  change.bytes(encode_member_change(add(5)).view());
+  change.bytes(service::encode_member_change(add(5)).view());
   codec::write_critical_field(change, 4, 9, "");
   codec::Writer message;
-  write_head(message, {.from = Incarnation(1), .to = Incarnation(1), .sequence = 1000});
-  write_item(message, {.kind = ItemKind::ask,
-                       .detail = std::to_underlying(Question::member_change),
+  service::write_head(message, {.from = Incarnation(1), .to = Incarnation(1), .sequence = 1000});
+  service::write_item(message, {.kind = service::ItemKind::query,
+                       .detail = std::to_underlying(service::QueryKind::member_change),
                        .number = 7,
                        .attempt = 1,
                        .bytes = change.view()});
@@ -89,35 +89,35 @@ TEST_F(MembersTest, AForwardedChangeWithAnUnknownCriticalFieldIsRefused) {
 // As in etcd: a young link may fail again.
 TEST_F(MembersTest, AnAdditionNeedsLinksThatAreSomeSecondsOld) {
   leader().all_linked_since = cluster_.loop.now();
-  EXPECT_EQ(ask(1, add(5)).answer.outcome, Outcome::unhealthy_cluster);
+  EXPECT_EQ(submit(1, add(5)).response.outcome, service::Outcome::unhealthy_cluster);
   cluster_.pass(5s);
-  ask(1, add(5));
+  submit(1, add(5));
   EXPECT_EQ(leader().changes.size(), 1U);
 }
 
-TEST_F(MembersTest, AFollowerForwardsItAndGivesTheSameAnswer) {
-  const Asked& wish = ask(2, add(5));
+TEST_F(MembersTest, AFollowerForwardsItAndGivesTheSameResponse) {
+  const Submitted& requested = submit(2, add(5));
   ASSERT_EQ(leader().changes.size(), 1U);
   commit(place(40));
-  EXPECT_TRUE(wish.ok());
-  EXPECT_EQ(ask(3, {.kind = MemberChange::Kind::remove, .node = NodeId(77)}).answer.outcome, Outcome::member_not_found);
+  EXPECT_TRUE(requested.ok());
+  EXPECT_EQ(submit(3, {.kind = service::MemberChange::Kind::remove, .node = NodeId(77)}).response.outcome, service::Outcome::member_not_found);
 }
 
 // M-03: also through a follower.
 TEST_F(MembersTest, ASecondChangeWaitsForTheFirst) {
-  const Asked& first = ask(1, add(5));
-  const Asked& second = ask(2, {.kind = MemberChange::Kind::remove, .node = NodeId(3)});
+  const Submitted& first = submit(1, add(5));
+  const Submitted& second = submit(2, {.kind = service::MemberChange::Kind::remove, .node = NodeId(3)});
   EXPECT_EQ(leader().changes.size(), 1U);
   commit(place(40));
   EXPECT_TRUE(first.ok());
   cluster_.pass(100ms);
   ASSERT_EQ(leader().changes.size(), 2U);
   EXPECT_EQ(leader().changes[1].target.voters, (std::vector{NodeId(1), NodeId(2)}));
-  EXPECT_EQ(second.answers, 0);
+  EXPECT_EQ(second.responses, 0);
 }
 
 TEST_F(MembersTest, ATemporaryRefusalOfTheCoreIsTriedAgain) {
-  ask(1, add(5));
+  submit(1, add(5));
   leader().service->events().on_reconfiguration_refused(leader().changes[0].request_id,
                                                         ReconfigureRefusal::no_own_entry_committed);
   cluster_.pass(100ms);
@@ -125,77 +125,77 @@ TEST_F(MembersTest, ATemporaryRefusalOfTheCoreIsTriedAgain) {
 }
 
 TEST_F(MembersTest, AFinalRefusalOfTheCoreIsReported) {
-  const Asked& wish = ask(2, add(5));
+  const Submitted& requested = submit(2, add(5));
   leader().service->events().on_reconfiguration_refused(leader().changes[0].request_id,
                                                         ReconfigureRefusal::quorums_do_not_fit);
   cluster_.settle();
-  EXPECT_EQ(wish.answer.outcome, Outcome::quorums_do_not_fit);
+  EXPECT_EQ(requested.response.outcome, service::Outcome::quorums_do_not_fit);
 }
 
 TEST_F(MembersTest, AChangeWhoseLeaderFailedIsUnknownAndNotSentAgain) {
-  const Asked& wish = ask(2, add(5));
+  const Submitted& requested = submit(2, add(5));
   place(40);
   cluster_.elect(3);
   cluster_.pass(8s);
-  EXPECT_EQ(wish.answers, 1);
-  EXPECT_TRUE(wish.answer.outcome == Outcome::timed_out || wish.answer.outcome == Outcome::timed_out_leader_lost);
+  EXPECT_EQ(requested.responses, 1);
+  EXPECT_TRUE(requested.response.outcome == service::Outcome::timed_out || requested.response.outcome == service::Outcome::timed_out_leader_lost);
   EXPECT_TRUE(cluster_[3].changes.empty());
 }
 
 /// Node 2 asked the leader, node 1, to remove itself. Node 1 did so and stopped without an answer.
-TEST_F(MembersTest, TheLogAnswersForALeaderThatRemovedItself) {
-  const Asked& wish = ask(2, {.kind = MemberChange::Kind::remove, .node = NodeId(1)});
+TEST_F(MembersTest, TheLogRespondsForALeaderThatRemovedItself) {
+  const Submitted& requested = submit(2, {.kind = service::MemberChange::Kind::remove, .node = NodeId(1)});
   consensus::ConfigurationChanged change = place(40);
-  const Asked& nobody = ask(3, {.kind = MemberChange::Kind::remove, .node = NodeId(77)});
+  const Submitted& nobody = submit(3, {.kind = service::MemberChange::Kind::remove, .node = NodeId(77)});
   cluster_[1].is_cut_off = true;
   cluster_.elect(3);
   cluster_.pass(100ms);
-  EXPECT_EQ(wish.answers, 0) << "it may be replaced still";
+  EXPECT_EQ(requested.responses, 0) << "it may be replaced still";
   change.committed = true;
   for (const int node : {2, 3}) {
     cluster_[node].service->events().on_configuration_changed(change);
   }
   cluster_.pass(100ms);
-  ASSERT_TRUE(wish.ok());
-  EXPECT_EQ(read_member_answer(wish.answer.body.view()), NodeId(1));
-  EXPECT_EQ(nobody.answers, 0) << "a node that was no member before was not removed";
+  ASSERT_TRUE(requested.ok());
+  EXPECT_EQ(service::read_member_response(requested.response.body.view()), NodeId(1));
+  EXPECT_EQ(nobody.responses, 0) << "a node that was no member before was not removed";
 }
 
 /// The leader's answer arrives before the commit index. The removed node cannot confirm it with a read round any more.
-TEST_F(MembersTest, ANodeThatRemovesItselfGetsAnAnswerEvenIfItLearnsOfTheCommitLast) {
-  const Asked& wish = ask(2, {.kind = MemberChange::Kind::remove, .node = NodeId(2)});
+TEST_F(MembersTest, ANodeThatRemovesItselfGetsAResponseEvenIfItLearnsOfTheCommitLast) {
+  const Submitted& requested = submit(2, {.kind = service::MemberChange::Kind::remove, .node = NodeId(2)});
   consensus::ConfigurationChanged change = place(40);
   change.committed = true;
   leader().service->events().on_configuration_changed(change);
   cluster_.pass(Cluster::kHop * 2);
   cluster_[2].is_cut_off = true;
   cluster_.pass(100ms);
-  EXPECT_EQ(wish.answers, 0) << "it has not executed it";
+  EXPECT_EQ(requested.responses, 0) << "it has not executed it";
   cluster_[2].own.membership = change.membership;
   cluster_[2].service->events().on_configuration_changed(change);
   cluster_.pass(10ms);
-  ASSERT_TRUE(wish.ok());
-  EXPECT_EQ(read_member_answer(wish.answer.body.view()), NodeId(2));
+  ASSERT_TRUE(requested.ok());
+  EXPECT_EQ(service::read_member_response(requested.response.body.view()), NodeId(2));
 }
 
 TEST_F(MembersTest, AnOverwrittenChangeDoesNotBlockTheNextLeader) {
-  ask(1, add(5));
+  submit(1, add(5));
   place(40);
   cluster_.elect(3);
   leader().own.membership.learners.clear();  // the entry was overwritten, and a snapshot hid the new one
   cluster_.elect(1);
-  const Asked& next = ask(1, add(6));
+  const Submitted& next = submit(1, add(6));
   ASSERT_EQ(leader().changes.size(), 2U);
   commit(place(50));
   EXPECT_TRUE(next.ok());
 }
 
 TEST_F(MembersTest, AnAddedVoterVotesWhenItHasCaughtUp) {
-  ask(1, add(5));
+  submit(1, add(5));
   commit(place(40));
   cluster_.pass(1s);
   EXPECT_EQ(leader().changes.size(), 1U) << "it has not started";
-  cluster_.ask([&](AnswerTo to) {  // publishes node 5's member through node 3
+  cluster_.submit([&](service::ResponseCallback to) {  // publishes node 5's member through node 3
     return cluster_[3].service->publish_member(Buffer::copy_of("n5"), Instant::max(), to);
   });
   leader().own.membership.voters = {NodeId(1), NodeId(2)};
@@ -212,4 +212,4 @@ TEST_F(MembersTest, AnAddedVoterVotesWhenItHasCaughtUp) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::etcd

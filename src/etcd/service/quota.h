@@ -8,30 +8,30 @@
 
 #include "base/bytes.h"
 #include "etcd/auth/caller.h"
-#include "etcd/service/kv_parts.h"
+#include "etcd/service/kv_context.h"
 #include "etcd/store/command.h"
 #include "service/request_engine.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 /// The bytes that a request counts against the quota: 256 + key + value for a put, the larger branch of a txn, 64 for a
 /// lease grant. 0 if the request cannot grow the store.
-[[nodiscard]] std::uint64_t quota_cost(kv::CommandKind kind, ByteView request);
+[[nodiscard]] std::uint64_t quota_cost(store::CommandKind kind, ByteView request);
 
 class StorageQuota {
  public:
-  StorageQuota(KvParts& parts, RequestEngine& engine) : parts_(parts), engine_(engine) {}
+  StorageQuota(KvContext& context, service::RequestEngine& engine) : context_(context), engine_(engine) {}
 
   /// Returns `ok` or `no_space`, and raises the alarm if the store is nearly full. `cost`: the request's quota_cost().
-  [[nodiscard]] Outcome check(const auth::Caller& caller, kv::CommandKind kind, ByteView request, std::uint64_t cost);
+  [[nodiscard]] service::Outcome check(const auth::Caller& caller, store::CommandKind kind, ByteView request, std::uint64_t cost);
 
  private:
   void raise_no_space();
-  void on_raised(std::uint64_t, const Answer&) { is_raising_ = false; }
+  void on_raised(std::uint64_t, const service::Response&) { is_raising_ = false; }
 
-  KvParts& parts_;
-  RequestEngine& engine_;
+  KvContext& context_;
+  service::RequestEngine& engine_;
   bool is_raising_ = false;  ///< the NOSPACE alarm is proposed and not executed yet
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

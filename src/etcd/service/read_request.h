@@ -12,7 +12,7 @@
 #include "etcd/store/store.h"
 #include "service/requests.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 enum class ReadKind : std::uint8_t {
   range,
@@ -38,9 +38,9 @@ struct StoredRead {
 [[nodiscard]] StoredRead stored(ReadKind kind, Buffer request, const auth::Caller& caller);
 /// The operation of a read that another node of the cluster has sent. Its bytes are the message alone.
 [[nodiscard]] std::uint8_t operation_of_node(ReadKind kind);
-[[nodiscard]] ReadRequest read_of(const Request& request);
+[[nodiscard]] ReadRequest read_of(const service::Request& request);
 
 /// `none` if the caller may read this now.
-[[nodiscard]] kv::Failure check_read(const kv::Store& store, const ReadRequest& read);
+[[nodiscard]] store::Failure check_read(const store::Store& store, const ReadRequest& read);
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -5,10 +5,10 @@
 #include "etcd/service/cluster_for_test.h"
 #include "etcd/service/large_reads.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
-using test::Asked;
+using test::Submitted;
 using test::Cluster;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
@@ -18,17 +18,17 @@ TEST(Reads, ReadsOfALoopIterationShareARound) {
   cluster.put(1, "a", "1");
   cluster.settle();
   const std::size_t before = cluster.reads.size();
-  const Buffer request = codec::encode_request(codec::RangeRequest{.key = "a"});
+  const Buffer request = wire::encode_request(wire::RangeRequest{.key = "a"});
   for (int i = 0; i < 9; ++i) {
-    cluster[2].service->range(request, Instant::max(), AnswerTo());
+    cluster[2].service->range(request, Instant::max(), service::ResponseCallback());
   }
-  Asked& last = cluster.range(2, "a");
+  Submitted& last = cluster.range(2, "a");
   EXPECT_EQ(cluster.reads.size(), before + 1);
-  EXPECT_EQ(last.answers, 0);
+  EXPECT_EQ(last.responses, 0);
   cluster.settle();
   ASSERT_TRUE(last.ok());
-  EXPECT_EQ(last.answer.revision, 2);
-  EXPECT_FALSE(last.answer.body.empty());
+  EXPECT_EQ(last.response.revision, 2);
+  EXPECT_FALSE(last.response.body.empty());
 }
 
 TEST(Reads, SerializableOnesNeedNoLeader) {
@@ -38,39 +38,39 @@ TEST(Reads, SerializableOnesNeedNoLeader) {
   cluster.wait_for_catch_up(2);
   cluster.elect(0);
   EXPECT_TRUE(cluster.range(1, "a", true).ok());
-  Asked& linearizable = cluster.range(1, "a");
+  Submitted& linearizable = cluster.range(1, "a");
   cluster.pass(6s);
-  EXPECT_EQ(linearizable.answers, 0);
+  EXPECT_EQ(linearizable.responses, 0);
   cluster.pass(2s);
-  EXPECT_EQ(linearizable.answer.outcome, Outcome::timed_out);
+  EXPECT_EQ(linearizable.response.outcome, service::Outcome::timed_out);
 }
 
 TEST(Reads, DroppedRoundsAreStartedAgainWhenThereIsALeader) {
   Cluster cluster;
   cluster.put(1, "a", "1");
-  Asked& read = cluster.range(2, "a");
+  Submitted& read = cluster.range(2, "a");
   cluster.pass(1s);
-  EXPECT_EQ(read.answers, 0);
+  EXPECT_EQ(read.responses, 0);
   EXPECT_EQ(cluster.traces.count("service.round_dropped"), 1) << "not before there is one";
   cluster.elect(3);
   cluster.pass(10ms);
   EXPECT_TRUE(read.ok());
 }
 
-TEST(Reads, RoundsWithoutAnAnswerAreStartedAgain) {
+TEST(Reads, RoundsWithoutAResponseAreStartedAgain) {
   Cluster cluster;
   cluster.drops_reads = false;
   cluster.elect(1);
   cluster.wait_for_catch_up(2);
   cluster.has_quorum = false;
-  Asked& read = cluster.range(2, "a");
+  Submitted& read = cluster.range(2, "a");
   cluster.pass(400ms);
   cluster.has_quorum = true;
   cluster.pass(50ms);
-  EXPECT_EQ(read.answers, 0) << "the answer was lost";
+  EXPECT_EQ(read.responses, 0) << "the answer was lost";
   cluster.pass(500ms);
   EXPECT_TRUE(read.ok());
-  EXPECT_EQ(cluster.traces.count("service.round_not_answered"), 1);
+  EXPECT_EQ(cluster.traces.count("service.round_without_response"), 1);
 }
 
 TEST(Reads, ReadsWaitForValuesThatMustBeFetched) {
@@ -80,29 +80,29 @@ TEST(Reads, ReadsWaitForValuesThatMustBeFetched) {
   cluster.settle();
   cluster[2].give_to_engine();
   cluster[2].store = nullptr;  // a new store has no records in memory
-  struct Nobody final : kv::StoreObserver {
-    bool wants_reply(const kv::RequestOrigin&) const override { return false; }
-    void on_reply(const kv::RequestOrigin&, kv::Reply) override {}
-    void on_events(std::int64_t, std::span<const kv::Event>) override {}
-    void on_lease_granted(const kv::LeaseInfo&) override {}
+  struct Nobody final : store::StoreObserver {
+    bool wants_reply(const store::RequestOrigin&) const override { return false; }
+    void on_reply(const store::RequestOrigin&, store::Reply) override {}
+    void on_events(std::int64_t, std::span<const store::Event>) override {}
+    void on_lease_granted(const store::LeaseInfo&) override {}
     void on_lease_revoked(std::int64_t) override {}
     void on_compacted(std::int64_t) override {}
     void on_replaced(std::int64_t) override {}
   } nobody;
-  cluster[2].store = kv::Store::make(GroupId(1), *cluster[2].records, {}, nobody);
-  ASSERT_TRUE(cluster[2].store->recover(state::kFirstGeneration).has_value());
+  cluster[2].store = store::Store::make(GroupId(1), *cluster[2].records, {}, nobody);
+  ASSERT_TRUE(cluster[2].store->recover(group::kFirstGeneration).has_value());
   cluster[2].records->behaviour.pending_per_million = 1'000'000;
   cluster[2].records->behaviour.lookup_delay = 10ms;
   cluster[2].restart();
   cluster.elect(1);
-  Asked& read = cluster.range(2, "a", true);
-  Asked& abandoned = cluster.range(2, "a", true);
+  Submitted& read = cluster.range(2, "a", true);
+  Submitted& abandoned = cluster.range(2, "a", true);
   cluster[2].service->abandon(abandoned.ticket);
-  EXPECT_EQ(read.answers, 0);
+  EXPECT_EQ(read.responses, 0);
   cluster.pass(100ms);
   ASSERT_TRUE(read.ok());
-  EXPECT_GT(read.answer.body.size(), 1000U);
-  EXPECT_EQ(abandoned.answers, 0);
+  EXPECT_GT(read.response.body.size(), 1000U);
+  EXPECT_EQ(abandoned.responses, 0);
   cluster[2].store = nullptr;  // must be destroyed before its observer
 }
 
@@ -110,22 +110,22 @@ TEST(Reads, TransactionsAreHandledByTheirKind) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
-  const auto txn = [&](const std::string& bytes) -> Asked& {
-    return cluster.ask(
-        [&](AnswerTo to) { return cluster[2].service->txn(Buffer::copy_of(bytes), Instant::max(), to); });
+  const auto txn = [&](const std::string& bytes) -> Submitted& {
+    return cluster.submit(
+        [&](service::ResponseCallback to) { return cluster[2].service->txn(Buffer::copy_of(bytes), Instant::max(), to); });
   };
   const std::string put =
       "\x12\x06\x12\x04\x0a\x01"
       "a\x12";  // malformed: a value without a length
-  EXPECT_EQ(txn(put).answer.failure, kv::Failure::malformed);
+  EXPECT_EQ(txn(put).response.failure, store::Failure::malformed);
   EXPECT_TRUE(txn("").ok()) << "an empty one is local";
   const std::size_t rounds = cluster.reads.size();
-  Asked& read =
+  Submitted& read =
       txn(std::string("\x12\x05\x0a\x03\x0a\x01"
                       "a",
                       7));
   EXPECT_EQ(cluster.reads.size(), rounds + 1);
-  Asked& write =
+  Submitted& write =
       txn(std::string("\x12\x05\x12\x03\x0a\x01"
                       "a",
                       7));
@@ -133,16 +133,16 @@ TEST(Reads, TransactionsAreHandledByTheirKind) {
   EXPECT_TRUE(read.ok());
   EXPECT_TRUE(write.ok());
   EXPECT_EQ(cluster.log.size(), 1U);
-  EXPECT_EQ(write.answer.revision, 2);
+  EXPECT_EQ(write.response.revision, 2);
 }
 
 TEST(Reads, BarriersNeedAReadRound) {
   Cluster cluster;
-  Asked& read = cluster.ask([&](AnswerTo to) { return cluster[2].service->barrier_read(Instant::max(), to); });
-  Asked& write =
-      cluster.ask([&](AnswerTo to) { return cluster[2].service->publish_member(Buffer(), Instant::max(), to); });
+  Submitted& read = cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->barrier_read(Instant::max(), to); });
+  Submitted& write =
+      cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->publish_member(Buffer(), Instant::max(), to); });
   cluster.pass(1s);
-  EXPECT_EQ(read.answers + write.answers, 0);
+  EXPECT_EQ(read.responses + write.responses, 0);
   cluster.elect(1);
   cluster.pass(100ms);
   EXPECT_TRUE(read.ok());
@@ -150,12 +150,12 @@ TEST(Reads, BarriersNeedAReadRound) {
   EXPECT_EQ(cluster.log.size(), 1U);
 }
 
-std::string body_of(const Answer& answer) {
+std::string body_of(const service::Response& response) {
   std::string body;
-  while (body.size() < answer.long_reply->size_bytes()) {
-    Buffer piece;
-    EXPECT_EQ(answer.long_reply->read(piece, {}), state::Execution::done);
-    body += piece.view();
+  while (body.size() < response.streamed_reply->size_bytes()) {
+    Buffer chunk;
+    EXPECT_EQ(response.streamed_reply->read(chunk, {}), group::WorkStatus::done);
+    body += chunk.view();
   }
   return body;
 }
@@ -167,27 +167,27 @@ TEST(Reads, LargeResponsesAreMadeAsTheyAreReadAndAFewAtATime) {
     cluster.put(1, key, std::string(600'000, *key));
   }
   cluster.settle();
-  const Buffer request = codec::encode_request(codec::RangeRequest{.key = "a", .range_end = "x"});
-  std::vector<Asked*> reads;
-  for (std::size_t i = 0; i < LargeReads::kMaxWalks + 2; ++i) {
-    reads.push_back(&cluster.ask([&](AnswerTo to) { return cluster[1].service->range(request, Instant::max(), to); }));
+  const Buffer request = wire::encode_request(wire::RangeRequest{.key = "a", .range_end = "x"});
+  std::vector<Submitted*> reads;
+  for (std::size_t i = 0; i < LargeReads::kMaxScans + 2; ++i) {
+    reads.push_back(&cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->range(request, Instant::max(), to); }));
   }
-  cluster[1].service->abandon(reads[LargeReads::kMaxWalks]->ticket);
+  cluster[1].service->abandon(reads[LargeReads::kMaxScans]->ticket);
   cluster.settle();
   cluster.put(1, "b", "later");
   cluster.pass(20s);  // longer than the time-out of other requests
   ASSERT_TRUE(reads[0]->ok());
-  ASSERT_NE(reads[0]->answer.long_reply, nullptr);
-  EXPECT_EQ(reads[0]->answer.revision, 4);
-  const std::string body = body_of(reads[0]->answer);
+  ASSERT_NE(reads[0]->response.streamed_reply, nullptr);
+  EXPECT_EQ(reads[0]->response.revision, 4);
+  const std::string body = body_of(reads[0]->response);
   EXPECT_GT(body.size(), 1'800'000U);
   EXPECT_NE(body.find(std::string(600'000, 'b')), std::string::npos) << "of the revision that it began with";
-  EXPECT_EQ(reads.back()->answers, 0) << "it waits for a place";
-  reads[0]->answer = {};
+  EXPECT_EQ(reads.back()->responses, 0) << "it waits for a place";
+  reads[0]->response = {};
   cluster.pass(50ms);
   ASSERT_TRUE(reads.back()->ok());
-  EXPECT_EQ(reads.back()->answer.revision, 5);
-  EXPECT_EQ(reads[LargeReads::kMaxWalks]->answers, 0);
+  EXPECT_EQ(reads.back()->response.revision, 5);
+  EXPECT_EQ(reads[LargeReads::kMaxScans]->responses, 0);
 }
 
 TEST(Reads, ALargeTransactionOfReadsIsMadeAsItIsRead) {
@@ -201,11 +201,11 @@ TEST(Reads, ALargeTransactionOfReadsIsMadeAsItIsRead) {
   const Buffer request = Buffer::copy_of(
       "\x12\x08\x0A\x06\x0A\x01"
       "a\x12\x01x");
-  const Asked& read = cluster.ask([&](AnswerTo to) { return cluster[1].service->txn(request, Instant::max(), to); });
+  const Submitted& read = cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->txn(request, Instant::max(), to); });
   cluster.pass(50ms);
   ASSERT_TRUE(read.ok());
-  ASSERT_NE(read.answer.long_reply, nullptr);
-  EXPECT_GT(body_of(read.answer).size(), 1'800'000U);
+  ASSERT_NE(read.response.streamed_reply, nullptr);
+  EXPECT_GT(body_of(read.response).size(), 1'800'000U);
 }
 
 TEST(Reads, HashKvAndAlarmsAreLocal) {
@@ -214,12 +214,12 @@ TEST(Reads, HashKvAndAlarmsAreLocal) {
   cluster.wait_for_catch_up(1);
   cluster.wait_for_catch_up(2);
   cluster.elect(0);
-  const Asked& hash =
-      cluster.ask([&](AnswerTo to) { return cluster[2].service->hash_kv(Buffer(), Instant::max(), to); });
+  const Submitted& hash =
+      cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->hash_kv(Buffer(), Instant::max(), to); });
   EXPECT_TRUE(hash.ok());
-  EXPECT_FALSE(hash.answer.body.empty());
-  const Buffer get = codec::encode_request(codec::AlarmRequest{});
-  EXPECT_TRUE(cluster.ask([&](AnswerTo to) { return cluster[2].service->alarm(get, Instant::max(), to); }).ok());
+  EXPECT_FALSE(hash.response.body.empty());
+  const Buffer get = wire::encode_request(wire::AlarmRequest{});
+  EXPECT_TRUE(cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->alarm(get, Instant::max(), to); }).ok());
 }
 
 /// Version 1 has added the question. An older member would not even read what comes after it.
@@ -227,11 +227,11 @@ TEST(Reads, AsksOtherMembersForTheirStateOnlyIfAllKnowTheQuestion) {
   Cluster cluster;
   cluster.elect(1);
   cluster.wait_for_catch_up(2);
-  const auto ask = [&](AnswerTo to) { return cluster[1].service->hash_kv_of(NodeId(2), Buffer(), Instant::max(), to); };
+  const auto submit = [&](service::ResponseCallback to) { return cluster[1].service->hash_kv_of(NodeId(2), Buffer(), Instant::max(), to); };
   cluster[1].known_cluster_version = 0;
-  EXPECT_EQ(cluster.ask(ask).answer.outcome, Outcome::timed_out_connection);
+  EXPECT_EQ(cluster.submit(submit).response.outcome, service::Outcome::timed_out_connection);
   cluster[1].known_cluster_version = 1;
-  const Asked& hash = cluster.ask(ask);
+  const Submitted& hash = cluster.submit(submit);
   cluster.pass(100ms);
   EXPECT_TRUE(hash.ok());
 }
@@ -245,14 +245,14 @@ TEST(Reads, HashKvEndsWhileClientsWrite) {
   cluster.elect(1);
   cluster.wait_for_catch_up(1);
   cluster[1].records->behaviour.lookup_delay = 1s;  // at most
-  const Asked& hash =
-      cluster.ask([&](AnswerTo to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
-  for (int i = 0; i < 1000 && hash.answers == 0; ++i) {
+  const Submitted& hash =
+      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
+  for (int i = 0; i < 1000 && hash.responses == 0; ++i) {
     cluster.put(1, "b", std::to_string(i));
     cluster.pass(10ms);
   }
   ASSERT_TRUE(hash.ok());
-  EXPECT_GT(hash.answer.revision, 3) << "there were writes meanwhile";
+  EXPECT_GT(hash.response.revision, 3) << "there were writes meanwhile";
 }
 
 TEST(Reads, WorkOnAllRecordsMayTakeLongerThanARequest) {
@@ -266,30 +266,30 @@ TEST(Reads, WorkOnAllRecordsMayTakeLongerThanARequest) {
   cluster.elect(1);
   cluster.wait_for_catch_up(1);
   cluster[1].records->behaviour.lookup_delay = 10min;  // at most
-  const Asked& hash =
-      cluster.ask([&](AnswerTo to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
+  const Submitted& hash =
+      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
   cluster.pass(10s);
-  EXPECT_EQ(hash.answers, 0);
+  EXPECT_EQ(hash.responses, 0);
   cluster.pass(10min);
   EXPECT_TRUE(hash.ok());
 
   cluster[1].records->behaviour.lookup_delay = {};
-  const Buffer all = codec::encode_request(codec::RangeRequest{.key = "a", .range_end = "x"});
-  Asked& range = cluster.ask([&](AnswerTo to) { return cluster[1].service->range(all, Instant::max(), to); });
+  const Buffer all = wire::encode_request(wire::RangeRequest{.key = "a", .range_end = "x"});
+  Submitted& range = cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->range(all, Instant::max(), to); });
   cluster.settle();
   cluster.put(1, "a", "later");
   cluster.settle();
-  ASSERT_NE(range.answer.long_reply, nullptr);
-  const Buffer request = codec::encode_request(codec::CompactionRequest{.revision = 5, .physical = true});
-  const Asked& compaction =
-      cluster.ask([&](AnswerTo to) { return cluster[1].service->compact(request, Instant::max(), to); });
+  ASSERT_NE(range.response.streamed_reply, nullptr);
+  const Buffer request = wire::encode_request(wire::CompactionRequest{.revision = 5, .physical = true});
+  const Submitted& compaction =
+      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->compact(request, Instant::max(), to); });
   cluster.pass(10s);
-  EXPECT_EQ(compaction.answers, 0) << "a client still reads what it removes";
-  range.answer = {};
+  EXPECT_EQ(compaction.responses, 0) << "a client still reads what it removes";
+  range.response = {};
   cluster.settle();
   cluster.pass(1s);
   EXPECT_TRUE(compaction.ok());
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::etcd

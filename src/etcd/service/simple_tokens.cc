@@ -5,7 +5,7 @@
 
 #include "codec/sha256.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 std::string hash_of_token(ByteView token) {
@@ -36,7 +36,7 @@ std::optional<Buffer> SimpleTokens::use(ByteView token, Instant now) {
   return found->second.user;
 }
 
-void SimpleTokens::end_tokens_of(ByteView user) {
+void SimpleTokens::invalidate_tokens_of(ByteView user) {
   std::erase_if(tokens_, [user](const auto& entry) { return entry.second.user.view() == user; });
 }
 
@@ -51,4 +51,4 @@ std::optional<std::uint64_t> index_of_token(ByteView token) {
   return error == std::errc() && stop == end ? std::optional(index) : std::nullopt;
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

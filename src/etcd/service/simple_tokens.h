@@ -18,7 +18,7 @@
 #include "base/bytes.h"
 #include "base/time.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 class SimpleTokens {
  public:
@@ -28,7 +28,7 @@ class SimpleTokens {
   void add(ByteView user, ByteView token, Duration age, Instant now);
   /// Returns the user of a valid token, and restarts the token's time to live.
   [[nodiscard]] std::optional<Buffer> use(ByteView token, Instant now);
-  void end_tokens_of(ByteView user);
+  void invalidate_tokens_of(ByteView user);
   void clear() { tokens_.clear(); }
   [[nodiscard]] std::size_t size() const { return tokens_.size(); }
 
@@ -45,4 +45,4 @@ class SimpleTokens {
 /// The log index at which a simple token was issued. Nothing if it is not a simple token.
 [[nodiscard]] std::optional<std::uint64_t> index_of_token(ByteView token);
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

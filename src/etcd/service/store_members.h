@@ -13,17 +13,17 @@
 #include "etcd/service/kv_service.h"
 #include "service/cluster_members.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
-class StoreMembers final : public ClusterMembers {
+class StoreMembers final : public service::ClusterMembers {
  public:
-  StoreMembers(KvService& service, const kv::Store& store) : service_(service), store_(store) {}
+  StoreMembers(KvService& service, const store::Store& store) : service_(service), store_(store) {}
 
-  Ticket change(MemberChange wanted, Instant deadline, AnswerTo to) override {
+  Ticket change(service::MemberChange wanted, Instant deadline, service::ResponseCallback to) override {
     return service_.change_members(std::move(wanted), deadline, to);
   }
-  Ticket confirm(Instant deadline, AnswerTo to) override { return service_.barrier_read(deadline, to); }
-  Ticket publish(const PublishedMember& member, Instant deadline, AnswerTo to) override {
+  Ticket confirm(Instant deadline, service::ResponseCallback to) override { return service_.barrier_read(deadline, to); }
+  Ticket publish(const service::PublishedMember& member, Instant deadline, service::ResponseCallback to) override {
     codec::FieldWriter message;
     message.bytes(kName, member.name);
     for (const std::string& url : member.client_urls) {
@@ -39,11 +39,11 @@ class StoreMembers final : public ClusterMembers {
     std::erase_if(urls, [members = status().membership](const auto& one) { return !members.contains(one.node); });
     return urls;
   }
-  [[nodiscard]] const StoredUrls& stored_urls() const override { return store_.member_urls(); }
-  [[nodiscard]] PublishedMembers published() const override {
-    PublishedMembers members;
+  [[nodiscard]] const service::StoredUrls& stored_urls() const override { return store_.member_urls(); }
+  [[nodiscard]] service::PublishedMembers published() const override {
+    service::PublishedMembers members;
     for (const auto& [node, message] : store_.members()) {
-      PublishedMember& member = members[node];
+      service::PublishedMember& member = members[node];
       for (codec::FieldReader fields(message.view()); fields.next();) {
         if (fields.is_bytes(kName)) {
           member.name = fields.bytes();
@@ -62,7 +62,7 @@ class StoreMembers final : public ClusterMembers {
   static constexpr std::uint32_t kClientUrls = 4;
 
   KvService& service_;
-  const kv::Store& store_;
+  const store::Store& store_;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -21,14 +21,14 @@
 #include "etcd/service/client.h"
 #include "etcd/store/store.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 using WatcherId = std::uint64_t;  ///< unique in the hub; 0 is none
 
 /// One event, with its previous version if the watcher asked for it. `encoded` is the mvccpb.Event. All watchers that
 /// want the same form share it.
 struct WatchEvent {
-  const kv::Event* event = nullptr;
+  const store::Event* event = nullptr;
   Buffer encoded;
 };
 
@@ -43,7 +43,7 @@ class WatchSink {
   /// The watcher's next revision was compacted; the watcher is removed.
   virtual void on_compacted(WatcherId watcher, std::int64_t compact_revision) = 0;
   /// The client may not read the keys any more; the watcher is removed.
-  virtual void on_refused(WatcherId /*watcher*/, auth::Refusal /*refusal*/) {}
+  virtual void on_refused(WatcherId /*watcher*/, auth::AuthError /*auth_error*/) {}
   /// All events <= revision of this watcher were delivered (progress_notify).
   virtual void on_progress(WatcherId watcher, std::int64_t revision) = 0;
 };
@@ -65,7 +65,7 @@ class WatchHub {
  public:
   virtual ~WatchHub() = default;
   /// Why the client of `spec` may not watch its keys now.
-  [[nodiscard]] virtual auth::Refusal check(const WatchSpec& spec) const = 0;
+  [[nodiscard]] virtual auth::AuthError check(const WatchSpec& spec) const = 0;
   /// Only when KvService::catch_up_state() is ok, and check() has passed. The front end must have validated `spec`.
   /// Events come later, never inside the call.
   virtual WatcherId create(const WatchSpec& spec, WatchSink& sink) = 0;
@@ -79,4 +79,4 @@ class WatchHub {
   [[nodiscard]] virtual std::size_t slow_watcher_count() const = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

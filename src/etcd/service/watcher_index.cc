@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 void add_sorted(std::vector<WatcherId>& ids, WatcherId id) { ids.insert(std::ranges::upper_bound(ids, id), id); }
@@ -184,4 +184,4 @@ WatcherIndex::Link WatcherIndex::merge(Link left, Link right) {
   return std::move(top);
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

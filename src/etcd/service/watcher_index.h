@@ -18,7 +18,7 @@
 #include "base/bytes.h"
 #include "etcd/service/watch_hub.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 class WatcherIndex {
  public:
@@ -57,4 +57,4 @@ class WatcherIndex {
   std::size_t size_ = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

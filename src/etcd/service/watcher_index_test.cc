@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 struct Bounds {
@@ -78,4 +78,4 @@ TEST(WatcherIndex, OrderIsThatOfKeysThenRangesThenIds) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -8,15 +8,15 @@
 #include "base/hash.h"
 #include "base/injected_bug.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
-std::uint64_t salt_of(const Parts& parts) {
+std::uint64_t salt_of(const service::EngineContext& context) {
   Hasher hasher;
-  hasher.add(parts.group);
-  hasher.add(parts.self);
-  hasher.add(parts.incarnation);
-  hasher.add(static_cast<std::uint64_t>(parts.clock.wall().unix_ms));
+  hasher.add(context.group);
+  hasher.add(context.self);
+  hasher.add(context.incarnation);
+  hasher.add(static_cast<std::uint64_t>(context.clock.wall().unix_ms));
   return hasher.value();
 }
 
@@ -40,10 +40,10 @@ std::size_t size_of_part(std::span<const WatchEvent> events) {
 
 }  // namespace
 
-Watchers::Watchers(KvParts& parts) : parts_(parts), index_(salt_of(parts)) {}
+Watchers::Watchers(KvContext& context) : context_(context), index_(salt_of(context)) {}
 
 void Watchers::shut_down() {
-  pump_timer_.cancel();
+  sync_timer_.cancel();
   for (auto& [number, sink] : sinks_) {
     streams_.at(sink).timer.cancel();
   }
@@ -61,13 +61,13 @@ const Watchers::Watcher* Watchers::find(WatcherId id) const {
 
 // ---- rights -------------------------------------------------------------------------------------------------
 
-auth::Refusal Watchers::check(const WatchSpec& spec) const {
-  return parts_.store->auth().check_range(spec.client.caller(), spec.key.view(), spec.range_end.view(),
+auth::AuthError Watchers::check(const WatchSpec& spec) const {
+  return context_.store->auth().check_range(spec.client.caller(), spec.key.view(), spec.range_end.view(),
                                           auth::Access::read);
 }
 
 void Watchers::on_auth_changed() {
-  const auth::AuthState& state = parts_.store->auth();
+  const auth::AuthState& state = context_.store->auth();
   if (!state.is_enabled() || QUORATE_INJECTED_BUG(watch_outlives_its_right)) {
     return;
   }
@@ -77,12 +77,12 @@ void Watchers::on_auth_changed() {
       continue;
     }
     const auth::Caller caller{.kind = watcher.caller, .user = watcher.user.view(), .revision = state.revision()};
-    const auth::Refusal refusal = state.check_range(caller, watcher.key.view(), watcher.end.view(), auth::Access::read);
-    if (refusal != auth::Refusal::none) {
+    const auth::AuthError auth_error = state.check_range(caller, watcher.key.view(), watcher.end.view(), auth::Access::read);
+    if (auth_error != auth::AuthError::none) {
       const WatcherId id = watcher.id;
       WatchSink* sink = watcher.sink;
       remove(watcher);
-      sink->on_refused(id, refusal);
+      sink->on_refused(id, auth_error);
     }
   }
 }
@@ -90,8 +90,8 @@ void Watchers::on_auth_changed() {
 // ---- creating and cancelling --------------------------------------------------------------------------------
 
 WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
-  QUORATE_ASSERT(parts_.catch_up_state() == Outcome::ok, "a watch shows this member's own state", parts_.group);
-  QUORATE_ASSERT(check(spec) == auth::Refusal::none, "the client may read the keys", parts_.group);
+  QUORATE_ASSERT(context_.catch_up_state() == service::Outcome::ok, "a watch shows this member's own state", context_.group);
+  QUORATE_ASSERT(check(spec) == auth::AuthError::none, "the client may read the keys", context_.group);
   std::size_t slot = slots_.size();
   if (free_.empty()) {
     QUORATE_ASSERT(slot < (1U << kSlotBits), "front ends bound the number of watchers", slot);
@@ -112,12 +112,12 @@ WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
   watcher.end = spec.range_end;
   watcher.caller = spec.client.kind;
   watcher.user = spec.client.user;
-  parts_.set_local_readers(++count_);
-  const std::int64_t now = parts_.store->revision();
+  context_.set_local_readers(++count_);
+  const std::int64_t now = context_.store->revision();
   watcher.next = spec.start_revision == 0 ? now + 1 : spec.start_revision;
   watcher.created_at = now;
   watcher.served_at = ++serving_order_;
-  ++behind_count_;
+  ++unsynced_count_;
   if (watcher.next > now && growing_ == 0) {
     become_synced(watcher);
   } else {
@@ -146,7 +146,7 @@ void Watchers::remove(Watcher& watcher) {
   if (watcher.is_synced) {
     index_.remove(watcher.key.view(), watcher.end.view(), watcher.id);
   } else {
-    --behind_count_;
+    --unsynced_count_;
   }
   const auto stream = streams_.find(watcher.sink);
   stream->second.watchers.erase(watcher.id);
@@ -154,14 +154,14 @@ void Watchers::remove(Watcher& watcher) {
     sinks_.erase(stream->second.number);
     streams_.erase(stream);
   }
-  parts_.set_local_readers(--count_);
+  context_.set_local_readers(--count_);
   release_slice(watcher);
   free_.push_back(static_cast<std::uint32_t>(watcher.id & ((1U << kSlotBits) - 1)));
   watcher = Watcher{};
 }
 
 bool Watchers::all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const {
-  revision = parts_.store->revision();
+  revision = context_.store->revision();
   return std::ranges::all_of(watchers, [&](WatcherId id) {
     const Watcher* watcher = find(id);
     return watcher != nullptr && watcher->is_synced && watcher->first_hit == kNone && watcher->next <= revision + 1;
@@ -185,15 +185,15 @@ void Watchers::on_sink_ready(WatchSink& sink) {
   std::ranges::sort(order);
   for (const auto& [is_second, rank, id] : order) {
     Watcher& watcher = *find(id);
-    watcher.sharers = static_cast<std::uint8_t>(std::min(order.size(), kMostSharers));
+    watcher.unsynced_siblings = static_cast<std::uint8_t>(std::min(order.size(), kMaxUnsyncedSiblings));
     queue(watcher);
   }
 }
 
 // ---- synced watchers ----------------------------------------------------------------------------------------
 
-bool Watchers::wants(const Watcher& watcher, const kv::Event& event) const {
-  return event.type == kv::Event::Type::put ? !watcher.no_put : !watcher.no_delete;
+bool Watchers::wants(const Watcher& watcher, const store::Event& event) const {
+  return event.type == store::Event::Type::put ? !watcher.no_put : !watcher.no_delete;
 }
 
 void Watchers::on_replaced(std::int64_t revision) {
@@ -214,23 +214,23 @@ void Watchers::serve_late() {
   }
 }
 
-void Watchers::on_first_events(std::int64_t revision, std::span<const kv::Event> events) {
+void Watchers::on_first_events(std::int64_t revision, std::span<const store::Event> events) {
   growing_ = revision;
-  for (const kv::Event& event : events) {
+  for (const store::Event& event : events) {
     found_.clear();
     index_.find(event.key.view(), found_);
     for (const WatcherId id : found_) {
       Watcher& watcher = *find(id);
       if (event.mod_revision >= watcher.next && wants(watcher, event)) {
         const bool has_hits = watcher.first_hit != kNone;
-        fall_behind(watcher, has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : revision);
+        become_unsynced(watcher, has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : revision);
         late_.push_back(id);
       }
     }
   }
 }
 
-void Watchers::on_applied(std::int64_t revision, std::span<const kv::Event> events) {
+void Watchers::on_applied(std::int64_t revision, std::span<const store::Event> events) {
   QUORATE_ASSERT(!is_flushing_, "nothing is executed while watchers are told", revision);
   QUORATE_ASSERT(applied_ == 0 || revision == applied_ + 1, "no revision is left out", revision, applied_);
   applied_ = revision;
@@ -238,7 +238,7 @@ void Watchers::on_applied(std::int64_t revision, std::span<const kv::Event> even
   if (index_.empty()) {
     return;
   }
-  for (const kv::Event& event : events) {
+  for (const store::Event& event : events) {
     found_.clear();
     index_.find(event.key.view(), found_);
     bool is_kept = false;
@@ -247,11 +247,11 @@ void Watchers::on_applied(std::int64_t revision, std::span<const kv::Event> even
     }
   }
   if (!touched_.empty() && !std::exchange(is_flush_scheduled_, true)) {
-    parts_.loop.defer(Callback<>::to<&Watchers::flush>(this));
+    context_.loop.defer(Callback<>::to<&Watchers::flush>(this));
   }
 }
 
-void Watchers::hit(WatcherId id, const kv::Event& event, bool& is_kept) {
+void Watchers::hit(WatcherId id, const store::Event& event, bool& is_kept) {
   Watcher& watcher = *find(id);
   if (event.mod_revision < watcher.next || !wants(watcher, event)) {
     return;
@@ -295,16 +295,16 @@ void Watchers::flush_watcher(WatcherId id, std::vector<SharedEvent>& events, con
   watcher->last_hit = kNone;
   const std::int64_t from = events[hits[first].event].event().mod_revision;
   if (!watcher->sink->can_take()) {
-    parts_.trace(TracePoint::watcher_sink_full, id);
-    fall_behind(*watcher, from);
+    context_.trace(service::TracePoint::watcher_sink_full, id);
+    become_unsynced(*watcher, from);
     return;
   }
   out_.clear();
   for (std::uint32_t at = first; at != kNone; at = hits[at].next) {
     SharedEvent& event = events[hits[at].event];
-    if (watcher->prev_kv && !event.fetch_previous(*parts_.store, Callback<>::to<&Watchers::on_fetched>(this, id))) {
-      parts_.trace(TracePoint::watcher_fetches, id);
-      fall_behind(*watcher, from);
+    if (watcher->prev_kv && !event.fetch_previous(*context_.store, Callback<>::to<&Watchers::on_fetched>(this, id))) {
+      context_.trace(service::TracePoint::watcher_fetches, id);
+      become_unsynced(*watcher, from);
       watcher->is_fetching = true;
       return;
     }
@@ -318,7 +318,7 @@ void Watchers::flush_watcher(WatcherId id, std::vector<SharedEvent>& events, con
 void Watchers::send(Watcher& watcher, std::int64_t header_revision) {
   const WatcherId id = watcher.id;
   watcher.had_events = true;
-  parts_.kv_stats.events_sent += out_.size();
+  context_.kv_stats.events_sent += out_.size();
   std::span<const WatchEvent> left = out_;
   while (!left.empty() && watcher.id == id) {
     const std::span<const WatchEvent> part = left.first(size_of_part(left));
@@ -327,7 +327,7 @@ void Watchers::send(Watcher& watcher, std::int64_t header_revision) {
   }
 }
 
-void Watchers::fall_behind(Watcher& watcher, std::int64_t next) {
+void Watchers::become_unsynced(Watcher& watcher, std::int64_t next) {
   index_.remove(watcher.key.view(), watcher.end.view(), watcher.id);
   watcher.is_synced = false;
   watcher.first_hit = kNone;
@@ -339,15 +339,15 @@ void Watchers::fall_behind(Watcher& watcher, std::int64_t next) {
     --watcher.next;
   }
   watcher.slice_events = std::min<std::uint16_t>(watcher.slice_events, kFirstSlice);
-  ++behind_count_;
+  ++unsynced_count_;
 }
 
 void Watchers::resync_all() {
-  parts_.trace(TracePoint::watchers_resynced, count_);
+  context_.trace(service::TracePoint::watchers_resynced, count_);
   for (Watcher& watcher : slots_) {
     if (watcher.id != 0 && watcher.is_synced) {
       const bool has_hits = watcher.first_hit != kNone;
-      fall_behind(watcher, has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : watcher.next);
+      become_unsynced(watcher, has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : watcher.next);
       queue(watcher);
     }
   }
@@ -358,25 +358,25 @@ void Watchers::resync_all() {
 void Watchers::become_synced(Watcher& watcher) {
   index_.add(watcher.key.view(), watcher.end.view(), watcher.id);
   watcher.is_synced = true;
-  watcher.sharers = 1;
+  watcher.unsynced_siblings = 1;
   watcher.slice.reset();
-  --behind_count_;
+  --unsynced_count_;
 }
 
 void Watchers::queue(Watcher& watcher) {
   if (!std::exchange(watcher.is_queued, true)) {
     queue_.push_back(watcher.id);
-    schedule_pump();
+    schedule_sync();
   }
 }
 
-void Watchers::schedule_pump() {
-  if (!pump_timer_.is_armed() && !parts_.is_stopped) {
-    pump_timer_.arm(parts_.clock.now());
+void Watchers::schedule_sync() {
+  if (!sync_timer_.is_armed() && !context_.is_stopped) {
+    sync_timer_.arm(context_.clock.now());
   }
 }
 
-void Watchers::pump(std::uint64_t) {
+void Watchers::sync_watchers(std::uint64_t) {
   std::size_t slices = 0;
   std::size_t left = queue_.size();
   for (; left > 0 && slices < kSlicesPerIteration; --left) {
@@ -403,14 +403,14 @@ void Watchers::pump(std::uint64_t) {
   unqueue_blocked(left);
   free_events();
   if (!queue_.empty() || !released_.empty()) {
-    schedule_pump();
+    schedule_sync();
   }
 }
 
 void Watchers::release_slice(Watcher& watcher) {
   if (std::shared_ptr<Slice> slice = std::move(watcher.slice); slice != nullptr && slice->events.size() > kManyEvents) {
     released_.push_back(std::move(slice));
-    schedule_pump();
+    schedule_sync();
   }
 }
 
@@ -439,7 +439,7 @@ bool Watchers::prepare_previous(Watcher& watcher) {
   for (std::size_t i = slice.with_previous; i < end && bytes < kLargeSliceBytes; ++i) {
     // After the first record that is missing, the others are only requested.
     const auto ready = watcher.is_fetching ? Callback<>() : Callback<>::to<&Watchers::on_fetched>(this, watcher.id);
-    if (slice.events[i].fetch_previous(*parts_.store, ready)) {
+    if (slice.events[i].fetch_previous(*context_.store, ready)) {
       bytes += slice.events[i].with_previous().size();
       slice.with_previous += watcher.is_fetching ? 0 : 1;
     } else {
@@ -468,7 +468,7 @@ void Watchers::unqueue_blocked(std::size_t from) {
 void Watchers::serve_slice(Watcher& watcher) {
   const WatcherId id = watcher.id;
   if (watcher.slice == nullptr) {
-    if (watcher.next < parts_.store->compact_revision()) {
+    if (watcher.next < context_.store->compact_revision()) {
       end_compacted(watcher);
       return;
     }
@@ -477,7 +477,7 @@ void Watchers::serve_slice(Watcher& watcher) {
       return;
     }
   } else if (watcher.slice->next_sub > 0) {
-    if (watcher.slice->next < parts_.store->compact_revision()) {
+    if (watcher.slice->next < context_.store->compact_revision()) {
       end_compacted(watcher);
       return;
     }
@@ -504,8 +504,8 @@ void Watchers::serve_slice(Watcher& watcher) {
   }
   release_slice(watcher);
   size_next_slice(watcher, *slice);
-  if (watcher.next > parts_.store->revision() && growing_ == 0) {
-    parts_.trace(TracePoint::watcher_caught_up, id);
+  if (watcher.next > context_.store->revision() && growing_ == 0) {
+    context_.trace(service::TracePoint::watcher_caught_up, id);
     become_synced(watcher);
   } else {
     queue(watcher);
@@ -514,11 +514,11 @@ void Watchers::serve_slice(Watcher& watcher) {
 
 /// Many watchers of one stream get small slices, so that each of them has its turn soon.
 void Watchers::size_next_slice(Watcher& watcher, const Slice& last) {
-  const std::size_t large = kLargeSliceBytes / watcher.sharers;
+  const std::size_t large = kLargeSliceBytes / watcher.unsynced_siblings;
   std::size_t events = watcher.slice_events;
   if (last.bytes > large) {
     events = std::min(events, last.events.size()) / (last.bytes / large + 1);
-  } else if (last.bytes < kSmallSliceBytes / watcher.sharers) {
+  } else if (last.bytes < kSmallSliceBytes / watcher.unsynced_siblings) {
     events *= 2;
   }
   watcher.slice_events = static_cast<std::uint16_t>(std::clamp<std::size_t>(events, 1, kLargestSlice));
@@ -527,20 +527,20 @@ void Watchers::size_next_slice(Watcher& watcher, const Slice& last) {
 std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
   if (last_slice_ != nullptr && last_slice_->from == watcher.next && last_slice_->key == watcher.key &&
       last_slice_->end == watcher.end) {
-    parts_.trace(TracePoint::slice_shared, watcher.id);
+    context_.trace(service::TracePoint::slice_shared, watcher.id);
     return last_slice_;
   }
-  kv::HistoryPage page =
-      parts_.store->history({watcher.next, 0}, watcher.key.view(), watcher.end.view(), watcher.slice_events,
+  store::HistoryPage page =
+      context_.store->history({watcher.next, 0}, watcher.key.view(), watcher.end.view(), watcher.slice_events,
                             Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
   if (page.pending) {
-    parts_.trace(TracePoint::watcher_fetches, watcher.id);
+    context_.trace(service::TracePoint::watcher_fetches, watcher.id);
     watcher.is_fetching = true;
     watcher.next = std::max(watcher.next, page.next_revision);  // there are no matching events before it
     return nullptr;
   }
   QUORATE_ASSERT(
-      page.next_revision > watcher.next || page.next_sub > 0 || page.next_revision > parts_.store->revision(),
+      page.next_revision > watcher.next || page.next_sub > 0 || page.next_revision > context_.store->revision(),
       "a page of history goes on", watcher.next, page.next_revision);
   auto slice = std::make_shared<Slice>();
   slice->key = watcher.key;
@@ -553,10 +553,10 @@ std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
   return slice;
 }
 
-void Watchers::add_page(Slice& slice, kv::HistoryPage page) {
+void Watchers::add_page(Slice& slice, store::HistoryPage page) {
   slice.next = page.next_revision;
   slice.next_sub = page.next_sub;
-  for (kv::Event& event : page.events) {
+  for (store::Event& event : page.events) {
     slice.events.emplace_back(std::move(event));
     slice.bytes += slice.events.back().bytes();
     if (slice.next_sub > 0) {
@@ -567,10 +567,10 @@ void Watchers::add_page(Slice& slice, kv::HistoryPage page) {
 
 bool Watchers::extend_slice(Watcher& watcher) {
   Slice& slice = *watcher.slice;
-  kv::HistoryPage page = parts_.store->history({slice.next, slice.next_sub}, watcher.key.view(), watcher.end.view(),
+  store::HistoryPage page = context_.store->history({slice.next, slice.next_sub}, watcher.key.view(), watcher.end.view(),
                                                kLargestSlice, Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
   if (page.pending) {
-    parts_.trace(TracePoint::watcher_fetches, watcher.id);
+    context_.trace(service::TracePoint::watcher_fetches, watcher.id);
     watcher.is_fetching = true;
     return false;
   }
@@ -586,8 +586,8 @@ std::int64_t Watchers::deliver(Watcher& watcher, Slice& slice) {
     if (event.event().mod_revision < watcher.next || !wants(watcher, event.event())) {
       continue;
     }
-    if (watcher.prev_kv && !event.fetch_previous(*parts_.store, Callback<>::to<&Watchers::on_fetched>(this, id))) {
-      parts_.trace(TracePoint::watcher_fetches, id);
+    if (watcher.prev_kv && !event.fetch_previous(*context_.store, Callback<>::to<&Watchers::on_fetched>(this, id))) {
+      context_.trace(service::TracePoint::watcher_fetches, id);
       watcher.is_fetching = true;
       next = event.event().mod_revision;  // only whole revisions are delivered; this one must wait
       break;
@@ -598,7 +598,7 @@ std::int64_t Watchers::deliver(Watcher& watcher, Slice& slice) {
     out_.pop_back();
   }
   if (!out_.empty()) {
-    send(watcher, parts_.store->revision());
+    send(watcher, context_.store->revision());
   }
   out_.clear();  // so that the slice is the last owner of its events, and frees them in steps
   return next;
@@ -614,9 +614,9 @@ void Watchers::on_fetched(std::uint64_t id) {
 void Watchers::end_compacted(Watcher& watcher) {
   const WatcherId id = watcher.id;
   WatchSink* sink = watcher.sink;
-  parts_.trace(TracePoint::watcher_compacted, id);
+  context_.trace(service::TracePoint::watcher_compacted, id);
   remove(watcher);
-  sink->on_compacted(id, parts_.store->compact_revision());
+  sink->on_compacted(id, context_.store->compact_revision());
 }
 
 // ---- progress notifications ---------------------------------------------------------------------------------
@@ -624,13 +624,13 @@ void Watchers::end_compacted(Watcher& watcher) {
 void Watchers::arm_progress(Stream& stream) {
   constexpr Duration kShortest = std::chrono::milliseconds(100);
   if (stream.interval == Duration()) {
-    const Duration base = std::max(parts_.settings.progress_interval, kShortest);
+    const Duration base = std::max(context_.settings.progress_interval, kShortest);
     Hasher jitter;  // adds up to a tenth of the interval, so that streams do not all send at once
-    jitter.add(salt_of(parts_));
+    jitter.add(salt_of(context_));
     jitter.add(stream.number);
     stream.interval = base + Duration(static_cast<std::int64_t>(jitter.value() % 1000) * (base.count() / 10'000));
   }
-  stream.timer.arm(parts_.clock.now() + stream.interval);
+  stream.timer.arm(context_.clock.now() + stream.interval);
 }
 
 void Watchers::on_progress_timer(std::uint64_t number) {
@@ -644,7 +644,7 @@ void Watchers::on_progress_timer(std::uint64_t number) {
   }
   arm_progress(stream->second);
   const std::vector<WatcherId> ids(stream->second.watchers.begin(), stream->second.watchers.end());
-  const std::int64_t revision = parts_.store->revision();
+  const std::int64_t revision = context_.store->revision();
   for (const WatcherId id : ids) {
     Watcher* watcher = find(id);
     if (watcher == nullptr || !watcher->progress_notify) {
@@ -658,4 +658,4 @@ void Watchers::on_progress_timer(std::uint64_t number) {
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -23,36 +23,36 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "etcd/service/event_encoding.h"
-#include "etcd/service/kv_parts.h"
+#include "etcd/service/shared_event.h"
+#include "etcd/service/kv_context.h"
 #include "etcd/service/watch_hub.h"
 #include "etcd/service/watcher_index.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 
 class Watchers final : public WatchHub {
  public:
-  explicit Watchers(KvParts& parts);
+  explicit Watchers(KvContext& context);
 
-  void attach() { applied_ = parts_.store->revision(); }
+  void attach() { applied_ = context_.store->revision(); }
   void shut_down();
-  void on_applied(std::int64_t revision, std::span<const kv::Event> events);
+  void on_applied(std::int64_t revision, std::span<const store::Event> events);
   /// The first changes of a large revision; on_applied() brings the last ones. Watchers read such a revision from the
   /// history, so that its events are not all created and encoded in one step.
-  void on_first_events(std::int64_t revision, std::span<const kv::Event> events);
+  void on_first_events(std::int64_t revision, std::span<const store::Event> events);
   /// A snapshot brought the store to `revision`. Watchers read the missing revisions from the history (W-05).
   void on_replaced(std::int64_t revision);
   /// Users or roles have changed: removes the watchers whose clients may not read their keys any more.
   void on_auth_changed();
 
   // WatchHub
-  [[nodiscard]] auth::Refusal check(const WatchSpec& spec) const override;
+  [[nodiscard]] auth::AuthError check(const WatchSpec& spec) const override;
   WatcherId create(const WatchSpec& spec, WatchSink& sink) override;
   void cancel(WatcherId watcher) override;
   [[nodiscard]] bool all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const override;
   void on_sink_ready(WatchSink& sink) override;
   [[nodiscard]] std::size_t watcher_count() const override { return count_; }
-  [[nodiscard]] std::size_t slow_watcher_count() const override { return behind_count_; }
+  [[nodiscard]] std::size_t slow_watcher_count() const override { return unsynced_count_; }
 
  private:
   static constexpr std::uint32_t kSlotBits = 28;
@@ -63,7 +63,7 @@ class Watchers final : public WatchHub {
   static constexpr std::size_t kManyEvents = 8192;  ///< a slice with more is prepared and freed in steps
   static constexpr std::size_t kSmallSliceBytes = 256U << 10;
   static constexpr std::size_t kLargeSliceBytes = 1U << 20;
-  static constexpr std::size_t kMostSharers = 16;
+  static constexpr std::size_t kMaxUnsyncedSiblings = 16;
 
   /// Events from the history, shared by all watchers that read from the same revision.
   struct Slice {
@@ -89,8 +89,8 @@ class Watchers final : public WatchHub {
     bool progress_notify = false;
     auth::Caller::Kind caller = auth::Caller::Kind::anonymous;
     std::uint16_t slice_events = kFirstSlice;
-    std::uint8_t sharers =
-        1;  ///< watchers of the stream that are behind, up to kMostSharers; they share a slice's bytes
+    std::uint8_t unsynced_siblings =
+        1;  ///< watchers of the stream that are behind, up to kMaxUnsyncedSiblings; they share a slice's bytes
     std::uint32_t first_hit = kNone;  ///< the first event of this loop iteration, in hits_
     std::uint32_t last_hit = kNone;
     std::int64_t next = 0;
@@ -111,7 +111,7 @@ class Watchers final : public WatchHub {
   struct Stream {
     Stream(Watchers& owner, std::uint64_t the_number)
         : number(the_number),
-          timer(owner.parts_.loop, Callback<>::to<&Watchers::on_progress_timer>(&owner, the_number)) {}
+          timer(owner.context_.loop, Callback<>::to<&Watchers::on_progress_timer>(&owner, the_number)) {}
 
     std::uint64_t number;
     std::set<WatcherId> watchers;
@@ -122,22 +122,22 @@ class Watchers final : public WatchHub {
 
   [[nodiscard]] Watcher* find(WatcherId id);
   [[nodiscard]] const Watcher* find(WatcherId id) const;
-  [[nodiscard]] bool wants(const Watcher& watcher, const kv::Event& event) const;
+  [[nodiscard]] bool wants(const Watcher& watcher, const store::Event& event) const;
 
   // ---- synced watchers
-  void hit(WatcherId id, const kv::Event& event, bool& is_kept);
+  void hit(WatcherId id, const store::Event& event, bool& is_kept);
   void flush(std::uint64_t);
   void flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits);
   /// If `header_revision` is 0, each response gets the revision of its last event.
   void send(Watcher& watcher, std::int64_t header_revision);
-  void fall_behind(Watcher& watcher, std::int64_t next);
+  void become_unsynced(Watcher& watcher, std::int64_t next);
   void resync_all();
 
   // ---- watchers that are behind
   void become_synced(Watcher& watcher);
   void queue(Watcher& watcher);
-  void schedule_pump();
-  void pump(std::uint64_t);
+  void schedule_sync();
+  void sync_watchers(std::uint64_t);
   /// Removes the watchers of full sinks from the queue, from position `from` on.
   void unqueue_blocked(std::size_t from);
   void serve_slice(Watcher& watcher);
@@ -150,7 +150,7 @@ class Watchers final : public WatchHub {
   /// Takes the watcher's slice away.
   void release_slice(Watcher& watcher);
   void free_events();
-  void add_page(Slice& slice, kv::HistoryPage page);
+  void add_page(Slice& slice, store::HistoryPage page);
   /// Serves the watchers that waited for the end of a large revision.
   void serve_late();
   /// Delivers the events of the slice that are in memory. Returns the first revision that was not delivered.
@@ -163,13 +163,13 @@ class Watchers final : public WatchHub {
   void arm_progress(Stream& stream);
   void on_progress_timer(std::uint64_t number);
 
-  KvParts& parts_;
+  KvContext& context_;
   WatcherIndex index_;
   std::deque<Watcher> slots_{1};
   std::vector<std::uint32_t> free_;
   std::uint64_t sequence_ = 0;
   std::size_t count_ = 0;
-  std::size_t behind_count_ = 0;
+  std::size_t unsynced_count_ = 0;
   std::int64_t applied_ = 0;  ///< the last revision seen
 
   std::vector<SharedEvent> new_events_;  ///< events of this loop iteration that some watcher wants
@@ -183,7 +183,7 @@ class Watchers final : public WatchHub {
   std::deque<WatcherId> queue_;  ///< watchers that are behind and can continue
   std::int64_t growing_ = 0;     ///< the large revision that is being executed; 0: none
   std::vector<WatcherId> late_;  ///< watchers that wait for the end of that revision
-  env::Timer pump_timer_{parts_.loop, Callback<>::to<&Watchers::pump>(this)};
+  env::Timer sync_timer_{context_.loop, Callback<>::to<&Watchers::sync_watchers>(this)};
   std::int64_t serving_order_ = 0;
   std::vector<std::shared_ptr<Slice>> released_;  ///< large slices that no watcher needs
   std::shared_ptr<Slice> last_slice_;  ///< the last slice of this pump, for the next watcher at the same revision
@@ -194,4 +194,4 @@ class Watchers final : public WatchHub {
   std::uint64_t streams_made_ = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -11,44 +11,44 @@
 #include "etcd/service/cluster_for_test.h"
 #include "etcd/wire/reply.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
 using test::Cluster;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
 /// One change, as a watcher received it.
-struct Told {
+struct ReceivedEvent {
   bool is_delete = false;
   std::string key;
   std::string value;
   std::int64_t revision = 0;
   std::int64_t previous = 0;  ///< mod_revision of prev_kv
-  friend bool operator==(const Told&, const Told&) = default;
+  friend bool operator==(const ReceivedEvent&, const ReceivedEvent&) = default;
 };
 
 /// Decodes the bytes and compares them with the event.
-Told read_told(const WatchEvent& event) {
-  Told told;
-  codec::KeyValue kv;
-  codec::KeyValue previous;
+ReceivedEvent read_output(const WatchEvent& event) {
+  ReceivedEvent reported;
+  wire::KeyValue kv;
+  wire::KeyValue previous;
   for (codec::FieldReader fields(event.encoded.view()); fields.next();) {
     if (fields.is_varint(1)) {
-      told.is_delete = fields.value() == 1;
+      reported.is_delete = fields.value() == 1;
     } else if (fields.is_bytes(2)) {
-      EXPECT_TRUE(codec::read_key_value(fields.bytes(), kv));
+      EXPECT_TRUE(wire::read_key_value(fields.bytes(), kv));
     } else if (fields.is_bytes(3)) {
-      EXPECT_TRUE(codec::read_key_value(fields.bytes(), previous));
+      EXPECT_TRUE(wire::read_key_value(fields.bytes(), previous));
       EXPECT_EQ(previous.key, event.event->key.view());
     }
   }
   EXPECT_EQ(kv.mod_revision, event.event->mod_revision);
   EXPECT_EQ(kv.key, event.event->key.view());
-  told.key = kv.key;
-  told.value = kv.value;
-  told.revision = kv.mod_revision;
-  told.previous = previous.mod_revision;
-  return told;
+  reported.key = kv.key;
+  reported.value = kv.value;
+  reported.revision = kv.mod_revision;
+  reported.previous = previous.mod_revision;
+  return reported;
 }
 
 class Sink final : public WatchSink {
@@ -58,30 +58,30 @@ class Sink final : public WatchSink {
     EXPECT_FALSE(is_full);
     EXPECT_FALSE(events.empty());
     ++calls;
-    if (!told[watcher].empty()) {
-      EXPECT_GT(events.front().event->mod_revision, told[watcher].back().revision) << "a revision comes whole";
+    if (!reported[watcher].empty()) {
+      EXPECT_GT(events.front().event->mod_revision, reported[watcher].back().revision) << "a revision comes whole";
     }
     std::size_t bytes = 0;
     for (const WatchEvent& event : events) {
-      told[watcher].push_back(read_told(event));
+      reported[watcher].push_back(read_output(event));
       bytes += event.encoded.size();
     }
-    most_bytes = std::max(most_bytes, bytes);
-    EXPECT_GE(header_revision, told[watcher].back().revision);
-    ends[watcher].push_back(told[watcher].size());
+    max_bytes = std::max(max_bytes, bytes);
+    EXPECT_GE(header_revision, reported[watcher].back().revision);
+    ends[watcher].push_back(reported[watcher].size());
     fills_up_after -= fills_up_after > 0 ? 1 : 0;
     is_full = is_full || fills_up_after == 0;
   }
   void on_compacted(WatcherId watcher, std::int64_t revision) override { compacted[watcher] = revision; }
   void on_progress(WatcherId watcher, std::int64_t revision) override {
-    progress[watcher].emplace_back(told[watcher].size(), revision);
+    progress[watcher].emplace_back(reported[watcher].size(), revision);
   }
 
   bool is_full = false;
   int fills_up_after = -1;
   int calls = 0;
-  std::size_t most_bytes = 0;  ///< in one call
-  std::map<WatcherId, std::vector<Told>> told;
+  std::size_t max_bytes = 0;  ///< in one call
+  std::map<WatcherId, std::vector<ReceivedEvent>> reported;
   std::map<WatcherId, std::vector<std::size_t>> ends;  ///< number of received events after each call
   std::map<WatcherId, std::int64_t> compacted;
   std::map<WatcherId, std::vector<std::pair<std::size_t, std::int64_t>>> progress;
@@ -115,12 +115,12 @@ TEST(Watchers, LiveEventsComeAtTheEndOfTheLoopIteration) {
   const WatcherId watcher = node.hub().create(spec_of("a", 0), node.sink);
   node.put("a", "1");
   node.put("b", "1");
-  ASSERT_EQ(node.sink.told[watcher].size(), 1U);
-  EXPECT_EQ(node.sink.told[watcher][0], (Told{.key = "a", .value = "1", .revision = 3}));
+  ASSERT_EQ(node.sink.reported[watcher].size(), 1U);
+  EXPECT_EQ(node.sink.reported[watcher][0], (ReceivedEvent{.key = "a", .value = "1", .revision = 3}));
   EXPECT_EQ(node.hub().slow_watcher_count(), 0U);
   node.hub().cancel(watcher);
   node.put("a", "2");
-  EXPECT_EQ(node.sink.told[watcher].size(), 1U);
+  EXPECT_EQ(node.sink.reported[watcher].size(), 1U);
   EXPECT_EQ(node.hub().watcher_count(), 0U);
 }
 
@@ -134,9 +134,9 @@ TEST(Watchers, HistoryComesFirstAndNeverInsideTheCall) {
   EXPECT_EQ(node.hub().slow_watcher_count(), 1U);
   node.put("a", "300");
   node.cluster.pass(10ms);
-  ASSERT_EQ(node.sink.told[watcher].size(), 203U);
+  ASSERT_EQ(node.sink.reported[watcher].size(), 203U);
   for (std::size_t i = 0; i < 203; ++i) {
-    EXPECT_EQ(node.sink.told[watcher][i].revision, static_cast<std::int64_t>(100 + i));
+    EXPECT_EQ(node.sink.reported[watcher][i].revision, static_cast<std::int64_t>(100 + i));
   }
   EXPECT_EQ(node.hub().slow_watcher_count(), 0U);
 }
@@ -158,13 +158,13 @@ TEST(Watchers, ALargeRevisionIsDeliveredWhole) {
   const WatcherId one = node.hub().create(spec_of("k7", 0), node.sink);
   const WatcherId other = node.hub().create(spec_of("m", 0), node.sink);
   node.cluster[1].step_work = 500;
-  const codec::DeleteRangeRequest request{.key = "k", .range_end = "l"};
-  const test::Asked& deleted = node.cluster.ask(
-      [&](AnswerTo to) { return node.cluster[1].service->delete_range(encode_request(request), Instant::max(), to); });
+  const wire::DeleteRangeRequest request{.key = "k", .range_end = "l"};
+  const test::Submitted& deleted = node.cluster.submit(
+      [&](service::ResponseCallback to) { return node.cluster[1].service->delete_range(encode_request(request), Instant::max(), to); });
   while (!node.cluster[1].store->is_applying()) {
     node.cluster.pass(100us);
   }
-  node.cluster.pass(Cluster::kHop * 12);  // more than StoreLimits::max_events are executed
+  node.cluster.pass(Cluster::kHop * 12);  // more than StoreOptions::max_events are executed
   ASSERT_TRUE(node.cluster[1].store->is_applying());
   const WatcherId late = node.hub().create(spec_of("k", before + 1, "n"), node.sink);
   const WatcherId later = node.hub().create(spec_of("k8", 0), node.sink);
@@ -174,20 +174,20 @@ TEST(Watchers, ALargeRevisionIsDeliveredWhole) {
   ASSERT_TRUE(deleted.ok());
   node.put("m", "2");
   for (const WatcherId watcher : {all, late}) {
-    ASSERT_EQ(node.sink.told[watcher].size(), kKeys + 1);
+    ASSERT_EQ(node.sink.reported[watcher].size(), kKeys + 1);
     EXPECT_EQ(node.sink.ends[watcher], (std::vector<std::size_t>{kKeys, kKeys + 1}));
-    EXPECT_EQ(node.sink.told[watcher][kKeys - 1].revision, before + 1);
+    EXPECT_EQ(node.sink.reported[watcher][kKeys - 1].revision, before + 1);
   }
-  EXPECT_EQ(node.sink.told[one].size(), 1U);
-  EXPECT_EQ(node.sink.told[later].size(), 1U);
-  EXPECT_EQ(node.sink.told[other].size(), 1U);
+  EXPECT_EQ(node.sink.reported[one].size(), 1U);
+  EXPECT_EQ(node.sink.reported[later].size(), 1U);
+  EXPECT_EQ(node.sink.reported[other].size(), 1U);
   EXPECT_EQ(node.hub().slow_watcher_count(), 0U);
 }
 
 std::string put_op(ByteView key, ByteView value) {
   codec::Writer op;
   op.u8(0x12);
-  op.sized_bytes(codec::encode_request(codec::PutRequest{.key = key, .value = value}).view());
+  op.sized_bytes(wire::encode_request(wire::PutRequest{.key = key, .value = value}).view());
   codec::Writer txn;
   txn.u8(0x12);
   txn.sized_bytes(op.view());
@@ -204,20 +204,20 @@ TEST(Watchers, LargeEventsOfOneIterationComeInSeveralResponses) {
     large += put_op("a" + std::to_string(i), value);
   }
   KvService& service = *node.cluster[1].service;
-  const Buffer put = codec::encode_request(codec::PutRequest{.key = "a", .value = value});
+  const Buffer put = wire::encode_request(wire::PutRequest{.key = "a", .value = value});
   for (int i = 0; i < 23; ++i) {
-    service.put(put, Instant::max(), AnswerTo());
+    service.put(put, Instant::max(), service::ResponseCallback());
   }
-  service.txn(Buffer::copy_of(large), Instant::max(), AnswerTo());
-  service.put(put, Instant::max(), AnswerTo());
+  service.txn(Buffer::copy_of(large), Instant::max(), service::ResponseCallback());
+  service.put(put, Instant::max(), service::ResponseCallback());
   node.cluster.pass(1ms);
   const std::vector<std::size_t> ends = {10, 20, 23, 35, 36};
   EXPECT_EQ(node.sink.ends[live], ends);
-  EXPECT_LT(node.sink.most_bytes, 1'300'000U) << "only the transaction exceeds 1 MiB";
+  EXPECT_LT(node.sink.max_bytes, 1'300'000U) << "only the transaction exceeds 1 MiB";
   const WatcherId late = node.hub().create(spec_of("a", 1, "b"), node.sink);
   node.cluster.pass(10ms);
-  EXPECT_EQ(node.sink.told[late], node.sink.told[live]);
-  EXPECT_LT(node.sink.most_bytes, 1'300'000U);
+  EXPECT_EQ(node.sink.reported[late], node.sink.reported[live]);
+  EXPECT_LT(node.sink.max_bytes, 1'300'000U);
 }
 
 // W-03.
@@ -229,8 +229,8 @@ TEST(Watchers, AWatcherMayStartInTheFuture) {
   for (int i = 2; i < 6; ++i) {
     node.put("a", std::to_string(i));
   }
-  ASSERT_EQ(node.sink.told[watcher].size(), 2U);
-  EXPECT_EQ(node.sink.told[watcher][0].revision, 4);
+  ASSERT_EQ(node.sink.reported[watcher].size(), 2U);
+  EXPECT_EQ(node.sink.reported[watcher][0].revision, 4);
   EXPECT_TRUE(node.hub().all_synced({&watcher, 1}, revision));
   EXPECT_EQ(revision, 5);
 }
@@ -245,13 +245,13 @@ TEST(Watchers, AFullSinkCatchesUpWhenItCanTakeAgain) {
   EXPECT_EQ(node.hub().slow_watcher_count(), 1U);
   std::int64_t revision = 0;
   EXPECT_FALSE(node.hub().all_synced({&watcher, 1}, revision));
-  EXPECT_EQ(node.sink.told[watcher].size(), 1U);
+  EXPECT_EQ(node.sink.reported[watcher].size(), 1U);
   node.sink.is_full = false;
   node.hub().on_sink_ready(node.sink);
-  EXPECT_EQ(node.sink.told[watcher].size(), 1U);
+  EXPECT_EQ(node.sink.reported[watcher].size(), 1U);
   node.cluster.pass(1ms);
-  ASSERT_EQ(node.sink.told[watcher].size(), 3U);
-  EXPECT_EQ(node.sink.told[watcher][2].value, "3");
+  ASSERT_EQ(node.sink.reported[watcher].size(), 3U);
+  EXPECT_EQ(node.sink.reported[watcher][2].value, "3");
 }
 
 /// The client reads one response, and the sink is full again.
@@ -263,7 +263,7 @@ void read_one_response(OneNode& node) {
 }
 
 TEST(Watchers, WatchersOfOneStreamLagAlike) {
-  constexpr std::int64_t kMostApart = 6 * 64;  // a slice has 64 events, so it covers 5 * 64 revisions of "a"
+  constexpr std::int64_t kMaxApart = 6 * 64;  // a slice has 64 events, so it covers 5 * 64 revisions of "a"
   const std::string value(4096, 'v');          // so slices do not grow
   OneNode node;
   std::vector<WatcherId> watchers;
@@ -281,9 +281,9 @@ TEST(Watchers, WatchersOfOneStreamLagAlike) {
     read_one_response(node);
     std::vector<std::int64_t> reached;
     for (const WatcherId watcher : watchers) {
-      reached.push_back(node.sink.told[watcher].empty() ? 1 : node.sink.told[watcher].back().revision);
+      reached.push_back(node.sink.reported[watcher].empty() ? 1 : node.sink.reported[watcher].back().revision);
     }
-    ASSERT_LE(std::ranges::max(reached) - std::ranges::min(reached), kMostApart) << "round " << round;
+    ASSERT_LE(std::ranges::max(reached) - std::ranges::min(reached), kMaxApart) << "round " << round;
   }
   EXPECT_EQ(node.sink.calls, 15);
 }
@@ -332,8 +332,8 @@ TEST(Watchers, ACompactedStartIsReported) {
   for (int i = 0; i < 8; ++i) {
     node.put("a", "x");
   }
-  node.cluster.ask([&](AnswerTo to) {
-    return node.cluster[1].service->compact(codec::encode_request(codec::CompactionRequest{.revision = 5}),
+  node.cluster.submit([&](service::ResponseCallback to) {
+    return node.cluster[1].service->compact(wire::encode_request(wire::CompactionRequest{.revision = 5}),
                                             Instant::max(), to);
   });
   node.cluster.pass(1s);
@@ -342,7 +342,7 @@ TEST(Watchers, ACompactedStartIsReported) {
   node.cluster.pass(1ms);
   EXPECT_EQ(node.sink.compacted[below], 5);
   EXPECT_FALSE(node.sink.compacted.contains(equal));
-  EXPECT_EQ(node.sink.told[equal].size(), 5U);
+  EXPECT_EQ(node.sink.reported[equal].size(), 5U);
   EXPECT_EQ(node.hub().watcher_count(), 1U);
 }
 
@@ -358,18 +358,18 @@ TEST(Watchers, PreviousVersionsAndFilters) {
   const WatcherId puts = node.hub().create(spec, node.sink);
   node.put("a", "1");
   node.put("a", "2");
-  node.cluster.ask([&](AnswerTo to) {
-    return node.cluster[1].service->delete_range(codec::encode_request(codec::DeleteRangeRequest{.key = "a"}),
+  node.cluster.submit([&](service::ResponseCallback to) {
+    return node.cluster[1].service->delete_range(wire::encode_request(wire::DeleteRangeRequest{.key = "a"}),
                                                  Instant::max(), to);
   });
   node.cluster.pass(1ms);
-  ASSERT_EQ(node.sink.told[previous].size(), 3U);
-  EXPECT_EQ(node.sink.told[previous][0].previous, 0);
-  EXPECT_EQ(node.sink.told[previous][1].previous, 2);
-  EXPECT_EQ(node.sink.told[previous][2], (Told{.is_delete = true, .key = "a", .revision = 4, .previous = 3}));
-  EXPECT_EQ(node.sink.told[puts].size(), 2U);
-  ASSERT_EQ(node.sink.told[deletes].size(), 1U);
-  EXPECT_EQ(node.sink.told[deletes][0].revision, 4);
+  ASSERT_EQ(node.sink.reported[previous].size(), 3U);
+  EXPECT_EQ(node.sink.reported[previous][0].previous, 0);
+  EXPECT_EQ(node.sink.reported[previous][1].previous, 2);
+  EXPECT_EQ(node.sink.reported[previous][2], (ReceivedEvent{.is_delete = true, .key = "a", .revision = 4, .previous = 3}));
+  EXPECT_EQ(node.sink.reported[puts].size(), 2U);
+  ASSERT_EQ(node.sink.reported[deletes].size(), 1U);
+  EXPECT_EQ(node.sink.reported[deletes][0].revision, 4);
 }
 
 TEST(Watchers, EventsDelayProgressNotifications) {
@@ -460,7 +460,7 @@ class Model {
     EXPECT_EQ(cluster_[1].service->watches().slow_watcher_count(), 0U);
   }
 
-  std::uint64_t told = 0;
+  std::uint64_t reported = 0;
   std::uint64_t compacted = 0;
   std::uint64_t progress = 0;
   [[nodiscard]] test::Traces& traces() { return cluster_.traces; }
@@ -536,23 +536,23 @@ class Model {
       const std::uint64_t kind = random_() % 4;
       if (kind == 0) {
         const std::string from = key();
-        const codec::DeleteRangeRequest request{.key = from, .range_end = random_() % 2 == 0 ? "" : "z"};
-        cluster_[1].service->delete_range(codec::encode_request(request), Instant::max(), AnswerTo());
+        const wire::DeleteRangeRequest request{.key = from, .range_end = random_() % 2 == 0 ? "" : "z"};
+        cluster_[1].service->delete_range(wire::encode_request(request), Instant::max(), service::ResponseCallback());
       } else if (kind == 1) {
         const std::string first = key();
         const std::string bytes = put_op(first) + (first == "a" ? put_op("b") : put_op("a"));
-        cluster_[1].service->txn(Buffer::copy_of(bytes), Instant::max(), AnswerTo());
+        cluster_[1].service->txn(Buffer::copy_of(bytes), Instant::max(), service::ResponseCallback());
       } else {
         const std::string value = std::to_string(++values_);
         const std::string name = key();
-        cluster_[1].service->put(codec::encode_request(codec::PutRequest{.key = name, .value = value}), Instant::max(),
-                                 AnswerTo());
+        cluster_[1].service->put(wire::encode_request(wire::PutRequest{.key = name, .value = value}), Instant::max(),
+                                 service::ResponseCallback());
       }
     }
   }
   std::string put_op(const std::string& name) {
     const std::string value = std::to_string(++values_);
-    const Buffer put = codec::encode_request(codec::PutRequest{.key = name, .value = value});
+    const Buffer put = wire::encode_request(wire::PutRequest{.key = name, .value = value});
     codec::Writer op;
     op.u8(0x12);
     op.sized_bytes(put.view());
@@ -563,11 +563,11 @@ class Model {
   }
 
   void compact() {
-    const kv::Store& store = *cluster_[1].store;
+    const store::Store& store = *cluster_[1].store;
     const std::int64_t low = std::max<std::int64_t>(store.compact_revision(), 1);
     const std::int64_t revision = low + static_cast<std::int64_t>(random_() % 20);
-    cluster_[1].service->compact(codec::encode_request(codec::CompactionRequest{.revision = revision}), Instant::max(),
-                                 AnswerTo());
+    cluster_[1].service->compact(wire::encode_request(wire::CompactionRequest{.revision = revision}), Instant::max(),
+                                 service::ResponseCallback());
   }
 
   void watch() {
@@ -600,52 +600,52 @@ class Model {
 
   /// The whole history is read from the log, by a separate store that is never compacted.
   void remember() {
-    struct Keeper final : kv::StoreObserver {
+    struct Keeper final : store::StoreObserver {
       explicit Keeper(Model& the_model) : model(the_model) {}
-      bool wants_reply(const kv::RequestOrigin&) const override { return false; }
-      void on_reply(const kv::RequestOrigin&, kv::Reply) override {}
-      void on_events(std::int64_t, std::span<const kv::Event> events) override {
-        for (const kv::Event& event : events) {
-          model.trail_.push_back({.is_delete = event.type == kv::Event::Type::erase,
+      bool wants_reply(const store::RequestOrigin&) const override { return false; }
+      void on_reply(const store::RequestOrigin&, store::Reply) override {}
+      void on_events(std::int64_t, std::span<const store::Event> events) override {
+        for (const store::Event& event : events) {
+          model.trail_.push_back({.is_delete = event.type == store::Event::Type::erase,
                                   .key = std::string(event.key.view()),
                                   .value = std::string(event.value.view()),
                                   .revision = event.mod_revision,
                                   .previous = event.previous_revision});
         }
       }
-      void on_lease_granted(const kv::LeaseInfo&) override {}
+      void on_lease_granted(const store::LeaseInfo&) override {}
       void on_lease_revoked(std::int64_t) override {}
       void on_compacted(std::int64_t) override {}
       void on_replaced(std::int64_t) override {}
       Model& model;
     };
     trail_.clear();
-    storage::MemoryRecords memory;
-    storage::TestEntropy entropy(1);
-    storage::TestLoop loop;
-    storage::MemoryRecordStore records(memory, loop, loop, entropy);
+    env::MemoryRecords memory;
+    fakes::TestEntropy entropy(1);
+    fakes::TestLoop loop;
+    env::MemoryRecordStore records(memory, loop, loop, entropy);
     Keeper keeper(*this);
-    const std::unique_ptr<kv::Store> store = kv::Store::make(GroupId(2), records, {}, keeper);
+    const std::unique_ptr<store::Store> store = store::Store::make(GroupId(2), records, {}, keeper);
     for (std::size_t i = 0; i < cluster_.log.size(); ++i) {
-      const Result<state::Command> command = kv::decode_command(cluster_.log[i].command.view());
-      if (command->header.kind != std::to_underlying(kv::CommandKind::compact)) {
-        state::Work work;
+      const Result<group::Command> command = store::decode_command(cluster_.log[i].command.view());
+      if (command->header.kind != std::to_underlying(store::CommandKind::compact)) {
+        group::Work work;
         ASSERT_EQ(store->apply({LogIndex(i + 1), Term(1)}, cluster_.log[i].command, work,
                                Callback<>::to<&Model::on_ready>(this)),
-                  state::Execution::done);
+                  group::WorkStatus::done);
       }
     }
   }
   void on_ready(std::uint64_t) {}
 
   void check(WatcherId id, const Watch& watch, const Sink& sink) {
-    const auto found = sink.told.find(id);
-    const std::vector<Told> told_to = found == sink.told.end() ? std::vector<Told>() : found->second;
+    const auto found = sink.reported.find(id);
+    const std::vector<ReceivedEvent> received = found == sink.reported.end() ? std::vector<ReceivedEvent>() : found->second;
     const bool is_compacted = sink.compacted.contains(id);
-    told += told_to.size();
+    reported += received.size();
     compacted += is_compacted ? 1 : 0;
-    std::vector<Told> expected;
-    for (const Told& change : trail_) {
+    std::vector<ReceivedEvent> expected;
+    for (const ReceivedEvent& change : trail_) {
       const bool in_bounds =
           watch.spec.range_end.empty() ? change.key == watch.spec.key.view() : change.key >= watch.spec.key.view();
       if (change.revision >= watch.from && in_bounds &&
@@ -654,34 +654,34 @@ class Model {
       }
     }
     const bool is_whole = !watch.is_cancelled && !is_compacted;
-    ASSERT_TRUE(is_whole ? told_to.size() == expected.size() : told_to.size() <= expected.size())
-        << "watcher " << id << " was told " << told_to.size() << " of " << expected.size();
-    for (std::size_t i = 0; i < told_to.size(); ++i) {
-      Told want = expected[i];
+    ASSERT_TRUE(is_whole ? received.size() == expected.size() : received.size() <= expected.size())
+        << "watcher " << id << " was told " << received.size() << " of " << expected.size();
+    for (std::size_t i = 0; i < received.size(); ++i) {
+      ReceivedEvent want = expected[i];
       want.previous = watch.spec.prev_kv ? want.previous : 0;
-      if (told_to[i].previous == 0) {
+      if (received[i].previous == 0) {
         want.previous = 0;  // may be compacted
       }
-      ASSERT_EQ(told_to[i], want) << "watcher " << id << " event " << i << " revision " << told_to[i].revision
+      ASSERT_EQ(received[i], want) << "watcher " << id << " event " << i << " revision " << received[i].revision
                                   << " for " << want.revision;
     }
-    check_whole_revisions(sink, id, told_to);
+    check_whole_revisions(sink, id, received);
     check_progress(sink, id, expected);
   }
-  void check_whole_revisions(const Sink& sink, WatcherId id, const std::vector<Told>& told_to) {
+  void check_whole_revisions(const Sink& sink, WatcherId id, const std::vector<ReceivedEvent>& received) {
     if (const auto ends = sink.ends.find(id); ends != sink.ends.end()) {
       for (const std::size_t end : ends->second) {
-        ASSERT_TRUE(end == told_to.size() || told_to[end].revision > told_to[end - 1].revision)
+        ASSERT_TRUE(end == received.size() || received[end].revision > received[end - 1].revision)
             << "a revision in two parts";
       }
     }
   }
-  void check_progress(const Sink& sink, WatcherId id, const std::vector<Told>& expected) {
+  void check_progress(const Sink& sink, WatcherId id, const std::vector<ReceivedEvent>& expected) {
     if (const auto notices = sink.progress.find(id); notices != sink.progress.end()) {
       progress += notices->second.size();
       for (const auto& [before, revision] : notices->second) {
         const auto covered =
-            std::ranges::count_if(expected, [&](const Told& change) { return change.revision <= revision; });
+            std::ranges::count_if(expected, [&](const ReceivedEvent& change) { return change.revision <= revision; });
         ASSERT_GE(before, static_cast<std::size_t>(covered)) << "progress before its events";
       }
     }
@@ -692,7 +692,7 @@ class Model {
   Cluster cluster_;
   std::map<WatcherId, Watch> watches_;
   std::vector<Ended> ended_;  ///< from earlier incarnations
-  std::vector<Told> trail_;
+  std::vector<ReceivedEvent> trail_;
   std::uint64_t values_ = 0;
 };
 
@@ -702,12 +702,12 @@ void install(Cluster& cluster, int from, int node) {
   test::Node& target = cluster[node];
   source.give_to_engine();
   constexpr Generation kNew(2);
-  const state::RecordSpace old_space{GroupId(1), state::kFirstGeneration};
-  const state::RecordSpace new_space{GroupId(1), kNew};
+  const group::RecordSpace old_space{GroupId(1), group::kFirstGeneration};
+  const group::RecordSpace new_space{GroupId(1), kNew};
   target.store->begin_restore(kNew);
   env::RecordBatch batch;
   for (auto at = source.records->scan(old_space.first().view(), old_space.end_key().view()); at->valid(); at->next()) {
-    const ByteView key = at->key().substr(state::kSpaceBytes);
+    const ByteView key = at->key().substr(group::kSpaceBytes);
     ASSERT_TRUE(target.store->restore(key, at->value()).has_value());
     batch.put(Buffer::copy_of(std::string(new_space.first().view()) + std::string(key)), Buffer::copy_of(at->value()));
   }
@@ -739,20 +739,20 @@ TEST(Watchers, ASnapshotCausesNeitherAGapNorARepeatedEvent) {
     const WatcherId future = hub.create(spec_of("a", 35), sink);
     cluster.pass(10ms);
     put(11);
-    cluster[3].executes = false;
+    cluster[3].applies = false;
     for (int i = 12; i <= 30; ++i) {
       put(i);
     }
     if (compacts) {
-      const Buffer request = codec::encode_request(codec::CompactionRequest{.revision = 20});
-      const test::Asked& compacted =
-          cluster.ask([&](AnswerTo to) { return cluster[1].service->compact(request, Instant::max(), to); });
+      const Buffer request = wire::encode_request(wire::CompactionRequest{.revision = 20});
+      const test::Submitted& compacted =
+          cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->compact(request, Instant::max(), to); });
       cluster.settle();
       ASSERT_TRUE(compacted.ok());
     }
-    EXPECT_EQ(sink.told[live].size(), 1U);
+    EXPECT_EQ(sink.reported[live].size(), 1U);
     install(cluster, 1, 3);
-    cluster[3].executes = true;
+    cluster[3].applies = true;
     cluster.pass(10ms);
     for (int i = 31; i <= 40; ++i) {
       put(i);
@@ -760,9 +760,9 @@ TEST(Watchers, ASnapshotCausesNeitherAGapNorARepeatedEvent) {
     cluster.pass(10ms);
     const auto revisions = [&](WatcherId watcher) {
       std::vector<std::int64_t> result;
-      for (const Told& told : sink.told[watcher]) {
-        result.push_back(told.revision);
-        EXPECT_EQ(told.value, std::to_string(told.revision));
+      for (const ReceivedEvent& reported : sink.reported[watcher]) {
+        result.push_back(reported.revision);
+        EXPECT_EQ(reported.value, std::to_string(reported.revision));
       }
       return result;
     };
@@ -783,7 +783,7 @@ TEST(Watchers, ASnapshotCausesNeitherAGapNorARepeatedEvent) {
 }
 
 TEST(Watchers, WatchersGetExactlyTheMatchingEvents) {
-  std::uint64_t told = 0;
+  std::uint64_t reported = 0;
   std::uint64_t compacted = 0;
   std::uint64_t progress = 0;
   std::map<std::string, int> trace_points;
@@ -791,14 +791,14 @@ TEST(Watchers, WatchersGetExactlyTheMatchingEvents) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Model model(seed);
     model.run();
-    told += model.told;
+    reported += model.reported;
     compacted += model.compacted;
     progress += model.progress;
     for (const auto& [name, count] : model.traces().counts) {
       trace_points[name] += count;
     }
   }
-  EXPECT_GT(told, 10'000U);
+  EXPECT_GT(reported, 10'000U);
   EXPECT_GT(compacted, 20U);
   EXPECT_GT(progress, 100U);
   for (const char* name : {"service.watcher_sink_full", "service.watcher_fetches", "service.watcher_caught_up"}) {
@@ -807,4 +807,4 @@ TEST(Watchers, WatchersGetExactlyTheMatchingEvents) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -5,71 +5,71 @@
 
 #include "etcd/service/cluster_for_test.h"
 
-namespace quorate::service {
+namespace quorate::etcd {
 namespace {
 
-using test::Asked;
+using test::Submitted;
 using test::Cluster;
 using test::Dropped;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
-TEST(Writes, PutOnTheLeaderIsAnsweredWhenExecutedThere) {
+TEST(Writes, PutOnTheLeaderCompletesWhenAppliedThere) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
-  Asked& put = cluster.put(1, "a", "1");
+  Submitted& put = cluster.put(1, "a", "1");
   cluster.settle();
-  EXPECT_EQ(put.answers, 0);
+  EXPECT_EQ(put.responses, 0);
   cluster.commit();
   cluster.settle();
   ASSERT_TRUE(put.ok());
-  EXPECT_EQ(put.answer.revision, 2);
-  EXPECT_EQ(put.answer.term, cluster.term);
+  EXPECT_EQ(put.response.revision, 2);
+  EXPECT_EQ(put.response.term, cluster.term);
 }
 
-TEST(Writes, FollowerForwardsWritesTogetherAndAnswersAfterExecution) {
+TEST(Writes, FollowerForwardsWritesTogetherAndRespondsAfterApplying) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();  // greetings
   const std::size_t before = cluster.flights.size();
-  cluster[2].executes = false;
-  AnswerTo nobody;
+  cluster[2].applies = false;
+  service::ResponseCallback nobody;
   for (int i = 0; i < 10; ++i) {
-    cluster[2].service->put(codec::encode_request(codec::PutRequest{.key = "k"}), Instant::max(), nobody);
+    cluster[2].service->put(wire::encode_request(wire::PutRequest{.key = "k"}), Instant::max(), nobody);
   }
-  Asked& last = cluster.put(2, "b", "1");
+  Submitted& last = cluster.put(2, "b", "1");
   cluster.settle();
   EXPECT_EQ(cluster.flights.size(), before + 1);
   EXPECT_EQ(cluster.log.size(), 11U);
   EXPECT_EQ(cluster[1].store->revision(), 12);
-  EXPECT_EQ(last.answers, 0);
-  cluster[2].executes = true;
-  cluster[2].execute();
+  EXPECT_EQ(last.responses, 0);
+  cluster[2].applies = true;
+  cluster[2].apply_committed();
   cluster.settle();
   ASSERT_TRUE(last.ok());
-  EXPECT_EQ(last.answer.revision, 12);
+  EXPECT_EQ(last.response.revision, 12);
 }
 
-TEST(Writes, AreRefusedWhileExecutionIsFarBehindTheCommits) {
+TEST(Writes, AreRefusedWhileApplyingIsFarBehindTheCommits) {
   Cluster cluster(3, {{.max_unapplied_entries = 5}});
   cluster.elect(1);
   cluster.settle();
-  cluster[2].executes = false;
+  cluster[2].applies = false;
   for (int i = 0; i < 5; ++i) {
     (void)cluster.put(1, "a", "1");
     cluster.settle();
   }
-  Asked& last = cluster.put(2, "a", "2");  // execution is five entries behind, which is still allowed
+  Submitted& last = cluster.put(2, "a", "2");  // execution is five entries behind, which is still allowed
   cluster.settle();
-  EXPECT_EQ(last.answers, 0);
-  const Asked& refused = cluster.put(2, "a", "3");
+  EXPECT_EQ(last.responses, 0);
+  const Submitted& refused = cluster.put(2, "a", "3");
   cluster.settle();
-  ASSERT_EQ(refused.answers, 1);
-  EXPECT_EQ(refused.answer.outcome, Outcome::too_many_requests);
+  ASSERT_EQ(refused.responses, 1);
+  EXPECT_EQ(refused.response.outcome, service::Outcome::too_many_requests);
   EXPECT_EQ(cluster.log.size(), 6U);
-  cluster[2].executes = true;
-  cluster[2].execute();
-  Asked& later = cluster.put(2, "a", "4");
+  cluster[2].applies = true;
+  cluster[2].apply_committed();
+  Submitted& later = cluster.put(2, "a", "4");
   cluster.settle();
   EXPECT_TRUE(last.ok());
   EXPECT_TRUE(later.ok());
@@ -77,9 +77,9 @@ TEST(Writes, AreRefusedWhileExecutionIsFarBehindTheCommits) {
 
 TEST(Writes, WithoutALeaderTheyWaitForOne) {
   Cluster cluster;
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.pass(3s);
-  EXPECT_EQ(put.answers, 0);
+  EXPECT_EQ(put.responses, 0);
   cluster.elect(1);
   cluster.settle();
   EXPECT_TRUE(put.ok());
@@ -88,29 +88,29 @@ TEST(Writes, WithoutALeaderTheyWaitForOne) {
 
 TEST(Writes, WithoutALeaderUntilTheDeadlineTheyTimeOut) {
   Cluster cluster;
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.pass(6900ms);
-  EXPECT_EQ(put.answers, 0);
+  EXPECT_EQ(put.responses, 0);
   cluster.pass(200ms);
-  ASSERT_EQ(put.answers, 1);
-  EXPECT_EQ(put.answer.outcome, Outcome::timed_out);
-  EXPECT_FALSE(put.answer.may_be_appended);
+  ASSERT_EQ(put.responses, 1);
+  EXPECT_EQ(put.response.outcome, service::Outcome::timed_out);
+  EXPECT_FALSE(put.response.may_be_appended);
 }
 
 TEST(Writes, ADeadlineOfTheClientComesFirst) {
   Cluster cluster;
-  Asked& put = cluster.put(2, "a", "1", 0, cluster.loop.now() + 1s);
+  Submitted& put = cluster.put(2, "a", "1", 0, cluster.loop.now() + 1s);
   cluster.pass(990ms);
-  EXPECT_EQ(put.answers, 0);
+  EXPECT_EQ(put.responses, 0);
   cluster.pass(40ms);
-  EXPECT_EQ(put.answers, 1);
+  EXPECT_EQ(put.responses, 1);
 }
 
 TEST(Writes, ThoseDroppedWithoutEffectAreProposedAgain) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
-  Asked& put = cluster.put(1, "a", "1");
+  Submitted& put = cluster.put(1, "a", "1");
   cluster.lose_uncommitted(Dropped::Outcome::never);
   cluster.commits = true;
   cluster.elect(2);
@@ -125,31 +125,31 @@ TEST(Writes, UnknownOnesAreNeverAppendedAgain) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
-  Asked& put = cluster.put(1, "a", "1");
+  Submitted& put = cluster.put(1, "a", "1");
   cluster.lose_uncommitted(Dropped::Outcome::unknown);
   cluster.commits = true;
   cluster.elect(2);
   cluster.elect(1);
   cluster.pass(6s);
-  EXPECT_EQ(put.answers, 0);
+  EXPECT_EQ(put.responses, 0);
   EXPECT_TRUE(cluster.log.empty());
   cluster.pass(2s);
-  ASSERT_EQ(put.answers, 1);
-  EXPECT_NE(put.answer.outcome, Outcome::ok);
+  ASSERT_EQ(put.responses, 1);
+  EXPECT_NE(put.response.outcome, service::Outcome::ok);
   EXPECT_TRUE(cluster.log.empty());
 }
 
-TEST(Writes, UnknownOnesSucceedWhenTheyAreExecuted) {
+TEST(Writes, UnknownOnesSucceedWhenTheyAreApplied) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
-  Asked& put = cluster.put(1, "a", "1");
+  Submitted& put = cluster.put(1, "a", "1");
   cluster[1].service->events().on_dropped(cluster.log[0].request_id, Dropped::Outcome::unknown);
   cluster.elect(2);
   cluster.commit();
   cluster.settle();
   EXPECT_TRUE(put.ok());
-  EXPECT_EQ(cluster.traces.count("service.unknown_executed"), 1);
+  EXPECT_EQ(cluster.traces.count("service.unknown_applied"), 1);
 }
 
 TEST(Writes, ForwardedOnesWaitWhenTheLeaderChanges) {
@@ -157,7 +157,7 @@ TEST(Writes, ForwardedOnesWaitWhenTheLeaderChanges) {
   cluster.elect(1);
   cluster.settle();
   cluster.commits = false;
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.settle();
   EXPECT_EQ(cluster.log.size(), 1U);
   cluster.elect(3);
@@ -173,7 +173,7 @@ TEST(Writes, ForwardedOnesGoToTheNextLeaderWhenItsTermBeganWithoutThem) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   const std::size_t forwarded = cluster.flights.size() - 1;
   cluster[1].is_cut_off = true;  // it hangs and has not read the write
   cluster.settle();
@@ -198,14 +198,14 @@ TEST(Writes, OnesThatASnapshotMayContainAreNotSentAgain) {
   cluster.elect(1);
   cluster.settle();
   cluster.commits = false;
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.settle();
   cluster.elect(3);
   cluster[2].service->on_replaced(7);
   cluster[2].service->events().on_term_applied(cluster.term);
   cluster.pass(8s);
   EXPECT_EQ(cluster.log.size(), 1U);
-  EXPECT_EQ(put.answer.outcome, Outcome::timed_out);
+  EXPECT_EQ(put.response.outcome, service::Outcome::timed_out);
 }
 
 // Members of the last version accept a write in any term, so its outcome is unknown.
@@ -215,7 +215,7 @@ TEST(Writes, OnesForwardedToAnOlderVersionAreNotSentAgain) {
   cluster.elect(1);
   cluster.settle();
   cluster.commits = false;
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.settle();
   EXPECT_EQ(cluster.log.size(), 1U);
   cluster.elect(3);
@@ -234,7 +234,7 @@ TEST(Writes, ATermThatRisesUnderTheSameLeaderIsLearnedByItsRefusal) {
   cluster.term = cluster.term.next();
   cluster.announce(cluster[1], NodeId(1));
   cluster[2].own.term = cluster.term;  // the service gets no role change for it
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.pass(200ms);
   EXPECT_TRUE(put.ok());
 }
@@ -246,9 +246,9 @@ TEST(Writes, ARefusalOfANodeThatDoesNotLeadLetsThemTryAgain) {
   cluster.settle();
   cluster.leader = NodeId(3);
   cluster.announce(cluster[1], NodeId(3));  // node 2 does not know yet
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.settle();
-  EXPECT_EQ(put.answers, 0);
+  EXPECT_EQ(put.responses, 0);
   EXPECT_GE(cluster.traces.count("service.forward_refused"), 1);
   cluster.elect(3);
   cluster.settle();
@@ -261,7 +261,7 @@ TEST(Writes, ARefusalOfAFormerLeaderLetsThemAskTheNewOneAtOnce) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.elect(3);  // the write is on its way to node 1
   cluster.settle();
   EXPECT_EQ(cluster.traces.count("service.forward_refused"), 1);
@@ -274,9 +274,9 @@ TEST(Writes, AWriteThatTheLeadersCoreDropsIsRefusedToItsOrigin) {
   cluster.elect(1);
   cluster.settle();
   cluster.commits = false;
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.pass(5s);  // the leader has hung for long, but the origin still waits
-  Asked& later = cluster.put(2, "b", "1");
+  Submitted& later = cluster.put(2, "b", "1");
   cluster.settle();
   cluster.lose_uncommitted(Dropped::Outcome::never);
   cluster.commits = true;
@@ -292,7 +292,7 @@ TEST(Writes, ARefusalWaitsForTheLink) {
   cluster.elect(1);
   cluster.settle();
   cluster.commits = false;
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.settle();
   for (const auto& [one, other] : {std::pair{1, 2}, {2, 1}}) {
     cluster[one].service->events().on_peer_down(NodeId(static_cast<std::uint64_t>(other)));
@@ -302,7 +302,7 @@ TEST(Writes, ARefusalWaitsForTheLink) {
   cluster.elect(3);
   cluster.lose_uncommitted(Dropped::Outcome::never);
   cluster.pass(1s);
-  EXPECT_EQ(put.answers, 0);
+  EXPECT_EQ(put.responses, 0);
   EXPECT_TRUE(cluster.log.empty());
   cluster.broken.clear();
   cluster.pass(200ms);
@@ -322,8 +322,8 @@ TEST(Writes, RepeatedMessagesAppendNothingTwice) {
   cluster.pass(1s);
   EXPECT_EQ(cluster.log.size(), 20U);
   EXPECT_GT(cluster.traces.count("service.message_repeated"), 10);
-  for (const auto& asked : cluster.asked) {
-    EXPECT_TRUE(asked->ok());
+  for (const auto& submitted : cluster.submitted) {
+    EXPECT_TRUE(submitted->ok());
   }
 }
 
@@ -331,7 +331,7 @@ TEST(Writes, AMessageForAnEarlierIncarnationOfTheLeaderIsNotTaken) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   const std::size_t forwarded = cluster.flights.size() - 1;
   cluster.settle();
   EXPECT_TRUE(put.ok());
@@ -341,9 +341,9 @@ TEST(Writes, AMessageForAnEarlierIncarnationOfTheLeaderIsNotTaken) {
   cluster.settle();
   EXPECT_EQ(cluster.log.size(), 1U);
   EXPECT_EQ(cluster.traces.count("service.message_to_earlier_incarnation"), 1);
-  EXPECT_TRUE(cluster.put(2, "b", "1").answers == 0);
+  EXPECT_TRUE(cluster.put(2, "b", "1").responses == 0);
   cluster.settle();
-  EXPECT_TRUE(cluster.asked.back()->ok());
+  EXPECT_TRUE(cluster.submitted.back()->ok());
 }
 
 TEST(Writes, ItemsThatTheLinkDidNotTakeAreSentLater) {
@@ -351,9 +351,9 @@ TEST(Writes, ItemsThatTheLinkDidNotTakeAreSentLater) {
   cluster.elect(1);
   cluster.settle();
   cluster.broken = {{NodeId(2), NodeId(1)}};
-  Asked& put = cluster.put(2, "a", "1");
+  Submitted& put = cluster.put(2, "a", "1");
   cluster.pass(1s);
-  EXPECT_EQ(put.answers, 0);
+  EXPECT_EQ(put.responses, 0);
   cluster.broken.clear();
   cluster.pass(200ms);
   EXPECT_TRUE(put.ok());
@@ -363,19 +363,19 @@ TEST(Writes, PushedBackTheyWaitForRoom) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
-  cluster[1].pushes_back = true;
-  Asked& own = cluster.put(1, "a", "1");
-  Asked& forwarded = cluster.put(2, "b", "1");
+  cluster[1].has_backpressure = true;
+  Submitted& own = cluster.put(1, "a", "1");
+  Submitted& forwarded = cluster.put(2, "b", "1");
   cluster.pass(1s);
-  EXPECT_EQ(own.answers + forwarded.answers, 0);
-  cluster[1].pushes_back = false;
+  EXPECT_EQ(own.responses + forwarded.responses, 0);
+  cluster[1].has_backpressure = false;
   cluster.pass(200ms);
   EXPECT_TRUE(own.ok());
   EXPECT_TRUE(forwarded.ok());
-  cluster[1].pushes_back = true;
-  Asked& refused = cluster.put(1, "a", "2");
+  cluster[1].has_backpressure = true;
+  Submitted& refused = cluster.put(1, "a", "2");
   cluster.pass(8s);
-  EXPECT_EQ(refused.answer.outcome, Outcome::too_many_requests);
+  EXPECT_EQ(refused.response.outcome, service::Outcome::too_many_requests);
 }
 
 // K-09.
@@ -384,28 +384,28 @@ TEST(Writes, TimeOutsNameTheLikelyCause) {
   cluster.elect(1);
   cluster.commits = false;
   cluster.pass(10s);
-  Asked& plain = cluster.put(1, "a", "1");
+  Submitted& plain = cluster.put(1, "a", "1");
   cluster.pass(8s);
-  EXPECT_EQ(plain.answer.outcome, Outcome::timed_out);
-  EXPECT_TRUE(plain.answer.may_be_appended);
+  EXPECT_EQ(plain.response.outcome, service::Outcome::timed_out);
+  EXPECT_TRUE(plain.response.may_be_appended);
 
   cluster.elect(2);
   cluster.settle();
-  Asked& lost = cluster.put(1, "a", "1");
-  Asked& also_lost = cluster.put(3, "a", "1");
+  Submitted& lost = cluster.put(1, "a", "1");
+  Submitted& also_lost = cluster.put(3, "a", "1");
   cluster.pass(1s);
   cluster.elect(1);
   cluster.pass(8s);
-  EXPECT_EQ(lost.answer.outcome, Outcome::timed_out_leader_lost);
-  EXPECT_EQ(also_lost.answer.outcome, Outcome::timed_out) << "only who leads now says so, as etcd 3.7.3";
+  EXPECT_EQ(lost.response.outcome, service::Outcome::timed_out_leader_lost);
+  EXPECT_EQ(also_lost.response.outcome, service::Outcome::timed_out) << "only who leads now says so, as etcd 3.7.3";
 
   cluster.elect(2);
   cluster.settle();
-  Asked& link = cluster.put(1, "a", "1");
+  Submitted& link = cluster.put(1, "a", "1");
   cluster.pass(1s);
   cluster[1].service->events().on_peer_down(NodeId(2));
   cluster.pass(8s);
-  EXPECT_EQ(link.answer.outcome, Outcome::timed_out_connection);
+  EXPECT_EQ(link.response.outcome, service::Outcome::timed_out_connection);
 }
 
 TEST(Writes, QueuesAndRequestsAreBounded) {
@@ -416,19 +416,19 @@ TEST(Writes, QueuesAndRequestsAreBounded) {
   for (int i = 0; i < 4; ++i) {
     cluster.put(1, "a", "1");
   }
-  EXPECT_EQ(cluster.asked[2]->answers, 0);
-  EXPECT_EQ(cluster.asked[3]->answer.outcome, Outcome::too_many_requests);
+  EXPECT_EQ(cluster.submitted[2]->responses, 0);
+  EXPECT_EQ(cluster.submitted[3]->response.outcome, service::Outcome::too_many_requests);
   cluster.elect(1);
   cluster.settle();
-  EXPECT_TRUE(cluster.asked[2]->ok());
-  EXPECT_EQ(cluster.put(1, "a", std::string(100, 'x')).answer.outcome, Outcome::request_too_large);
+  EXPECT_TRUE(cluster.submitted[2]->ok());
+  EXPECT_EQ(cluster.put(1, "a", std::string(100, 'x')).response.outcome, service::Outcome::request_too_large);
 }
 
 TEST(Writes, InvalidOnesAreRefusedAtOnce) {
   Cluster cluster;
-  const Asked& put = cluster.put(1, "", "1");
-  EXPECT_EQ(put.answer.outcome, Outcome::failed);
-  EXPECT_EQ(put.answer.failure, kv::Failure::empty_key);
+  const Submitted& put = cluster.put(1, "", "1");
+  EXPECT_EQ(put.response.outcome, service::Outcome::failed);
+  EXPECT_EQ(put.response.failure, store::Failure::empty_key);
 }
 
 // K-11.
@@ -442,47 +442,47 @@ TEST(Writes, AFullStoreRaisesTheAlarmAndAcceptsOnlyWritesThatDoNotGrowIt) {
   std::size_t alarms = 0;  // before the write that is refused
   for (int i = 0; i < 40 && !full; ++i) {
     alarms = cluster[2].store->alarms().size();
-    const Asked& put = cluster.put(2, "k" + std::to_string(i), std::string(100, 'x'));
+    const Submitted& put = cluster.put(2, "k" + std::to_string(i), std::string(100, 'x'));
     cluster.settle();
-    full = put.answer.outcome == Outcome::no_space;
+    full = put.response.outcome == service::Outcome::no_space;
   }
   ASSERT_TRUE(full);
   EXPECT_EQ(alarms, 1U) << "a monitor that asks right after the refusal must see it";
   cluster.settle();
   EXPECT_EQ(cluster[3].store->alarms().size(), 1U);
   EXPECT_EQ(cluster[3].store->alarms()[0].member, 2U);
-  EXPECT_EQ(cluster.put(1, "small", "").answer.outcome, Outcome::no_space) << "on every node";
-  const Asked& erased = cluster.ask([&](AnswerTo to) {
-    return cluster[2].service->delete_range(codec::encode_request(codec::DeleteRangeRequest{.key = "k1"}),
+  EXPECT_EQ(cluster.put(1, "small", "").response.outcome, service::Outcome::no_space) << "on every node";
+  const Submitted& erased = cluster.submit([&](service::ResponseCallback to) {
+    return cluster[2].service->delete_range(wire::encode_request(wire::DeleteRangeRequest{.key = "k1"}),
                                             Instant::max(), to);
   });
   cluster.settle();
   EXPECT_TRUE(erased.ok());
-  const codec::AlarmRequest disarm{.action = codec::AlarmRequest::deactivate, .member = 2, .alarm = 1};
-  cluster.ask(
-      [&](AnswerTo to) { return cluster[1].service->alarm(codec::encode_request(disarm), Instant::max(), to); });
+  const wire::AlarmRequest disarm{.action = wire::AlarmRequest::deactivate, .member = 2, .alarm = 1};
+  cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[1].service->alarm(wire::encode_request(disarm), Instant::max(), to); });
   cluster.settle();
-  EXPECT_TRUE(cluster.asked.back()->ok());
+  EXPECT_TRUE(cluster.submitted.back()->ok());
   EXPECT_TRUE(cluster[3].store->alarms().empty());
 }
 
-TEST(Writes, AbandonedOnesAreNotAnswered) {
+TEST(Writes, AbandonedOnesGetNoResponse) {
   Cluster cluster;
   cluster.elect(1);
-  Asked& put = cluster.put(1, "a", "1");
+  Submitted& put = cluster.put(1, "a", "1");
   cluster[1].service->abandon(put.ticket);
-  Asked& refused = cluster.ask([&](AnswerTo to) {
+  Submitted& refused = cluster.submit([&](service::ResponseCallback to) {
     const Ticket ticket = cluster[1].service->put(Buffer(), Instant::max(), to);
     cluster[1].service->abandon(ticket);
     return ticket;
   });
   cluster.settle();
-  EXPECT_EQ(put.answers, 0);
-  EXPECT_EQ(refused.answers, 0);
+  EXPECT_EQ(put.responses, 0);
+  EXPECT_EQ(refused.responses, 0);
   EXPECT_EQ(cluster[1].store->revision(), 2) << "it happened all the same";
 }
 
-TEST(Writes, PhysicalCompactionIsAnsweredAfterTheRemoval) {
+TEST(Writes, PhysicalCompactionCompletesAfterTheRemoval) {
   Cluster cluster;
   cluster.elect(1);
   for (int i = 0; i < 5; ++i) {
@@ -490,28 +490,28 @@ TEST(Writes, PhysicalCompactionIsAnsweredAfterTheRemoval) {
     cluster.settle();
   }
   cluster.pass(1s);
-  const codec::CompactionRequest request{.revision = 4, .physical = true};
-  Asked& compacted = cluster.ask(
-      [&](AnswerTo to) { return cluster[1].service->compact(codec::encode_request(request), Instant::max(), to); });
+  const wire::CompactionRequest request{.revision = 4, .physical = true};
+  Submitted& compacted = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[1].service->compact(wire::encode_request(request), Instant::max(), to); });
   cluster.settle();
   EXPECT_EQ(cluster[1].store->compact_revision(), 4);
-  EXPECT_EQ(compacted.answers, 0);
+  EXPECT_EQ(compacted.responses, 0);
   cluster.pass(1s);
   EXPECT_TRUE(compacted.ok());
 }
 
 // O-08.
-TEST(Writes, ShuttingDownAnswersEverything) {
+TEST(Writes, ShuttingDownCompletesEverything) {
   Cluster cluster;
-  Asked& put = cluster.put(1, "a", "1");
-  Asked& range = cluster.range(1, "a");
+  Submitted& put = cluster.put(1, "a", "1");
+  Submitted& range = cluster.range(1, "a");
   cluster[1].service->shut_down();
-  EXPECT_EQ(put.answer.outcome, Outcome::stopped);
-  EXPECT_EQ(range.answer.outcome, Outcome::stopped);
-  EXPECT_EQ(cluster.put(1, "a", "1").answer.outcome, Outcome::stopped);
+  EXPECT_EQ(put.response.outcome, service::Outcome::stopped);
+  EXPECT_EQ(range.response.outcome, service::Outcome::stopped);
+  EXPECT_EQ(cluster.put(1, "a", "1").response.outcome, service::Outcome::stopped);
   cluster.pass(10s);
-  EXPECT_EQ(put.answers, 1);
+  EXPECT_EQ(put.responses, 1);
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::etcd

@@ -37,8 +37,8 @@ std::string at_revision(std::int64_t revision) { return "revision " + std::to_st
 bool is_effective_write(const Operation& op) {
   switch (op.kind) {
     case OperationKind::put: return true;
-    case OperationKind::compare_and_put: return op.answer.succeeded;
-    case OperationKind::erase: return op.answer.deleted > 0;
+    case OperationKind::compare_and_put: return op.response.succeeded;
+    case OperationKind::erase: return op.response.deleted > 0;
     default: return false;
   }
 }
@@ -63,8 +63,8 @@ class Authors {
 };
 
 std::string check_acknowledged(const History& history, const Operation& op) {
-  const auto found = history.trail.find(op.revision);
-  if (found == history.trail.end()) {
+  const auto found = history.changelog.find(op.revision);
+  if (found == history.changelog.end()) {
     return "acknowledged, but there is no change at its revision: " + describe(op);
   }
   const Changes& changes = found->second;
@@ -77,7 +77,7 @@ std::string check_acknowledged(const History& history, const Operation& op) {
     const bool fits = std::all_of(changes.begin(), changes.end(), [&](const Change& change) {
       return change.is_erase && in_range(change.key, op.key, op.end);
     });
-    return fits && static_cast<std::int64_t>(changes.size()) == op.answer.deleted
+    return fits && static_cast<std::int64_t>(changes.size()) == op.response.deleted
                ? ""
                : "the change at its revision is not the acknowledged one: " + describe(op);
   }
@@ -89,10 +89,10 @@ std::string check_acknowledged(const History& history, const Operation& op) {
 }
 
 /// V-09: no value appears at two revisions, no refused write appears, and every value was requested.
-std::string check_trail(const History& history) {
+std::string check_changelog(const History& history) {
   const Authors authors(history);
   std::map<std::string, std::int64_t, std::less<>> seen;
-  for (const auto& [revision, changes] : history.trail) {
+  for (const auto& [revision, changes] : history.changelog) {
     for (const Change& change : changes) {
       if (change.is_erase) {
         continue;
@@ -175,7 +175,7 @@ std::string check_real_time(const History& history) {
 /// Checks that a write with unknown outcome did not take effect before it was requested.
 std::string check_unknown(const History& history) {
   const Authors authors(history);
-  for (const auto& [revision, changes] : history.trail) {
+  for (const auto& [revision, changes] : history.changelog) {
     for (const Change& change : changes) {
       const Operation* author = change.is_erase ? nullptr : authors.of_put(change);
       if (author == nullptr || author->outcome != OperationOutcome::unknown) {
@@ -210,7 +210,7 @@ void apply(State& state, std::int64_t revision, const Changes& changes) {
 std::string check_versions(const History& history) {
   const Authors authors(history);
   State state;
-  for (const auto& [revision, changes] : history.trail) {
+  for (const auto& [revision, changes] : history.changelog) {
     for (const Change& change : changes) {
       const auto before = state.find(change.key);
       if (change.is_erase) {
@@ -242,11 +242,11 @@ std::string compare_read(const Operation& op, const State& state) {
       expected.push_back(kv);
     }
   }
-  if (!op.answer.well_formed) {
+  if (!op.response.well_formed) {
     return "answer is not well-formed: " + describe(op);
   }
-  if (op.answer.kvs != expected) {
-    return "answer is not the state at its revision (" + std::to_string(op.answer.kvs.size()) + " keys, expected " +
+  if (op.response.kvs != expected) {
+    return "answer is not the state at its revision (" + std::to_string(op.response.kvs.size()) + " keys, expected " +
            std::to_string(expected.size()) + "): " + describe(op);
   }
   return "";
@@ -254,7 +254,7 @@ std::string compare_read(const Operation& op, const State& state) {
 
 /// True for a delete that requested the previous values. It must return the values from just before the deletion.
 bool shows_previous(const Operation& op) {
-  return op.kind == OperationKind::erase && op.argument != 0 && op.answer.deleted > 0;
+  return op.kind == OperationKind::erase && op.argument != 0 && op.response.deleted > 0;
 }
 
 /// The revision whose state the answer shows.
@@ -275,7 +275,7 @@ std::string check_order(const History& history) {
       }
     }
   }
-  for (auto* check : {check_trail, check_versions, check_real_time, check_unknown}) {
+  for (auto* check : {check_changelog, check_versions, check_real_time, check_unknown}) {
     if (std::string wrong = check(history); !wrong.empty()) {
       return wrong;
     }
@@ -288,24 +288,24 @@ std::string check_reads(const History& history) {
   for (const Operation& op : history.operations) {
     const bool is_read = op.kind == OperationKind::range || op.kind == OperationKind::serializable_range ||
                          op.kind == OperationKind::past_range ||
-                         (op.kind == OperationKind::compare_and_put && !op.answer.succeeded) || shows_previous(op);
+                         (op.kind == OperationKind::compare_and_put && !op.response.succeeded) || shows_previous(op);
     if (op.outcome == OperationOutcome::ok && is_read) {
       reads.emplace_back(revision_shown(op), &op);
     }
   }
   std::stable_sort(reads.begin(), reads.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
   State state;
-  auto next = history.trail.begin();
+  auto next = history.changelog.begin();
   for (const auto& [revision, op] : reads) {
-    while (next != history.trail.end() && next->first <= revision) {
+    while (next != history.changelog.end() && next->first <= revision) {
       apply(state, next->first, next->second);
       ++next;
     }
     if (std::string wrong = compare_read(*op, state); !wrong.empty()) {
       return wrong;
     }
-    if (op->kind == OperationKind::compare_and_put && !op->answer.kvs.empty() &&
-        op->answer.kvs[0].mod_revision == op->argument) {
+    if (op->kind == OperationKind::compare_and_put && !op->response.kvs.empty() &&
+        op->response.kvs[0].mod_revision == op->argument) {
       return "the compare was true but the txn says it failed: " + describe(*op);
     }
   }
@@ -313,40 +313,40 @@ std::string check_reads(const History& history) {
 }
 
 std::string check_watches(const History& history) {
-  const std::int64_t last = history.trail.empty() ? 1 : history.trail.rbegin()->first;
+  const std::int64_t last = history.changelog.empty() ? 1 : history.changelog.rbegin()->first;
   for (const WatchRecord& watch : history.watches) {
     const std::string who = "watch " + watch.key + " from " + at_revision(watch.from) + " of client " +
                             std::to_string(watch.client) + " at node " + std::to_string(watch.node);
-    std::vector<WatchRecord::Told> expected;
-    for (auto it = history.trail.lower_bound(watch.from); it != history.trail.end(); ++it) {
+    std::vector<WatchRecord::ReceivedEvent> expected;
+    for (auto it = history.changelog.lower_bound(watch.from); it != history.changelog.end(); ++it) {
       for (const Change& change : it->second) {
         if (in_range(change.key, watch.key, watch.end)) {
           expected.push_back({it->first, change});
         }
       }
     }
-    if (watch.told.size() > expected.size()) {
+    if (watch.reported.size() > expected.size()) {
       return who + ": got more events than there were changes";
     }
-    for (std::size_t i = 0; i < watch.told.size(); ++i) {
-      if (watch.told[i].revision != expected[i].revision || !(watch.told[i].change == expected[i].change)) {
-        return who + ": got " + watch.told[i].change.key + " at " + at_revision(watch.told[i].revision) + " where " +
+    for (std::size_t i = 0; i < watch.reported.size(); ++i) {
+      if (watch.reported[i].revision != expected[i].revision || !(watch.reported[i].change == expected[i].change)) {
+        return who + ": got " + watch.reported[i].change.key + " at " + at_revision(watch.reported[i].revision) + " where " +
                expected[i].change.key + " at " + at_revision(expected[i].revision) + " was the next";
       }
     }
-    const bool cut_revision = !watch.told.empty() && watch.told.size() < expected.size() &&
-                              expected[watch.told.size()].revision == watch.told.back().revision;
+    const bool cut_revision = !watch.reported.empty() && watch.reported.size() < expected.size() &&
+                              expected[watch.reported.size()].revision == watch.reported.back().revision;
     if (cut_revision) {
-      return who + ": got only a part of " + at_revision(watch.told.back().revision);
+      return who + ": got only a part of " + at_revision(watch.reported.back().revision);
     }
-    for (const auto& [told_before, promised] : watch.progress) {
-      if (told_before < expected.size() && expected[told_before].revision <= promised) {
+    for (const auto& [received_before, promised] : watch.progress) {
+      if (received_before < expected.size() && expected[received_before].revision <= promised) {
         return who + ": progress promised " + at_revision(promised) + " before " +
-               at_revision(expected[told_before].revision) + " was sent";
+               at_revision(expected[received_before].revision) + " was sent";
       }
     }
-    if (watch.alive_at_end && !watch.compacted && watch.told.size() != expected.size()) {
-      return who + ": never got " + at_revision(expected[watch.told.size()].revision) + " (of " + std::to_string(last) +
+    if (watch.alive_at_end && !watch.compacted && watch.reported.size() != expected.size()) {
+      return who + ": never got " + at_revision(expected[watch.reported.size()].revision) + " (of " + std::to_string(last) +
              ")";
     }
   }

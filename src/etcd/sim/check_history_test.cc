@@ -32,7 +32,7 @@ Operation put(std::string key, std::string value, int invoked_ms, int returned_m
 
 Operation range(std::string key, int invoked_ms, int returned_ms, std::int64_t revision, std::vector<KeyValue> kvs) {
   Operation op = operation(OperationKind::range, std::move(key), invoked_ms, returned_ms, revision);
-  op.answer.kvs = std::move(kvs);
+  op.response.kvs = std::move(kvs);
   return op;
 }
 
@@ -48,10 +48,10 @@ History right_history() {
   History history;
   history.operations = {put("x", "a", 0, 10, 2), put("y", "b", 11, 20, 3),
                         range("x", 21, 30, 3, {KeyValue{"x", "a", 2, 2, 1, 0}}), put("x", "c", 31, 40, 4)};
-  history.trail[2] = {put_change("x", "a", 2, 1)};
-  history.trail[3] = {put_change("y", "b", 3, 1)};
-  history.trail[4] = {put_change("x", "c", 2, 2)};
-  for (const auto& [revision, changes] : history.trail) {
+  history.changelog[2] = {put_change("x", "a", 2, 1)};
+  history.changelog[3] = {put_change("y", "b", 3, 1)};
+  history.changelog[4] = {put_change("x", "c", 2, 2)};
+  for (const auto& [revision, changes] : history.changelog) {
     history.applied_at[revision] = at_ms(static_cast<int>(revision) * 10);
   }
   WatchRecord watch;
@@ -59,8 +59,8 @@ History right_history() {
   watch.end = "z";
   watch.from = 1;
   watch.alive_at_end = true;
-  for (const auto& [revision, changes] : history.trail) {
-    watch.told.push_back({revision, changes[0]});
+  for (const auto& [revision, changes] : history.changelog) {
+    watch.reported.push_back({revision, changes[0]});
   }
   history.watches.push_back(watch);
   history.ended = at_ms(60'000);
@@ -76,20 +76,20 @@ TEST(CheckHistory, AcceptsARightHistory) { EXPECT_EQ(check_history(right_history
 
 TEST(CheckHistory, RejectsAMissingAcknowledgedWrite) {
   History history = right_history();
-  history.trail.erase(4);
+  history.changelog.erase(4);
   history.watches.clear();
   expect_rejected(history, "there is no change at its revision");
 }
 
 TEST(CheckHistory, RejectsAnAcknowledgedWriteThatAnotherReplaced) {
   History history = right_history();
-  history.trail[3] = {put_change("y", "other", 3, 1)};
+  history.changelog[3] = {put_change("y", "other", 3, 1)};
   expect_rejected(history, "is not the acknowledged one");
 }
 
 TEST(CheckHistory, RejectsAWriteThatNobodyRequested) {
   History history = right_history();
-  history.trail[5] = {put_change("x", "ghost", 2, 3)};
+  history.changelog[5] = {put_change("x", "ghost", 2, 3)};
   expect_rejected(history, "no client requested");
 }
 
@@ -97,7 +97,7 @@ TEST(CheckHistory, RejectsARefusedWriteThatHappened) {
   History history = right_history();
   history.operations.push_back(put("x", "refused", 41, 50, 0));
   history.operations.back().outcome = OperationOutcome::refused;
-  history.trail[5] = {put_change("x", "refused", 2, 3)};
+  history.changelog[5] = {put_change("x", "refused", 2, 3)};
   expect_rejected(history, "refused, but applied");
 }
 
@@ -105,9 +105,9 @@ TEST(CheckHistory, RejectsAnUnknownWriteThatHappenedTwice) {
   History history = right_history();
   history.operations.push_back(put("z", "twice", 41, 50, 0));
   history.operations.back().outcome = OperationOutcome::unknown;
-  history.trail[5] = {put_change("z", "twice", 5, 1)};
+  history.changelog[5] = {put_change("z", "twice", 5, 1)};
   EXPECT_EQ(check_order(history), "");
-  history.trail[6] = {put_change("z", "twice", 5, 2)};
+  history.changelog[6] = {put_change("z", "twice", 5, 2)};
   expect_rejected(history, "applied twice");
 }
 
@@ -146,19 +146,19 @@ TEST(CheckHistory, RejectsAWriteOrderedBeforeOneThatHadReturned) {
 
 TEST(CheckHistory, RejectsAReadThatMissesAKey) {
   History history = right_history();
-  history.operations[2].answer.kvs.clear();
+  history.operations[2].response.kvs.clear();
   expect_rejected(history, "not the state at its revision");
 }
 
 TEST(CheckHistory, RejectsAReadOfAnUncommittedValue) {
   History history = right_history();
-  history.operations[2].answer.kvs[0].value = "dirty";
+  history.operations[2].response.kvs[0].value = "dirty";
   expect_rejected(history, "not the state at its revision");
 }
 
 TEST(CheckHistory, RejectsAWrongVersion) {
   History history = right_history();
-  history.trail[4][0].version = 3;
+  history.changelog[4][0].version = 3;
   history.watches.clear();
   expect_rejected(history, "wrong version");
 }
@@ -168,7 +168,7 @@ TEST(CheckHistory, RejectsAFailedTxnWhoseCompareWasTrue) {
   Operation txn = operation(OperationKind::compare_and_put, "x", 41, 50, 4);
   txn.argument = 4;
   txn.value = "never";
-  txn.answer.kvs = {KeyValue{"x", "c", 2, 4, 2, 0}};
+  txn.response.kvs = {KeyValue{"x", "c", 2, 4, 2, 0}};
   history.operations.push_back(txn);
   expect_rejected(history, "compare was true");
 }
@@ -177,7 +177,7 @@ TEST(CheckHistory, RejectsAnAppliedTxnWhoseCompareWasFalse) {
   History history = right_history();
   Operation& txn = *std::ranges::find(history.operations, "c", &Operation::value);
   txn.kind = OperationKind::compare_and_put;
-  txn.answer.succeeded = true;
+  txn.response.succeeded = true;
   txn.argument = 2;
   EXPECT_EQ(check_order(history), "");
   txn.argument = 1;
@@ -188,10 +188,10 @@ TEST(CheckHistory, RejectsADeleteThatShowsWrongPreviousValues) {
   History history = right_history();
   Operation erase = operation(OperationKind::erase, "x", 41, 50, 5);
   erase.argument = 1;
-  erase.answer.deleted = 1;
-  erase.answer.kvs = {KeyValue{"x", "never", 2, 2, 1, 0}};
+  erase.response.deleted = 1;
+  erase.response.kvs = {KeyValue{"x", "never", 2, 2, 1, 0}};
   history.operations.push_back(erase);
-  history.trail[5] = {erase_change("x")};
+  history.changelog[5] = {erase_change("x")};
   history.watches.clear();
   expect_rejected(history, "is not the state at its revision");
 }
@@ -200,35 +200,35 @@ TEST(CheckHistory, RejectsADeleteThatRemovedMoreThanItReported) {
   History history = right_history();
   Operation erase = operation(OperationKind::erase, "x", 41, 50, 5);
   erase.end = "z";
-  erase.answer.deleted = 1;
+  erase.response.deleted = 1;
   history.operations.push_back(erase);
-  history.trail[5] = {erase_change("x"), erase_change("y")};
+  history.changelog[5] = {erase_change("x"), erase_change("y")};
   history.watches.clear();
   expect_rejected(history, "is not the acknowledged one");
 }
 
 TEST(CheckHistory, RejectsAWatchWithAGap) {  // W-01
   History history = right_history();
-  history.watches[0].told.erase(history.watches[0].told.begin() + 1);
+  history.watches[0].reported.erase(history.watches[0].reported.begin() + 1);
   expect_rejected(history, "was the next");
 }
 
 TEST(CheckHistory, RejectsAWatchWithADuplicate) {  // W-06
   History history = right_history();
-  history.watches[0].told.insert(history.watches[0].told.begin(), history.watches[0].told[0]);
-  history.watches[0].told.pop_back();
+  history.watches[0].reported.insert(history.watches[0].reported.begin(), history.watches[0].reported[0]);
+  history.watches[0].reported.pop_back();
   expect_rejected(history, "was the next");
 }
 
 TEST(CheckHistory, RejectsAWatchOutOfOrder) {
   History history = right_history();
-  std::swap(history.watches[0].told[0], history.watches[0].told[1]);
+  std::swap(history.watches[0].reported[0], history.watches[0].reported[1]);
   expect_rejected(history, "was the next");
 }
 
 TEST(CheckHistory, RejectsAWatchThatStoppedSilently) {
   History history = right_history();
-  history.watches[0].told.pop_back();
+  history.watches[0].reported.pop_back();
   expect_rejected(history, "never got");
 }
 
@@ -243,8 +243,8 @@ TEST(CheckHistory, RejectsHalfOfARevision) {  // W-07
   history.operations[3].other = "y";
   history.operations[3].argument = 2;
   history.operations[3].kind = OperationKind::compare_and_put;
-  history.operations[3].answer.succeeded = true;
-  history.trail[4] = {put_change("x", "c", 2, 2), put_change("y", "c", 3, 2)};
+  history.operations[3].response.succeeded = true;
+  history.changelog[4] = {put_change("x", "c", 2, 2), put_change("y", "c", 3, 2)};
   history.watches[0].alive_at_end = false;
   expect_rejected(history, "only a part of");
 }
@@ -255,8 +255,8 @@ History lease_history() {
   history.operations = {operation(OperationKind::lease_grant, "lease", 0, 10, 1), put("x", "a", 11, 20, 2)};
   history.operations[0].argument = 7;
   history.operations[1].argument = 7;
-  history.trail[2] = {put_change("x", "a", 2, 1, 7)};
-  history.trail[3] = {erase_change("x")};
+  history.changelog[2] = {put_change("x", "a", 2, 1, 7)};
+  history.changelog[3] = {erase_change("x")};
   history.applied_at = {{2, at_ms(15)}, {3, at_ms(2500)}};
   history.ended = at_ms(60'000);
   return history;
@@ -282,7 +282,7 @@ TEST(CheckLeases, RejectsAKeepAliveOfALeaseThatHasEnded) {  // E-04
   History history = lease_history();
   Operation keep_alive = operation(OperationKind::lease_keep_alive, "lease", 2600, 2610, 3);
   keep_alive.argument = 7;
-  keep_alive.answer.ttl = 2;
+  keep_alive.response.ttl = 2;
   history.operations.push_back(keep_alive);
   EXPECT_NE(check_leases(history, 2).find("before the lease expired"), std::string::npos);
   history.operations.back().invoked = at_ms(2400);
@@ -292,7 +292,7 @@ TEST(CheckLeases, RejectsAKeepAliveOfALeaseThatHasEnded) {  // E-04
 
 TEST(CheckLeases, RejectsALeaseThatNeverEnds) {
   History history = lease_history();
-  history.trail.erase(3);
+  history.changelog.erase(3);
   EXPECT_NE(check_leases(history, 2).find("expired long ago"), std::string::npos);
 }
 
@@ -302,7 +302,7 @@ TEST(CheckLeases, RejectsAKeepAliveAfterTheRevoke) {
   revoke.argument = 7;
   Operation keep_alive = operation(OperationKind::lease_keep_alive, "lease", 50, 60, 3);
   keep_alive.argument = 7;
-  keep_alive.answer.ttl = 2;
+  keep_alive.response.ttl = 2;
   history.operations.push_back(revoke);
   history.operations.push_back(keep_alive);
   EXPECT_NE(check_leases(history, 2).find("after its revoke"), std::string::npos);
@@ -312,8 +312,8 @@ TEST(CheckLeases, RejectsAKeyThatIsLeftAfterARevoke) {
   History history = lease_history();
   history.operations.push_back(put("y", "b", 21, 30, 3));
   history.operations.back().argument = 7;
-  history.trail[3] = {put_change("y", "b", 3, 1, 7)};
-  history.trail[4] = {erase_change("x")};
+  history.changelog[3] = {put_change("y", "b", 3, 1, 7)};
+  history.changelog[4] = {erase_change("x")};
   history.applied_at[4] = at_ms(2500);
   EXPECT_NE(check_leases(history, 2).find("still existed when"), std::string::npos);
 }

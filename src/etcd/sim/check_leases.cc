@@ -10,9 +10,9 @@ namespace {
 /// The clients' knowledge about one lease.
 struct Lease {
   Instant kept_alive{};  ///< start of the last acknowledged grant or keep-alive
-  Instant last_asked{};  ///< end of the last renewal that may have succeeded; the TTL starts no later
+  Instant last_requested{};  ///< end of the last renewal that may have succeeded; the TTL starts no later
   bool granted = false;
-  bool revoke_asked = false;  ///< a client asked to revoke it; the outcome is success or unknown
+  bool revoke_requested = false;  ///< a client asked to revoke it; the outcome is success or unknown
   Instant revoke_invoked = Instant::max();
   Instant revoke_returned = Instant::max();  ///< when an acknowledged revoke returned
 };
@@ -29,21 +29,21 @@ std::map<std::int64_t, Lease> gather(const History& history) {
           Lease& lease = leases[op.argument];
           lease.granted = lease.granted || ok;
           lease.kept_alive = ok ? std::max(lease.kept_alive, op.invoked) : lease.kept_alive;
-          lease.last_asked = std::max(lease.last_asked, op.returned);
+          lease.last_requested = std::max(lease.last_requested, op.returned);
         }
         break;
       case OperationKind::lease_keep_alive: {
         Lease& lease = leases[op.argument];
-        if (ok && op.answer.ttl > 0) {
+        if (ok && op.response.ttl > 0) {
           lease.kept_alive = std::max(lease.kept_alive, op.invoked);
         }
-        lease.last_asked = std::max(lease.last_asked, op.returned);
+        lease.last_requested = std::max(lease.last_requested, op.returned);
         break;
       }
       case OperationKind::lease_revoke:
         if (op.outcome != OperationOutcome::refused) {
           Lease& lease = leases[op.argument];
-          lease.revoke_asked = true;
+          lease.revoke_requested = true;
           lease.revoke_invoked = std::min(lease.revoke_invoked, op.invoked);
           if (ok) {
             lease.revoke_returned = std::min(lease.revoke_returned, op.returned);
@@ -58,7 +58,7 @@ std::map<std::int64_t, Lease> gather(const History& history) {
 
 std::string check_keep_alives(const History& history, const std::map<std::int64_t, Lease>& leases) {
   for (const Operation& op : history.operations) {
-    if (op.kind != OperationKind::lease_keep_alive || op.outcome != OperationOutcome::ok || op.answer.ttl <= 0) {
+    if (op.kind != OperationKind::lease_keep_alive || op.outcome != OperationOutcome::ok || op.response.ttl <= 0) {
       continue;
     }
     if (op.invoked > leases.at(op.argument).revoke_returned) {
@@ -69,7 +69,7 @@ std::string check_keep_alives(const History& history, const std::map<std::int64_
 }
 
 /// True if a client requested the change. Other deletes in the trail are expiries.
-bool asked_for(const History& history, std::int64_t revision, const Change& change) {
+bool was_requested(const History& history, std::int64_t revision, const Change& change) {
   const Instant applied = history.applied_at.at(revision);
   return std::any_of(history.operations.begin(), history.operations.end(), [&](const Operation& op) {
     return op.kind == OperationKind::erase && op.outcome != OperationOutcome::refused && op.invoked <= applied &&
@@ -87,7 +87,7 @@ std::string check_leases(const History& history, std::int64_t ttl_seconds) {
   // The clock of a node may run one per cent fast, so its second is a little shorter than the simulator's.
   const Duration ttl = Duration(std::chrono::seconds(ttl_seconds)) * 98 / 100;
   std::map<std::string, std::int64_t> attached;  // key -> lease
-  for (const auto& [revision, changes] : history.trail) {
+  for (const auto& [revision, changes] : history.changelog) {
     std::set<std::int64_t> ended;
     for (const Change& change : changes) {
       if (!change.is_erase) {
@@ -97,7 +97,7 @@ std::string check_leases(const History& history, std::int64_t ttl_seconds) {
       const std::int64_t lease_id = attached[change.key];
       attached.erase(change.key);
       const auto lease = leases.find(lease_id);
-      if (lease_id == 0 || lease == leases.end() || asked_for(history, revision, change)) {
+      if (lease_id == 0 || lease == leases.end() || was_requested(history, revision, change)) {
         continue;
       }
       ended.insert(lease_id);
@@ -121,7 +121,7 @@ std::string check_leases(const History& history, std::int64_t ttl_seconds) {
       continue;
     }
     const bool revoked = lease->second.revoke_returned != Instant::max();
-    const bool long_over = history.ended > lease->second.last_asked + std::chrono::seconds(3 * ttl_seconds);
+    const bool long_over = history.ended > lease->second.last_requested + std::chrono::seconds(3 * ttl_seconds);
     if (revoked || long_over) {
       return "I-61: " + key + " still exists although " + name_of(lease_id) +
              (revoked ? " was revoked" : " expired long ago");

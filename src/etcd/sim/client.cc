@@ -18,8 +18,8 @@ bool is_write(OperationKind kind) {
   }
 }
 
-OperationOutcome outcome_of(const Operation& op, const service::Answer& answer) {
-  switch (answer.outcome) {
+OperationOutcome outcome_of(const Operation& op, const service::Response& response) {
+  switch (response.outcome) {
     case service::Outcome::ok: return OperationOutcome::ok;
     case service::Outcome::timed_out:
     case service::Outcome::timed_out_leader_lost:
@@ -29,15 +29,15 @@ OperationOutcome outcome_of(const Operation& op, const service::Answer& answer) 
   }
 }
 
-AnswerFields read_answer(OperationKind kind, std::string_view body) {
+ResponseFields read_response(OperationKind kind, std::string_view body) {
   switch (kind) {
     case OperationKind::range:
     case OperationKind::serializable_range:
-    case OperationKind::past_range: return read_range_answer(body);
-    case OperationKind::erase: return read_delete_answer(body);
-    case OperationKind::compare_and_put: return read_txn_answer(body);
+    case OperationKind::past_range: return read_range_response(body);
+    case OperationKind::erase: return read_delete_response(body);
+    case OperationKind::compare_and_put: return read_txn_response(body);
     case OperationKind::lease_grant:
-    case OperationKind::lease_keep_alive: return read_lease_answer(body);
+    case OperationKind::lease_keep_alive: return read_lease_response(body);
     case OperationKind::put:
     case OperationKind::lease_revoke:
     case OperationKind::compact: return {};
@@ -101,33 +101,33 @@ void Client::begin() {
 
 void Client::choose_operation(Operation& op) {
   op.key = random_key();
-  const std::uint64_t dice = random_.between(0, 99);
-  if (dice < 35) {
+  const std::uint64_t choice = random_.between(0, 99);
+  if (choice < 35) {
     op.kind = OperationKind::put;
-  } else if (dice < 52) {
+  } else if (choice < 52) {
     op.kind = OperationKind::compare_and_put;
     op.argument = seen_revision_[{group_, op.key}];
     op.other = random_.chance(1, 3) ? random_key() : "";
-  } else if (dice < 60) {
+  } else if (choice < 60) {
     op.kind = OperationKind::erase;
     op.end = random_.chance(1, 4) ? "k9" : "";
     op.argument = random_.chance(1, 2) ? 1 : 0;
-  } else if (dice < 82) {
+  } else if (choice < 82) {
     op.kind = OperationKind::range;
     op.end = random_.chance(1, 3) ? "l" : "";
-  } else if (dice < 89) {
+  } else if (choice < 89) {
     op.kind = OperationKind::serializable_range;
     op.end = random_.chance(1, 2) ? "l" : "";
-  } else if (dice < 92) {
+  } else if (choice < 92) {
     op.kind = OperationKind::past_range;
-    const auto& trail = histories_[group_].trail;
-    op.argument = trail.empty() ? 1
+    const auto& changelog = histories_[group_].changelog;
+    op.argument = changelog.empty() ? 1
                                 : std::max<std::int64_t>(
-                                      1, trail.rbegin()->first - static_cast<std::int64_t>(random_.between(0, 9)));
-  } else if (dice < 94) {
+                                      1, changelog.rbegin()->first - static_cast<std::int64_t>(random_.between(0, 9)));
+  } else if (choice < 94) {
     op.kind = OperationKind::compact;
-    const auto& trail = histories_[group_].trail;
-    op.argument = trail.empty() ? 1 : std::max<std::int64_t>(1, trail.rbegin()->first - 20);
+    const auto& changelog = histories_[group_].changelog;
+    op.argument = changelog.empty() ? 1 : std::max<std::int64_t>(1, changelog.rbegin()->first - 20);
   } else if (cluster_.now() < settings_.leases_until) {
     choose_lease_operation(op);
   } else {
@@ -156,11 +156,11 @@ void Client::choose_lease_operation(Operation& op) {
     return;
   }
   op.argument = lease;
-  const std::uint64_t dice = random_.between(0, 9);
-  if (dice < 5) {
+  const std::uint64_t choice = random_.between(0, 9);
+  if (choice < 5) {
     op.kind = OperationKind::put;
     op.key = random_key();
-  } else if (dice < 8) {
+  } else if (choice < 8) {
     op.kind = OperationKind::lease_keep_alive;
   } else {
     op.kind = OperationKind::lease_revoke;
@@ -173,9 +173,9 @@ void Client::submit() {
   ++sequence_;
   op.invoked = cluster_.now();
   Node& node = cluster_.node(op.node);
-  service::KvService& service = node.service(group_);
+  etcd::KvService& service = node.service(group_);
   const Instant deadline = node.now() + settings_.request_timeout;
-  const auto to = service::AnswerTo::to<&Client::on_answer>(this, sequence_);
+  const auto to = service::ResponseCallback::to<&Client::on_response>(this, sequence_);
   switch (op.kind) {
     case OperationKind::put: service.put(put_request(op.key, op.value, op.argument), deadline, to); return;
     case OperationKind::erase:
@@ -198,23 +198,23 @@ void Client::submit() {
   }
 }
 
-void Client::on_answer(std::uint64_t number, const service::Answer& answer) {
+void Client::on_response(std::uint64_t number, const service::Response& response) {
   if (!current_ || number != sequence_) {
     return;
   }
   Operation& op = *current_;
   op.returned = cluster_.now();
-  op.revision = answer.revision;
-  const OperationOutcome outcome = outcome_of(op, answer);
+  op.revision = response.revision;
+  const OperationOutcome outcome = outcome_of(op, response);
   if (outcome == OperationOutcome::ok) {
-    op.answer = read_answer(op.kind, answer.body.view());
-    for (const KeyValue& kv : op.answer.kvs) {
+    op.response = read_response(op.kind, response.body.view());
+    for (const KeyValue& kv : op.response.kvs) {
       seen_revision_[{group_, kv.key}] = kv.mod_revision;
     }
-    if (op.kind == OperationKind::put || (op.kind == OperationKind::compare_and_put && op.answer.succeeded)) {
+    if (op.kind == OperationKind::put || (op.kind == OperationKind::compare_and_put && op.response.succeeded)) {
       seen_revision_[{group_, op.key}] = op.revision;
     }
-    if (op.kind == OperationKind::lease_keep_alive && op.answer.ttl == 0) {
+    if (op.kind == OperationKind::lease_keep_alive && op.response.ttl == 0) {
       lease_[group_] = 0;
     }
   }

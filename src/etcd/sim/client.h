@@ -56,7 +56,7 @@ class Client {
   void choose_operation(Operation& op);
   void choose_lease_operation(Operation& op);
   void submit();
-  void on_answer(std::uint64_t number, const service::Answer& answer);
+  void on_response(std::uint64_t number, const service::Response& response);
   void finish(OperationOutcome outcome);
   [[nodiscard]] std::string random_key();
   [[nodiscard]] std::string next_value();

@@ -46,9 +46,9 @@ Operation read_operation(HistoryRecord& record) {
   op.other = record.optional_text("other");
   op.argument = record.optional_number("argument");
   op.revision = record.optional_number("revision");
-  op.answer.deleted = record.optional_number("deleted");
-  op.answer.succeeded = record.optional_number("succeeded") != 0;
-  op.answer.ttl = record.optional_number("ttl");
+  op.response.deleted = record.optional_number("deleted");
+  op.response.succeeded = record.optional_number("succeeded") != 0;
+  op.response.ttl = record.optional_number("ttl");
   return op;
 }
 
@@ -89,7 +89,7 @@ WatchRecord read_watch(HistoryRecord& record) {
   return watch;
 }
 
-/// Reads the lines in order. `kv` belongs to the operation before it, `told` and `progress` to the watch before them.
+/// Reads the lines in order. `kv` belongs to the operation before it, `reported` and `progress` to the watch before them.
 class Parser {
  public:
   /// Returns what is wrong with the line, or an empty text.
@@ -115,7 +115,7 @@ class Parser {
         record.note("`kv` without an operation before it");
         return;
       }
-      history.operations.back().answer.kvs.push_back(read_key_value(record));
+      history.operations.back().response.kvs.push_back(read_key_value(record));
     } else if (record.word() == "change") {
       add_change(record);
     } else if (record.word() == "watch") {
@@ -135,10 +135,10 @@ class Parser {
     History& history = recorded_.history;
     const std::int64_t revision = record.number("revision");
     const Instant at = record.instant("at");
-    if (!history.trail.empty() && revision < history.trail.rbegin()->first) {
+    if (!history.changelog.empty() && revision < history.changelog.rbegin()->first) {
       record.note("changes stand in order of revision");
     }
-    history.trail[revision].push_back(read_change(record));
+    history.changelog[revision].push_back(read_change(record));
     history.applied_at.try_emplace(revision, at);
   }
 
@@ -150,9 +150,9 @@ class Parser {
     WatchRecord& watch = recorded_.history.watches.back();
     const std::int64_t revision = record.number("revision");
     if (record.word() == "told") {
-      watch.told.push_back({revision, read_change(record)});
+      watch.reported.push_back({revision, read_change(record)});
     } else {
-      watch.progress.emplace_back(watch.told.size(), revision);
+      watch.progress.emplace_back(watch.reported.size(), revision);
     }
   }
 

@@ -64,12 +64,12 @@ TEST(HistoryText, ReadsAValidHistory) {
   ASSERT_TRUE(recorded.has_value()) << recorded.error().text;
   const History& history = recorded->history;
   EXPECT_EQ(history.operations.size(), 7U);
-  EXPECT_EQ(history.trail.size(), 5U);
-  EXPECT_EQ(history.trail.at(3)[0].value, "b \xc3\xa4");
-  EXPECT_EQ(history.trail.at(3)[0].lease, 7);
+  EXPECT_EQ(history.changelog.size(), 5U);
+  EXPECT_EQ(history.changelog.at(3)[0].value, "b \xc3\xa4");
+  EXPECT_EQ(history.changelog.at(3)[0].lease, 7);
   EXPECT_EQ(history.applied_at.at(6), Instant(std::chrono::milliseconds(2500)));
   ASSERT_EQ(history.watches.size(), 1U);
-  EXPECT_EQ(history.watches[0].told.size(), 3U);
+  EXPECT_EQ(history.watches[0].reported.size(), 3U);
   EXPECT_EQ(history.watches[0].progress[0], (std::pair<std::size_t, std::int64_t>(1, 4)));
   EXPECT_EQ(recorded->lease_ttl_seconds, 2);
   EXPECT_EQ(verdict(kRight), "");
@@ -104,7 +104,7 @@ TEST(HistoryText, RefusesUnknownContentWithItsLine) {
   expect_rejected("returned=10", "returned=1o", "line 3: `returned` is not a number: `1o`");
   expect_rejected("value=b%20%c3%a4", "value=b%2", "line 5: `value` has a `%` without two hexadecimal digits");
   expect_rejected("change revision=3", "change revision=1", "line 15: changes stand in order of revision");
-  expect_rejected("watch client=3 node=1 key=x end=z from=4 alive=1\n", "", "line 19: `told` without a watch");
+  expect_rejected("watch client=3 node=1 key=x end=z from=4 alive=1\n", "", "line 19: `reported` without a watch");
   expect_rejected("end at=60000000000 lease-ttl=2\n", "", "line 24: `end` is missing: the file is incomplete");
   expect_rejected("lease-ttl=2\n", "lease-ttl=2", "line 24: it has no newline at its end");
   expect_rejected("lease-ttl=2\n", "lease-ttl=2\nprogress revision=6\n", "line 25: a record behind `end`");

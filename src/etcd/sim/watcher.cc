@@ -63,7 +63,7 @@ void Watcher::watch_from(std::int64_t revision) {
     record_.key = key_;
     record_.end = end_;
     record_.from = revision;
-    service::WatchSpec spec;
+    etcd::WatchSpec spec;
     spec.key = Buffer::copy_of(key_);
     spec.range_end = Buffer::copy_of(end_);
     spec.start_revision = revision;
@@ -84,19 +84,19 @@ void Watcher::note_shown(std::int64_t revision) {
   histories_[group_].shown_to_watchers.push_back({record_.node, number_, cluster_.now(), revision});
 }
 
-void Watcher::on_events(service::WatcherId watcher, std::int64_t header_revision,
-                        std::span<const service::WatchEvent> events) {
+void Watcher::on_events(etcd::WatcherId watcher, std::int64_t header_revision,
+                        std::span<const etcd::WatchEvent> events) {
   if (!active_ || watcher != watch_) {
     return;
   }
   note_shown(header_revision);
-  for (const service::WatchEvent& told : events) {
-    record_.told.push_back({told.event->mod_revision, change_of(*told.event)});
-    next_ = told.event->mod_revision + 1;
+  for (const etcd::WatchEvent& reported : events) {
+    record_.reported.push_back({reported.event->mod_revision, change_of(*reported.event)});
+    next_ = reported.event->mod_revision + 1;
   }
 }
 
-void Watcher::on_compacted(service::WatcherId watcher, std::int64_t compact_revision) {
+void Watcher::on_compacted(etcd::WatcherId watcher, std::int64_t compact_revision) {
   if (!active_ || watcher != watch_) {
     return;
   }
@@ -106,9 +106,9 @@ void Watcher::on_compacted(service::WatcherId watcher, std::int64_t compact_revi
   file_record(false);
 }
 
-void Watcher::on_progress(service::WatcherId watcher, std::int64_t revision) {
+void Watcher::on_progress(etcd::WatcherId watcher, std::int64_t revision) {
   if (active_ && watcher == watch_) {
-    record_.progress.emplace_back(record_.told.size(), revision);
+    record_.progress.emplace_back(record_.reported.size(), revision);
     next_ = std::max(next_, revision + 1);
   }
 }

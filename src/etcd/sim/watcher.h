@@ -15,7 +15,7 @@
 
 namespace quorate::sim {
 
-class Watcher : public service::WatchSink {
+class Watcher : public etcd::WatchSink {
  public:
   Watcher(std::uint32_t number, Cluster& cluster, Random random, std::map<GroupId, History>& histories,
           std::uint32_t groups, std::uint32_t keys);
@@ -31,10 +31,10 @@ class Watcher : public service::WatchSink {
 
   // WatchSink
   [[nodiscard]] bool can_take() const override { return !full_; }
-  void on_events(service::WatcherId watcher, std::int64_t header_revision,
-                 std::span<const service::WatchEvent> events) override;
-  void on_compacted(service::WatcherId watcher, std::int64_t compact_revision) override;
-  void on_progress(service::WatcherId watcher, std::int64_t revision) override;
+  void on_events(etcd::WatcherId watcher, std::int64_t header_revision,
+                 std::span<const etcd::WatchEvent> events) override;
+  void on_compacted(etcd::WatcherId watcher, std::int64_t compact_revision) override;
+  void on_progress(etcd::WatcherId watcher, std::int64_t revision) override;
 
  private:
   void watch_from(std::int64_t revision);
@@ -53,7 +53,7 @@ class Watcher : public service::WatchSink {
   bool active_ = false;
   bool full_ = false;  ///< the client does not read for a while
   bool reads_on_ = false;
-  service::WatcherId watch_ = 0;
+  etcd::WatcherId watch_ = 0;
   WatchRecord record_;
   std::int64_t next_ = 1;  ///< the revision to resume from
 };

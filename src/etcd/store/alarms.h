@@ -5,39 +5,39 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/store/image.h"
-#include "etcd/store/records/journal.h"
-#include "etcd/store/task.h"
+#include "etcd/store/loaded_state.h"
+#include "etcd/store/records/write_buffer.h"
+#include "etcd/store/apply_task.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class Alarms {
  public:
-  explicit Alarms(Journal& journal) : journal_(journal) {}
-  void adopt(Image& image) { alarms_ = std::move(image.alarms); }
+  explicit Alarms(WriteBuffer& write_buffer) : write_buffer_(write_buffer) {}
+  void adopt(LoadedState& loaded) { alarms_ = std::move(loaded.alarms); }
   [[nodiscard]] std::vector<Alarm> all() const { return {alarms_.begin(), alarms_.end()}; }
 
-  void execute(Task& task) {
-    codec::AlarmRequest request;
-    if (!codec::read_request(task.command.request, request)) {
+  void apply(ApplyTask& task) {
+    wire::AlarmRequest request;
+    if (!wire::read_request(task.command.request, request)) {
       task.reply.failure = Failure::malformed;
       return;
     }
     const Alarm alarm{request.member, request.alarm};
-    const Buffer key = journal_.keys().alarm(alarm.member, alarm.type);
-    bool answered = false;
-    if (request.action == codec::AlarmRequest::activate && alarm.type != codec::AlarmRequest::none) {
-      answered = true;
+    const Buffer key = write_buffer_.keys().alarm(alarm.member, alarm.type);
+    bool has_reply = false;
+    if (request.action == wire::AlarmRequest::activate && alarm.type != wire::AlarmRequest::none) {
+      has_reply = true;
       if (alarms_.insert(alarm).second) {
-        journal_.put(task.id.index, key, Buffer::copy_of(ByteView("\1", 1)));
+        write_buffer_.put(task.id.index, key, Buffer::copy_of(ByteView("\1", 1)));
       }
-    } else if (request.action == codec::AlarmRequest::deactivate && alarms_.erase(alarm) > 0) {
-      answered = true;
-      journal_.erase(task.id.index, key);
+    } else if (request.action == wire::AlarmRequest::deactivate && alarms_.erase(alarm) > 0) {
+      has_reply = true;
+      write_buffer_.erase(task.id.index, key);
     }
-    if (task.wants_reply && answered) {
-      const codec::AlarmMember member{alarm.member, alarm.type};
-      task.reply.body = codec::encode_alarm_reply({&member, 1});
+    if (task.wants_reply && has_reply) {
+      const wire::AlarmMember member{alarm.member, alarm.type};
+      task.reply.body = wire::encode_alarm_reply({&member, 1});
     }
   }
 
@@ -49,8 +49,8 @@ class Alarms {
   }
 
  private:
-  Journal& journal_;
+  WriteBuffer& write_buffer_;
   std::set<Alarm> alarms_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

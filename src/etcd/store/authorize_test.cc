@@ -6,15 +6,15 @@
 
 #include "etcd/store/store_world_for_test.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 using auth::Operation;
-using auth::Refusal;
+using auth::AuthError;
 using test::TxnBuilder;
 using test::World;
 
-constexpr Failure kDenied = failure_of(Refusal::permission_denied);
+constexpr Failure kDenied = failure_of(AuthError::permission_denied);
 
 /// User `u` may read and write ["a", "c"), read "r", and write "w". User `root` may do everything.
 class AuthorizeTest : public ::testing::Test {
@@ -52,11 +52,11 @@ class AuthorizeTest : public ::testing::Test {
              auth::encode({.caller = caller, .kind = std::to_underlying(kind), .request = request}).view())
         .failure;
   }
-  Failure put(const codec::PutRequest& request) {
-    return as("u", CommandKind::put, codec::encode_request(request).view());
+  Failure put(const wire::PutRequest& request) {
+    return as("u", CommandKind::put, wire::encode_request(request).view());
   }
-  Failure erase(const codec::DeleteRangeRequest& request) {
-    return as("u", CommandKind::delete_range, codec::encode_request(request).view());
+  Failure erase(const wire::DeleteRangeRequest& request) {
+    return as("u", CommandKind::delete_range, wire::encode_request(request).view());
   }
   Failure txn(const TxnBuilder& builder) {
     const std::int64_t before = world.store->revision();
@@ -77,7 +77,7 @@ TEST_F(AuthorizeTest, checks_writes) {
   EXPECT_EQ(erase({.key = "a", .range_end = "d"}), kDenied);
   EXPECT_EQ(erase({.key = "a", .range_end = auth::kOpenEnd}), kDenied);
   EXPECT_EQ(as("root", CommandKind::delete_range,
-               codec::encode_request(codec::DeleteRangeRequest{.key = "a", .range_end = auth::kOpenEnd}).view()),
+               wire::encode_request(wire::DeleteRangeRequest{.key = "a", .range_end = auth::kOpenEnd}).view()),
             Failure::none);
 }
 
@@ -100,10 +100,10 @@ TEST_F(AuthorizeTest, the_right_to_read_does_not_replace_the_right_to_write) {
   world.run(CommandKind::as_caller,
             auth::encode({.caller = auth::Caller::node(),
                           .kind = std::to_underlying(CommandKind::put),
-                          .request = codec::encode_request(codec::PutRequest{.key = "r", .lease = 7}).view()})
+                          .request = wire::encode_request(wire::PutRequest{.key = "r", .lease = 7}).view()})
                 .view());
   EXPECT_EQ(put({.key = "b", .lease = 7}), kDenied);
-  EXPECT_EQ(as("u", CommandKind::lease_revoke, codec::encode_request(codec::LeaseRevokeRequest{.id = 7}).view()),
+  EXPECT_EQ(as("u", CommandKind::lease_revoke, wire::encode_request(wire::LeaseRevokeRequest{.id = 7}).view()),
             kDenied);
   const auth::Caller caller{.kind = auth::Caller::Kind::user, .user = "u", .revision = world.store->auth().revision()};
   EXPECT_EQ(world.store->may_use_lease(caller, 7, auth::Access::read), Failure::none);
@@ -118,7 +118,7 @@ TEST_F(AuthorizeTest, reads_of_a_transaction_need_the_right_to_read_their_whole_
 
 TEST_F(AuthorizeTest, a_lease_without_keys_still_needs_a_user) {
   EXPECT_EQ(erase({.key = "a"}), Failure::none);
-  EXPECT_EQ(world.revoke(7).failure, failure_of(Refusal::user_name_empty));
+  EXPECT_EQ(world.revoke(7).failure, failure_of(AuthError::user_name_empty));
 }
 
 TEST_F(AuthorizeTest, root_may_use_a_lease_with_an_older_token) {
@@ -128,7 +128,7 @@ TEST_F(AuthorizeTest, root_may_use_a_lease_with_an_older_token) {
 
 /// A client without a user, and a command that was written when authentication was off.
 TEST_F(AuthorizeTest, refuses_requests_without_a_user) {
-  const Failure failure = failure_of(Refusal::user_name_empty);
+  const Failure failure = failure_of(AuthError::user_name_empty);
   EXPECT_EQ(world.put("a", "1").failure, failure);
   EXPECT_EQ(world.erase("a").failure, failure);
   EXPECT_EQ(world.compact(2).failure, failure);
@@ -143,8 +143,8 @@ TEST_F(AuthorizeTest, an_expired_lease_needs_no_user) {
 }
 
 TEST_F(AuthorizeTest, a_grant_with_the_leaders_ttl_is_no_expiry) {
-  const Buffer grant = codec::encode_request(codec::LeaseGrantRequest{.ttl = 1, .id = 9});
-  EXPECT_EQ(world.run(CommandKind::lease_grant, grant.view(), 50).failure, failure_of(Refusal::user_name_empty));
+  const Buffer grant = wire::encode_request(wire::LeaseGrantRequest{.ttl = 1, .id = 9});
+  EXPECT_EQ(world.run(CommandKind::lease_grant, grant.view(), 50).failure, failure_of(AuthError::user_name_empty));
   EXPECT_EQ(manage(Operation::disable), Failure::none);
   world.run(CommandKind::lease_grant, grant.view(), 50);
   EXPECT_EQ(world.store->leases().back().id, 9);
@@ -156,9 +156,9 @@ TEST_F(AuthorizeTest, a_command_loses_against_an_earlier_withdrawal) {
   const auth::Caller before{.kind = auth::Caller::Kind::user, .user = "u", .revision = world.store->auth().revision()};
   const Buffer proposed = auth::encode({.caller = before,
                                         .kind = std::to_underlying(CommandKind::put),
-                                        .request = codec::encode_request(codec::PutRequest{.key = "a"}).view()});
+                                        .request = wire::encode_request(wire::PutRequest{.key = "a"}).view()});
   EXPECT_EQ(manage(Operation::user_revoke_role, {.name = "u", .role = "role"}), Failure::none);
-  EXPECT_EQ(world.run(CommandKind::as_caller, proposed.view()).failure, failure_of(Refusal::old_revision));
+  EXPECT_EQ(world.run(CommandKind::as_caller, proposed.view()).failure, failure_of(AuthError::old_revision));
   EXPECT_EQ(put({.key = "a"}), kDenied);
 }
 
@@ -189,23 +189,23 @@ TEST_F(AuthorizeTest, a_lease_is_as_protected_as_its_keys) {
   EXPECT_EQ(put({.key = "b", .lease = 7}), Failure::none);
   EXPECT_EQ(put({.key = "b", .lease = 8}), kDenied) << "its end would delete a key that u may not delete";
   const auto revoke = [&](std::int64_t lease) {
-    return as("u", CommandKind::lease_revoke, codec::encode_request(codec::LeaseRevokeRequest{.id = lease}).view());
+    return as("u", CommandKind::lease_revoke, wire::encode_request(wire::LeaseRevokeRequest{.id = lease}).view());
   };
   EXPECT_EQ(revoke(8), kDenied);
   EXPECT_EQ(revoke(7), Failure::none);
   const auth::Caller caller{.kind = auth::Caller::Kind::user, .user = "u", .revision = world.store->auth().revision()};
   EXPECT_EQ(world.store->may_use_lease(caller, 8, auth::Access::read), kDenied);
   EXPECT_EQ(
-      as("u", CommandKind::lease_grant, codec::encode_request(codec::LeaseGrantRequest{.ttl = 100, .id = 9}).view()),
+      as("u", CommandKind::lease_grant, wire::encode_request(wire::LeaseGrantRequest{.ttl = 100, .id = 9}).view()),
       Failure::none);
 }
 
 /// CVE-2026-33413: compaction, alarms and others could be used without the right.
 TEST_F(AuthorizeTest, only_root_compacts_and_raises_alarms) {
-  const Buffer compaction = codec::encode_request(codec::CompactionRequest{.revision = 2});
+  const Buffer compaction = wire::encode_request(wire::CompactionRequest{.revision = 2});
   EXPECT_EQ(as("u", CommandKind::compact, compaction.view()), kDenied);
   EXPECT_EQ(as("u", CommandKind::alarm,
-               codec::encode_request(codec::AlarmRequest{.action = codec::AlarmRequest::activate, .alarm = 1}).view()),
+               wire::encode_request(wire::AlarmRequest{.action = wire::AlarmRequest::activate, .alarm = 1}).view()),
             kDenied);
   EXPECT_TRUE(world.store->alarms().empty());
   EXPECT_EQ(as("root", CommandKind::compact, compaction.view()), Failure::none);
@@ -214,7 +214,7 @@ TEST_F(AuthorizeTest, only_root_compacts_and_raises_alarms) {
 TEST_F(AuthorizeTest, only_root_changes_users) {
   const std::string add = "\x03" + test::to_bytes(auth::encode_request({.name = "x"}));
   EXPECT_EQ(as("u", CommandKind::auth, add), kDenied);
-  EXPECT_EQ(world.run(CommandKind::auth, add).failure, failure_of(Refusal::user_name_empty));
+  EXPECT_EQ(world.run(CommandKind::auth, add).failure, failure_of(AuthError::user_name_empty));
   EXPECT_EQ(world.store->auth().find_user("x"), nullptr);
 }
 
@@ -242,8 +242,8 @@ TEST_F(AuthorizeTest, a_token_is_given_only_at_the_revision_of_the_password_chec
         auth::encode({.caller = node, .kind = std::to_underlying(CommandKind::auth), .request = request}).view());
   };
   const std::uint64_t revision = world.store->auth().revision();
-  EXPECT_EQ(login(revision - 1, "u").failure, failure_of(Refusal::old_revision));
-  EXPECT_EQ(login(revision, "x").failure, failure_of(Refusal::authentication_failed));
+  EXPECT_EQ(login(revision - 1, "u").failure, failure_of(AuthError::old_revision));
+  EXPECT_EQ(login(revision, "x").failure, failure_of(AuthError::authentication_failed));
   const Reply reply = login(revision, "u");
   EXPECT_EQ(reply.failure, Failure::none);
   const std::string token = "random." + std::to_string(world.store->applied().value());
@@ -253,4 +253,4 @@ TEST_F(AuthorizeTest, a_token_is_given_only_at_the_revision_of_the_password_chec
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

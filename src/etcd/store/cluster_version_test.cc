@@ -5,7 +5,7 @@
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/store_world_for_test.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 using test::World;
@@ -14,8 +14,8 @@ const std::vector<NodeId> kBoth = {NodeId(5), NodeId(6)};
 
 /// Member `node` publishes that it runs as `version`.
 void publish(World& world, std::uint64_t node, quorate::Version version) {
-  world.execute_at({world.store->applied().next(), Term(4)},
-                   state::encode_command({.kind = std::to_underlying(CommandKind::publish_member),
+  world.apply_at({world.store->applied().next(), Term(4)},
+                   group::encode_command({.kind = std::to_underlying(CommandKind::publish_member),
                                           .request = {NodeId(node), Incarnation(2), 17},
                                           .time = {},
                                           .decided = 0},
@@ -82,11 +82,11 @@ TEST(ClusterVersion, an_older_program_refuses_the_records) {
   publish(world, 5, 1);
   world.collect_all();
   const auto older = Store::make(GroupId(3), world.records, {.version = 0}, world.observer);
-  EXPECT_TRUE(older->recover(state::kFirstGeneration).has_value()) << "until the version is raised, it may go back";
+  EXPECT_TRUE(older->recover(group::kFirstGeneration).has_value()) << "until the version is raised, it may go back";
   raise(world, 1, {NodeId(5)});
   world.collect_all();
   const auto again = Store::make(GroupId(3), world.records, {.version = 0}, world.observer);
-  const Result<LogIndex> refused = again->recover(state::kFirstGeneration);
+  const Result<LogIndex> refused = again->recover(group::kFirstGeneration);
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ErrorCode::newer_format) << "not damaged";
   EXPECT_EQ(refused.error().text,
@@ -113,7 +113,7 @@ TEST(ClusterVersion, the_next_versions_command_needs_the_next_version) {
   world.start();
   EXPECT_EQ(world.state_hash(), after);
   const auto older = Store::make(GroupId(3), world.records, {.version = 1}, world.observer);
-  EXPECT_EQ(older->recover(state::kFirstGeneration).error().code, ErrorCode::newer_format);
+  EXPECT_EQ(older->recover(group::kFirstGeneration).error().code, ErrorCode::newer_format);
 }
 
 TEST(ClusterVersion, malformed_bytes_change_nothing) {
@@ -128,4 +128,4 @@ TEST(ClusterVersion, malformed_bytes_change_nothing) {
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

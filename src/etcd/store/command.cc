@@ -4,7 +4,7 @@
 
 #include "etcd/auth/auth_state.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView request) {
   const std::optional<quorate::Version> first = first_version_of(kind);
@@ -15,7 +15,7 @@ std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView req
   if (kind != std::to_underlying(CommandKind::as_caller)) {
     return first;
   }
-  const std::optional<auth::CallersRequest> inner = auth::read_callers_request(request);
+  const std::optional<auth::AuthenticatedRequest> inner = auth::read_authenticated_request(request);
   if (!inner || inner->kind == kind) {
     return std::nullopt;
   }
@@ -24,12 +24,12 @@ std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView req
 }
 
 Result<Command> decode_command(ByteView bytes, quorate::Version runs_as) {
-  const Result<state::Command> read = state::decode_command(bytes);
+  const Result<group::Command> read = group::decode_command(bytes);
   QUORATE_TRY(read);
   Command command{*read, {}};
   if (command.header.kind == std::to_underlying(CommandKind::as_caller)) {
-    QUORATE_TRY(state::check_kind(command.header.kind, first_version_of(command.header.kind), runs_as));
-    const std::optional<auth::CallersRequest> inner = auth::read_callers_request(command.request);
+    QUORATE_TRY(group::check_kind(command.header.kind, first_version_of(command.header.kind), runs_as));
+    const std::optional<auth::AuthenticatedRequest> inner = auth::read_authenticated_request(command.request);
     if (!inner || inner->kind == command.header.kind) {
       return fail(ErrorCode::newer_format, "the caller of a command is not readable: a newer version has written it");
     }
@@ -37,8 +37,8 @@ Result<Command> decode_command(ByteView bytes, quorate::Version runs_as) {
     command.request = inner->request;
     command.caller = inner->caller;
   }
-  QUORATE_TRY(state::check_kind(command.header.kind, first_version_of(command.header.kind, command.request), runs_as));
+  QUORATE_TRY(group::check_kind(command.header.kind, first_version_of(command.header.kind, command.request), runs_as));
   return command;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

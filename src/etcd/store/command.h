@@ -7,11 +7,11 @@
 
 #include "base/version.h"
 #include "etcd/auth/caller.h"
-#include "group/machine/command.h"
+#include "group/state_machine/command.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-using state::RequestOrigin;
+using group::RequestOrigin;
 
 enum class CommandKind : std::uint8_t {
   put = 1,             ///< etcdserverpb.PutRequest
@@ -53,17 +53,17 @@ enum class CommandKind : std::uint8_t {
 /// Also looks at what the command contains: another command with its caller, or an operation on users and roles.
 [[nodiscard]] std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView request);
 
-struct Command : state::Command {
+struct Command : group::Command {
   auth::Caller caller;
 };
 
 /// For the revocation of an expired lease: the term of the leader that saw the lease expire. The command has effect
 /// only if its entry has this term. So a deposed leader cannot revoke a lease that its successor renewed. None if a
 /// client requested the revocation.
-[[nodiscard]] inline Term expired_in(const state::CommandHeader& lease_revoke) { return Term(lease_revoke.decided); }
+[[nodiscard]] inline Term expired_in(const group::CommandHeader& lease_revoke) { return Term(lease_revoke.decided); }
 
-/// As state::decode_command; also fails on an unknown kind. A command with a caller is returned with its own kind.
+/// As group::decode_command; also fails on an unknown kind. A command with a caller is returned with its own kind.
 /// `runs_as`: the version that this node runs as.
 [[nodiscard]] Result<Command> decode_command(ByteView bytes, quorate::Version runs_as = kNewestVersion);
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -7,16 +7,16 @@
 #include "codec/added_fields.h"
 #include "etcd/auth/caller.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
-const state::CommandHeader kHeader{.kind = std::to_underlying(CommandKind::txn),
+const group::CommandHeader kHeader{.kind = std::to_underlying(CommandKind::txn),
                                    .request = {NodeId(0x0102030405060708), Incarnation(9), 0xFFFFFFFFFFFFFFFF},
                                    .time = {-5},
                                    .decided = 77};
 
 TEST(Command, has_the_documented_bytes) {
-  const Buffer bytes = state::encode_command(kHeader, "request");
+  const Buffer bytes = group::encode_command(kHeader, "request");
   ASSERT_EQ(bytes.size(), 42U + 7U);
   EXPECT_EQ(bytes.view().substr(0, 10), ByteView("\1\3\x08\x07\x06\x05\x04\x03\x02\x01", 10));
   EXPECT_EQ(bytes.view().substr(10, 8), ByteView("\x09\0\0\0\0\0\0\0", 8));
@@ -26,8 +26,8 @@ TEST(Command, has_the_documented_bytes) {
 }
 
 TEST(Command, is_read_back_unchanged) {
-  const Buffer bytes = state::encode_command(kHeader, "request");
-  const Result<state::Command> command = decode_command(bytes.view());
+  const Buffer bytes = group::encode_command(kHeader, "request");
+  const Result<group::Command> command = decode_command(bytes.view());
   ASSERT_TRUE(command.has_value());
   EXPECT_EQ(command->header.kind, kHeader.kind);
   EXPECT_EQ(command->header.request, kHeader.request);
@@ -38,9 +38,9 @@ TEST(Command, is_read_back_unchanged) {
 }
 
 TEST(Command, short_bytes_are_corrupt_and_newer_ones_are_told_apart) {
-  const Buffer bytes = state::encode_command(kHeader, {});
+  const Buffer bytes = group::encode_command(kHeader, {});
   for (std::size_t size = 0; size < bytes.size(); ++size) {
-    const Result<state::Command> command = decode_command(bytes.view().substr(0, size));
+    const Result<group::Command> command = decode_command(bytes.view().substr(0, size));
     ASSERT_FALSE(command.has_value()) << size;
     EXPECT_EQ(command.error().code, ErrorCode::corrupt) << size;
   }
@@ -57,7 +57,7 @@ TEST(Command, short_bytes_are_corrupt_and_newer_ones_are_told_apart) {
 /// A replica that skipped what others execute would differ from them.
 TEST(Command, what_is_unknown_inside_a_known_command_is_newer_too) {
   const auto code_of = [](CommandKind kind, ByteView request) {
-    const Buffer bytes = state::encode_command({.kind = std::to_underlying(kind)}, request);
+    const Buffer bytes = group::encode_command({.kind = std::to_underlying(kind)}, request);
     const Result<Command> command = decode_command(bytes.view());
     return command ? std::nullopt : std::optional(command.error().code);
   };
@@ -94,12 +94,12 @@ TEST(Command, added_fields_are_between_header_and_request) {
       codec::write_critical_field(fields, 5, 9, "");
     }
     codec::Writer writer;
-    writer.bytes(state::encode_command(kHeader, {}).view());
+    writer.bytes(group::encode_command(kHeader, {}).view());
     writer.sized_bytes(fields.view());
     writer.bytes("request");
     std::string bytes = writer.take();
     bytes[0] = 2;
-    const Result<state::Command> command = decode_command(bytes);
+    const Result<group::Command> command = decode_command(bytes);
     ASSERT_EQ(command.has_value(), !is_critical);
     if (is_critical) {
       EXPECT_EQ(command.error().code, ErrorCode::newer_format);
@@ -114,4 +114,4 @@ TEST(Command, added_fields_are_between_header_and_request) {
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

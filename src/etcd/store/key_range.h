@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 struct KeyRange {
   ByteView from;
@@ -22,4 +22,4 @@ struct KeyRange {
   return range;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -5,7 +5,7 @@
 #include "base/injected_bug.h"
 #include "codec/varint.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 void LeaseTable::attach(KeyEntry& entry, std::int64_t id) {
   const std::int64_t old = entry.lease();
@@ -59,7 +59,7 @@ std::shared_ptr<LeaseCursor> LeaseTable::open_cursor(std::int64_t id) {
 }
 
 /// Merges the present keys of the lease with those that have changed.
-bool LeaseTable::next_keys(LeaseCursor& cursor, std::uint32_t field, state::Work& work, std::string& out) const {
+bool LeaseTable::next_keys(LeaseCursor& cursor, std::uint32_t field, group::Work& work, std::string& out) const {
   constexpr std::size_t kKeyBytesPerUnit = 128;
   const Lease revoked;
   const auto lease = leases_.find(cursor.lease);
@@ -97,4 +97,4 @@ std::vector<LeaseInfo> LeaseTable::all() const {
   return result;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -17,7 +17,7 @@
 #include "etcd/store/index/key_entry.h"
 #include "etcd/store/store.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 /// A place in the keys that a lease had when the cursor was made. See LeaseTable::next_keys().
 struct LeaseCursor {
@@ -48,7 +48,7 @@ class LeaseTable {
   /// A cursor for listing the present keys of a lease while they change. It is valid only for this table.
   [[nodiscard]] std::shared_ptr<LeaseCursor> open_cursor(std::int64_t id);
   /// Appends the cursor's next keys to `out`, each as the protobuf field `field`. True after the last key.
-  [[nodiscard]] bool next_keys(LeaseCursor& cursor, std::uint32_t field, state::Work& work, std::string& out) const;
+  [[nodiscard]] bool next_keys(LeaseCursor& cursor, std::uint32_t field, group::Work& work, std::string& out) const;
 
   [[nodiscard]] std::vector<LeaseInfo> all() const;
   void clear() { leases_.clear(); }
@@ -69,4 +69,4 @@ class LeaseTable {
   std::vector<std::weak_ptr<LeaseCursor>> cursors_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -6,24 +6,24 @@
 
 #include "base/assert.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-void Members::adopt(Image& image) {
-  published_ = std::move(image.members);
-  urls_ = std::move(image.member_urls);
-  version_ = image.version_record;
+void Members::adopt(LoadedState& loaded) {
+  published_ = std::move(loaded.members);
+  urls_ = std::move(loaded.member_urls);
+  version_ = loaded.version_record;
 }
 
-void Members::publish(const Task& task) {
+void Members::publish(const ApplyTask& task) {
   const NodeId member = task.command.header.request.origin;
   const Buffer description = Buffer::copy_of(task.command.request);
   published_[member] = description;
-  journal_.put(task.id.index, journal_.keys().member(member), description);
+  write_buffer_.put(task.id.index, write_buffer_.keys().member(member), description);
   observer_.on_versions_changed();
 }
 
 /// Does nothing if a listed member has left, or has published an older version since the leader checked.
-void Members::raise_version(Task& task) {
+void Members::raise_version(ApplyTask& task) {
   const std::optional<VersionRaise> raise = read_version_raise(task.command.request);
   if (!raise) {
     task.reply.failure = Failure::malformed;
@@ -44,27 +44,27 @@ void Members::raise_version(Task& task) {
   observer_.on_versions_changed();
 }
 
-void Members::mark_next_version(const Task& task) {
+void Members::mark_next_version(const ApplyTask& task) {
   set_version(task.id.index, {std::max(version_.version, kNextVersion), version_.next_version_marks + 1});
 }
 
 void Members::set_version(LogIndex index, VersionRecord record) {
   version_ = record;
-  journal_.put(index, journal_.keys().version(), encode_version_record(record));
+  write_buffer_.put(index, write_buffer_.keys().version(), encode_version_record(record));
 }
 
 /// A member that is missing in `members` was removed, and its id is never used again. A leading space in its URLs marks
 /// it.
 void Members::configure(LogIndex index, std::span<const NodeId> members,
-                        std::span<const state::MemberWithUrls> member_urls) {
+                        std::span<const group::MemberWithUrls> member_urls) {
   const auto keep = [this, index](NodeId node, ByteView text) {
     Buffer& known = urls_[node];
     if (known.view() != text) {
       known = Buffer::copy_of(text);
-      journal_.put(index, journal_.keys().member_urls(node), known);
+      write_buffer_.put(index, write_buffer_.keys().member_urls(node), known);
     }
   };
-  for (const state::MemberWithUrls& member : member_urls) {
+  for (const group::MemberWithUrls& member : member_urls) {
     keep(member.node, member.text);
   }
   for (const auto& [node, text] : urls_) {
@@ -72,7 +72,7 @@ void Members::configure(LogIndex index, std::span<const NodeId> members,
     if (!urls.empty() && !std::ranges::binary_search(members, node)) {
       keep(node, " " + urls);
       if (published_.erase(node) > 0) {
-        journal_.erase(index, journal_.keys().member(node));
+        write_buffer_.erase(index, write_buffer_.keys().member(node));
       }
     }
   }
@@ -89,4 +89,4 @@ void Members::hash_into(Hasher& hasher) const {
   hasher.add(version_.next_version_marks);
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

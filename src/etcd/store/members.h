@@ -6,24 +6,24 @@
 #include <map>
 #include <span>
 
-#include "etcd/store/image.h"
-#include "etcd/store/records/journal.h"
-#include "etcd/store/task.h"
+#include "etcd/store/loaded_state.h"
+#include "etcd/store/records/write_buffer.h"
+#include "etcd/store/apply_task.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class Members {
  public:
   /// `runs_as`: the version that this node runs as.
-  Members(Journal& journal, StoreObserver& observer, quorate::Version runs_as)
-      : journal_(journal), observer_(observer), runs_as_(runs_as) {}
-  void adopt(Image& image);
+  Members(WriteBuffer& write_buffer, StoreObserver& observer, quorate::Version runs_as)
+      : write_buffer_(write_buffer), observer_(observer), runs_as_(runs_as) {}
+  void adopt(LoadedState& loaded);
 
-  void publish(const Task& task);
-  void raise_version(Task& task);
-  void mark_next_version(const Task& task);
+  void publish(const ApplyTask& task);
+  void raise_version(ApplyTask& task);
+  void mark_next_version(const ApplyTask& task);
   /// See StateMachine::configure().
-  void configure(LogIndex index, std::span<const NodeId> members, std::span<const state::MemberWithUrls> member_urls);
+  void configure(LogIndex index, std::span<const NodeId> members, std::span<const group::MemberWithUrls> member_urls);
 
   [[nodiscard]] const std::map<NodeId, Buffer>& published() const { return published_; }
   [[nodiscard]] const std::map<NodeId, Buffer>& urls() const { return urls_; }
@@ -33,7 +33,7 @@ class Members {
  private:
   void set_version(LogIndex index, VersionRecord record);
 
-  Journal& journal_;
+  WriteBuffer& write_buffer_;
   StoreObserver& observer_;
   const quorate::Version runs_as_;
   std::map<NodeId, Buffer> published_;
@@ -41,4 +41,4 @@ class Members {
   VersionRecord version_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

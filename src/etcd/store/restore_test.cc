@@ -4,7 +4,7 @@
 
 #include "etcd/store/store_world_for_test.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 using test::TxnBuilder;
@@ -28,13 +28,13 @@ void fill(World& world) {
 
 /// Gives `to` all records of `from`, like the chunks of a snapshot, and stores them as a new generation.
 Result<LogIndex> transfer(World& from, World& to, Generation generation, const std::string& without = "") {
-  const state::RecordSpace source{GroupId(3), state::kFirstGeneration};
-  const state::RecordSpace target{GroupId(3), generation};
+  const group::RecordSpace source{GroupId(3), group::kFirstGeneration};
+  const group::RecordSpace target{GroupId(3), generation};
   to.store->begin_restore(generation);
   env::RecordBatch batch;
   for (auto cursor = from.records.scan(source.first().view(), source.end_key().view()); cursor->valid();
        cursor->next()) {
-    const ByteView key = cursor->key().substr(state::kSpaceBytes);
+    const ByteView key = cursor->key().substr(group::kSpaceBytes);
     if (!without.empty() && cursor->value().find(without) != ByteView::npos) {
       continue;
     }
@@ -179,4 +179,4 @@ TEST(StoreRestore, records_that_are_not_a_valid_state_are_refused) {
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -4,15 +4,15 @@
 #include "etcd/store/store_world_for_test.h"
 #include "etcd/wire/reply.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
-using codec::CompareRequest;
-using codec::RangeRequest;
+using wire::CompareRequest;
+using wire::RangeRequest;
 using test::TxnBuilder;
 using test::World;
 
-class Slices : public testing::Test {
+class Slices : public ::testing::Test {
  protected:
   static constexpr int kKeys = 3200;
   static constexpr std::uint64_t kWork = 10;
@@ -47,10 +47,10 @@ class Slices : public testing::Test {
     return std::exchange(pauses_, 0);
   }
   /// Prepares a walk, and calls `between` after each step. Returns the number of steps.
-  int prepare(RangeWalk& walk, const std::function<void(int)>& between) {
+  int prepare(IncrementalScan& scan, const std::function<void(int)>& between) {
     int steps = 0;
-    for (state::Work work{kWork * 16};
-         walk.prepare(work, Callback<>::to<&World::on_ready>(&sliced)) != state::Execution::done; work = {kWork * 16}) {
+    for (group::Work work{kWork * 16};
+         scan.prepare(work, Callback<>::to<&World::on_ready>(&sliced)) != group::WorkStatus::done; work = {kWork * 16}) {
       sliced.records.arrive();
       between(steps++);
     }
@@ -107,17 +107,17 @@ TEST_F(Slices, the_previous_pairs_of_a_deletion_are_not_joined) {
   std::string expected = test::number_field(2, kKeys / 2);
   for (int i = 0; i < kKeys / 2; ++i) {
     const std::string name = key(i);
-    const codec::KeyValue pair{name, i + 2, i + 2, 1, value, kLease};
-    std::string bytes(codec::key_value_size(pair), 0);
-    codec::write_key_value(bytes.data(), pair);
+    const wire::KeyValue pair{name, i + 2, i + 2, 1, value, kLease};
+    std::string bytes(wire::key_value_size(pair), 0);
+    wire::write_key_value(bytes.data(), pair);
     expected += test::field(3, bytes);
   }
   const std::string middle = key(kKeys / 2);
   run(CommandKind::delete_range,
-      codec::encode_request(codec::DeleteRangeRequest{.key = "k", .range_end = middle, .prev_kv = true}).view());
+      wire::encode_request(wire::DeleteRangeRequest{.key = "k", .range_end = middle, .prev_kv = true}).view());
   EXPECT_TRUE(sliced.observer.reply->body.view() == expected);
   run(CommandKind::txn, TxnBuilder().erase(true, {.key = "k", .range_end = "l", .prev_kv = true}).bytes);
-  EXPECT_EQ(sliced.observer.long_replies, 2);
+  EXPECT_EQ(sliced.observer.streamed_replies, 2);
 }
 
 TEST_F(Slices, comparisons_of_a_read_keep_their_revision_while_keys_change) {
@@ -129,21 +129,21 @@ TEST_F(Slices, comparisons_of_a_read_keep_their_revision_while_keys_change) {
       .range(true, {.key = key(0), .revision = 2});
   evict_records();
   Reply reply;
-  state::Execution execution = state::Execution::pending;
+  group::WorkStatus progress = group::WorkStatus::pending;
   sliced.until_done([&](Callback<> ready) {
-    execution = sliced.store->read_txn(txn.bytes, reply, ready);
-    return execution != state::Execution::pending;
+    progress = sliced.store->read_txn(txn.bytes, reply, ready);
+    return progress != group::WorkStatus::pending;
   });
-  ASSERT_EQ(execution, state::Execution::paused);
-  const std::shared_ptr<RangeWalk> walk = sliced.store->walk_txn(Buffer::copy_of(txn.bytes));
-  const int steps = prepare(*walk, [this](int step) {
+  ASSERT_EQ(progress, group::WorkStatus::paused);
+  const std::shared_ptr<IncrementalScan> scan = sliced.store->scan_txn(Buffer::copy_of(txn.bytes));
+  const int steps = prepare(*scan, [this](int step) {
     step % 2 == 0 ? sliced.put(key(kKeys - 1 - step), "other") : sliced.erase(key(kKeys - 1 - step));
     sliced.compact(sliced.store->revision());
     sliced.step(1000);
     sliced.collect_all();
   });
   EXPECT_GE(steps, 3 * kCallsOfOnePass);
-  EXPECT_EQ(sliced.read_all(*walk), whole.read_txn(txn.bytes).body);
+  EXPECT_EQ(sliced.read_all(*scan), whole.read_txn(txn.bytes).body);
 
   TxnBuilder compacted;
   compacted.compare(CompareRequest::mod, CompareRequest::greater, "k", 0, "l").range(true, {.key = "k", .revision = 2});
@@ -157,8 +157,8 @@ TEST_F(Slices, the_keys_of_a_lease_are_those_at_the_start_of_the_walk) {
   for (int i = 0; i < kKeys; ++i) {
     expected += test::field(5, key(i));
   }
-  const std::shared_ptr<RangeWalk> walk = sliced.store->walk_lease(kLease, Buffer::copy_of("head"), {});
-  const int steps = prepare(*walk, [this](int step) {
+  const std::shared_ptr<IncrementalScan> scan = sliced.store->scan_lease(kLease, Buffer::copy_of("head"), {});
+  const int steps = prepare(*scan, [this](int step) {
     sliced.put(key(kKeys - 1 - step), "without the lease");
     sliced.put(key(kKeys - 1 - 2 * step), "with it again", kLease);
     sliced.put(key(kKeys - 1 - step) + "new", "", kLease);
@@ -168,8 +168,8 @@ TEST_F(Slices, the_keys_of_a_lease_are_those_at_the_start_of_the_walk) {
     }
   });
   EXPECT_GE(steps, kCallsOfOnePass);
-  EXPECT_TRUE(sliced.read_all(*walk).view() == expected);
+  EXPECT_TRUE(sliced.read_all(*scan).view() == expected);
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -16,9 +16,9 @@
 #include "etcd/store/mvcc/writes.h"
 #include "etcd/store/saved_index/recovery.h"
 #include "etcd/store/saved_index/saver.h"
-#include "etcd/store/users.h"
+#include "etcd/store/auth_store.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 /// The size of the versions that the compactor has yet to remove. It visits all keys.
@@ -36,16 +36,16 @@ constexpr std::size_t kKeysReleasedAtOnce = 16'384;
 
 class StoreImpl final : public Store {
  public:
-  StoreImpl(GroupId group, env::RecordStore& records, StoreLimits limits, StoreObserver& observer);
+  StoreImpl(GroupId group, env::RecordStore& records, StoreOptions limits, StoreObserver& observer);
 
   // ---- StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
-  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
+  [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
                                        Callback<> ready) override;
   [[nodiscard]] bool is_applying() const override { return task_.has_value(); }
-  void on_time_spent(Duration took) override { execution_counts_.on_time(took, limits_.slow_command, stats_); }
+  void on_time_spent(Duration took) override { apply_counts_.on_time(took, limits_.slow_command, stats_); }
   void skip(LogIndex index) override;
-  void configure(LogIndex index, const state::Members& members) override {
+  void configure(LogIndex index, const group::Members& members) override {
     skip(index);
     members_.configure(index, members.all, members.urls);
   }
@@ -55,19 +55,19 @@ class StoreImpl final : public Store {
   [[nodiscard]] Status restore(ByteView key, ByteView value) override;
   [[nodiscard]] Result<LogIndex> finish_restore() override;
   void adopt_restored() override;
-  void abandon_restore() override { retire_image(); }
+  void abandon_restore() override { retire_loaded(); }
   void hash_into(Hasher& hasher) const override;
 
   // ---- Store
-  state::Execution range(ByteView request, Reply& reply, Callback<> ready) override {
+  group::WorkStatus range(ByteView request, Reply& reply, Callback<> ready) override {
     return reads_.range(request, reply, ready);
   }
-  std::shared_ptr<RangeWalk> walk(Buffer request) override { return reads_.walk(std::move(request)); }
-  state::Execution read_txn(ByteView request, Reply& reply, Callback<> ready) override {
+  std::shared_ptr<IncrementalScan> scan(Buffer request) override { return reads_.scan(std::move(request)); }
+  group::WorkStatus read_txn(ByteView request, Reply& reply, Callback<> ready) override {
     return reads_.read_txn(request, reply, ready);
   }
-  std::shared_ptr<RangeWalk> walk_txn(Buffer request) override { return reads_.walk_txn(std::move(request)); }
-  state::Execution hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) override {
+  std::shared_ptr<IncrementalScan> scan_txn(Buffer request) override { return reads_.scan_txn(std::move(request)); }
+  group::WorkStatus hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) override {
     return hash_job_.hash(revision, reply, ready);
   }
   HistoryPage history(Revision from, ByteView key, ByteView end, std::size_t max_events, Callback<> ready) override {
@@ -83,19 +83,19 @@ class StoreImpl final : public Store {
   bool is_large_lease(std::int64_t id) const override {
     return mvcc_.leases().exceeds(id, limits_.max_read_keys, limits_.max_read_bytes);
   }
-  std::shared_ptr<RangeWalk> walk_lease(std::int64_t id, Buffer head, Callback<> ready) override {
-    return reads_.walk_lease(id, std::move(head), ready);
+  std::shared_ptr<IncrementalScan> scan_lease(std::int64_t id, Buffer head, Callback<> ready) override {
+    return reads_.scan_lease(id, std::move(head), ready);
   }
   const std::map<NodeId, Buffer>& members() const override { return members_.published(); }
   const std::map<NodeId, Buffer>& member_urls() const override { return members_.urls(); }
   quorate::Version cluster_version() const override { return members_.cluster_version(); }
   std::vector<Alarm> alarms() const override { return alarms_.all(); }
-  const auth::AuthState& auth() const override { return users_.state(); }
-  Failure may_execute(const auth::Caller& caller, CommandKind kind, ByteView request) const override {
-    return users_.may_execute(caller, kind, request);
+  const auth::AuthState& auth() const override { return auth_store_.state(); }
+  Failure check_permission(const auth::Caller& caller, CommandKind kind, ByteView request) const override {
+    return auth_store_.check_permission(caller, kind, request);
   }
   Failure may_use_lease(const auth::Caller& caller, std::int64_t lease, auth::Access access) const override {
-    return users_.may_use_lease(caller, lease, access);
+    return auth_store_.may_use_lease(caller, lease, access);
   }
   bool compact_step(std::size_t max_records) override;
   bool is_index_due() const override { return saver_.is_due(); }
@@ -104,26 +104,26 @@ class StoreImpl final : public Store {
   const StoreStats& stats() const override { return stats_; }
 
  private:
-  [[nodiscard]] RecordReader make_reader() { return {journal_.keys(), records_, journal_.recent(), cache_}; }
-  [[nodiscard]] RangeWalker::Source walk_source() {
-    return {.index = mvcc_.index(), .recent = journal_.recent(), .records = records_, .keys = journal_.keys()};
+  [[nodiscard]] RecordReader make_reader() { return {write_buffer_.keys(), records_, write_buffer_.recent(), cache_}; }
+  [[nodiscard]] RangeScan::Source scan_source() {
+    return {.index = mvcc_.index(), .recent = write_buffer_.recent(), .records = records_, .keys = write_buffer_.keys()};
   }
-  [[nodiscard]] Bound read_bound() const { return {.keys = limits_.max_read_keys, .bytes = limits_.max_read_bytes}; }
-  [[nodiscard]] state::Execution run(Task& task, state::Work& work);
-  void adopt_image();
-  void retire_image();
+  [[nodiscard]] ReadLimit read_bound() const { return {.keys = limits_.max_read_keys, .bytes = limits_.max_read_bytes}; }
+  [[nodiscard]] group::WorkStatus run(ApplyTask& task, group::Work& work);
+  void adopt_loaded();
+  void retire_loaded();
 
   const GroupId group_;
   env::RecordStore& records_;
-  const StoreLimits limits_;
+  const StoreOptions limits_;
   StoreObserver& observer_;
   StoreStats stats_;
-  ExecutionCounts execution_counts_;
+  ApplyCounts apply_counts_;
   LogIndex applied_;
-  std::optional<Task> task_;  ///< the command in progress
+  std::optional<ApplyTask> task_;  ///< the command in progress
 
   ValueCache cache_;
-  Journal journal_;
+  WriteBuffer write_buffer_;
   Mvcc mvcc_;
   Reads reads_;
   Writes writes_;
@@ -133,30 +133,30 @@ class StoreImpl final : public Store {
   std::optional<std::uint64_t> size_before_additions_;
   HashJob hash_job_;
   Members members_;
-  Users users_;
+  AuthStore auth_store_;
   Alarms alarms_;
 
-  std::unique_ptr<Image> restoring_;  ///< the state that is built from an arriving snapshot
+  std::unique_ptr<LoadedState> restoring_;  ///< the state that is built from an arriving snapshot
   Generation restoring_generation_;
-  std::vector<std::unique_ptr<Image>> retired_;  ///< replaced or abandoned states; their memory is freed in slices
+  std::vector<std::unique_ptr<LoadedState>> retired_;  ///< replaced or abandoned states; their memory is freed in slices
 };
 
-StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreLimits limits, StoreObserver& observer)
+StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreOptions limits, StoreObserver& observer)
     : group_(group),
       records_(records),
       limits_(limits),
       observer_(observer),
       cache_(limits.cache_bytes),
-      journal_(group, limits.recent_bytes),
-      mvcc_(journal_, observer, stats_, limits.max_events),
-      reads_(mvcc_, make_reader(), walk_source(), read_bound(), stats_),
-      writes_(mvcc_, make_reader(), walk_source(), read_bound(), journal_, observer, stats_),
+      write_buffer_(group, limits.recent_bytes),
+      mvcc_(write_buffer_, observer, stats_, limits.max_events),
+      reads_(mvcc_, make_reader(), scan_source(), read_bound(), stats_),
+      writes_(mvcc_, make_reader(), scan_source(), read_bound(), write_buffer_, observer, stats_),
       compactor_(mvcc_),
-      saver_(group, mvcc_, journal_, records, limits.saved_index, stats_),
+      saver_(group, mvcc_, write_buffer_, records, limits.saved_index, stats_),
       hash_job_(mvcc_, reads_.reader(), compactor_.last()),
-      members_(journal_, observer, limits.version),
-      users_(journal_, mvcc_.leases(), observer),
-      alarms_(journal_) {}
+      members_(write_buffer_, observer, limits.version),
+      auth_store_(write_buffer_, mvcc_.leases(), observer),
+      alarms_(write_buffer_) {}
 
 // ---- commands
 
@@ -165,7 +165,7 @@ void StoreImpl::skip(LogIndex index) {
   applied_ = index;
 }
 
-state::Execution StoreImpl::apply(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) {
+group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, group::Work& work, Callback<> ready) {
   if (!task_) {
     QUORATE_ASSERT(id.index > applied_, "an entry is executed once", id.index, applied_);
     Result<Command> decoded = decode_command(command.view(), limits_.version);
@@ -173,27 +173,27 @@ state::Execution StoreImpl::apply(const EntryId& id, const Buffer& command, stat
       // If this replica skipped a command that others understand, their states would differ.
       QUORATE_ASSERT(decoded.error().code != ErrorCode::newer_format, decoded.error().text, id.index);
       applied_ = id.index;
-      return state::Execution::done;
+      return group::WorkStatus::done;
     }
-    task_.emplace(Task{.id = id, .bytes = command, .command = *decoded});
+    task_.emplace(ApplyTask{.id = id, .bytes = command, .command = *decoded});
     task_->wants_reply = observer_.wants_reply(decoded->header.request);
-    task_->reply.failure = users_.check(*task_);
+    task_->reply.failure = auth_store_.check(*task_);
   }
-  Task& task = *task_;
+  ApplyTask& task = *task_;
   QUORATE_ASSERT(task.id == id, "an entry is finished before the next one begins", id.index, task.id.index);
   task.ready = ready;
   writes_.reader().begin(/*keep_all=*/task.kind() != CommandKind::put);
-  const state::Execution execution = task.reply.failure == Failure::none ? run(task, work) : state::Execution::done;
+  const group::WorkStatus progress = task.reply.failure == Failure::none ? run(task, work) : group::WorkStatus::done;
   work.spend(1);
-  const bool waits = writes_.reader().finish(ready) == state::Execution::pending || writes_.walk_waits();
-  QUORATE_ASSERT(waits == (execution == state::Execution::pending), "a command waits for what it has asked for",
-                 id.index, static_cast<int>(execution));
-  if (execution != state::Execution::done) {
-    return execution;
+  const bool waits = writes_.reader().finish(ready) == group::WorkStatus::pending || writes_.is_scan_pending();
+  QUORATE_ASSERT(waits == (progress == group::WorkStatus::pending), "a command waits for what it has asked for",
+                 id.index, static_cast<int>(progress));
+  if (progress != group::WorkStatus::done) {
+    return progress;
   }
   applied_ = id.index;
   mvcc_.commit(id.index);
-  execution_counts_.add(task.kind(), task.reply.failure == Failure::none);
+  apply_counts_.add(task.kind(), task.reply.failure == Failure::none);
   if (task.wants_reply) {
     task.reply.revision = mvcc_.revision();
     if (QUORATE_INJECTED_BUG(reply_revision_off) && task.kind() == CommandKind::put) {
@@ -206,10 +206,10 @@ state::Execution StoreImpl::apply(const EntryId& id, const Buffer& command, stat
   for (const Callback<>& waiting : reads_.take_waiting()) {
     waiting();
   }
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-state::Execution StoreImpl::run(Task& task, state::Work& work) {
+group::WorkStatus StoreImpl::run(ApplyTask& task, group::Work& work) {
   switch (task.kind()) {
     case CommandKind::put: return writes_.put(task);
     case CommandKind::delete_range: return writes_.delete_range(task, work);
@@ -217,14 +217,14 @@ state::Execution StoreImpl::run(Task& task, state::Work& work) {
     case CommandKind::compact: return compactor_.compact(task);
     case CommandKind::lease_grant: return writes_.grant_lease(task, limits_.min_lease_ttl);
     case CommandKind::lease_revoke: return writes_.revoke_lease(task, work);
-    case CommandKind::alarm: alarms_.execute(task); break;
+    case CommandKind::alarm: alarms_.apply(task); break;
     case CommandKind::publish_member: members_.publish(task); break;
     case CommandKind::raise_version: members_.raise_version(task); break;
     case CommandKind::next_version_mark: members_.mark_next_version(task); break;
-    case CommandKind::auth: users_.execute(task); break;
+    case CommandKind::auth: auth_store_.apply(task); break;
     case CommandKind::as_caller: QUORATE_UNREACHABLE("the command was taken out of it", task.id.index);
   }
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
 bool StoreImpl::compact_step(std::size_t max_records) {
@@ -259,7 +259,7 @@ void StoreImpl::hash_into(Hasher& hasher) const {
   mvcc_.hash_into(hasher);
   alarms_.hash_into(hasher);
   members_.hash_into(hasher);
-  users_.state().hash_into(hasher);
+  auth_store_.state().hash_into(hasher);
 }
 
 // ---- to the engine; from the engine or from a snapshot
@@ -268,22 +268,22 @@ LogIndex StoreImpl::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!retired_.empty() && !retired_.back()->release(kKeysReleasedAtOnce)) {
     retired_.pop_back();
   }
-  return journal_.collect(std::min(applied_, durable), batch);
+  return write_buffer_.collect(std::min(applied_, durable), batch);
 }
 
 Result<LogIndex> StoreImpl::recover(Generation generation) {
-  QUORATE_ASSERT(journal_.is_collected(applied_), "a store is recovered before its first command", applied_);
-  Result<std::unique_ptr<Image>> image = recover_image(records_, {group_, generation}, limits_);
-  QUORATE_TRY(image);
-  restoring_ = std::move(*image);
+  QUORATE_ASSERT(write_buffer_.is_collected(applied_), "a store is recovered before its first command", applied_);
+  Result<std::unique_ptr<LoadedState>> loaded = recover_state(records_, {group_, generation}, limits_);
+  QUORATE_TRY(loaded);
+  restoring_ = std::move(*loaded);
   restoring_generation_ = generation;
   stats_.start_read_bytes = restoring_->read_bytes;
-  adopt_image();
+  adopt_loaded();
   return applied_;
 }
 
 void StoreImpl::begin_restore(Generation generation) {
-  restoring_ = std::make_unique<Image>(limits_.version);
+  restoring_ = std::make_unique<LoadedState>(limits_.version);
   restoring_generation_ = generation;
 }
 
@@ -299,36 +299,36 @@ Result<LogIndex> StoreImpl::finish_restore() {
 }
 
 /// The memory is freed in slices: see collect().
-void StoreImpl::retire_image() {
+void StoreImpl::retire_loaded() {
   if (restoring_ != nullptr) {
     retired_.push_back(std::move(restoring_));
   }
 }
 
 /// Records never change, so those that a reader holds or fetches are valid for the new state too.
-void StoreImpl::adopt_image() {
-  Image& image = *restoring_;
+void StoreImpl::adopt_loaded() {
+  LoadedState& loaded = *restoring_;
   writes_.end_command();
   task_.reset();
-  applied_ = image.meta.applied;
-  journal_.restart({group_, restoring_generation_}, image.meta, encode_index_head(image.saved_index));
-  mvcc_.adopt(image);
+  applied_ = loaded.meta.applied;
+  write_buffer_.restart({group_, restoring_generation_}, loaded.meta, encode_index_head(loaded.saved_index));
+  mvcc_.adopt(loaded);
   compactor_.restart();
-  saver_.restart(image);
+  saver_.restart(loaded);
   size_before_additions_.reset();
-  if (image.saved_index && image.saved_index->removed < mvcc_.compact_revision()) {
+  if (loaded.saved_index && loaded.saved_index->removed < mvcc_.compact_revision()) {
     size_before_additions_ = mvcc_.size_bytes() - obsolete_bytes_of(mvcc_) - mvcc_.added_bytes();  // may wrap around
   }
-  members_.adopt(image);
-  users_.adopt(image);
-  alarms_.adopt(image);
-  retire_image();
+  members_.adopt(loaded);
+  auth_store_.adopt(loaded);
+  alarms_.adopt(loaded);
+  retire_loaded();
 }
 
 void StoreImpl::adopt_restored() {
   QUORATE_ASSERT(restoring_ != nullptr && restoring_->meta.applied > applied_, "a snapshot brings a store forward",
                  applied_);
-  adopt_image();
+  adopt_loaded();
   hash_job_.cancel();
   observer_.on_replaced(mvcc_.revision());
   for (const std::vector<Callback<>>& waiting : {hash_job_.take_waiting(), reads_.take_waiting()}) {
@@ -336,14 +336,14 @@ void StoreImpl::adopt_restored() {
       ready();
     }
   }
-  reads_.lose_walks();
+  reads_.invalidate_scans();
 }
 
 }  // namespace
 
-std::unique_ptr<Store> Store::make(GroupId group, env::RecordStore& records, StoreLimits limits,
+std::unique_ptr<Store> Store::make(GroupId group, env::RecordStore& records, StoreOptions limits,
                                    StoreObserver& observer) {
   return std::make_unique<StoreImpl>(group, records, limits, observer);
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

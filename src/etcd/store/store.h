@@ -25,12 +25,12 @@
 #include "etcd/store/command.h"
 #include "etcd/store/index/key_entry.h"
 #include "etcd/store/store_stats.h"
-#include "group/machine/long_reply.h"
-#include "group/machine/state_machine.h"
+#include "group/state_machine/streamed_reply.h"
+#include "group/state_machine/state_machine.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-/// Why a request failed. `etcd/api` maps each value to its gRPC code and etcd's text. The values of auth::Refusal are
+/// Why a request failed. `etcd/api` maps each value to its gRPC code and etcd's text. The values of auth::AuthError are
 /// values of this type too.
 enum class Failure : std::uint8_t {
   none,
@@ -51,11 +51,11 @@ enum class Failure : std::uint8_t {
   member_not_found,
 };
 
-[[nodiscard]] constexpr Failure failure_of(auth::Refusal refusal) { return static_cast<Failure>(refusal); }
-/// `none` if the failure is not an auth::Refusal.
-[[nodiscard]] constexpr auth::Refusal refusal_of(Failure failure) {
-  const auto refusal = static_cast<auth::Refusal>(failure);
-  return refusal >= auth::Refusal::root_user_missing ? refusal : auth::Refusal::none;
+[[nodiscard]] constexpr Failure failure_of(auth::AuthError auth_error) { return static_cast<Failure>(auth_error); }
+/// `none` if the failure is not an auth::AuthError.
+[[nodiscard]] constexpr auth::AuthError auth_error_of(Failure failure) {
+  const auto auth_error = static_cast<auth::AuthError>(failure);
+  return auth_error >= auth::AuthError::root_user_missing ? auth_error : auth::AuthError::none;
 }
 
 /// A response without its header: the encoded other fields, and the revision for the header.
@@ -64,7 +64,7 @@ struct Reply {
   std::int64_t revision = 0;  ///< for the response header
   Buffer body;                ///< encoded fields of the response other than `header`
   /// Only for a large response to a command. `body` is empty then.
-  std::shared_ptr<state::LongReply> long_reply{};
+  std::shared_ptr<group::StreamedReply> streamed_reply{};
 };
 
 /// One change, as watchers receive it. The fields are those of mvccpb.KeyValue.
@@ -97,7 +97,7 @@ class StoreObserver {
   virtual void on_reply(const RequestOrigin& request, Reply reply) = 0;
   /// All changes of one main revision, in sub-revision order. The span is valid only during the call.
   virtual void on_events(std::int64_t revision, std::span<const Event> events) = 0;
-  /// The first changes of a revision with more than StoreLimits::max_events, before it can be read. on_events() brings
+  /// The first changes of a revision with more than StoreOptions::max_events, before it can be read. on_events() brings
   /// the last ones.
   virtual void on_first_events(std::int64_t /*revision*/, std::span<const Event> /*events*/) {}
   virtual void on_lease_granted(const LeaseInfo& lease) = 0;
@@ -127,14 +127,14 @@ inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 struct SavedIndexOptions {
   /// Null: no index is read or saved. It outlives the store, but must call nothing back after the store's end.
   env::FileSystem* files = nullptr;
-  std::uint64_t least_bytes = 64U << 20;  ///< a smaller store has none; see also IndexSaver::is_due()
+  std::uint64_t min_bytes = 64U << 20;  ///< a smaller store has none; see also IndexSaver::is_due()
   std::uint64_t bytes_per_row = 256;  ///< the next save is due after so many bytes of records for each saved version
   std::size_t page_rows = 4096;       ///< most versions that one step looks at
   Callback<const Error&> on_failed_save{};  ///< optional; it must not call the store
 };
 
 /// Settings of one replica. Only min_lease_ttl can change the state, and only for entries from before version 1.
-struct StoreLimits {
+struct StoreOptions {
   quorate::Version version = kNewestVersion;  ///< the version that this node runs as
   std::int64_t min_lease_ttl = 2;             ///< seconds; only for entries that a program before version 1 wrote
   std::size_t recent_bytes = 64U << 20;       ///< written records kept in memory after the engine has them
@@ -154,25 +154,25 @@ struct HistoryPage {
   bool pending = false;            ///< records are being fetched; ask again after the callback
 };
 
-class RangeWalk;
+class IncrementalScan;
 
-class Store : public state::StateMachine {
+class Store : public group::StateMachine {
  public:
-  [[nodiscard]] static std::unique_ptr<Store> make(GroupId group, env::RecordStore& records, StoreLimits limits,
+  [[nodiscard]] static std::unique_ptr<Store> make(GroupId group, env::RecordStore& records, StoreOptions limits,
                                                    StoreObserver& observer);
 
   // ---- reads of the executed state; `request` is the client's encoded message ----
   // etcdserverpb.RangeRequest. `pending`: call again after `ready`. `paused`: the response takes more than one step;
-  // use walk().
-  [[nodiscard]] virtual state::Execution range(ByteView request, Reply& reply, Callback<> ready) = 0;
-  [[nodiscard]] virtual std::shared_ptr<RangeWalk> walk(Buffer request) = 0;
-  /// A TxnRequest that changes nothing. `paused`: the response takes more than one step; call walk_txn() at once,
+  // use scan().
+  [[nodiscard]] virtual group::WorkStatus range(ByteView request, Reply& reply, Callback<> ready) = 0;
+  [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan(Buffer request) = 0;
+  /// A TxnRequest that changes nothing. `paused`: the response takes more than one step; call scan_txn() at once,
   /// before anything is executed.
-  [[nodiscard]] virtual state::Execution read_txn(ByteView request, Reply& reply, Callback<> ready) = 0;
-  [[nodiscard]] virtual std::shared_ptr<RangeWalk> walk_txn(Buffer request) = 0;
+  [[nodiscard]] virtual group::WorkStatus read_txn(ByteView request, Reply& reply, Callback<> ready) = 0;
+  [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan_txn(Buffer request) = 0;
   /// HashKVRequest at `revision` (0: current); the reply has the encoded body. It reads all records. For a large store
   /// it returns `pending`, continues with each compact_step(), and calls `ready` at the end.
-  [[nodiscard]] virtual state::Execution hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) = 0;
+  [[nodiscard]] virtual group::WorkStatus hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) = 0;
 
   // ---- for watchers ----
   // Events from `from` on whose keys are in [key, end), with etcd's meaning of range_end; about `max_events` of them.
@@ -188,10 +188,10 @@ class Store : public state::StateMachine {
   // ---- leases and alarms ----------------------------------------------------------------------------------------
   [[nodiscard]] virtual std::vector<LeaseInfo> leases() const = 0;  ///< sorted by id
   [[nodiscard]] virtual std::vector<Buffer> lease_keys(std::int64_t id) const = 0;
-  /// True if listing the keys of this lease takes more than one step. Then use walk_lease().
+  /// True if listing the keys of this lease takes more than one step. Then use scan_lease().
   [[nodiscard]] virtual bool is_large_lease(std::int64_t id) const = 0;
   /// A LeaseTimeToLiveResponse: the encoded fields `head`, then the lease's keys. Null: call again after `ready`.
-  [[nodiscard]] virtual std::shared_ptr<RangeWalk> walk_lease(std::int64_t id, Buffer head, Callback<> ready) = 0;
+  [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan_lease(std::int64_t id, Buffer head, Callback<> ready) = 0;
   [[nodiscard]] virtual std::vector<Alarm> alarms() const = 0;
   /// The encoded etcdserverpb.Member that each member published, by member id.
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& members() const = 0;
@@ -204,8 +204,8 @@ class Store : public state::StateMachine {
   // ---- users and roles
   [[nodiscard]] virtual const auth::AuthState& auth() const = 0;
   /// `none` if the caller may execute this command or transaction on the present state.
-  [[nodiscard]] virtual Failure may_execute(const auth::Caller& caller, CommandKind kind, ByteView request) const = 0;
-  /// Like may_execute(), for reading or changing all keys of a lease. An unknown lease has no keys.
+  [[nodiscard]] virtual Failure check_permission(const auth::Caller& caller, CommandKind kind, ByteView request) const = 0;
+  /// Like check_permission(), for reading or changing all keys of a lease. An unknown lease has no keys.
   [[nodiscard]] virtual Failure may_use_lease(const auth::Caller& caller, std::int64_t lease,
                                               auth::Access access) const = 0;
 
@@ -221,4 +221,4 @@ class Store : public state::StateMachine {
   [[nodiscard]] virtual const StoreStats& stats() const = 0;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

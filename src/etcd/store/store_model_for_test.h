@@ -13,7 +13,7 @@
 #include "codec/crc32c.h"
 #include "etcd/store/store_world_for_test.h"
 
-namespace quorate::kv::test {
+namespace quorate::etcd::store::test {
 
 struct ModelKv {
   std::string key;
@@ -38,22 +38,22 @@ inline std::string marshal(const ModelKv& kv) {
 
 struct ModelTxn;
 struct ModelOp {
-  codec::RequestOp::Kind kind{};
-  codec::RangeRequest range;
-  codec::PutRequest put;
-  codec::DeleteRangeRequest erase;
+  wire::RequestOp::Kind kind{};
+  wire::RangeRequest range;
+  wire::PutRequest put;
+  wire::DeleteRangeRequest erase;
   std::shared_ptr<ModelTxn> txn;
 };
 struct ModelTxn {
-  std::vector<codec::CompareRequest> compares;
+  std::vector<wire::CompareRequest> compares;
   std::vector<ModelOp> success;
   std::vector<ModelOp> failure;
 };
 
 inline TxnBuilder build(const ModelTxn& txn) {
   TxnBuilder builder;
-  for (const codec::CompareRequest& compare : txn.compares) {
-    if (compare.target == codec::CompareRequest::value) {
+  for (const wire::CompareRequest& compare : txn.compares) {
+    if (compare.target == wire::CompareRequest::value) {
       builder.compare_value(compare.result, compare.key, compare.operand_value);
     } else {
       builder.compare(compare.target, compare.result, compare.key, compare.operand, compare.range_end);
@@ -62,11 +62,11 @@ inline TxnBuilder build(const ModelTxn& txn) {
   for (const bool branch : {true, false}) {
     for (const ModelOp& op : branch ? txn.success : txn.failure) {
       switch (op.kind) {
-        case codec::RequestOp::Kind::range: builder.range(branch, op.range); break;
-        case codec::RequestOp::Kind::put: builder.put(branch, op.put); break;
-        case codec::RequestOp::Kind::delete_range: builder.erase(branch, op.erase); break;
-        case codec::RequestOp::Kind::txn: builder.txn(branch, build(*op.txn)); break;
-        case codec::RequestOp::Kind::none: builder.bytes += field(branch ? 2 : 3, {}); break;
+        case wire::RequestOp::Kind::range: builder.range(branch, op.range); break;
+        case wire::RequestOp::Kind::put: builder.put(branch, op.put); break;
+        case wire::RequestOp::Kind::delete_range: builder.erase(branch, op.erase); break;
+        case wire::RequestOp::Kind::txn: builder.txn(branch, build(*op.txn)); break;
+        case wire::RequestOp::Kind::none: builder.bytes += field(branch ? 2 : 3, {}); break;
       }
     }
   }
@@ -108,7 +108,7 @@ class Model {
   }
 
   // ---- commands -----------------------------------------------------------------------------------------------
-  ModelReply put(const codec::PutRequest& request) {
+  ModelReply put(const wire::PutRequest& request) {
     begin();
     if (request.lease != 0 && !leases.contains(request.lease)) {
       return refuse(Failure::lease_not_found);
@@ -119,7 +119,7 @@ class Model {
     const std::string body = do_put(request);
     return finish(body);
   }
-  ModelReply erase(const codec::DeleteRangeRequest& request) {
+  ModelReply erase(const wire::DeleteRangeRequest& request) {
     begin();
     const std::string body = do_erase(request);
     return finish(body);
@@ -172,24 +172,24 @@ class Model {
   }
 
   // ---- reads --------------------------------------------------------------------------------------------------
-  ModelReply range(const codec::RangeRequest& request) {
+  ModelReply range(const wire::RangeRequest& request) {
     begin();
     std::string body;
     const Failure failure = do_range(request, body);
     return {failure, revision, failure == Failure::none ? body : ""};
   }
   /// `remembers`: the store has executed the last compaction since its start.
-  ModelReply hash_kv(std::int64_t asked, bool remembers) const {
-    if (asked > 0 && asked < compacted) {
+  ModelReply hash_kv(std::int64_t requested, bool remembers) const {
+    if (requested > 0 && requested < compacted) {
       return {Failure::compacted, revision, ""};
     }
-    if (asked > revision) {
+    if (requested > revision) {
       return {Failure::future_revision, revision, ""};
     }
-    if (asked > 0 && asked == compacted && remembers) {
+    if (requested > 0 && requested == compacted && remembers) {
       return {Failure::none, revision, hash_before_compaction};
     }
-    return {Failure::none, revision, hash_at(asked == 0 ? revision : asked, false)};
+    return {Failure::none, revision, hash_at(requested == 0 ? revision : requested, false)};
   }
   /// Builds a HashKVResponse. etcd's compaction keeps tombstones at its revision, but HashKV leaves them out. This
   /// makes a difference if no key is left.
@@ -298,7 +298,7 @@ class Model {
     record(true, {.key = key});
   }
 
-  std::string do_put(const codec::PutRequest& request) {
+  std::string do_put(const wire::PutRequest& request) {
     const std::string key(request.key);
     const auto old = work_.find(key);
     ModelKv kv{.key = key,
@@ -320,7 +320,7 @@ class Model {
     work_[key] = kv;
     return body;
   }
-  std::string do_erase(const codec::DeleteRangeRequest& request) {
+  std::string do_erase(const wire::DeleteRangeRequest& request) {
     std::string previous;
     std::int64_t deleted = 0;
     for (const auto& [key, kv] : State(work_)) {
@@ -332,8 +332,8 @@ class Model {
     }
     return nonzero(2, deleted) + previous;
   }
-  Failure do_range(const codec::RangeRequest& request, std::string& body) {
-    using R = codec::RangeRequest;
+  Failure do_range(const wire::RangeRequest& request, std::string& body) {
+    using R = wire::RangeRequest;
     const std::int64_t at = request.revision <= 0 ? visible() : request.revision;
     if (at > visible()) {
       return Failure::future_revision;
@@ -395,15 +395,15 @@ class Model {
 
   static bool holds(std::int32_t result, int order) {
     switch (result) {
-      case codec::CompareRequest::equal: return order == 0;
-      case codec::CompareRequest::greater: return order > 0;
-      case codec::CompareRequest::less: return order < 0;
-      case codec::CompareRequest::not_equal: return order != 0;
+      case wire::CompareRequest::equal: return order == 0;
+      case wire::CompareRequest::greater: return order > 0;
+      case wire::CompareRequest::less: return order < 0;
+      case wire::CompareRequest::not_equal: return order != 0;
       default: return true;
     }
   }
-  static bool compare_kv(const codec::CompareRequest& compare, const ModelKv& kv) {
-    using C = codec::CompareRequest;
+  static bool compare_kv(const wire::CompareRequest& compare, const ModelKv& kv) {
+    using C = wire::CompareRequest;
     std::int64_t left = 0;
     switch (compare.target) {
       case C::version: left = kv.version; break;
@@ -415,7 +415,7 @@ class Model {
     return holds(compare.result, left < compare.operand ? -1 : left > compare.operand ? 1 : 0);
   }
   void choose(const ModelTxn& txn, std::vector<bool>& path) const {
-    const bool yes = std::ranges::all_of(txn.compares, [this](const codec::CompareRequest& compare) {
+    const bool yes = std::ranges::all_of(txn.compares, [this](const wire::CompareRequest& compare) {
       std::vector<ModelKv> found;
       for (const auto& [key, kv] : work_) {
         if (in_range(key, compare.key, compare.range_end)) {
@@ -423,13 +423,13 @@ class Model {
         }
       }
       if (found.empty()) {
-        return compare.target != codec::CompareRequest::value && compare_kv(compare, {});
+        return compare.target != wire::CompareRequest::value && compare_kv(compare, {});
       }
       return std::ranges::all_of(found, [&compare](const ModelKv& kv) { return compare_kv(compare, kv); });
     });
     path.push_back(yes);
     for (const ModelOp& op : yes ? txn.success : txn.failure) {
-      if (op.kind == codec::RequestOp::Kind::txn) {
+      if (op.kind == wire::RequestOp::Kind::txn) {
         choose(*op.txn, path);
       }
     }
@@ -437,16 +437,16 @@ class Model {
   Failure check(const ModelTxn& txn, const std::vector<bool>& path, std::size_t& at) const {
     for (const ModelOp& op : path[at++] ? txn.success : txn.failure) {
       Failure failure = Failure::none;
-      if (op.kind == codec::RequestOp::Kind::range) {
+      if (op.kind == wire::RequestOp::Kind::range) {
         failure = op.range.revision > revision                              ? Failure::future_revision
                   : op.range.revision != 0 && op.range.revision < compacted ? Failure::compacted
                                                                             : Failure::none;
-      } else if (op.kind == codec::RequestOp::Kind::put) {
+      } else if (op.kind == wire::RequestOp::Kind::put) {
         failure = (op.put.ignore_value || op.put.ignore_lease) && !work_.contains(std::string(op.put.key))
                       ? Failure::key_not_found
                   : op.put.lease != 0 && !leases.contains(op.put.lease) ? Failure::lease_not_found
                                                                         : Failure::none;
-      } else if (op.kind == codec::RequestOp::Kind::txn) {
+      } else if (op.kind == wire::RequestOp::Kind::txn) {
         failure = check(*op.txn, path, at);
       }
       if (failure != Failure::none) {
@@ -462,28 +462,28 @@ class Model {
       std::string response;
       const auto header = [this] { return field(1, nonzero(3, visible())); };
       switch (op.kind) {
-        case codec::RequestOp::Kind::range: {
+        case wire::RequestOp::Kind::range: {
           std::string fields;
           EXPECT_EQ(do_range(op.range, fields), Failure::none);
           response = field(1, header() + fields);
           break;
         }
-        case codec::RequestOp::Kind::put: {
+        case wire::RequestOp::Kind::put: {
           const std::string fields = do_put(op.put);
           response = field(2, header() + fields);
           break;
         }
-        case codec::RequestOp::Kind::delete_range: {
+        case wire::RequestOp::Kind::delete_range: {
           const std::string fields = do_erase(op.erase);
           response = field(3, header() + fields);
           break;
         }
-        case codec::RequestOp::Kind::txn: {
+        case wire::RequestOp::Kind::txn: {
           const std::string fields = do_txn(*op.txn, path, at);
           response = field(4, field(1, "") + fields);
           break;
         }
-        case codec::RequestOp::Kind::none: break;
+        case wire::RequestOp::Kind::none: break;
       }
       body += field(3, response);
     }
@@ -495,4 +495,4 @@ class Model {
   std::int64_t changes_ = 0;
 };
 
-}  // namespace quorate::kv::test
+}  // namespace quorate::etcd::store::test

@@ -8,12 +8,12 @@
 #include "etcd/store/store_model_for_test.h"
 #include "etcd/store/validate.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
-using codec::CompareRequest;
-using codec::RangeRequest;
-using codec::RequestOp;
+using wire::CompareRequest;
+using wire::RangeRequest;
+using wire::RequestOp;
 using test::Model;
 using test::ModelOp;
 using test::ModelReply;
@@ -66,8 +66,8 @@ class Generator {
     }
     return request;
   }
-  codec::PutRequest put() {
-    codec::PutRequest request{.key = key(), .lease = lease(), .prev_kv = chance(30)};
+  wire::PutRequest put() {
+    wire::PutRequest request{.key = key(), .lease = lease(), .prev_kv = chance(30)};
     request.ignore_value = chance(10);
     request.ignore_lease = chance(10);
     if (request.ignore_lease) {
@@ -78,7 +78,7 @@ class Generator {
     }
     return request;
   }
-  codec::DeleteRangeRequest erase() { return {.key = key(), .range_end = range_end(), .prev_kv = chance(40)}; }
+  wire::DeleteRangeRequest erase() { return {.key = key(), .range_end = range_end(), .prev_kv = chance(40)}; }
   CompareRequest compare(const Model& model) {
     CompareRequest request{
         .result = static_cast<std::int32_t>(below(4)), .target = static_cast<std::int32_t>(below(5)), .key = key()};
@@ -104,15 +104,15 @@ class Generator {
     for (auto* branch : {&result.success, &result.failure}) {
       for (std::int64_t i = below(5); i > 0; --i) {
         ModelOp op;
-        const std::int64_t dice = below(100);
-        if (dice < 30) {
+        const std::int64_t choice = below(100);
+        if (choice < 30) {
           op.kind = RequestOp::Kind::range;
           op.range = range(model.revision);
           op.range.revision = chance(80) ? 0 : op.range.revision;
-        } else if (dice < 65) {
+        } else if (choice < 65) {
           op.kind = RequestOp::Kind::put;
           op.put = put();
-        } else if (dice < 80) {
+        } else if (choice < 80) {
           op.kind = RequestOp::Kind::delete_range;
           op.erase = erase();
         } else if (depth < 3) {
@@ -144,14 +144,14 @@ class Trial {
                .max_read_keys = static_cast<std::size_t>(1 + seed % 5),
                .max_read_bytes = 40 * (seed % 7),
                .max_events = static_cast<std::size_t>(1 + seed % 3),
-               .saved_index = {.least_bytes = seed % 4 != 0 ? 200 : UINT64_MAX,
+               .saved_index = {.min_bytes = seed % 4 != 0 ? 200 : UINT64_MAX,
                                .bytes_per_row = 10 * (seed % 5),
                                .page_rows = static_cast<std::size_t>(2 + seed)}}) {
     poor_.records.pending_percent = 60;
     poor_.records.random.seed(seed);
   }
   void run(int commands) {
-    for (int i = 0; i < commands && !testing::Test::HasFailure(); ++i) {
+    for (int i = 0; i < commands && !::testing::Test::HasFailure(); ++i) {
       SCOPED_TRACE("command " + std::to_string(i));
       step();
       if (generate_.chance(30)) {
@@ -194,10 +194,10 @@ class Trial {
       poor_.collect(poor_.store->applied());
       poor_.step(1);
     };
-    rich_.execute_at(id, bytes);
+    rich_.apply_at(id, bytes);
     ASSERT_TRUE(rich_.observer.reply.has_value());
     expect_same(expected, *rich_.observer.reply, "rich");
-    poor_.execute_at(id, bytes);
+    poor_.apply_at(id, bytes);
     poor_.between = {};
     ASSERT_TRUE(poor_.observer.reply.has_value());
     expect_same(expected, *poor_.observer.reply, "poor");
@@ -210,30 +210,30 @@ class Trial {
     model_.events.clear();
   }
   void step() {
-    const std::int64_t dice = generate_.below(100);
-    if (dice < 35) {
-      const codec::PutRequest request = generate_.put();
-      command(CommandKind::put, test::to_bytes(codec::encode_request(request)), model_.put(request));
-    } else if (dice < 50) {
-      const codec::DeleteRangeRequest request = generate_.erase();
-      command(CommandKind::delete_range, test::to_bytes(codec::encode_request(request)), model_.erase(request));
-    } else if (dice < 80) {
+    const std::int64_t choice = generate_.below(100);
+    if (choice < 35) {
+      const wire::PutRequest request = generate_.put();
+      command(CommandKind::put, test::to_bytes(wire::encode_request(request)), model_.put(request));
+    } else if (choice < 50) {
+      const wire::DeleteRangeRequest request = generate_.erase();
+      command(CommandKind::delete_range, test::to_bytes(wire::encode_request(request)), model_.erase(request));
+    } else if (choice < 80) {
       const ModelTxn request = generate_.txn(model_);
       const std::string bytes = test::build(request).bytes;
       if (validate_txn(bytes, 128) == Failure::none) {
         command(CommandKind::txn, bytes, model_.txn(request));
       }
-    } else if (dice < 88) {
-      const codec::LeaseGrantRequest request{.ttl = generate_.below(5), .id = 1 + generate_.below(3)};
-      command(CommandKind::lease_grant, test::to_bytes(codec::encode_request(request)),
+    } else if (choice < 88) {
+      const wire::LeaseGrantRequest request{.ttl = generate_.below(5), .id = 1 + generate_.below(3)};
+      command(CommandKind::lease_grant, test::to_bytes(wire::encode_request(request)),
               model_.grant(request.id, request.ttl));
-    } else if (dice < 94) {
-      const codec::LeaseRevokeRequest request{.id = 1 + generate_.below(3)};
-      command(CommandKind::lease_revoke, test::to_bytes(codec::encode_request(request)), model_.revoke(request.id));
+    } else if (choice < 94) {
+      const wire::LeaseRevokeRequest request{.id = 1 + generate_.below(3)};
+      command(CommandKind::lease_revoke, test::to_bytes(wire::encode_request(request)), model_.revoke(request.id));
     } else {
-      const codec::CompactionRequest request{.revision = generate_.near(model_.revision)};
+      const wire::CompactionRequest request{.revision = generate_.near(model_.revision)};
       const ModelReply expected = model_.compact(request.revision);
-      command(CommandKind::compact, test::to_bytes(codec::encode_request(request)), expected);
+      command(CommandKind::compact, test::to_bytes(wire::encode_request(request)), expected);
       if (expected.failure == Failure::none) {
         last_compaction_ = log_.size();
         poor_remembers_compaction_ = true;
@@ -289,7 +289,7 @@ class Trial {
     poor_remembers_compaction_ = applied.value() < last_compaction_;
     poor_.observer.wants = generate_.chance(50);
     for (std::uint64_t i = applied.value(); i < log_.size(); ++i) {
-      poor_.execute_at({LogIndex(i + 1), Term(4)}, log_[i]);
+      poor_.apply_at({LogIndex(i + 1), Term(4)}, log_[i]);
       if (generate_.chance(10)) {
         poor_.collect_all();
         poor_.step(2);
@@ -327,14 +327,14 @@ class Trial {
   bool poor_remembers_compaction_ = false;
 };
 
-class StoreModel : public testing::TestWithParam<std::uint64_t> {};
+class StoreModel : public ::testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(StoreModel, agrees_with_the_naive_store) {
   Trial trial(GetParam());
   trial.run(400);
 }
 
-INSTANTIATE_TEST_SUITE_P(seeds, StoreModel, testing::Range<std::uint64_t>(1, 25));
+INSTANTIATE_TEST_SUITE_P(seeds, StoreModel, ::testing::Range<std::uint64_t>(1, 25));
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -8,7 +8,7 @@
 #include "etcd/store/store_world_for_test.h"
 #include "etcd/wire/reply.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 using test::TxnBuilder;
@@ -19,8 +19,8 @@ const ByteView kAll("\0", 1);
 std::string value_of(World& world, ByteView key) {
   const Reply reply = world.range({.key = key});
   codec::FieldReader field(reply.body.view());
-  codec::KeyValue kv;
-  if (!field.next() || !field.is_bytes(2) || !codec::read_key_value(field.bytes(), kv)) {
+  wire::KeyValue kv;
+  if (!field.next() || !field.is_bytes(2) || !wire::read_key_value(field.bytes(), kv)) {
     return "(none)";
   }
   return std::string(kv.value);
@@ -75,7 +75,7 @@ TEST(StoreScenario, large_commands_pause) {
   EXPECT_GE(pauses, 9) << "the end of a lease";
   EXPECT_EQ(world.store->key_count(), 0U);
   EXPECT_EQ(world.observer.events.size(), 4U * kKeys);
-  EXPECT_EQ(world.observer.most_events, 16U);
+  EXPECT_EQ(world.observer.largest_batch, 16U);
 }
 
 // A transaction of reads sees the newest versions, so it must not see half of a command.
@@ -88,7 +88,7 @@ TEST(StoreScenario, a_transaction_of_reads_waits_for_the_command_in_progress) {
   bool has_paused = false;
   world.between = [&] {
     Reply reply;
-    EXPECT_EQ(world.store->read_txn(read, reply, Callback<>::to<&World::on_ready>(&world)), state::Execution::pending);
+    EXPECT_EQ(world.store->read_txn(read, reply, Callback<>::to<&World::on_ready>(&world)), group::WorkStatus::pending);
     has_paused = true;
   };
   world.erase("a", "c");
@@ -110,13 +110,13 @@ TEST(StoreScenario, only_the_first_page_of_a_list_counts_the_keys) {
     }
     for (std::int64_t first = 100; first < 300; first += limit) {
       const std::string key = first == 100 ? "k" : "k" + std::to_string(first - 1) + '\0';
-      const codec::RangeRequest page{.key = key, .range_end = "l", .limit = limit, .revision = 201};
-      state::Work work{100};
-      const state::Execution execution = world.store->walk(codec::encode_request(page))->prepare(work, {});
-      EXPECT_EQ(execution == state::Execution::done, first > 100);
+      const wire::RangeRequest page{.key = key, .range_end = "l", .limit = limit, .revision = 201};
+      group::Work work{100};
+      const group::WorkStatus progress = world.store->scan(wire::encode_request(page))->prepare(work, {});
+      EXPECT_EQ(progress == group::WorkStatus::done, first > 100);
       EXPECT_EQ(world.range(page).body, plain.range(page).body);
     }
-    EXPECT_EQ(world.walks, limit == 5 ? 1U : 10U);
+    EXPECT_EQ(world.scans, limit == 5 ? 1U : 10U);
   }
 }
 
@@ -126,8 +126,8 @@ TEST(StoreScenario, a_large_transaction_of_reads_takes_many_steps) {
   for (int i = 0; i < 100; ++i) {
     world.put("k" + std::to_string(i), "value " + std::to_string(i));
   }
-  using codec::CompareRequest;
-  using codec::RangeRequest;
+  using wire::CompareRequest;
+  using wire::RangeRequest;
   const RangeRequest all = {.key = "k", .range_end = "l"};
   const RangeRequest newest = {.key = "k",
                                .range_end = "l",
@@ -143,17 +143,17 @@ TEST(StoreScenario, a_large_transaction_of_reads_takes_many_steps) {
   txn.txn(true, nested).range(true, {.key = "k", .range_end = "l", .count_only = true}).range(true, {.key = "none"});
   const Buffer expected = world.run(CommandKind::txn, txn.bytes).body;
   EXPECT_EQ(world.read_txn(txn.bytes).body, expected);
-  EXPECT_EQ(world.walks, 1U);
+  EXPECT_EQ(world.scans, 1U);
   world.collect_all();
   world.start();  // with nothing in memory
   EXPECT_EQ(world.read_txn(txn.bytes).body, expected);
 
   Reply reply;
   ASSERT_EQ(world.store->read_txn(txn.bytes, reply, Callback<>::to<&World::on_ready>(&world)),
-            state::Execution::paused);
-  const std::shared_ptr<RangeWalk> walk = world.store->walk_txn(Buffer::copy_of(txn.bytes));
+            group::WorkStatus::paused);
+  const std::shared_ptr<IncrementalScan> scan = world.store->scan_txn(Buffer::copy_of(txn.bytes));
   int steps = 1;
-  for (state::Work work{10}; walk->prepare(work, {}) != state::Execution::done; work = {10}) {
+  for (group::Work work{10}; scan->prepare(work, {}) != group::WorkStatus::done; work = {10}) {
     ++steps;
   }
   EXPECT_GE(steps, 40) << "it finds and measures 100 keys twice";
@@ -165,16 +165,16 @@ TEST(StoreScenario, a_walk_keeps_its_revision_until_its_end) {
   for (const char* key : {"a", "b", "c", "d"}) {
     world.put(key, "old");
   }
-  const Buffer request = codec::encode_request(codec::RangeRequest{.key = kAll, .range_end = kAll});
+  const Buffer request = wire::encode_request(wire::RangeRequest{.key = kAll, .range_end = kAll});
   const Buffer expected = world.range({.key = kAll, .range_end = kAll}).body;
-  std::shared_ptr<RangeWalk> walk = world.store->walk(request);
+  std::shared_ptr<IncrementalScan> scan = world.store->scan(request);
   world.erase("a", "d");
   world.put("d", "new");
   world.compact(world.store->revision());
   EXPECT_TRUE(world.store->compact_step(100)) << "it waits for the walk";
   world.collect_all();
-  EXPECT_EQ(world.read_all(*walk), expected);
-  walk.reset();
+  EXPECT_EQ(world.read_all(*scan), expected);
+  scan.reset();
   while (world.store->compact_step(100)) {
   }
   world.collect_all();
@@ -301,39 +301,39 @@ TEST(StoreScenario, replaying_entries_that_the_engine_has_changes_nothing) {
     commands.push_back(World::command(kind, request.view()));
   };
   for (std::int64_t i = 1; i <= 6; ++i) {
-    add(CommandKind::lease_grant, codec::encode_request(codec::LeaseGrantRequest{.ttl = 60, .id = i}));
-    add(CommandKind::put, codec::encode_request(codec::PutRequest{.key = "a", .value = "v", .lease = i}));
+    add(CommandKind::lease_grant, wire::encode_request(wire::LeaseGrantRequest{.ttl = 60, .id = i}));
+    add(CommandKind::put, wire::encode_request(wire::PutRequest{.key = "a", .value = "v", .lease = i}));
     TxnBuilder txn;
     txn.put(true, {.key = "t1", .value = std::to_string(i)}).put(true, {.key = "t2", .value = std::to_string(i)});
     commands.push_back(World::command(CommandKind::txn, txn.bytes));
-    add(CommandKind::delete_range, codec::encode_request(codec::DeleteRangeRequest{.key = i % 2 == 0 ? "a" : "z"}));
+    add(CommandKind::delete_range, wire::encode_request(wire::DeleteRangeRequest{.key = i % 2 == 0 ? "a" : "z"}));
     if (i % 3 == 0) {
-      add(CommandKind::lease_revoke, codec::encode_request(codec::LeaseRevokeRequest{.id = i}));
-      add(CommandKind::compact, codec::encode_request(codec::CompactionRequest{.revision = 2 * i}));
+      add(CommandKind::lease_revoke, wire::encode_request(wire::LeaseRevokeRequest{.id = i}));
+      add(CommandKind::compact, wire::encode_request(wire::CompactionRequest{.revision = 2 * i}));
     }
   }
-  const auto execute = [&commands](World& world, std::size_t to) {
+  const auto apply_up_to = [&commands](World& world, std::size_t to) {
     while (world.store->applied().value() < to) {
       const LogIndex next = world.store->applied().next();
-      world.execute_at({next, Term(4)}, commands[next.value() - 1]);
+      world.apply_at({next, Term(4)}, commands[next.value() - 1]);
     }
   };
   World whole;
   std::vector<std::uint64_t> hashes = {whole.state_hash()};
   for (std::size_t i = 1; i <= commands.size(); ++i) {
-    execute(whole, i);
+    apply_up_to(whole, i);
     hashes.push_back(whole.state_hash());
   }
   for (std::size_t given = 0; given <= commands.size(); ++given) {
     for (const std::size_t applied : {given, std::min(given + 3, commands.size()), commands.size()}) {
       SCOPED_TRACE("the engine has " + std::to_string(given) + " of " + std::to_string(applied));
       World world;
-      execute(world, applied);
+      apply_up_to(world, applied);
       world.collect(LogIndex(given));
       EXPECT_EQ(world.start(), LogIndex(given));
       EXPECT_EQ(world.state_hash(), hashes[given]);
       EXPECT_EQ(value_of(world, "t1"), value_of(world, "t2"));
-      execute(world, commands.size());
+      apply_up_to(world, commands.size());
       EXPECT_EQ(world.state_hash(), hashes.back());
     }
   }
@@ -372,10 +372,10 @@ TEST(StoreScenario, a_lease_takes_its_keys_in_ascending_order_in_one_revision) {
 
 TEST(StoreScenario, alarms_stay_until_exactly_they_are_disarmed) {
   World world;
-  using codec::AlarmRequest;
+  using wire::AlarmRequest;
   const auto alarm = [&world](std::int32_t action, std::uint64_t member, std::int32_t type) {
     return world.run(CommandKind::alarm,
-                     codec::encode_request(AlarmRequest{.action = action, .member = member, .alarm = type}).view());
+                     wire::encode_request(AlarmRequest{.action = action, .member = member, .alarm = type}).view());
   };
   EXPECT_EQ(alarm(AlarmRequest::activate, 7, AlarmRequest::none).body.size(), 0U);
   EXPECT_EQ(test::to_bytes(alarm(AlarmRequest::activate, 7, AlarmRequest::no_space).body), "\x12\x04\x08\x07\x10\x01");
@@ -410,7 +410,7 @@ TEST(StoreScenario, records_of_entries_that_are_not_durable_stay_in_memory) {
 TEST(StoreScenario, members_have_their_urls_and_a_removed_one_is_remembered) {
   World world;
   const std::vector<NodeId> three = {NodeId(1), NodeId(2), NodeId(3)};
-  const std::vector<state::MemberWithUrls> member_urls = {
+  const std::vector<group::MemberWithUrls> member_urls = {
       {NodeId(1), "http://a:1"}, {NodeId(2), "http://b:1"}, {NodeId(3), "http://c:1"}};
   world.store->configure(world.store->applied().next(), {.all = three, .urls = member_urls});
   EXPECT_EQ(world.store->member_urls().at(NodeId(2)).view(), "http://b:1");
@@ -451,7 +451,7 @@ TEST(StoreScenario, a_plain_put_never_asks_the_engine) {
   const std::uint64_t before = world.readies;
   EXPECT_EQ(world.put("a", "2").failure, Failure::none);
   EXPECT_EQ(world.readies, before);
-  const auto previous = codec::encode_request(codec::PutRequest{.key = "z", .value = "2", .prev_kv = true});
+  const auto previous = wire::encode_request(wire::PutRequest{.key = "z", .value = "2", .prev_kv = true});
   EXPECT_GT(world.run(CommandKind::put, previous.view()).body.size(), 0U);
   EXPECT_EQ(world.readies, before + 1);
 }
@@ -514,7 +514,7 @@ TEST(StoreScenario, a_lost_record_is_detected) {
     batch.erase(world.records.batches[0].ops[lost].key);
     ASSERT_TRUE(world.records.write(std::move(batch)).has_value());
     const auto store = Store::make(GroupId(3), world.records, {}, world.observer);
-    const Result<LogIndex> result = store->recover(state::kFirstGeneration);
+    const Result<LogIndex> result = store->recover(group::kFirstGeneration);
     ASSERT_FALSE(result.has_value()) << lost;
     EXPECT_EQ(result.error().code, ErrorCode::corrupt);
     EXPECT_NE(result.error().text.find("is missing; the store is at revision 3"), std::string::npos);
@@ -522,7 +522,7 @@ TEST(StoreScenario, a_lost_record_is_detected) {
 }
 
 TEST(StoreScenario, records_of_a_later_version_are_skipped_or_refused) {
-  const Buffer first = state::RecordSpace{GroupId(3), state::kFirstGeneration}.first();
+  const Buffer first = group::RecordSpace{GroupId(3), group::kFirstGeneration}.first();
   for (const unsigned char kind : {0x90, 0x11}) {
     World world;
     world.put("a", "1");
@@ -531,7 +531,7 @@ TEST(StoreScenario, records_of_a_later_version_are_skipped_or_refused) {
     batch.put(Buffer::copy_of(std::string(first.view()) + static_cast<char>(kind)), Buffer::copy_of("later"));
     ASSERT_TRUE(world.records.write(std::move(batch)).has_value());
     const auto store = Store::make(GroupId(3), world.records, {}, world.observer);
-    const Result<LogIndex> result = store->recover(state::kFirstGeneration);
+    const Result<LogIndex> result = store->recover(group::kFirstGeneration);
     EXPECT_EQ(result.has_value(), kind >= 0x80);
     if (!result) {
       EXPECT_EQ(result.error().code, ErrorCode::newer_format);
@@ -573,10 +573,10 @@ TEST(StoreScenario, damaged_records_are_refused) {
   batch.ops = {{env::RecordBatch::Op::Kind::put, batch.ops[0].key, Buffer::copy_of(value)}};
   ASSERT_TRUE(world.records.write(std::move(batch)).has_value());
   const auto store = Store::make(GroupId(3), world.records, {}, world.observer);
-  const Result<LogIndex> result = store->recover(state::kFirstGeneration);
+  const Result<LogIndex> result = store->recover(group::kFirstGeneration);
   ASSERT_FALSE(result.has_value());
   EXPECT_EQ(result.error().code, ErrorCode::newer_format);
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

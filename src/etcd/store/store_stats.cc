@@ -1,8 +1,8 @@
 #include "etcd/store/store_stats.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-void ExecutionCounts::on_time(Duration took, Duration slow, StoreStats& stats) {
+void ApplyCounts::on_time(Duration took, Duration slow, StoreStats& stats) {
   unfinished_ += took;
   if (total_ == 0) {
     return;
@@ -11,7 +11,7 @@ void ExecutionCounts::on_time(Duration took, Duration slow, StoreStats& stats) {
   for (std::size_t i = 0; i < counts_.size(); ++i) {
     if (const std::uint32_t count = std::exchange(counts_[i], 0); count > 0) {
       const std::pair key(static_cast<CommandKind>(i / 2), i % 2 == 1);
-      stats.execution_times.try_emplace(key, kExecutionBounds).first->second.add(average, count);
+      stats.apply_times.try_emplace(key, kApplyTimeBounds).first->second.add(average, count);
       stats.slow_commands += average > slow ? count : 0;
     }
   }
@@ -19,4 +19,4 @@ void ExecutionCounts::on_time(Duration took, Duration slow, StoreStats& stats) {
   unfinished_ = {};
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

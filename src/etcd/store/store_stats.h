@@ -9,10 +9,10 @@
 #include "base/histogram.h"
 #include "etcd/store/command.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 /// Nanoseconds, 0.1 ms to 52 s.
-inline constexpr auto kExecutionBounds = doubling_bounds<20>(100'000);
+inline constexpr auto kApplyTimeBounds = doubling_bounds<20>(100'000);
 
 struct StoreStats {
   std::uint64_t ranges = 0;
@@ -23,14 +23,14 @@ struct StoreStats {
   std::uint64_t compacted_records = 0;
   std::int64_t saved_index_revision = 0;  ///< 0: the store has no saved index
   std::uint64_t start_read_bytes = 0;     ///< of the revisions that the start has read
-  std::uint64_t slow_commands = 0;        ///< took longer than StoreLimits::slow_command
+  std::uint64_t slow_commands = 0;        ///< took longer than StoreOptions::slow_command
   /// Times by kind of command and success. A loop iteration times all its commands together, and each command is
   /// counted with the average.
-  std::map<std::pair<CommandKind, bool>, Histogram> execution_times;
+  std::map<std::pair<CommandKind, bool>, Histogram> apply_times;
 };
 
 /// Counts executed commands until their time is known.
-class ExecutionCounts {
+class ApplyCounts {
  public:
   void add(CommandKind kind, bool succeeded) {
     QUORATE_ASSERT(static_cast<std::size_t>(kind) < kKinds, "there is room for every kind", static_cast<int>(kind));
@@ -48,4 +48,4 @@ class ExecutionCounts {
   Duration unfinished_{};
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

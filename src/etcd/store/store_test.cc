@@ -4,7 +4,7 @@
 
 #include "etcd/store/store_world_for_test.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 using test::World;
@@ -86,7 +86,7 @@ TEST(Store, hashes_as_etcd_does) {
   EXPECT_EQ(hash_of(world, 0), 1751626943);
   EXPECT_EQ(hash_of(world, 3), 1282520646);
   test::TxnBuilder txn;
-  txn.compare(codec::CompareRequest::mod, codec::CompareRequest::greater, "k1", 0);
+  txn.compare(wire::CompareRequest::mod, wire::CompareRequest::greater, "k1", 0);
   txn.put(true, {.key = "a", .value = "1"}).put(true, {.key = "b", .value = "2"});
   txn.erase(true, {.key = "k3"}).range(true, {.key = "k1"});
   EXPECT_EQ(world.run(CommandKind::txn, txn.bytes).revision, 10);
@@ -164,4 +164,4 @@ TEST(Store, hashes_again_if_a_compaction_comes_during_a_read_of_the_engine) {
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -15,12 +15,12 @@
 #include <gtest/gtest.h>
 
 #include "codec/writer.h"
-#include "etcd/store/range_walk.h"
+#include "etcd/store/range_scan.h"
 #include "etcd/store/store.h"
 #include "etcd/wire/request.h"
 #include "testing/fakes/files.h"
 
-namespace quorate::kv::test {
+namespace quorate::etcd::store::test {
 
 /// An ordered map that keeps its batches, so that a crash can leave any prefix of them.
 class FakeRecords final : public env::RecordStore {
@@ -167,11 +167,11 @@ inline SeenEvent seen(const Event& event) {
 }
 
 /// Moves a response that is in pieces to the reply's body.
-inline void join_pieces(Reply& reply) {
-  if (const std::shared_ptr<state::LongReply> pieces = std::move(reply.long_reply)) {
+inline void join_chunks(Reply& reply) {
+  if (const std::shared_ptr<group::StreamedReply> chunks = std::move(reply.streamed_reply)) {
     std::string body;
-    for (Buffer piece; body.size() < pieces->size_bytes(); body += piece.view()) {
-      EXPECT_EQ(pieces->read(piece, {}), state::Execution::done);
+    for (Buffer chunk; body.size() < chunks->size_bytes(); body += chunk.view()) {
+      EXPECT_EQ(chunks->read(chunk, {}), group::WorkStatus::done);
     }
     reply.body = Buffer::adopt(std::move(body));
   }
@@ -181,9 +181,9 @@ class Observer final : public StoreObserver {
  public:
   bool wants = true;
   std::vector<SeenEvent> events;
-  std::size_t most_events = 0;  ///< in one call
+  std::size_t largest_batch = 0;  ///< in one call
   std::optional<Reply> reply;
-  int long_replies = 0;
+  int streamed_replies = 0;
   std::vector<std::int64_t> compactions;
   std::vector<std::int64_t> replaced;
   std::vector<std::int64_t> granted;
@@ -191,14 +191,14 @@ class Observer final : public StoreObserver {
   int version_changes = 0;
 
   bool wants_reply(const RequestOrigin&) const override { return wants; }
-  void on_reply(const RequestOrigin& request, Reply answer) override {
+  void on_reply(const RequestOrigin& request, Reply response) override {
     EXPECT_EQ(request.number, 17U);
-    long_replies += answer.long_reply != nullptr ? 1 : 0;
-    join_pieces(answer);
-    reply = std::move(answer);
+    streamed_replies += response.streamed_reply != nullptr ? 1 : 0;
+    join_chunks(response);
+    reply = std::move(response);
   }
   void on_events(std::int64_t revision, std::span<const Event> list) override {
-    most_events = std::max(most_events, list.size());
+    largest_batch = std::max(largest_batch, list.size());
     for (const Event& event : list) {
       EXPECT_EQ(event.mod_revision, revision);
       events.push_back(seen(event));
@@ -250,14 +250,14 @@ struct TxnBuilder {
     bytes += field(success ? 2 : 3, field(kind, request));
     return *this;
   }
-  TxnBuilder& put(bool success, const codec::PutRequest& request) {
-    return op(success, 2, codec::encode_request(request).view());
+  TxnBuilder& put(bool success, const wire::PutRequest& request) {
+    return op(success, 2, wire::encode_request(request).view());
   }
-  TxnBuilder& range(bool success, const codec::RangeRequest& request) {
-    return op(success, 1, codec::encode_request(request).view());
+  TxnBuilder& range(bool success, const wire::RangeRequest& request) {
+    return op(success, 1, wire::encode_request(request).view());
   }
-  TxnBuilder& erase(bool success, const codec::DeleteRangeRequest& request) {
-    return op(success, 3, codec::encode_request(request).view());
+  TxnBuilder& erase(bool success, const wire::DeleteRangeRequest& request) {
+    return op(success, 3, wire::encode_request(request).view());
   }
   TxnBuilder& txn(bool success, const TxnBuilder& nested) { return op(success, 4, nested.bytes); }
 };
@@ -265,11 +265,11 @@ struct TxnBuilder {
 /// A store, its engine and its observer; executes commands to their end.
 class World {
  public:
-  explicit World(StoreLimits limits = {}) : limits_(limits) { start(); }
+  explicit World(StoreOptions limits = {}) : limits_(limits) { start(); }
 
   FakeRecords records;
-  storage::TestDisk disk;  ///< for the saved index
-  std::optional<storage::TestFiles> files;
+  fakes::TestDisk disk;  ///< for the saved index
+  std::optional<fakes::TestFiles> files;
   Observer observer;
   std::unique_ptr<Store> store;
   std::uint64_t readies = 0;
@@ -280,7 +280,7 @@ class World {
   LogIndex start() {
     limits_.saved_index.files = &files.emplace(disk);
     store = Store::make(GroupId(3), records, limits_, observer);
-    const Result<LogIndex> applied = store->recover(state::kFirstGeneration);
+    const Result<LogIndex> applied = store->recover(group::kFirstGeneration);
     EXPECT_TRUE(applied.has_value()) << (applied ? "" : applied.error().text);
     return applied.value_or(LogIndex());
   }
@@ -290,28 +290,28 @@ class World {
     return store->compact_step(max_records);
   }
   static Buffer command(CommandKind kind, ByteView request, std::uint64_t decided = 0) {
-    return state::encode_command(
+    return group::encode_command(
         {.kind = std::to_underlying(kind), .request = {NodeId(5), Incarnation(2), 17}, .time = {}, .decided = decided},
         request);
   }
-  void execute_at(const EntryId& id, const Buffer& bytes) {
+  void apply_at(const EntryId& id, const Buffer& bytes) {
     observer.reply.reset();
     for (int i = 0; i < 100'000; ++i) {
       const std::uint64_t before = readies;
-      state::Work allowed{work};
-      const state::Execution execution = store->apply(id, bytes, allowed, Callback<>::to<&World::on_ready>(this));
-      if (execution == state::Execution::done) {
+      group::Work allowed{work};
+      const group::WorkStatus progress = store->apply(id, bytes, allowed, Callback<>::to<&World::on_ready>(this));
+      if (progress == group::WorkStatus::done) {
         return;
       }
       if (between) {
         between();
       }
-      if (execution == state::Execution::paused) {
+      if (progress == group::WorkStatus::paused) {
         continue;
       }
-      const std::uint64_t asked = readies;
+      const std::uint64_t requested = readies;
       records.arrive();
-      if (asked != before) {
+      if (requested != before) {
         continue;  // a read between the parts has already fetched the record
       }
       ASSERT_EQ(readies, before + 1) << "one call for each attempt that waits";
@@ -319,50 +319,50 @@ class World {
     FAIL() << "a command never finishes";
   }
   Reply run(CommandKind kind, ByteView request, std::uint64_t decided = 0) {
-    execute_at({store->applied().next(), Term(4)}, command(kind, request, decided));
+    apply_at({store->applied().next(), Term(4)}, command(kind, request, decided));
     return observer.reply.value_or(Reply{});
   }
   Reply put(ByteView key, ByteView value, std::int64_t lease = 0) {
     return run(CommandKind::put,
-               codec::encode_request(codec::PutRequest{.key = key, .value = value, .lease = lease}).view());
+               wire::encode_request(wire::PutRequest{.key = key, .value = value, .lease = lease}).view());
   }
   Reply erase(ByteView key, ByteView end = {}) {
     return run(CommandKind::delete_range,
-               codec::encode_request(codec::DeleteRangeRequest{.key = key, .range_end = end}).view());
+               wire::encode_request(wire::DeleteRangeRequest{.key = key, .range_end = end}).view());
   }
   Reply compact(std::int64_t revision) {
-    return run(CommandKind::compact, codec::encode_request(codec::CompactionRequest{.revision = revision}).view());
+    return run(CommandKind::compact, wire::encode_request(wire::CompactionRequest{.revision = revision}).view());
   }
   /// `decided`: the TTL that the leader chose; 0: a leader of a program before version 1.
   Reply grant(std::int64_t id, std::int64_t ttl, std::uint64_t decided = 0) {
-    return run(CommandKind::lease_grant, codec::encode_request(codec::LeaseGrantRequest{.ttl = ttl, .id = id}).view(),
+    return run(CommandKind::lease_grant, wire::encode_request(wire::LeaseGrantRequest{.ttl = ttl, .id = id}).view(),
                decided);
   }
   Reply revoke(std::int64_t id, Term expired_in = {}) {
-    return run(CommandKind::lease_revoke, codec::encode_request(codec::LeaseRevokeRequest{.id = id}).view(),
+    return run(CommandKind::lease_revoke, wire::encode_request(wire::LeaseRevokeRequest{.id = id}).view(),
                expired_in.value());
   }
-  template <class Ask>
-  void until_done(Ask ask) {
+  template <class Invoke>
+  void until_done(Invoke invoke) {
     for (int i = 0; i < 100'000; ++i) {
-      if (ask(Callback<>::to<&World::on_ready>(this))) {
+      if (invoke(Callback<>::to<&World::on_ready>(this))) {
         return;
       }
       records.arrive();
     }
     FAIL() << "a read never finishes";
   }
-  Reply range(const codec::RangeRequest& request) {
+  Reply range(const wire::RangeRequest& request) {
     Reply reply;
-    const Buffer bytes = codec::encode_request(request);
+    const Buffer bytes = wire::encode_request(request);
     bool is_large = false;
     until_done([&](Callback<> ready) {
-      const state::Execution execution = store->range(bytes.view(), reply, ready);
-      is_large = execution == state::Execution::paused;
-      return execution != state::Execution::pending;
+      const group::WorkStatus progress = store->range(bytes.view(), reply, ready);
+      is_large = progress == group::WorkStatus::paused;
+      return progress != group::WorkStatus::pending;
     });
     if (is_large) {
-      reply.body = read_all(*store->walk(bytes));
+      reply.body = read_all(*store->scan(bytes));
     }
     return reply;
   }
@@ -370,44 +370,44 @@ class World {
     Reply reply;
     bool is_large = false;
     until_done([&](Callback<> ready) {
-      const state::Execution execution = store->read_txn(request, reply, ready);
-      is_large = execution == state::Execution::paused;
-      return execution != state::Execution::pending;
+      const group::WorkStatus progress = store->read_txn(request, reply, ready);
+      is_large = progress == group::WorkStatus::paused;
+      return progress != group::WorkStatus::pending;
     });
     if (is_large) {
-      const std::shared_ptr<RangeWalk> walk = store->walk_txn(Buffer::copy_of(request));
-      reply.body = read_all(*walk);
-      reply.failure = walk->failure();
+      const std::shared_ptr<IncrementalScan> scan = store->scan_txn(Buffer::copy_of(request));
+      reply.body = read_all(*scan);
+      reply.failure = scan->failure();
     }
-    join_pieces(reply);
+    join_chunks(reply);
     return reply;
   }
-  Buffer read_all(RangeWalk& walk) {
-    ++walks;
+  Buffer read_all(IncrementalScan& scan) {
+    ++scans;
     until_done([&](Callback<> ready) {
-      state::Work allowed{3};
-      return walk.prepare(allowed, ready) == state::Execution::done;
+      group::Work allowed{3};
+      return scan.prepare(allowed, ready) == group::WorkStatus::done;
     });
     std::string body;
-    while (body.size() < walk.size_bytes() && !testing::Test::HasFailure()) {
-      Buffer piece;
-      until_done([&](Callback<> ready) { return walk.read(piece, ready) == state::Execution::done; });
-      EXPECT_FALSE(piece.empty());
-      body += piece.view();
+    while (body.size() < scan.size_bytes() && !::testing::Test::HasFailure()) {
+      Buffer chunk;
+      until_done([&](Callback<> ready) { return scan.read(chunk, ready) == group::WorkStatus::done; });
+      EXPECT_FALSE(chunk.empty());
+      body += chunk.view();
     }
-    EXPECT_EQ(body.size(), walk.size_bytes());
+    EXPECT_EQ(body.size(), scan.size_bytes());
     return Buffer::adopt(std::move(body));
   }
-  std::uint64_t walks = 0;  ///< responses that took more than one step
+  std::uint64_t scans = 0;  ///< responses that took more than one step
   /// Begins a HashKV that must wait. step() continues it.
   void begin_hash_kv() {
     Reply reply;
-    EXPECT_EQ(store->hash_kv(0, reply, Callback<>::to<&World::on_ready>(this)), state::Execution::pending);
+    EXPECT_EQ(store->hash_kv(0, reply, Callback<>::to<&World::on_ready>(this)), group::WorkStatus::pending);
   }
   Reply hash_kv(std::int64_t revision) {
     Reply reply;
     until_done([&](Callback<> ready) {
-      const bool done = store->hash_kv(revision, reply, ready) == state::Execution::done;
+      const bool done = store->hash_kv(revision, reply, ready) == group::WorkStatus::done;
       (void)store->compact_step(1);
       return done;
     });
@@ -433,7 +433,7 @@ class World {
   void on_ready(std::uint64_t) { ++readies; }
 
  private:
-  StoreLimits limits_;
+  StoreOptions limits_;
 };
 
-}  // namespace quorate::kv::test
+}  // namespace quorate::etcd::store::test

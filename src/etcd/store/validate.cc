@@ -7,23 +7,23 @@
 
 #include "etcd/wire/request.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
-using codec::RequestOp;
+using wire::RequestOp;
 
-Failure check(const codec::RangeRequest& request) {
+Failure check(const wire::RangeRequest& request) {
   if (request.key.empty()) {
     return Failure::empty_key;
   }
-  if (request.sort_order < codec::RangeRequest::none || request.sort_order > codec::RangeRequest::descend ||
-      request.sort_target < codec::RangeRequest::by_key || request.sort_target > codec::RangeRequest::by_value) {
+  if (request.sort_order < wire::RangeRequest::none || request.sort_order > wire::RangeRequest::descend ||
+      request.sort_target < wire::RangeRequest::by_key || request.sort_target > wire::RangeRequest::by_value) {
     return Failure::invalid_sort_option;
   }
   return Failure::none;
 }
 
-Failure check(const codec::PutRequest& request) {
+Failure check(const wire::PutRequest& request) {
   if (request.key.empty()) {
     return Failure::empty_key;
   }
@@ -36,11 +36,11 @@ Failure check(const codec::PutRequest& request) {
   return Failure::none;
 }
 
-Failure check(const codec::DeleteRangeRequest& request) {
+Failure check(const wire::DeleteRangeRequest& request) {
   return request.key.empty() ? Failure::empty_key : Failure::none;
 }
 
-Failure check(const codec::TxnRequest& txn, std::size_t max_ops);
+Failure check(const wire::TxnRequest& txn, std::size_t max_ops);
 
 Failure check(const RequestOp& op, std::size_t max_ops) {
   switch (op.kind) {
@@ -55,20 +55,20 @@ Failure check(const RequestOp& op, std::size_t max_ops) {
 
 /// Checks the counts first, then the keys of compares, then the operations. A nested transaction may use the remaining
 /// number of operations.
-Failure check(const codec::TxnRequest& txn, std::size_t max_ops) {
+Failure check(const wire::TxnRequest& txn, std::size_t max_ops) {
   const std::size_t ops = std::max({txn.compare_count(), txn.success_count(), txn.failure_count()});
   if (ops > max_ops) {
     return Failure::too_many_ops;
   }
-  codec::CompareRequest compare;
-  for (codec::TxnFields compares = txn.compares(); compares.next(compare);) {
+  wire::CompareRequest compare;
+  for (wire::TxnFields compares = txn.compares(); compares.next(compare);) {
     if (compare.key.empty()) {
       return Failure::empty_key;
     }
   }
   for (const bool branch : {true, false}) {
     RequestOp op;
-    for (codec::TxnFields list = txn.branch(branch); list.next(op);) {
+    for (wire::TxnFields list = txn.branch(branch); list.next(op);) {
       if (const Failure failure = check(op, max_ops - ops); failure != Failure::none) {
         return failure;
       }
@@ -128,10 +128,10 @@ struct Touched {
   Intervals deletes;
 };
 
-[[nodiscard]] bool touch(codec::TxnFields list, Touched& out);
+[[nodiscard]] bool touch(wire::TxnFields list, Touched& out);
 
 /// Adds the keys of a nested transaction. Both branches may put the same key, because only one of them runs.
-bool touch_nested(const codec::TxnRequest& txn, Touched& out) {
+bool touch_nested(const wire::TxnRequest& txn, Touched& out) {
   Touched then_part;
   Touched else_part;
   if (!touch(txn.success(), then_part) || !touch(txn.failure(), else_part)) {
@@ -155,19 +155,19 @@ bool touch_nested(const codec::TxnRequest& txn, Touched& out) {
 /// False if a key is put twice, or put and deleted. The order of the checks is etcd's: deletes of this level, nested
 /// transactions one after the other, puts of this level. So a nested delete after a nested put passes. A delete with
 /// range_end "\0" never conflicts, because it is treated as the interval up to the key "\0".
-bool touch(codec::TxnFields list, Touched& out) {
+bool touch(wire::TxnFields list, Touched& out) {
   RequestOp op;
-  for (codec::TxnFields ops = list; ops.next(op);) {
+  for (wire::TxnFields ops = list; ops.next(op);) {
     if (op.kind == RequestOp::Kind::delete_range) {
       out.deletes.add(op.delete_range.key, op.delete_range.range_end);
     }
   }
-  for (codec::TxnFields ops = list; ops.next(op);) {
+  for (wire::TxnFields ops = list; ops.next(op);) {
     if (op.kind == RequestOp::Kind::txn && !touch_nested(op.txn, out)) {
       return false;
     }
   }
-  for (codec::TxnFields ops = list; ops.next(op);) {
+  for (wire::TxnFields ops = list; ops.next(op);) {
     if (op.kind == RequestOp::Kind::put && (out.deletes.contains(op.put.key) || !out.puts.insert(op.put.key).second)) {
       return false;
     }
@@ -178,18 +178,18 @@ bool touch(codec::TxnFields list, Touched& out) {
 template <class Request>
 Failure validate(ByteView bytes) {
   Request request;
-  return codec::read_request(bytes, request) ? check(request) : Failure::malformed;
+  return wire::read_request(bytes, request) ? check(request) : Failure::malformed;
 }
 
 }  // namespace
 
-Failure validate_range(ByteView request) { return validate<codec::RangeRequest>(request); }
-Failure validate_put(ByteView request) { return validate<codec::PutRequest>(request); }
-Failure validate_delete_range(ByteView request) { return validate<codec::DeleteRangeRequest>(request); }
+Failure validate_range(ByteView request) { return validate<wire::RangeRequest>(request); }
+Failure validate_put(ByteView request) { return validate<wire::PutRequest>(request); }
+Failure validate_delete_range(ByteView request) { return validate<wire::DeleteRangeRequest>(request); }
 
 Failure validate_txn(ByteView request, std::uint32_t max_ops) {
-  codec::TxnRequest txn;
-  if (!codec::read_request(request, txn)) {
+  wire::TxnRequest txn;
+  if (!wire::read_request(request, txn)) {
     return Failure::malformed;
   }
   if (const Failure failure = check(txn, max_ops); failure != Failure::none) {
@@ -205,19 +205,19 @@ Failure validate_txn(ByteView request, std::uint32_t max_ops) {
 }
 
 bool is_serializable_range(ByteView request) {
-  codec::RangeRequest range;
-  return codec::read_request(request, range) && range.serializable;
+  wire::RangeRequest range;
+  return wire::read_request(request, range) && range.serializable;
 }
 
 TxnClass classify_txn(ByteView request) {
-  codec::TxnRequest txn;
-  if (!codec::read_request(request, txn)) {
+  wire::TxnRequest txn;
+  if (!wire::read_request(request, txn)) {
     return TxnClass::write;
   }
   TxnClass result = TxnClass::serializable_read;
   for (const bool branch : {true, false}) {
     RequestOp op;
-    for (codec::TxnFields list = txn.branch(branch); list.next(op);) {
+    for (wire::TxnFields list = txn.branch(branch); list.next(op);) {
       if (op.kind != RequestOp::Kind::range) {
         return TxnClass::write;
       }
@@ -229,4 +229,4 @@ TxnClass classify_txn(ByteView request) {
   return result;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

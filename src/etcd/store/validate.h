@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "etcd/store/store.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 [[nodiscard]] Failure validate_range(ByteView request);
 [[nodiscard]] Failure validate_put(ByteView request);
@@ -21,4 +21,4 @@ enum class TxnClass : std::uint8_t { write, linearizable_read, serializable_read
 /// A txn of Range ops only is a read; an empty one counts as serializable (etcd's quirk).
 [[nodiscard]] TxnClass classify_txn(ByteView request);
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

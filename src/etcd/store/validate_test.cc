@@ -4,19 +4,19 @@
 
 #include "etcd/store/store_world_for_test.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 using test::TxnBuilder;
 
 std::string bytes_of(const Buffer& buffer) { return test::to_bytes(buffer); }
 Failure check(const TxnBuilder& txn, std::uint32_t max_ops = 128) { return validate_txn(txn.bytes, max_ops); }
-codec::PutRequest put(ByteView key) { return {.key = key}; }
-codec::DeleteRangeRequest erase(ByteView key, ByteView end = {}) { return {.key = key, .range_end = end}; }
+wire::PutRequest put(ByteView key) { return {.key = key}; }
+wire::DeleteRangeRequest erase(ByteView key, ByteView end = {}) { return {.key = key, .range_end = end}; }
 
 TEST(Validate, single_requests) {
-  const auto range = [](const codec::RangeRequest& request) {
-    return validate_range(bytes_of(codec::encode_request(request)));
+  const auto range = [](const wire::RangeRequest& request) {
+    return validate_range(bytes_of(wire::encode_request(request)));
   };
   EXPECT_EQ(range({.key = "k"}), Failure::none);
   EXPECT_EQ(range({}), Failure::empty_key);
@@ -24,8 +24,8 @@ TEST(Validate, single_requests) {
   EXPECT_EQ(range({.key = "k", .sort_target = 5}), Failure::invalid_sort_option);
   EXPECT_EQ(range({.key = "k", .sort_target = -1}), Failure::invalid_sort_option);
   EXPECT_EQ(validate_range("\x0A"), Failure::malformed);
-  const auto check_put = [](const codec::PutRequest& request) {
-    return validate_put(bytes_of(codec::encode_request(request)));
+  const auto check_put = [](const wire::PutRequest& request) {
+    return validate_put(bytes_of(wire::encode_request(request)));
   };
   EXPECT_EQ(check_put({.key = "k", .value = "v"}), Failure::none);
   EXPECT_EQ(check_put({.value = "v"}), Failure::empty_key);
@@ -33,7 +33,7 @@ TEST(Validate, single_requests) {
   EXPECT_EQ(check_put({.key = "k", .lease = -4, .ignore_lease = true}), Failure::lease_provided);
   EXPECT_EQ(check_put({.key = "k", .ignore_value = true, .ignore_lease = true}), Failure::none);
   EXPECT_EQ(validate_delete_range(""), Failure::empty_key);
-  EXPECT_EQ(validate_delete_range(bytes_of(codec::encode_request(erase("k")))), Failure::none);
+  EXPECT_EQ(validate_delete_range(bytes_of(wire::encode_request(erase("k")))), Failure::none);
 }
 
 TEST(Validate, operations_are_counted_level_by_level) {
@@ -107,9 +107,9 @@ TEST(Validate, reads_and_writes_are_distinguished) {
   EXPECT_EQ(classify(TxnBuilder().range(true, {.key = "a"}).erase(false, erase("b"))), TxnClass::write);
   EXPECT_EQ(classify(TxnBuilder().txn(true, TxnBuilder())), TxnClass::write);
   EXPECT_TRUE(
-      is_serializable_range(bytes_of(codec::encode_request(codec::RangeRequest{.key = "a", .serializable = true}))));
-  EXPECT_FALSE(is_serializable_range(bytes_of(codec::encode_request(codec::RangeRequest{.key = "a"}))));
+      is_serializable_range(bytes_of(wire::encode_request(wire::RangeRequest{.key = "a", .serializable = true}))));
+  EXPECT_FALSE(is_serializable_range(bytes_of(wire::encode_request(wire::RangeRequest{.key = "a"}))));
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -2,10 +2,10 @@
 #include "codec/field_writer.h"
 #include "etcd/wire/request.h"
 
-namespace quorate::codec {
+namespace quorate::etcd::wire {
 
 Buffer encode_request(const RangeRequest& request) {
-  return FieldWriter()
+  return codec::FieldWriter()
       .bytes_if_set(1, request.key)
       .bytes_if_set(2, request.range_end)
       .number_if_set(3, request.limit)
@@ -23,7 +23,7 @@ Buffer encode_request(const RangeRequest& request) {
 }
 
 Buffer encode_request(const PutRequest& request) {
-  return FieldWriter()
+  return codec::FieldWriter()
       .bytes_if_set(1, request.key)
       .bytes_if_set(2, request.value)
       .number_if_set(3, request.lease)
@@ -34,7 +34,7 @@ Buffer encode_request(const PutRequest& request) {
 }
 
 Buffer encode_request(const DeleteRangeRequest& request) {
-  return FieldWriter()
+  return codec::FieldWriter()
       .bytes_if_set(1, request.key)
       .bytes_if_set(2, request.range_end)
       .number_if_set(3, request.prev_kv)
@@ -42,23 +42,23 @@ Buffer encode_request(const DeleteRangeRequest& request) {
 }
 
 Buffer encode_request(const CompactionRequest& request) {
-  return FieldWriter().number_if_set(1, request.revision).number_if_set(2, request.physical).take_buffer();
+  return codec::FieldWriter().number_if_set(1, request.revision).number_if_set(2, request.physical).take_buffer();
 }
 
 Buffer encode_request(const LeaseGrantRequest& request) {
-  return FieldWriter().number_if_set(1, request.ttl).number_if_set(2, request.id).take_buffer();
+  return codec::FieldWriter().number_if_set(1, request.ttl).number_if_set(2, request.id).take_buffer();
 }
 
 Buffer encode_request(const LeaseRevokeRequest& request) {
-  return FieldWriter().number_if_set(1, request.id).take_buffer();
+  return codec::FieldWriter().number_if_set(1, request.id).take_buffer();
 }
 
 Buffer encode_request(const AlarmRequest& request) {
-  return FieldWriter()
+  return codec::FieldWriter()
       .number_if_set(1, request.action)
       .number_if_set(2, request.member)
       .number_if_set(3, request.alarm)
       .take_buffer();
 }
 
-}  // namespace quorate::codec
+}  // namespace quorate::etcd::wire

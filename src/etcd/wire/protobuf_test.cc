@@ -10,7 +10,7 @@
 #include "etcd/wire/request.h"
 #include "etcd/wire/same_for_test.h"
 
-namespace quorate::codec {
+namespace quorate::etcd::wire {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -150,7 +150,7 @@ template <class Ours, class Theirs>
 void compare_readers(std::uint64_t seed, int rounds) {
   Random random(seed);
   int accepted = 0;
-  for (int i = 0; i < rounds && !testing::Test::HasFailure(); ++i) {
+  for (int i = 0; i < rounds && !::testing::Test::HasFailure(); ++i) {
     Theirs message;
     fill(random, message);
     std::string bytes = message.SerializeAsString();
@@ -313,4 +313,4 @@ TEST(EtcdProtobuf, replies_are_protobufs_bytes) {
 }
 
 }  // namespace
-}  // namespace quorate::codec
+}  // namespace quorate::etcd::wire

@@ -6,14 +6,14 @@
 #include "codec/proto_fields.h"
 #include "codec/varint.h"
 
-namespace quorate::codec {
+namespace quorate::etcd::wire {
 namespace {
 
 constexpr std::uint64_t u64(std::int64_t value) { return static_cast<std::uint64_t>(value); }
 
 // Every field number here is below 16, so a tag is one byte.
-constexpr std::size_t number_size(std::int64_t value) { return value == 0 ? 0 : 1 + varint_size(u64(value)); }
-constexpr std::size_t message_size(std::size_t size) { return 1 + varint_size(size) + size; }
+constexpr std::size_t number_size(std::int64_t value) { return value == 0 ? 0 : 1 + codec::varint_size(u64(value)); }
+constexpr std::size_t message_size(std::size_t size) { return 1 + codec::varint_size(size) + size; }
 constexpr std::size_t bytes_size(std::size_t size) { return size == 0 ? 0 : message_size(size); }
 
 char* put_number(char* to, std::uint32_t field, std::int64_t value) {
@@ -21,12 +21,12 @@ char* put_number(char* to, std::uint32_t field, std::int64_t value) {
     return to;
   }
   *to++ = static_cast<char>(field << 3);
-  return store_varint(to, u64(value));
+  return codec::store_varint(to, u64(value));
 }
 
 char* put_head(char* to, std::uint32_t field, std::size_t size) {
   *to++ = static_cast<char>(field << 3 | 2U);
-  return store_varint(to, size);
+  return codec::store_varint(to, size);
 }
 
 /// A message field is written even if it is empty, because its presence has a meaning.
@@ -104,7 +104,7 @@ char* write_key_value(char* to, const KeyValue& kv) {
 
 bool read_key_value(ByteView bytes, KeyValue& out) {
   out = KeyValue{};
-  return read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.create_revision, out.mod_revision, out.version, out.value,
+  return codec::read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.create_revision, out.mod_revision, out.version, out.value,
                                        out.lease);
 }
 
@@ -162,22 +162,22 @@ void TxnReplyWriter::add_head(std::uint32_t member, std::int64_t revision, std::
 
 template <class Write>
 void TxnReplyWriter::add_response(std::uint32_t member, std::int64_t revision, std::size_t size, Write write) {
-  if (responses_.size() > kReplyPieceBytes) {
-    pieces_.push_back(Buffer::adopt(std::exchange(responses_, {})));
+  if (responses_.size() > kReplyChunkBytes) {
+    chunks_.push_back(Buffer::adopt(std::exchange(responses_, {})));
   }
   add_head(member, revision, size);
   responses_.resize(responses_.size() + size);
   write(responses_.data() + responses_.size() - size);
 }
 
-void TxnReplyWriter::add_pieces(std::uint32_t member, std::int64_t revision, std::span<const Buffer> pieces) {
+void TxnReplyWriter::add_chunks(std::uint32_t member, std::int64_t revision, std::span<const Buffer> chunks) {
   std::size_t size = 0;
-  for (const Buffer& piece : pieces) {
-    size += piece.size();
+  for (const Buffer& chunk : chunks) {
+    size += chunk.size();
   }
   add_head(member, revision, size);
-  pieces_.push_back(Buffer::adopt(std::exchange(responses_, {})));
-  pieces_.insert(pieces_.end(), pieces.begin(), pieces.end());
+  chunks_.push_back(Buffer::adopt(std::exchange(responses_, {})));
+  chunks_.insert(chunks_.end(), chunks.begin(), chunks.end());
 }
 
 void TxnReplyWriter::add(const RangeFields& fields, std::int64_t revision) {
@@ -194,7 +194,7 @@ void TxnReplyWriter::add_put(ByteView prev_kv, std::int64_t revision) {
 
 void TxnReplyWriter::add_txn(const TxnReplyWriter& nested, bool succeeded) {
   if (nested.is_large()) {
-    add_pieces(4, 0, nested.finish_in_pieces(succeeded));
+    add_chunks(4, 0, nested.finish_in_chunks(succeeded));
     return;
   }
   add_response(4, 0, (succeeded ? 2 : 0) + nested.responses_.size(), [&nested, succeeded](char* to) {
@@ -207,15 +207,15 @@ void TxnReplyWriter::add_txn(const TxnReplyWriter& nested, bool succeeded) {
 
 void TxnReplyWriter::add_none() { responses_.append("\x1A\0", 2); }
 
-std::vector<Buffer> TxnReplyWriter::finish_in_pieces(bool succeeded) const {
+std::vector<Buffer> TxnReplyWriter::finish_in_chunks(bool succeeded) const {
   std::vector<Buffer> all{TxnReplyWriter().finish(succeeded)};
-  all.insert(all.end(), pieces_.begin(), pieces_.end());
+  all.insert(all.end(), chunks_.begin(), chunks_.end());
   all.push_back(Buffer::copy_of(responses_));
   return all;
 }
 
 Buffer TxnReplyWriter::finish(bool succeeded) const {
-  QUORATE_ASSERT(!is_large(), "a large response is finished in pieces", pieces_.size());
+  QUORATE_ASSERT(!is_large(), "a large response is finished in pieces", chunks_.size());
   return make_block((succeeded ? 2 : 0) + responses_.size(), [this, succeeded](char* to) {
     to = put_number(to, 2, succeeded ? 1 : 0);
     if (!responses_.empty()) {
@@ -224,4 +224,4 @@ Buffer TxnReplyWriter::finish(bool succeeded) const {
   });
 }
 
-}  // namespace quorate::codec
+}  // namespace quorate::etcd::wire

@@ -16,10 +16,10 @@
 
 #include "base/bytes.h"
 
-namespace quorate::codec {
+namespace quorate::etcd::wire {
 
 /// A large response is kept in pieces of about this size.
-inline constexpr std::size_t kReplyPieceBytes = 1U << 20;
+inline constexpr std::size_t kReplyChunkBytes = 1U << 20;
 
 /// mvccpb.KeyValue, borrowed.
 struct KeyValue {
@@ -71,22 +71,22 @@ class TxnReplyWriter {
   /// An operation without a request: its ResponseOp has no response.
   void add_none();
   /// A large response. Its fields are encoded already, and are not copied.
-  void add_range(std::span<const Buffer> pieces, std::int64_t revision) { add_pieces(1, revision, pieces); }
-  void add_deletion(std::span<const Buffer> pieces, std::int64_t revision) { add_pieces(3, revision, pieces); }
+  void add_range(std::span<const Buffer> chunks, std::int64_t revision) { add_chunks(1, revision, chunks); }
+  void add_deletion(std::span<const Buffer> chunks, std::int64_t revision) { add_chunks(3, revision, chunks); }
 
-  /// True if the response is too large to be copied in one step. Then use finish_in_pieces().
-  [[nodiscard]] bool is_large() const { return !pieces_.empty(); }
+  /// True if the response is too large to be copied in one step. Then use finish_in_chunks().
+  [[nodiscard]] bool is_large() const { return !chunks_.empty(); }
   [[nodiscard]] Buffer finish(bool succeeded) const;
-  [[nodiscard]] std::vector<Buffer> finish_in_pieces(bool succeeded) const;
+  [[nodiscard]] std::vector<Buffer> finish_in_chunks(bool succeeded) const;
 
  private:
   template <class Write>
   void add_response(std::uint32_t member, std::int64_t revision, std::size_t size, Write write);
   void add_head(std::uint32_t member, std::int64_t revision, std::size_t size);
-  void add_pieces(std::uint32_t member, std::int64_t revision, std::span<const Buffer> pieces);
+  void add_chunks(std::uint32_t member, std::int64_t revision, std::span<const Buffer> chunks);
 
-  std::vector<Buffer> pieces_;  ///< the bytes before responses_
+  std::vector<Buffer> chunks_;  ///< the bytes before responses_
   std::string responses_;       ///< encoded field 3, once per operation
 };
 
-}  // namespace quorate::codec
+}  // namespace quorate::etcd::wire

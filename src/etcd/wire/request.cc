@@ -1,18 +1,18 @@
 #include "etcd/wire/request.h"
 
-namespace quorate::codec {
+namespace quorate::etcd::wire {
 namespace {
 
 bool merge(ByteView bytes, RangeRequest& out) {
-  FieldReader field(bytes);
+  codec::FieldReader field(bytes);
   while (field.next()) {
-    if (field.type() == WireType::bytes) {
+    if (field.type() == codec::WireType::bytes) {
       switch (field.number()) {
         case 1: out.key = field.bytes(); break;
         case 2: out.range_end = field.bytes(); break;
         default: break;
       }
-    } else if (field.type() == WireType::varint) {
+    } else if (field.type() == codec::WireType::varint) {
       switch (field.number()) {
         case 3: out.limit = field.int64(); break;
         case 4: out.revision = field.int64(); break;
@@ -33,21 +33,21 @@ bool merge(ByteView bytes, RangeRequest& out) {
 }
 
 bool merge(ByteView bytes, PutRequest& out) {
-  return read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.value, out.lease, out.prev_kv, out.ignore_value,
+  return codec::read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.value, out.lease, out.prev_kv, out.ignore_value,
                                        out.ignore_lease);
 }
 
 bool merge(ByteView bytes, DeleteRangeRequest& out) {
-  return read_fields<1, 2, 3>(bytes, out.key, out.range_end, out.prev_kv);
+  return codec::read_fields<1, 2, 3>(bytes, out.key, out.range_end, out.prev_kv);
 }
 
 bool merge(ByteView bytes, CompareRequest& out) {
   constexpr std::int32_t kTargetOf[] = {CompareRequest::version, CompareRequest::create, CompareRequest::mod,
                                         CompareRequest::value, CompareRequest::lease};
-  FieldReader field(bytes);
+  codec::FieldReader field(bytes);
   while (field.next()) {
     const std::uint32_t number = field.number();
-    if (field.type() == WireType::varint) {
+    if (field.type() == codec::WireType::varint) {
       if (number == 1) {
         out.result = field.int32();
       } else if (number == 2) {
@@ -56,7 +56,7 @@ bool merge(ByteView bytes, CompareRequest& out) {
         out.operand_of = kTargetOf[number - 4];
         out.operand = field.int64();
       }
-    } else if (field.type() == WireType::bytes) {
+    } else if (field.type() == codec::WireType::bytes) {
       if (number == 3) {
         out.key = field.bytes();
       } else if (number == 7) {
@@ -74,10 +74,10 @@ bool merge(ByteView bytes, CompareRequest& out) {
 bool check_txn(ByteView bytes, int depth);
 
 bool check_op(ByteView bytes, int depth) {
-  if (depth > kMaxMessageDepth) {
+  if (depth > codec::kMaxMessageDepth) {
     return false;
   }
-  FieldReader field(bytes);
+  codec::FieldReader field(bytes);
   while (field.next()) {
     bool good = true;
     if (field.is_bytes(1)) {
@@ -100,10 +100,10 @@ bool check_op(ByteView bytes, int depth) {
 }
 
 bool check_txn(ByteView bytes, int depth) {
-  if (depth > kMaxMessageDepth) {
+  if (depth > codec::kMaxMessageDepth) {
     return false;
   }
-  FieldReader field(bytes);
+  codec::FieldReader field(bytes);
   while (field.next()) {
     bool good = true;
     if (field.is_bytes(1)) {
@@ -123,7 +123,7 @@ bool check_txn(ByteView bytes, int depth) {
 
 TxnFields::TxnFields(ByteView source, std::uint32_t member, std::size_t offset, std::uint32_t wanted)
     : outer_(source, offset),
-      inner_(member == 0 ? FieldReader(source) : FieldReader()),
+      inner_(member == 0 ? codec::FieldReader(source) : codec::FieldReader()),
       member_(member),
       wanted_(wanted) {}
 
@@ -145,7 +145,7 @@ bool TxnFields::next_bytes(ByteView& element) {
     if (!found) {
       return false;
     }
-    inner_ = FieldReader(outer_.bytes());
+    inner_ = codec::FieldReader(outer_.bytes());
   }
 }
 
@@ -164,9 +164,9 @@ bool TxnFields::next(RequestOp& out) {
     return false;
   }
   out = RequestOp{};
-  FieldReader field(element);
+  codec::FieldReader field(element);
   while (field.next()) {
-    if (field.type() != WireType::bytes || field.number() > 4) {
+    if (field.type() != codec::WireType::bytes || field.number() > 4) {
       continue;
     }
     const auto kind = static_cast<RequestOp::Kind>(field.number());
@@ -217,22 +217,22 @@ bool read_request(ByteView bytes, TxnRequest& out) {
 
 bool read_request(ByteView bytes, CompactionRequest& out) {
   out = CompactionRequest{};
-  return read_fields<1, 2>(bytes, out.revision, out.physical);
+  return codec::read_fields<1, 2>(bytes, out.revision, out.physical);
 }
 
 bool read_request(ByteView bytes, LeaseGrantRequest& out) {
   out = LeaseGrantRequest{};
-  return read_fields<1, 2>(bytes, out.ttl, out.id);
+  return codec::read_fields<1, 2>(bytes, out.ttl, out.id);
 }
 
 bool read_request(ByteView bytes, LeaseRevokeRequest& out) {
   out = LeaseRevokeRequest{};
-  return read_fields<1>(bytes, out.id);
+  return codec::read_fields<1>(bytes, out.id);
 }
 
 bool read_request(ByteView bytes, AlarmRequest& out) {
   out = AlarmRequest{};
-  return read_fields<1, 2, 3>(bytes, out.action, out.member, out.alarm);
+  return codec::read_fields<1, 2, 3>(bytes, out.action, out.member, out.alarm);
 }
 
-}  // namespace quorate::codec
+}  // namespace quorate::etcd::wire

@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "codec/proto_fields.h"
 
-namespace quorate::codec {
+namespace quorate::etcd::wire {
 
 /// etcdserverpb.RangeRequest. Unknown enum values are kept as numbers.
 struct RangeRequest {
@@ -102,8 +102,8 @@ class TxnFields {
   [[nodiscard]] bool next_bytes(ByteView& element);
 
  private:
-  FieldReader outer_;
-  FieldReader inner_;
+  codec::FieldReader outer_;
+  codec::FieldReader inner_;
   std::uint32_t member_ = 0;
   std::uint32_t wanted_ = 0;
 };
@@ -164,4 +164,4 @@ struct RequestOp {
 [[nodiscard]] Buffer encode_request(const LeaseRevokeRequest& request);
 [[nodiscard]] Buffer encode_request(const AlarmRequest& request);
 
-}  // namespace quorate::codec
+}  // namespace quorate::etcd::wire

@@ -6,7 +6,7 @@
 
 #include "codec/varint.h"
 
-namespace quorate::codec {
+namespace quorate::etcd::wire {
 namespace {
 
 constexpr ByteView operator""_s(const char* text, std::size_t size) { return {text, size}; }
@@ -139,12 +139,12 @@ TEST(EtcdRequest, a_oneof_keeps_its_last_member_and_merges_equal_ones) {
 TEST(EtcdRequest, nesting_is_bounded) {
   const auto wrap = [](std::uint8_t tag, const std::string& inner) {
     std::string outer(1, static_cast<char>(tag));
-    append_varint(outer, inner.size());
+    codec::append_varint(outer, inner.size());
     return outer + inner;
   };
   std::string bytes;
   TxnRequest txn;
-  for (int level = 0; level < kMaxMessageDepth / 2; ++level) {
+  for (int level = 0; level < codec::kMaxMessageDepth / 2; ++level) {
     ASSERT_TRUE(read_request(bytes, txn)) << level;
     bytes = wrap(0x12, wrap(0x22, bytes));
   }
@@ -154,4 +154,4 @@ TEST(EtcdRequest, nesting_is_bounded) {
 }
 
 }  // namespace
-}  // namespace quorate::codec
+}  // namespace quorate::etcd::wire

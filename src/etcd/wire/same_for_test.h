@@ -4,7 +4,7 @@
 #include "etcd/rpc.pb.h"
 #include "etcd/wire/request.h"
 
-namespace quorate::codec::test {
+namespace quorate::etcd::wire::test {
 
 namespace pb = etcdserverpb;
 
@@ -108,4 +108,4 @@ inline bool same(const AlarmRequest& ours, const pb::AlarmRequest& theirs) {
          ours.alarm == static_cast<std::int32_t>(theirs.alarm());
 }
 
-}  // namespace quorate::codec::test
+}  // namespace quorate::etcd::wire::test

@@ -24,7 +24,7 @@ Duration interval_after(std::uint64_t entries, std::size_t records, Duration usu
 }  // namespace
 
 EngineWriter::EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Loop& loop, env::RecordStore& records,
-                           const storage::Log& log, TraceSink& traces, Callback<const Error&> failed)
+                           const wal::Log& log, TraceSink& traces, Callback<const Error&> failed)
     : config_(config),
       clock_(clock),
       records_(records),
@@ -39,7 +39,7 @@ EngineWriter::EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Lo
 void EngineWriter::add(EngineClient& client, LogIndex recovered, bool may_park) {
   // The engine may contain more than its disk has, and a running flush may lack it too. Only after the next flush may
   // the log be discarded up to `recovered`.
-  client.account = {.written = recovered, .may_park = may_park};
+  client.write_progress = {.written = recovered, .may_park = may_park};
   if (!recovered.is_none()) {
     wait_flush(client);
   }
@@ -47,17 +47,17 @@ void EngineWriter::add(EngineClient& client, LogIndex recovered, bool may_park) 
 
 void EngineWriter::remove(EngineClient& client) {
   QUORATE_ASSERT(round_.empty(), "a client is removed between two rounds", round_.size());
-  if (client.account.waits_write) {
+  if (client.write_progress.waits_write) {
     std::erase(to_write_, &client);
   }
-  if (client.account.waits_flush) {
+  if (client.write_progress.waits_flush) {
     std::erase(to_flush_, &client);
   }
-  parked_.erase(client.account.parked_as);
+  parked_.erase(client.write_progress.parked_as);
 }
 
 void EngineWriter::unpark(EngineClient& client) {
-  if (client.account.parked_as != 0) {
+  if (client.write_progress.parked_as != 0) {
     wait_flush(client);
   }
 }
@@ -73,15 +73,15 @@ void EngineWriter::arm_shared_flush() {
   if (flush_runs_ || stopped_) {
     return;
   }
-  const Duration least = std::min(config_.shared_flush_interval, config_.flush_interval / 4);
-  flush_timer_.arm(std::max(clock_.now() + config_.write_interval, flush_began_ + least));
+  const Duration min = std::min(config_.shared_flush_interval, config_.flush_interval / 4);
+  flush_timer_.arm(std::max(clock_.now() + config_.write_interval, flush_began_ + min));
 }
 
 void EngineWriter::on_applied(EngineClient& client) {
-  if (client.account.waits_write || stopped_) {
+  if (client.write_progress.waits_write || stopped_) {
     return;
   }
-  client.account.waits_write = true;
+  client.write_progress.waits_write = true;
   to_write_.push_back(&client);
   arm_write(write_interval_);
 }
@@ -116,17 +116,17 @@ void EngineWriter::write() {
   round_.swap(to_write_);
   for (EngineClient* client : round_) {
     const LogIndex limit = QUORATE_INJECTED_BUG(engine_ahead_of_log) ? client->applied() : client->writable();
-    if (limit > client->account.written) {
+    if (limit > client->write_progress.written) {
       const std::size_t before = batch.ops.size();
-      const LogIndex written_before = std::exchange(client->account.written, client->collect(limit, batch));
-      entries += client->account.written.value() - written_before.value();
+      const LogIndex written_before = std::exchange(client->write_progress.written, client->collect(limit, batch));
+      entries += client->write_progress.written.value() - written_before.value();
       const std::uint64_t additional = client->additional_writes();
-      entries += additional - std::exchange(client->account.additional_writes, additional);
-      has_more = has_more || (client->account.written < limit && batch.ops.size() > before);
+      entries += additional - std::exchange(client->write_progress.additional_writes, additional);
+      has_more = has_more || (client->write_progress.written < limit && batch.ops.size() > before);
       wait_flush(*client);
     }
-    client->account.waits_write = client->account.written < client->collectable();
-    if (client->account.waits_write) {
+    client->write_progress.waits_write = client->write_progress.written < client->collectable();
+    if (client->write_progress.waits_write) {
       // The client's log is still being synced, or it has more records than one iteration may write.
       to_write_.push_back(client);
     }
@@ -153,11 +153,11 @@ void EngineWriter::write() {
 }
 
 void EngineWriter::wait_flush(EngineClient& client) {
-  if (client.account.parked_as != 0) {
-    parked_.erase(std::exchange(client.account.parked_as, 0));
+  if (client.write_progress.parked_as != 0) {
+    parked_.erase(std::exchange(client.write_progress.parked_as, 0));
   }
-  if (!client.account.waits_flush) {
-    client.account.waits_flush = true;
+  if (!client.write_progress.waits_flush) {
+    client.write_progress.waits_flush = true;
     to_flush_.push_back(&client);
   }
   arm_flush();
@@ -176,8 +176,8 @@ void EngineWriter::start_flush() {
   await_this_flush_.swap(await_next_flush_);
   bool anything = !await_this_flush_.empty();
   for (EngineClient* client : to_flush_) {
-    client->account.flushing = client->account.written;
-    anything = anything || client->account.written > client->account.durable;
+    client->write_progress.flushing = client->write_progress.written;
+    anything = anything || client->write_progress.written > client->write_progress.durable;
   }
   log_bytes_at_flush_ = log_.stats().bytes_written;
   entries_since_flush_ = 0;
@@ -228,22 +228,22 @@ void EngineWriter::on_flushed(std::uint64_t, Status flushed) {
 void EngineWriter::discard_logs() {
   round_.swap(to_flush_);
   for (EngineClient* client : round_) {
-    EngineClient::Account& account = client->account;
-    account.durable = account.flushing > account.durable ? account.flushing : account.durable;
-    const bool discarded = client->discard(account.durable);
-    account.waits_flush = (!discarded && !account.may_park) || account.written > account.durable;
-    if (account.waits_flush) {
+    EngineClient::WriteProgress& write_progress = client->write_progress;
+    write_progress.durable = write_progress.flushing > write_progress.durable ? write_progress.flushing : write_progress.durable;
+    const bool discarded = client->discard(write_progress.durable);
+    write_progress.waits_flush = (!discarded && !write_progress.may_park) || write_progress.written > write_progress.durable;
+    if (write_progress.waits_flush) {
       to_flush_.push_back(client);
     } else if (!discarded) {
-      account.parked_as = ++last_parked_;
-      parked_.emplace(account.parked_as, client);
+      write_progress.parked_as = ++last_parked_;
+      parked_.emplace(write_progress.parked_as, client);
     }
   }
   round_.clear();
 }
 
-void EngineWriter::fail(const Error& why) {
-  const Error copy = why;
+void EngineWriter::fail(const Error& reason) {
+  const Error copy = reason;
   stop();
   failed_(copy);
 }

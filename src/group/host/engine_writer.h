@@ -33,7 +33,7 @@ class EngineClient {
   [[nodiscard]] virtual LogIndex applied() const = 0;
   /// The index that collect() will reach without further entries.
   [[nodiscard]] virtual LogIndex collectable() const { return applied(); }
-  /// See state::StateMachine::additional_writes().
+  /// See StateMachine::additional_writes().
   [[nodiscard]] virtual std::uint64_t additional_writes() const = 0;
   /// The last index whose records may be written now: executed, and durable in the log.
   [[nodiscard]] virtual LogIndex writable() const = 0;
@@ -47,7 +47,7 @@ class EngineClient {
   [[nodiscard]] virtual bool discard(LogIndex durable) = 0;
 
   /// The writer's record of this client.
-  struct Account {
+  struct WriteProgress {
     LogIndex written;
     LogIndex flushing;  ///< `written` when the running flush began
     LogIndex durable;
@@ -56,7 +56,7 @@ class EngineClient {
     bool waits_flush = false;  ///< this client is in the list of those with records to flush, or a log to discard
     bool may_park = false;
     std::uint64_t parked_as = 0;  ///< its key among the parked clients; 0: it is not parked
-  } account;
+  } write_progress;
 };
 
 struct EngineWriterConfig {
@@ -74,7 +74,7 @@ struct EngineWriterConfig {
 class EngineWriter {
  public:
   EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Loop& loop, env::RecordStore& records,
-               const storage::Log& log, TraceSink& traces, Callback<const Error&> failed);
+               const wal::Log& log, TraceSink& traces, Callback<const Error&> failed);
 
   /// The engine has the client's records up to `recovered` durably. Call this before anything else. `may_park`: the
   /// client calls unpark() whenever it may be able to discard more.
@@ -103,12 +103,12 @@ class EngineWriter {
   void arm_flush();
   void arm_shared_flush();
   void discard_logs();
-  void fail(const Error& why);
+  void fail(const Error& reason);
 
   EngineWriterConfig config_;
   env::Clock& clock_;
   env::RecordStore& records_;
-  const storage::Log& log_;
+  const wal::Log& log_;
   TraceSink& traces_;
   Callback<const Error&> failed_;
   std::vector<EngineClient*> to_write_;

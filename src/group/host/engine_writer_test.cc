@@ -30,9 +30,9 @@ class FakeClient final : public EngineClient {
     return discarded >= applied_;
   }
 
-  void on_written() override { told_written = account.written; }
+  void on_written() override { reported_written = write_progress.written; }
 
-  void execute(std::uint64_t index) { applied_ = LogIndex(index); }
+  void apply(std::uint64_t index) { applied_ = LogIndex(index); }
 
   std::uint64_t additional = 0;
   LogIndex log_durable;
@@ -40,7 +40,7 @@ class FakeClient final : public EngineClient {
   LogIndex room = kAll;  ///< the last index that the next collect() can write
   LogIndex min_match{1000};
   LogIndex discarded;
-  LogIndex told_written;
+  LogIndex reported_written;
 
  private:
   Events& events_;
@@ -49,11 +49,11 @@ class FakeClient final : public EngineClient {
 
 class EngineWriterTest : public testing::Test {
  protected:
-  void on_failed(std::uint64_t, const Error& why) { failed_ = why.text; }
+  void on_failed(std::uint64_t, const Error& reason) { failed_ = reason.text; }
   [[nodiscard]] Events happened() { return std::exchange(events_, {}); }
 
   Events events_;
-  storage::TestLoop loop_;
+  fakes::TestLoop loop_;
   FakeTraces traces_;
   FakeLog log_{events_};
   FakeRecords records_{events_};
@@ -70,9 +70,9 @@ class EngineWriterTest : public testing::Test {
 };
 
 TEST_F(EngineWriterTest, GroupsShareOneBatchAndItComesAfterTheInterval) {
-  a_.execute(3);
+  a_.apply(3);
   a_.log_durable = LogIndex(3);
-  b_.execute(7);
+  b_.apply(7);
   b_.log_durable = LogIndex(5);
   writer_.on_applied(a_);
   writer_.on_applied(b_);
@@ -90,22 +90,22 @@ TEST_F(EngineWriterTest, GroupsShareOneBatchAndItComesAfterTheInterval) {
 // Records that one loop iteration cannot write are written by the next ones, and the log is discarded up to what was
 // written.
 TEST_F(EngineWriterTest, ManyRecordsAreWrittenInPartsWithoutAPause) {
-  a_.execute(9);
+  a_.apply(9);
   a_.log_durable = LogIndex(9);
   a_.room = LogIndex(4);
   writer_.on_applied(a_);
   loop_.pass(5ms);
   EXPECT_EQ(happened(), (Events{"collect 9", "write 1", "collect 9", "write 1"}));
-  EXPECT_EQ(a_.account.written, LogIndex(9));
+  EXPECT_EQ(a_.write_progress.written, LogIndex(9));
 }
 
 TEST_F(EngineWriterTest, TheIntervalIsLongerWhileManyEntriesChangeFewRecords) {
   a_.log_durable = FakeClient::kAll;
   const auto time_to_write = [this](std::uint64_t index) {
-    a_.execute(index);
+    a_.apply(index);
     writer_.on_applied(a_);
     Duration waited{};
-    for (; a_.account.written < LogIndex(index) && waited < 100ms; waited += 1ms) {
+    for (; a_.write_progress.written < LogIndex(index) && waited < 100ms; waited += 1ms) {
       loop_.pass(1ms);
     }
     return waited;
@@ -116,25 +116,25 @@ TEST_F(EngineWriterTest, TheIntervalIsLongerWhileManyEntriesChangeFewRecords) {
 }
 
 TEST_F(EngineWriterTest, AClientIsToldOfEachWriteButNotOfAFailedOne) {
-  a_.execute(3);
+  a_.apply(3);
   a_.log_durable = LogIndex(2);
   writer_.on_applied(a_);
   loop_.pass(5ms);
-  EXPECT_EQ(a_.told_written, LogIndex(2));
+  EXPECT_EQ(a_.reported_written, LogIndex(2));
   a_.log_durable = LogIndex(3);
   records_.fails = true;
   loop_.pass(5ms);
-  EXPECT_EQ(a_.told_written, LogIndex(2));
+  EXPECT_EQ(a_.reported_written, LogIndex(2));
   EXPECT_EQ(failed_, "the engine broke");
 }
 
 TEST_F(EngineWriterTest, TheLogIsDiscardedOnlyAfterTheFlushIsDone) {
-  a_.execute(3);
+  a_.apply(3);
   a_.log_durable = LogIndex(3);
   writer_.on_applied(a_);
   loop_.pass(1005ms);
   EXPECT_EQ(happened(), (Events{"collect 3", "write 1", "flush"}));
-  a_.execute(5);  // while the flush runs
+  a_.apply(5);  // while the flush runs
   a_.log_durable = LogIndex(5);
   writer_.on_applied(a_);
   loop_.pass(5ms);
@@ -148,7 +148,7 @@ TEST_F(EngineWriterTest, TheLogIsDiscardedOnlyAfterTheFlushIsDone) {
 }
 
 TEST_F(EngineWriterTest, AnIdleGroupIsFlushedDiscardedAndThenLeftAlone) {
-  a_.execute(3);
+  a_.apply(3);
   a_.log_durable = LogIndex(3);
   writer_.on_applied(a_);
   loop_.pass(2s);
@@ -158,7 +158,7 @@ TEST_F(EngineWriterTest, AnIdleGroupIsFlushedDiscardedAndThenLeftAlone) {
 }
 
 TEST_F(EngineWriterTest, AMemberThatIsBehindKeepsTheLogButCostsNoFlush) {
-  a_.execute(3);
+  a_.apply(3);
   a_.log_durable = LogIndex(3);
   a_.min_match = LogIndex(1);
   writer_.on_applied(a_);
@@ -176,7 +176,7 @@ TEST_F(EngineWriterTest, AMemberThatIsBehindKeepsTheLogButCostsNoFlush) {
 TEST_F(EngineWriterTest, TheWritesOfBatchesCountOnceTowardsAFlush) {
   a_.log_durable = FakeClient::kAll;
   const auto flushes_after = [this](std::uint64_t index, std::uint64_t additional) {
-    a_.execute(index);
+    a_.apply(index);
     a_.additional = additional;
     writer_.on_applied(a_);
     loop_.pass(25ms);
@@ -189,7 +189,7 @@ TEST_F(EngineWriterTest, TheWritesOfBatchesCountOnceTowardsAFlush) {
 }
 
 TEST_F(EngineWriterTest, AGrowingLogIsFlushedEarly) {
-  a_.execute(3);
+  a_.apply(3);
   a_.log_durable = LogIndex(3);
   log_.statistics.bytes_written = 1000;
   writer_.on_applied(a_);
@@ -200,7 +200,7 @@ TEST_F(EngineWriterTest, AGrowingLogIsFlushedEarly) {
 TEST_F(EngineWriterTest, ManySmallEntriesAreFlushedEarly) {
   a_.log_durable = FakeClient::kAll;
   const auto last_event_after = [this](std::uint64_t index) {
-    a_.execute(index);
+    a_.apply(index);
     writer_.on_applied(a_);
     loop_.pass(25ms);
     return happened().back();
@@ -213,9 +213,9 @@ TEST_F(EngineWriterTest, ManySmallEntriesAreFlushedEarly) {
 }
 
 TEST_F(EngineWriterTest, RecoveredRecordsAreFlushedBeforeTheLogIsDiscarded) {
-  a_.execute(4);
+  a_.apply(4);
   writer_.add(a_, LogIndex(4));
-  EXPECT_EQ(a_.account.written, LogIndex(4));
+  EXPECT_EQ(a_.write_progress.written, LogIndex(4));
   loop_.pass(1s);
   EXPECT_EQ(happened(), (Events{"flush"}));
   records_.finish_flush();
@@ -223,14 +223,14 @@ TEST_F(EngineWriterTest, RecoveredRecordsAreFlushedBeforeTheLogIsDiscarded) {
 }
 
 TEST_F(EngineWriterTest, AFailedWriteOrFlushEndsTheWork) {
-  a_.execute(3);
+  a_.apply(3);
   a_.log_durable = LogIndex(3);
   writer_.on_applied(a_);
   loop_.pass(1005ms);
   records_.finish_flush(fail(ErrorCode::io, "EIO"));
   EXPECT_EQ(failed_, "EIO");
   (void)happened();
-  a_.execute(4);
+  a_.apply(4);
   a_.log_durable = LogIndex(4);
   writer_.on_applied(a_);
   EXPECT_FALSE(loop_.fire_next(loop_.now() + 1h));

@@ -37,16 +37,16 @@ class GroupLifecycleTest : public testing::TestWithParam<const consensus::Protoc
   void on_removed(std::uint64_t node) { removed_.push_back(node); }
   static std::size_t records_of(Cluster& cluster, std::uint64_t node, std::uint64_t group) {
     std::size_t count = 0;
-    const auto cursor = cluster.process(node).records->scan(state::RecordSpace::first_of(GroupId(group)).view(),
-                                                            state::RecordSpace::after_all(GroupId(group)).view());
+    const auto cursor = cluster.process(node).records->scan(RecordSpace::first_of(GroupId(group)).view(),
+                                                            RecordSpace::after_all(GroupId(group)).view());
     for (; cursor->valid(); cursor->next()) {
       ++count;
     }
     return count;
   }
-  static std::vector<std::string> commands_in(const JournalMachine& machine) {
+  static std::vector<std::string> commands_in(const JournalStateMachine& state_machine) {
     std::vector<std::string> commands;
-    for (const auto& [index, command] : machine.journal) {
+    for (const auto& [index, command] : state_machine.journal) {
       commands.push_back(command);
     }
     return commands;
@@ -67,7 +67,7 @@ TEST_P(GroupLifecycleTest, AGroupStartsWhileTheNodesServeAnother) {
   cluster.options.groups = 2;
   ASSERT_TRUE(cluster.run_until([&] { return cluster.all_led(); }));
   load(cluster, 2, 50, "new");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.machine(1, 2).journal.size() == 50 && cluster.all_equal(); }));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() == 50 && cluster.all_equal(); }));
   cluster.kill(1);
   ASSERT_TRUE(cluster.start(1).has_value());
   EXPECT_TRUE(cluster.run_until([&] { return cluster.all_equal(); })) << "it is there after a restart, like any other";
@@ -94,18 +94,18 @@ TEST_P(GroupLifecycleTest, AGroupIsRemovedUnderLoadAndLeavesNothing) {
   ASSERT_TRUE(cluster.run_until([&] { return removed_.size() == 3; }));
   EXPECT_GE(cluster.process(leader).services[1]->dropped, 21) << "each request has ended";
   cluster.options.groups = 1;
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.machine(1, 1).journal.size() == 200 && cluster.all_equal(); }));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 1).journal.size() == 200 && cluster.all_equal(); }));
   for (std::uint64_t node = 1; node <= 3; ++node) {
     EXPECT_EQ(records_of(cluster, node, 2), 0U);
     EXPECT_EQ(remove(cluster, node, 2).error().code, ErrorCode::not_found);
-    cluster.process(node).machines[1].reset();  // nothing refers to them any more
+    cluster.process(node).state_machines[1].reset();  // nothing refers to them any more
     cluster.process(node).services[1].reset();
   }
   cluster.run(2s);
   cluster.kill(1);
   ASSERT_TRUE(cluster.start(1).has_value());
   EXPECT_EQ(cluster.process(1).host->absent_groups(), std::vector{GroupId(3)});
-  EXPECT_EQ(std::ranges::count(cluster.process(1).host->recovery().groups, GroupId(2), &storage::RecoveredGroup::group),
+  EXPECT_EQ(std::ranges::count(cluster.process(1).host->recovery().groups, GroupId(2), &wal::RecoveredGroup::group),
             0);
 }
 
@@ -121,11 +121,11 @@ TEST_P(GroupLifecycleTest, TheSameIdBeginsANewGroup) {
   cluster.run(100ms);  // the last messages of the old group have arrived
   for (std::uint64_t node = 1; node <= 3; ++node) {
     ASSERT_TRUE(cluster.add_group(node, 2).has_value());
-    EXPECT_EQ(cluster.machine(node, 2).applied(), LogIndex());
+    EXPECT_EQ(cluster.state_machine(node, 2).applied(), LogIndex());
   }
   ASSERT_TRUE(cluster.run_until([&] { return cluster.all_led(); }));
   ASSERT_TRUE(cluster.propose(2, "new"));
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.machine(1, 2).journal.size() == 1 && cluster.all_equal(); }));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() == 1 && cluster.all_equal(); }));
   cluster.run(1s);
   for (std::uint64_t node = 1; node <= 3; ++node) {
     cluster.kill(node);
@@ -133,8 +133,8 @@ TEST_P(GroupLifecycleTest, TheSameIdBeginsANewGroup) {
   for (std::uint64_t node = 1; node <= 3; ++node) {
     ASSERT_TRUE(cluster.start(node).has_value());
   }
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.machine(3, 2).journal.size() == 1 && cluster.all_equal(); }));
-  EXPECT_EQ(commands_in(cluster.machine(3, 2)), std::vector<std::string>{"new"});
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(3, 2).journal.size() == 1 && cluster.all_equal(); }));
+  EXPECT_EQ(commands_in(cluster.state_machine(3, 2)), std::vector<std::string>{"new"});
 }
 
 /// The power fails at every moment of a removal. The next start finds the group whole, or finishes the removal.
@@ -147,7 +147,7 @@ TEST_P(GroupLifecycleTest, ACrashLeavesAGroupWholeOrRemoved) {
     start_all(cluster);
     load(cluster, 2, 40, "old");
     cluster.run(moment % 2 == 0 ? 1s : 20ms);  // with and without records in the engine
-    const std::vector<std::string> old = commands_in(cluster.machine(1, 2));
+    const std::vector<std::string> old = commands_in(cluster.state_machine(1, 2));
     ASSERT_EQ(old.size(), 40U);
     cluster.nodes[0].disk_delay = 5ms;
     cluster.process(1).records->behaviour.flush_delay = 20ms;
@@ -156,7 +156,7 @@ TEST_P(GroupLifecycleTest, ACrashLeavesAGroupWholeOrRemoved) {
     cluster.incarnations +=
         static_cast<std::uint64_t>(moment);  // decides how much the engine keeps of what it has not flushed
     cluster.kill(1);
-    cluster.nodes[0].disk.lose_power([](const storage::TestDisk::Write&) { return storage::TestDisk::Ranges(); });
+    cluster.nodes[0].disk.lose_power([](const fakes::TestDisk::Write&) { return fakes::TestDisk::Ranges(); });
     cluster.nodes[0].disk_delay = {};
 
     cluster.options.groups = moment % 4 == 3 ? 2 : 1;  // the configuration may still have the group
@@ -181,13 +181,13 @@ TEST_P(GroupLifecycleTest, ACrashLeavesAGroupWholeOrRemoved) {
     ASSERT_TRUE(cluster.propose(2, "new"));
     std::vector<std::string> expected = is_whole ? old : std::vector<std::string>();
     expected.emplace_back("new");
-    ASSERT_TRUE(cluster.run_until([&] { return cluster.machine(1, 2).journal.size() >= expected.size(); }));
-    EXPECT_EQ(commands_in(cluster.machine(1, 2)), expected);
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() >= expected.size(); }));
+    EXPECT_EQ(commands_in(cluster.state_machine(1, 2)), expected);
     cluster.run(moment % 4 == 0 ? 1s : 1ms);
     cluster.kill(1);
     ASSERT_TRUE(cluster.start(1).has_value());
-    ASSERT_TRUE(cluster.run_until([&] { return cluster.machine(1, 2).journal.size() >= expected.size(); }));
-    EXPECT_EQ(commands_in(cluster.machine(1, 2)), expected) << "nothing of the removed group comes back";
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() >= expected.size(); }));
+    EXPECT_EQ(commands_in(cluster.state_machine(1, 2)), expected) << "nothing of the removed group comes back";
   }
   EXPECT_GT(whole, 10);
   EXPECT_GT(gone, 50);
@@ -205,7 +205,7 @@ TEST_P(GroupLifecycleTest, AnAbsentGroupIsReportedAndCanComeBackOrGo) {
   Host& host = *cluster.process(1).host;
   EXPECT_EQ(host.absent_groups(), (std::vector{GroupId(2), GroupId(3)}));
   ASSERT_TRUE(cluster.add_group(1, 2).has_value());
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.machine(1, 2).journal.size() == 40; }));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() == 40; }));
   EXPECT_EQ(host.absent_groups(), std::vector{GroupId(3)});
   ASSERT_TRUE(remove(cluster, 1, 3).has_value());
   ASSERT_TRUE(cluster.run_until([&] { return removed_.size() == 1; }));

@@ -10,8 +10,8 @@
 #include "group/host/recovered_state.h"
 #include "group/host/restored_log.h"
 #include "group/host/sole_member.h"
-#include "group/machine/file_machine.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/file_state_machine.h"
+#include "group/state_machine/record_space.h"
 #include "group/range_groups.h"
 #include "group/snapshot/receiver.h"
 
@@ -21,9 +21,9 @@ namespace {
 constexpr Duration kRecoveredCheckInterval = std::chrono::milliseconds(100);
 
 /// The log says which generation of records belongs to the group.
-Generation generation_of(const storage::RecoveredGroup* recovered) {
+Generation generation_of(const wal::RecoveredGroup* recovered) {
   if (recovered == nullptr || recovered->generation.is_none()) {
-    return state::kFirstGeneration;
+    return kFirstGeneration;
   }
   return QUORATE_INJECTED_BUG(keeps_old_generation) ? recovered->generation.previous() : recovered->generation;
 }
@@ -35,13 +35,13 @@ consensus::Membership applied_membership(const ReplicaStart& start) {
   return later == start.changes.begin() ? start.membership : std::prev(later)->second;
 }
 
-bool is_membership_change(const storage::LogEntry& entry) {
+bool is_membership_change(const wal::LogEntry& entry) {
   return entry.kind == static_cast<std::uint8_t>(consensus::EntryKind::configuration);
 }
 
 /// Drops the payloads of commands: the core needs only their ids, and the log has the payloads.
-void forget_commands(storage::RecoveredGroup& group) {
-  for (storage::LogEntry& entry : group.entries) {
+void forget_commands(wal::RecoveredGroup& group) {
+  for (wal::LogEntry& entry : group.entries) {
     if (!is_membership_change(entry)) {
       entry.payload = {};
     }
@@ -49,9 +49,9 @@ void forget_commands(storage::RecoveredGroup& group) {
 }
 
 /// The entries whose payloads are damaged and that are not applied yet.
-std::vector<storage::LogEntry> lacking(const storage::RecoveredGroup& group, LogIndex applied) {
-  std::vector<storage::LogEntry> entries;
-  for (const storage::LogEntry& entry : group.entries) {
+std::vector<wal::LogEntry> lacking(const wal::RecoveredGroup& group, LogIndex applied) {
+  std::vector<wal::LogEntry> entries;
+  for (const wal::LogEntry& entry : group.entries) {
     if (entry.id.index > applied && std::ranges::binary_search(group.unreadable, entry.id.index)) {
       entries.push_back(entry);
     }
@@ -59,17 +59,17 @@ std::vector<storage::LogEntry> lacking(const storage::RecoveredGroup& group, Log
   return entries;
 }
 
-bool never_had_entries(const storage::RecoveredGroup& group) {
+bool never_had_entries(const wal::RecoveredGroup& group) {
   return group.discarded.index.is_none() && group.entries.empty();
 }
 
 /// How far the log is known to be committed. A replica that has lost its term may since have taken other entries from a
 /// deposed leader, so it knows nothing.
-LogIndex known_commit(LogIndex secured, const consensus::PersistedState& state) {
+LogIndex known_commit(LogIndex persisted_commit, const consensus::PersistedState& state) {
   if (state.loss.kind == consensus::Loss::Kind::promises || QUORATE_INJECTED_BUG(secured_commit_forgotten)) {
     return {};
   }
-  return std::min(secured, state.log.empty() ? state.discarded.index : state.log.back().id.index);
+  return std::min(persisted_commit, state.log.empty() ? state.discarded.index : state.log.back().id.index);
 }
 
 /// The nodes of every membership that the log still has.
@@ -85,15 +85,15 @@ bool has_records(env::RecordStore& records, GroupId group) {
   return !highest_generation(records, group, Generation()).is_none();
 }
 
-bool has_damaged_files(const state::StateMachine* machine) {
-  const auto* files = dynamic_cast<const state::FileMachine*>(machine);
+bool has_damaged_files(const StateMachine* state_machine) {
+  const auto* files = dynamic_cast<const FileStateMachine*>(state_machine);
   return files != nullptr && files->is_damaged();
 }
 
 /// Changes `group` as the log was changed by PayloadRepair::replace_payloads().
-void begin_after_snapshot(storage::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
+void begin_after_snapshot(wal::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
   const LogIndex last = snapshot.id.index;
-  std::erase_if(group.entries, [last](const storage::LogEntry& entry) { return entry.id.index <= last; });
+  std::erase_if(group.entries, [last](const wal::LogEntry& entry) { return entry.id.index <= last; });
   std::erase_if(group.unreadable, [last](LogIndex index) { return index <= last; });
   group.discarded = snapshot.id;
   group.discarded_blob = consensus::encode_membership(snapshot.membership);
@@ -102,7 +102,7 @@ void begin_after_snapshot(storage::RecoveredGroup& group, const consensus::Snaps
 
 }  // namespace
 
-GroupRecovery::GroupRecovery(const HostConfig& config, storage::Recovery found, NodeParts& node,
+GroupRecovery::GroupRecovery(const HostConfig& config, wal::Recovery found, HostContext& node,
                              const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members, Router& router)
     : config_(config),
       logged_(std::move(found)),
@@ -117,86 +117,86 @@ GroupRecovery::GroupRecovery(const HostConfig& config, storage::Recovery found, 
 
 // ---- what a replica starts with ---------------------------------------------------------------------------
 
-Result<LogIndex> GroupRecovery::recover_machine(state::StateMachine* machine, Generation generation) {
-  Result<LogIndex> applied = machine == nullptr ? Result<LogIndex>() : machine->recover(generation);
+Result<LogIndex> GroupRecovery::recover_state_machine(StateMachine* state_machine, Generation generation) {
+  Result<LogIndex> applied = state_machine == nullptr ? Result<LogIndex>() : state_machine->recover(generation);
   if (!applied) {
     found_damaged_records_ = applied.error().code == ErrorCode::corrupt;
   }
   return applied;
 }
 
-Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, state::StateMachine* machine) {
-  storage::RecoveredGroup* recovered = logged_.find(config.group);
+Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, StateMachine* state_machine) {
+  wal::RecoveredGroup* recovered = logged_.find(config.group);
   if (recovered == nullptr && logged_.found().lost_frames && !config.is_new) {
     recovered = &logged_.note_lost(config.group);
   }
   // A half-removed group has forgotten its promises. With its first members it could vote against them.
   const bool is_half_removed = logged_.half_removed().contains(config.group);
-  const bool may_be_born = config.birth && !is_half_removed;
-  if (is_half_removed && config.may_be_blank) {
+  const bool may_bootstrap = config.bootstrap_membership && !is_half_removed;
+  if (is_half_removed && config.may_be_uninitialized) {
     recovered = &logged_.note_lost(config.group);  // and a blank replica votes too
   }
   const Origin origin{
-      .has_birth = may_be_born && recover_machine(machine, state::kFirstGeneration) == kRestoredEntry.index,
+      .has_bootstrap_records = may_bootstrap && recover_state_machine(state_machine, kFirstGeneration) == kRestoredEntry.index,
       .is_fresh = recovered == nullptr || recovered->is_removed || is_tombstone(*recovered)};
   const Generation generation = generation_of(recovered);
-  const Result<LogIndex> applied = recover_machine(machine, generation);
+  const Result<LogIndex> applied = recover_state_machine(state_machine, generation);
   QUORATE_TRY(applied);
   const Records records{*applied, generation, highest_generation(node_.records, config.group, generation)};
   const bool has_run =
-      (!applied->is_none() && !origin.has_birth) || (config.may_be_blank && records.highest > generation);
+      (!applied->is_none() && !origin.has_bootstrap_records) || (config.may_be_uninitialized && records.highest > generation);
   if (recovered == nullptr && has_run) {
     recovered = &logged_.note_lost(config.group);
   }
   if (recovered != nullptr) {
-    return recover_logged(config, machine, *recovered, records, origin);
+    return recover_logged(config, state_machine, *recovered, records, origin);
   }
-  if (origin.has_birth || (config.may_be_blank && config.core.initial_membership.voters.empty())) {
-    storage::RecoveredGroup nothing{.group = config.group};
-    return recover_logged(config, machine, nothing, records, origin);
+  if (origin.has_bootstrap_records || (config.may_be_uninitialized && config.core.initial_membership.voters.empty())) {
+    wal::RecoveredGroup nothing{.group = config.group};
+    return recover_logged(config, state_machine, nothing, records, origin);
   }
   return make_start(config, nullptr, {}, records, is_tail_open_);
 }
 
-Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, state::StateMachine* machine,
-                                                   storage::RecoveredGroup& recovered, Records records, Origin origin) {
-  if (machine != nullptr) {
-    records.secured = take_secured_commit(recovered);
+Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, StateMachine* state_machine,
+                                                   wal::RecoveredGroup& recovered, Records records, Origin origin) {
+  if (state_machine != nullptr) {
+    records.persisted_commit = take_persisted_commit(recovered);
   }
-  if (origin.has_birth && never_had_entries(recovered)) {
+  if (origin.has_bootstrap_records && never_had_entries(recovered)) {
     records.applied = {};  // these records do not come from this log
   }
-  const bool returns = origin.is_fresh && (config.may_be_blank || is_tombstone(recovered));
-  std::vector<storage::LogEntry> lost = lacking(recovered, records.applied);
-  storage::RecoveredGroup whole = lost.empty() ? storage::RecoveredGroup() : recovered;
+  const bool returns = origin.is_fresh && (config.may_be_uninitialized || is_tombstone(recovered));
+  std::vector<wal::LogEntry> lost = lacking(recovered, records.applied);
+  wal::RecoveredGroup whole = lost.empty() ? wal::RecoveredGroup() : recovered;
   const bool is_lost_only_now = recovered.state_lost;
-  LogRepair rest = repair_log(recovered, records.applied,
-                              config_.records_quarantined || config.may_be_blank || has_damaged_files(machine));
-  if (config.may_be_blank && !is_lost_only_now && rest.loss.kind == consensus::Loss::Kind::promises) {
+  LogRepair repair = repair_log(recovered, records.applied,
+                              config_.records_quarantined || config.may_be_uninitialized || has_damaged_files(state_machine));
+  if (config.may_be_uninitialized && !is_lost_only_now && repair.loss.kind == consensus::Loss::Kind::promises) {
     logged_.note_earlier_damage();
   }
-  const bool is_born = origin.has_birth && (rest.blank || never_had_entries(recovered));
-  const bool begins_anew = is_born || returns || rest.blank;
-  if (is_born) {
-    records.generation = state::kFirstGeneration;
-    begin_born(recovered, rest, *config.birth, config.factory.state_behind(kRestoredEntry));
-    node_.traces.trace({origin.is_fresh ? "group.born" : "group.born_over_log", config.group.value()});
+  const bool is_bootstrapped = origin.has_bootstrap_records && (repair.starts_uninitialized || never_had_entries(recovered));
+  const bool begins_anew = is_bootstrapped || returns || repair.starts_uninitialized;
+  if (is_bootstrapped) {
+    records.generation = kFirstGeneration;
+    reset_to_bootstrapped(recovered, repair, *config.bootstrap_membership, config.factory.state_after_snapshot(kRestoredEntry));
+    node_.traces.trace({origin.is_fresh ? "group.bootstrapped" : "group.bootstrapped_over_log", config.group.value()});
   } else if (begins_anew) {
     records.generation = records.highest = records.highest.next();
-    begin_blank(recovered, rest, records.generation);
+    reset_to_uninitialized(recovered, repair, records.generation);
   }
   if (begins_anew) {
     records.applied = recovered.discarded.index;
-    const Result<LogIndex> applied = recover_machine(machine, records.generation);
+    const Result<LogIndex> applied = recover_state_machine(state_machine, records.generation);
     QUORATE_TRY(applied);
     QUORATE_ASSERT(*applied == records.applied, "the records end where the new log begins", config.group, *applied);
   }
-  if (config_.forgets_other_members && !is_range(config.group)) {
-    QUORATE_TRY(keep_only_self(config, recovered, rest, !lost.empty()));
+  if (config_.force_new_cluster && !is_range(config.group)) {
+    QUORATE_TRY(keep_only_self(config, recovered, repair, !lost.empty()));
   }
-  const bool is_noted_at_once = is_born || returns;
+  const bool is_noted_at_once = is_bootstrapped || returns;
   const bool is_uncertain = is_tail_open_ && !(is_noted_at_once && origin.is_fresh);
-  Result<ReplicaStart> start = make_start(config, &recovered, std::move(rest), records, is_uncertain);
+  Result<ReplicaStart> start = make_start(config, &recovered, std::move(repair), records, is_uncertain);
   if (start && is_noted_at_once) {
     node_.log.append(config.group, WriteSeq(0), std::exchange(start->repair_log, {}));
     start->first_frame = node_.log.added_frames();
@@ -210,7 +210,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, st
   return start;
 }
 
-Status GroupRecovery::keep_only_self(const GroupConfig& config, storage::RecoveredGroup& recovered, LogRepair& rest,
+Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGroup& recovered, LogRepair& repair,
                                      bool lacks_payloads) const {
   if (!config.factory.uses_members_before_commit) {
     return fail(
@@ -218,27 +218,27 @@ Status GroupRecovery::keep_only_self(const GroupConfig& config, storage::Recover
         "--force-new-cluster: not possible with --consensus " + std::string(config.factory.protocol) +
             "; take a snapshot from this member and restore it (docs/operating/disaster-recovery.md#quorum-loss)");
   }
-  if (lacks_payloads || rest.loss.kind != consensus::Loss::Kind::none) {
+  if (lacks_payloads || repair.loss.kind != consensus::Loss::Kind::none) {
     return fail(ErrorCode::corrupt,
                 "--force-new-cluster: this member's own data are damaged, and without the others "
                 "they cannot be repaired; restore a backup (quorate snapshot restore)");
   }
-  keep_only(config.core.self, config.core.initial_membership, recovered, rest);
+  make_sole_member(config.core.self, config.core.initial_membership, recovered, repair);
   return {};
 }
 
 /// `recovered`: the group's log after repair_log(); null for a group that is new on this node.
-Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
+Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::RecoveredGroup* recovered, LogRepair repair,
                                                const Records& records, bool is_uncertain) {
   Result<consensus::PersistedState> state =
       make_persisted_state(config.group, recovered, records.applied, is_uncertain);
   if (!state) {
     return std::unexpected<Error>(std::move(state).error());
   }
-  state->loss = rest.loss;
-  const LogIndex secured = known_commit(records.secured, *state);
-  state->applied = std::max(state->applied, secured);  // the core takes this index as committed
-  if (rest.loss.kind == consensus::Loss::Kind::none) {
+  state->loss = repair.loss;
+  const LogIndex persisted_commit = known_commit(records.persisted_commit, *state);
+  state->applied = std::max(state->applied, persisted_commit);  // the core takes this index as committed
+  if (repair.loss.kind == consensus::Loss::Kind::none) {
     QUORATE_TRY(drop_other_generations(node_.records, config.group, records.generation));
   }
   if (recovered != nullptr) {
@@ -254,10 +254,10 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::Reco
       .membership = state->membership.all_nodes().empty() ? config.core.initial_membership : state->membership,
       .changes = {},
       .last_generation = records.highest,
-      .repair_log = std::move(rest.ops),
+      .repair_log = std::move(repair.ops),
       .terms_rise = config.factory.ids_identify_prefix,
       .notifies_readers = config.core.notifies_readers,
-      .secured = secured};
+      .persisted_commit = persisted_commit};
   for (const consensus::PersistedState::Slot& slot : state->log) {
     if (slot.kind != consensus::EntryKind::configuration) {
       continue;
@@ -277,18 +277,18 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::Reco
 
 // ---- payloads from other nodes ------------------------------------------------------------------------------
 
-bool GroupRecovery::goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const {
+bool GroupRecovery::can_proceed_without(GroupId group, const EntryId& entry, NodeId requester) const {
   const ReplicaImpl* replica = groups_.replica(group);
-  return replica != nullptr && replica->goes_on_without(entry, asking);
+  return replica != nullptr && replica->can_proceed_without(entry, requester);
 }
 
-bool GroupRecovery::must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const {
+bool GroupRecovery::must_replace_payload(GroupId group, const EntryId& entry, NodeId requester) const {
   const ReplicaImpl* replica = groups_.replica(group);
-  return replica != nullptr && replica->must_replace_payload(entry, asking);
+  return replica != nullptr && replica->must_replace_payload(entry, requester);
 }
 
-void GroupRecovery::offer_snapshot(GroupId group, LogIndex at_least, NodeId to) {
-  groups_.replica(group)->offer_snapshot_for_payloads(to, at_least);
+void GroupRecovery::offer_snapshot(GroupId group, LogIndex min_index, NodeId to) {
+  groups_.replica(group)->offer_snapshot_for_payloads(to, min_index);
 }
 
 bool GroupRecovery::receives_snapshot(GroupId group) const {
@@ -297,24 +297,24 @@ bool GroupRecovery::receives_snapshot(GroupId group) const {
 }
 
 /// The log ends where it ended before the damage, so the replica starts as if there had been none.
-void GroupRecovery::on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+void GroupRecovery::on_repaired(GroupId group, std::span<const wal::LogEntry> entries,
                                 const std::optional<consensus::SnapshotReceived>& snapshot) {
   auto node = repairing_.extract(group);
   Repairing& repairing = node.mapped();
   if (snapshot) {
     begin_after_snapshot(repairing.whole, *snapshot);
-    repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation, repairing.records.secured};
+    repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation, repairing.records.persisted_commit};
   }
-  for (const storage::LogEntry& entry : entries) {
+  for (const wal::LogEntry& entry : entries) {
     const auto at = std::ranges::lower_bound(repairing.whole.entries, entry.id.index, {},
-                                             [](const storage::LogEntry& other) { return other.id.index; });
+                                             [](const wal::LogEntry& other) { return other.id.index; });
     at->payload = is_membership_change(entry) ? entry.payload : Buffer();
     std::erase(repairing.whole.unreadable, entry.id.index);
   }
   const LogIndex applied = repairing.records.applied;
-  LogRepair rest = repair_log(repairing.whole, applied, config_.records_quarantined);
+  LogRepair repair = repair_log(repairing.whole, applied, config_.records_quarantined);
   Result<ReplicaStart> start =
-      make_start(repairing.config, &repairing.whole, std::move(rest), repairing.records, is_tail_open_);
+      make_start(repairing.config, &repairing.whole, std::move(repair), repairing.records, is_tail_open_);
   if (!start) {
     node_.owner.on_fatal(start.error());
     return;
@@ -325,7 +325,7 @@ void GroupRecovery::on_repaired(GroupId group, std::span<const storage::LogEntry
   router_.start_late(replica);
 }
 
-void GroupRecovery::on_needless(GroupId group) {
+void GroupRecovery::on_not_needed(GroupId group) {
   repairing_.erase(group);
   router_.start_late(*groups_.find(group)->runtime);
 }
@@ -376,7 +376,7 @@ void GroupRecovery::start_added(std::uint64_t number) {
 /// A lost frame may have brought the replica back. Then its records may be the last copy, and stay.
 Status GroupRecovery::check_tombstones() {
   for (const GroupId group : logged_.retired()) {
-    storage::RecoveredGroup& found = *logged_.find(group);
+    wal::RecoveredGroup& found = *logged_.find(group);
     if (found.log_lost || found.state_lost) {
       Tombstone repaired =
           make_tombstone(group, found.state, loss_of_absent(group), last_generation_of_absent(group).next());
@@ -395,7 +395,7 @@ void GroupRecovery::resume_removals() {
   for (const GroupId group : std::set(logged_.half_removed())) {
     logged_.note_removed(group);
     if (is_range(group) && !has_records(node_.records, group)) {
-      node_.log.append(group, WriteSeq(0), {{.kind = storage::LogOp::Kind::remove_group}});
+      node_.log.append(group, WriteSeq(0), {{.kind = wal::LogOp::Kind::remove_group}});
     } else {
       removals_.resume(group);
     }
@@ -404,7 +404,7 @@ void GroupRecovery::resume_removals() {
 
 Generation GroupRecovery::last_generation_of_absent(GroupId group) {
   const Generation logged = logged_.find(group)->generation;
-  return highest_generation(node_.records, group, logged.is_none() ? state::kFirstGeneration : logged);
+  return highest_generation(node_.records, group, logged.is_none() ? kFirstGeneration : logged);
 }
 
 consensus::Loss GroupRecovery::loss_of_absent(GroupId group) {
@@ -435,9 +435,9 @@ void GroupRecovery::check_recovered(std::uint64_t) {
     replica.report_loss_repaired();
     const bool is_uncertain = is_tail_open_ && replica.core().status().uncertain_tail;
     any_uncertain |= is_uncertain;
-    any_unnoted |= !replica.has_noted_loss();
+    any_unnoted |= !replica.has_recorded_loss();
     any_loss |= replica.has_loss();
-    return !is_uncertain && replica.has_noted_loss() && !replica.has_loss();
+    return !is_uncertain && replica.has_recorded_loss() && !replica.has_loss();
   });
   if (groups_.is_stopped() || (!is_tail_open_ && !is_damage_open_ && !any_loss)) {
     return;
@@ -452,7 +452,7 @@ void GroupRecovery::check_recovered(std::uint64_t) {
   if (is_damage_open_ && !is_any_absent && !any_unnoted) {
     is_damage_open_ = false;
     node_.traces.trace({"group.damage_noted"});
-    node_.log.damage_noted();
+    node_.log.damage_recorded();
   }
   timer_.arm(node_.clock.now() + kRecoveredCheckInterval);
 }

@@ -32,12 +32,12 @@ namespace quorate::group {
 class GroupRecovery final : private PayloadRepairOwner {
  public:
   /// `found`: what the log has recovered.
-  GroupRecovery(const HostConfig& config, storage::Recovery found, NodeParts& node, const HostedGroups& groups,
+  GroupRecovery(const HostConfig& config, wal::Recovery found, HostContext& node, const HostedGroups& groups,
                 GroupRemovals& removals, MemberLinks& members, Router& router);
 
   /// Checks the group's log and records, and finds out what its state machine and core start with. `machine`: null for
   /// a group without a log, which has no records.
-  [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, state::StateMachine* machine);
+  [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
   /// Call it when the links exist. `is_alone`: there is no other node that could send payloads.
   void start_all(bool is_alone);
   /// Like start_all(), for one group that was added later.
@@ -66,35 +66,35 @@ class GroupRecovery final : private PayloadRepairOwner {
     LogIndex applied;  ///< the records contain everything up to this index
     Generation generation;
     Generation highest;  ///< the highest generation of which there may be records
-    LogIndex secured{};  ///< see Replica::secure_commit()
+    LogIndex persisted_commit{};  ///< see Replica::persist_commit()
   };
   /// The reasons why a replica may begin anew.
   struct Origin {
-    bool has_birth = false;  ///< the records of GroupConfig::birth are there
+    bool has_bootstrap_records = false;  ///< the records of GroupConfig::bootstrap_membership are there
     bool is_fresh = false;   ///< the log has nothing of the group, or only its removal or its tombstone
   };
   /// A group whose replica starts only after other nodes have sent the payloads that its log lacks.
   struct Repairing {
     GroupConfig config;
-    storage::RecoveredGroup whole;  ///< the group's records in the log; payloads of configurations only
+    wal::RecoveredGroup whole;  ///< the group's records in the log; payloads of configurations only
     Records records;
   };
 
   // PayloadRepairOwner
-  [[nodiscard]] bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const override;
-  [[nodiscard]] bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const override;
-  void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) override;
+  [[nodiscard]] bool can_proceed_without(GroupId group, const EntryId& entry, NodeId requester) const override;
+  [[nodiscard]] bool must_replace_payload(GroupId group, const EntryId& entry, NodeId requester) const override;
+  void offer_snapshot(GroupId group, LogIndex min_index, NodeId to) override;
   [[nodiscard]] bool receives_snapshot(GroupId group) const override;
-  void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+  void on_repaired(GroupId group, std::span<const wal::LogEntry> entries,
                    const std::optional<consensus::SnapshotReceived>& snapshot) override;
-  void on_needless(GroupId group) override;
+  void on_not_needed(GroupId group) override;
 
-  [[nodiscard]] Result<ReplicaStart> make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
+  [[nodiscard]] Result<ReplicaStart> make_start(GroupConfig config, wal::RecoveredGroup* recovered, LogRepair repair,
                                                 const Records& records, bool is_uncertain);
-  [[nodiscard]] Result<LogIndex> recover_machine(state::StateMachine* machine, Generation generation);
-  [[nodiscard]] Result<ReplicaStart> recover_logged(const GroupConfig& config, state::StateMachine* machine,
-                                                    storage::RecoveredGroup& recovered, Records records, Origin origin);
-  [[nodiscard]] Status keep_only_self(const GroupConfig& config, storage::RecoveredGroup& recovered, LogRepair& rest,
+  [[nodiscard]] Result<LogIndex> recover_state_machine(StateMachine* state_machine, Generation generation);
+  [[nodiscard]] Result<ReplicaStart> recover_logged(const GroupConfig& config, StateMachine* state_machine,
+                                                    wal::RecoveredGroup& recovered, Records records, Origin origin);
+  [[nodiscard]] Status keep_only_self(const GroupConfig& config, wal::RecoveredGroup& recovered, LogRepair& repair,
                                       bool lacks_payloads) const;
   /// Runs at intervals until all damage is repaired. Tells the log when every replica knows where its log ends, and
   /// when every replica has recorded its losses. Reports each loss whose repair is durable.
@@ -102,7 +102,7 @@ class GroupRecovery final : private PayloadRepairOwner {
 
   const HostConfig& config_;
   LoggedGroups logged_;
-  NodeParts& node_;
+  HostContext& node_;
   const HostedGroups& groups_;
   GroupRemovals& removals_;
   MemberLinks& members_;

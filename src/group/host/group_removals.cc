@@ -3,18 +3,18 @@
 #include <utility>
 
 #include "group/host/engine_writer.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "group/range_groups.h"
 
 namespace quorate::group {
 
-using storage::LogOp;
+using wal::LogOp;
 
 void GroupRemovals::begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed) {
   // The log confirms only frames that have a write sequence number. No replica waits for this one.
   node_.log.append(group, WriteSeq(1), {{.kind = LogOp::Kind::remove_group, .generation = next}});
   removals_.insert_or_assign(
-      group, Removal{.replica = std::move(replica), .removed = removed, .noted_by = node_.log.added_frames()});
+      group, Removal{.replica = std::move(replica), .removed = removed, .removal_frame = node_.log.added_frames()});
   node_.traces.trace({"group.removal_begun", group.value()});
 }
 
@@ -24,7 +24,7 @@ void GroupRemovals::retire(GroupId group, std::unique_ptr<CoreDriver> replica, s
   node_.log.append(group, WriteSeq(1), std::move(tombstone));
   removals_.insert_or_assign(group, Removal{.replica = std::move(replica),
                                             .removed = removed,
-                                            .noted_by = node_.log.added_frames(),
+                                            .removal_frame = node_.log.added_frames(),
                                             .leaves_tombstone = true});
   node_.traces.trace({"group.retirement_begun", group.value()});
 }
@@ -37,16 +37,16 @@ void GroupRemovals::resume(GroupId group) {
 
 void GroupRemovals::on_durable(GroupId group) {
   const auto found = removals_.find(group);
-  if (found == removals_.end() || found->second.noted_by == 0 || node_.log.durable_frames() < found->second.noted_by) {
+  if (found == removals_.end() || found->second.removal_frame == 0 || node_.log.durable_frames() < found->second.removal_frame) {
     return;  // a frame from before the removal
   }
-  found->second.noted_by = 0;
+  found->second.removal_frame = 0;
   delete_records(group);
 }
 
 void GroupRemovals::delete_records(GroupId group) {
   env::RecordBatch batch;
-  batch.erase_range(state::RecordSpace::first_of(group), state::RecordSpace::after_all(group));
+  batch.erase_range(RecordSpace::first_of(group), RecordSpace::after_all(group));
   if (const Status written = node_.records.write(std::move(batch)); !written) {
     node_.owner.on_fatal(written.error());
     return;

@@ -18,19 +18,19 @@
 #include <vector>
 
 #include "base/callback.h"
-#include "group/node_parts.h"
+#include "group/host_context.h"
 #include "group/replica/core_driver.h"
 
 namespace quorate::group {
 
 class GroupRemovals {
  public:
-  explicit GroupRemovals(NodeParts& node) : node_(node) {}
+  explicit GroupRemovals(HostContext& node) : node_(node) {}
 
   /// `replica` is stopped; null if this node had none. `next`: a generation above all that the group has used.
   void begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed);
   /// Like begin(), but the log keeps `tombstone` of the group.
-  void retire(GroupId group, std::unique_ptr<CoreDriver> replica, std::vector<storage::LogOp> tombstone,
+  void retire(GroupId group, std::unique_ptr<CoreDriver> replica, std::vector<wal::LogOp> tombstone,
               Callback<> removed);
   /// The log says that the group was removed before this node started.
   void resume(GroupId group);
@@ -44,7 +44,7 @@ class GroupRemovals {
   struct Removal {
     std::unique_ptr<CoreDriver> replica;
     Callback<> removed;
-    std::uint64_t noted_by = 0;  ///< the log frame that records the removal; 0: that frame is durable
+    std::uint64_t removal_frame = 0;  ///< the log frame that records the removal; 0: that frame is durable
     bool leaves_tombstone = false;
   };
 
@@ -52,7 +52,7 @@ class GroupRemovals {
   void on_deleted(std::uint64_t group, Status flushed);
   void on_drained(std::uint64_t group);
 
-  NodeParts& node_;
+  HostContext& node_;
   std::map<GroupId, Removal> removals_;
   bool is_stopped_ = false;
 };

@@ -36,7 +36,7 @@ ReplicaLimits limits_of(const HostConfig& config) {
   // A message with its entries must fit into one frame of the links, so leave room for the rest of the message.
   limits.max_attached_bytes = std::min(limits.max_attached_bytes, config.mesh.max_frame_bytes / 4);
   limits.tail_entries = config.log_tail_entries;
-  limits.slice_work = config.execution_slice_work;
+  limits.slice_work = config.apply_slice_work;
   limits.tail_bytes = config.log_tail_bytes;
   limits.catch_up_entries = config.log_catch_up_entries;
   limits.catch_up_bytes = config.log_catch_up_bytes;
@@ -51,14 +51,14 @@ EngineWriterConfig writer_config_of(const HostConfig& config) {
           .flush_after_log_bytes = 4 * config.log.segment_bytes};
 }
 
-class HostImpl final : public Host, private ReplicaOwner, private storage::LogEvents {
+class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents {
  public:
-  HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<storage::Log> log,
-           std::unique_ptr<peer::KnownIncarnations> incarnations, storage::Recovery recovery);
+  HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<wal::Log> log,
+           std::unique_ptr<peer::KnownIncarnations> incarnations, wal::Recovery recovery);
   ~HostImpl() override { log_->set_events(nullptr); }
 
-  Status add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) override;
-  Status add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) override;
+  Status add_group(GroupConfig config, StateMachine& state_machine, GroupEvents& events) override;
+  Status add_cells(GroupConfig config, CellStateMachine& state_machine, CellEvents& events) override;
   Status remove_group(GroupId group, Callback<> removed) override { return leave(group, {removed, false}); }
   Status retire_group(GroupId group, Callback<> removed) override { return leave(group, {removed, true}); }
   [[nodiscard]] std::vector<GroupId> retired_groups() const override {
@@ -84,10 +84,10 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   [[nodiscard]] std::vector<peer::LinkStatus> links() const override {
     return node_.mesh == nullptr ? std::vector<peer::LinkStatus>{} : node_.mesh->links();
   }
-  [[nodiscard]] bool has_met(NodeId member) const override { return router_.has_met(member); }
-  [[nodiscard]] const storage::LogStats& log_stats() const override { return log_->stats(); }
+  [[nodiscard]] bool has_known_incarnation(NodeId member) const override { return router_.has_known_incarnation(member); }
+  [[nodiscard]] const wal::LogStats& log_stats() const override { return log_->stats(); }
   [[nodiscard]] const Histogram& flush_times() const override { return engine_.flush_times(); }
-  [[nodiscard]] const storage::Recovery& recovery() const override { return logged().found(); }
+  [[nodiscard]] const wal::Recovery& recovery() const override { return logged().found(); }
   [[nodiscard]] bool found_damaged_records() const override {
     return found_damaged_records_ || recovery_.found_damaged_records();
   }
@@ -115,25 +115,25 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) override {
     return recovery_.payload_repair().replace_payloads(group, snapshot);
   }
-  void on_fatal(const Error& why) override;
-  [[nodiscard]] bool pushes_back() const override {
+  void on_fatal(const Error& reason) override;
+  [[nodiscard]] bool has_backpressure() const override {
     return groups_.is_stopped() || node_.records.stalled() || log_->unsynced_bytes() > config_.max_unsynced_bytes;
   }
   [[nodiscard]] bool is_log_full() const override {
-    const storage::LogStats& stats = log_->stats();
+    const wal::LogStats& stats = log_->stats();
     return stats.live_segments * config_.log.segment_bytes >= config_.log_catch_up_bytes ||
            stats.live_records >= config_.log_catch_up_entries;
   }
   [[nodiscard]] bool is_away(NodeId node) const override { return router_.is_down_for(node, config_.away_after); }
 
-  // storage::LogEvents
+  // wal::LogEvents
   void on_durable(GroupId group, WriteSeq write_seq) override;
   void on_log_failed(const Error& error) override;
 
   [[nodiscard]] const LoggedGroups& logged() const { return recovery_.logged(); }
   [[nodiscard]] const HostedGroups::Hosted& hosted(GroupId group) const;
   /// `machine`: null for a group without a log.
-  [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, state::StateMachine* machine);
+  [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
   void add(GroupId group, HostedGroups::Hosted hosted);
   void share_limits();
   [[nodiscard]] Status leave(GroupId group, Leaving how);
@@ -141,13 +141,13 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   void on_flushed_for_removal(std::uint64_t number, Status) { stop_leaving(number); }
   /// `replica`: stopped; null for a group that has none. `loss`: for the tombstone.
   void begin_removal(GroupId group, std::unique_ptr<CoreDriver> replica, const consensus::Loss& loss);
-  void on_engine_failed(std::uint64_t, const Error& why);
+  void on_engine_failed(std::uint64_t, const Error& reason);
   void on_damage_found(std::uint64_t, const Scrubber::Damage& damage);
 
   const HostConfig config_;
   env::Transport& transport_;
   HostEvents& events_;
-  std::unique_ptr<storage::Log> log_;
+  std::unique_ptr<wal::Log> log_;
   ReplicaLimits limits_;
   ReplicaLimits range_limits_;
   std::size_t ranges_ = 0;
@@ -156,7 +156,7 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   SliceBudget slices_;
   SnapshotSlots sending_slots_;
   SnapshotSlots receiving_slots_;
-  NodeParts node_;
+  HostContext node_;
   EngineWriter engine_;
   Scrubber scrubber_;
   GroupRemovals removals_;
@@ -168,8 +168,8 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   bool found_damaged_records_ = false;  ///< damaged records have stopped this host
 };
 
-HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<storage::Log> log,
-                   std::unique_ptr<peer::KnownIncarnations> incarnations, storage::Recovery recovery)
+HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<wal::Log> log,
+                   std::unique_ptr<peer::KnownIncarnations> incarnations, wal::Recovery recovery)
     : config_(std::move(config)),
       transport_(environment.transport),
       events_(events),
@@ -235,7 +235,7 @@ CellReplica& HostImpl::cells(GroupId group) {
 
 // ---- groups that are added and removed ----------------------------------------------------------------------
 
-Result<ReplicaStart> HostImpl::recover(const GroupConfig& config, state::StateMachine* machine) {
+Result<ReplicaStart> HostImpl::recover(const GroupConfig& config, StateMachine* state_machine) {
   QUORATE_ASSERT(!config.group.is_none() && config.core.self == config_.mesh.self, "a group's node is this node",
                  config.group, config.core.self, config_.mesh.self);
   const std::string name = "group " + std::to_string(config.group.value());
@@ -245,30 +245,30 @@ Result<ReplicaStart> HostImpl::recover(const GroupConfig& config, state::StateMa
   if (groups_.find(config.group) != nullptr) {
     return fail(ErrorCode::already_exists, name + " was added twice");
   }
-  return recovery_.recover(config, machine);
+  return recovery_.recover(config, state_machine);
 }
 
-Status HostImpl::add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) {
+Status HostImpl::add_group(GroupConfig config, StateMachine& state_machine, GroupEvents& events) {
   QUORATE_ASSERT(config.factory.keeps_log(), "cells are added by add_cells()", config.group);
-  Result<ReplicaStart> start = recover(config, &machine);
+  Result<ReplicaStart> start = recover(config, &state_machine);
   if (!start) {
     return std::unexpected<Error>(std::move(start).error());
   }
   const LogIndex applied = start->applied;
   const ReplicaLimits& limits = is_range(config.group) ? range_limits_ : limits_;
-  auto replica = std::make_unique<ReplicaImpl>(std::move(*start), node_, limits, machine, events);
+  auto replica = std::make_unique<ReplicaImpl>(std::move(*start), node_, limits, state_machine, events);
   engine_.add(*replica, applied, /*may_park=*/is_range(config.group));
   add(config.group, {.replica = replica.get(), .runtime = std::move(replica)});
   return {};
 }
 
-Status HostImpl::add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) {
+Status HostImpl::add_cells(GroupConfig config, CellStateMachine& state_machine, CellEvents& events) {
   QUORATE_ASSERT(!config.factory.keeps_log(), "a group with a log is added by add_group()", config.group);
   Result<ReplicaStart> start = recover(config, nullptr);
   if (!start) {
     return std::unexpected<Error>(std::move(start).error());
   }
-  auto cells = std::make_unique<CellReplicaImpl>(std::move(*start), node_, machine, events);
+  auto cells = std::make_unique<CellReplicaImpl>(std::move(*start), node_, state_machine, events);
   add(config.group, {.cells = cells.get(), .runtime = std::move(cells)});
   return {};
 }
@@ -325,7 +325,7 @@ void HostImpl::stop_leaving(std::uint64_t number) {
     begin_removal(group, nullptr, recovery_.loss_of_absent(group));
     return;
   }
-  if (found->replica != nullptr && found->replica->awaits_secured() && !QUORATE_INJECTED_BUG(parent_removed_early)) {
+  if (found->replica != nullptr && found->replica->awaits_persisted_commit() && !QUORATE_INJECTED_BUG(parent_removed_early)) {
     node_.traces.trace({"group.removal_waits", number});
     engine_.flush_soon(Callback<Status>::to<&HostImpl::on_flushed_for_removal>(this, number));
     return;
@@ -380,20 +380,20 @@ void HostImpl::on_log_failed(const Error& error) {
                             error.text + ". Check the disk, then start the node again."});
 }
 
-void HostImpl::on_engine_failed(std::uint64_t, const Error& why) {
-  found_damaged_records_ = why.code == ErrorCode::corrupt;
-  on_fatal({why.code,
+void HostImpl::on_engine_failed(std::uint64_t, const Error& reason) {
+  found_damaged_records_ = reason.code == ErrorCode::corrupt;
+  on_fatal({reason.code,
             "the record store failed, so this node stops; the write-ahead log has everything it "
             "acknowledged. " +
-                why.text + ". Check the disk, then start the node again."});
+                reason.text + ". Check the disk, then start the node again."});
 }
 
 void HostImpl::on_damage_found(std::uint64_t, const Scrubber::Damage& damage) {
   found_damaged_records_ = damage.in_records;
-  on_fatal(damage.why);
+  on_fatal(damage.reason);
 }
 
-void HostImpl::on_fatal(const Error& why) {
+void HostImpl::on_fatal(const Error& reason) {
   if (groups_.is_stopped()) {
     return;
   }
@@ -403,7 +403,7 @@ void HostImpl::on_fatal(const Error& why) {
   removals_.stop();
   groups_.stop();
   node_.traces.trace({"group.host_stopped"});
-  const Error copy = why;
+  const Error copy = reason;
   events_.on_stopped(copy);
 }
 
@@ -414,9 +414,9 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
     return fail(ErrorCode::invalid, "a node needs an id and an incarnation, neither of them 0");
   }
   config.log.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
-  storage::Recovery recovery;
-  Result<std::unique_ptr<storage::Log>> log =
-      storage::Log::open(environment.files, environment.loop, environment.clock, environment.entropy,
+  wal::Recovery recovery;
+  Result<std::unique_ptr<wal::Log>> log =
+      wal::Log::open(environment.files, environment.loop, environment.clock, environment.entropy,
                          config.log_directory, config.log, recovery);
   if (!log) {
     return std::unexpected<Error>(std::move(log).error());

@@ -28,9 +28,9 @@
 #include "env/loop.h"
 #include "env/record_store.h"
 #include "env/transport.h"
-#include "group/host/member_url_book.h"
-#include "group/machine/cell_machine.h"
-#include "group/machine/state_machine.h"
+#include "group/host/member_url_table.h"
+#include "group/state_machine/cell_state_machine.h"
+#include "group/state_machine/state_machine.h"
 #include "group/replica/cell_replica.h"
 #include "group/replica/put_stages.h"
 #include "group/replica/replica.h"
@@ -59,19 +59,19 @@ struct GroupConfig {
   /// Another group's entry has made the records: they are at index 1, in the first generation, with these members. If
   /// the log has nothing of the group, or only a blank replica's state, it begins as after a snapshot at that index;
   /// term and vote stay. If the log has more, it is used as it is.
-  std::optional<consensus::Membership> birth{};
+  std::optional<consensus::Membership> bootstrap_membership{};
   /// The caller knows that the frames which damage has destroyed held nothing of this group.
   bool is_new = false;
   /// If the log begins after what the records have, the replica starts blank with Loss::tail. If false, the group is
   /// refused. A blank replica has an empty core.initial_membership. It votes, never campaigns, and gets a snapshot.
-  bool may_be_blank = false;
+  bool may_be_uninitialized = false;
 };
 
 struct HostConfig {
   peer::MeshConfig mesh;  ///< `peers` is filled in from the member URLs
   /// The members' URLs, as far as they are known before the log is read.
   std::vector<consensus::MemberUrls> member_urls;
-  storage::LogOptions log;
+  wal::LogOptions log;
   std::string log_directory = "log";
   std::string known_incarnations_file = "met_lives";
   /// Longest delay before executed records are written to the engine.
@@ -81,7 +81,7 @@ struct HostConfig {
   /// Limit for the proposals of all groups together; above it a proposal is `busy`.
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::size_t max_unsynced_bytes = 64U << 20;  ///< waiting for the log's sync; above it a proposal is `busy`
-  std::uint64_t execution_slice_work = 2048;   ///< first estimate of the work of one slice; see ReplicaLimits
+  std::uint64_t apply_slice_work = 2048;   ///< first estimate of the work of one slice; see ReplicaLimits
   /// Number of entries that each group's log keeps for absent members, although the engine has them. A member that
   /// needs older entries gets a snapshot. The groups share the byte limit evenly.
   std::uint64_t log_tail_entries = 250'000;
@@ -96,14 +96,14 @@ struct HostConfig {
   /// True if the records were damaged and moved aside. A replica whose log has discarded entries then starts empty, and
   /// other members send its state. If false, such a log is refused.
   bool records_quarantined = false;
-  bool forgets_other_members = false;  ///< this node becomes the only member of its groups: sole_member.h
+  bool force_new_cluster = false;  ///< this node becomes the only member of its groups: sole_member.h
   Duration scrub_interval{};           ///< interval at which log and records are read again to find damage; 0: never
   SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;  ///< all snapshots of the node together; 0: no limit
 };
 
 /// Progress of a snapshot transfer, for log lines: reported at its start, at its end, and at intervals in between.
-struct SnapshotNews {
+struct SnapshotEvent {
   enum class What : std::uint8_t { sending, sent, not_sent, receiving, received, not_received };
   What what = What::sending;
   NodeId peer;
@@ -111,7 +111,7 @@ struct SnapshotNews {
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
   Duration took{};
-  std::string_view why;  ///< for not_received: the reason
+  std::string_view reason;  ///< for not_received: the reason
 };
 
 /// The events that a group reports to its service. Called on the loop.
@@ -132,8 +132,8 @@ class GroupEvents {
   /// See consensus::ConfigurationChanged: called when the configuration takes effect, and again when it is committed.
   virtual void on_configuration_changed(const consensus::ConfigurationChanged& /*change*/) {}
   /// The requested change of the membership was not appended.
-  virtual void on_reconfiguration_refused(RequestId /*request_id*/, consensus::ReconfigureRefusal /*why*/) {}
-  virtual void on_snapshot_news(const SnapshotNews& /*news*/) {}
+  virtual void on_reconfiguration_refused(RequestId /*request_id*/, consensus::ReconfigureRefusal /*reason*/) {}
+  virtual void on_snapshot_event(const SnapshotEvent& /*event*/) {}
   /// Other members have sent back everything that damage had destroyed (consensus::Loss).
   virtual void on_loss_repaired() {}
   /// See Replica::note_local_read().
@@ -145,13 +145,13 @@ class GroupEvents {
 class HostEvents {
  public:
   virtual ~HostEvents() = default;
-  virtual void on_stopped(const Error& why) = 0;
-  virtual void on_peer_rejected(NodeId node, std::string_view why) = 0;
-  virtual void on_link_news(NodeId /*node*/, peer::LinkNews /*news*/) {}
+  virtual void on_stopped(const Error& reason) = 0;
+  virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
+  virtual void on_link_event(NodeId /*node*/, peer::LinkEvent /*event*/) {}
   /// This node is no longer a member of the cluster. It may run until it is stopped, but the members ignore it.
-  virtual void on_removed(std::string_view why) = 0;
+  virtual void on_removed(std::string_view reason) = 0;
   /// A node without data asks to be added with these peer URLs, or asks for the URLs that belong to this name.
-  virtual JoinAnswer on_join_asked(std::string_view /*urls_or_name*/) { return {}; }
+  virtual JoinResponse on_join_request(std::string_view /*urls_or_name*/) { return {}; }
   /// See peer::MeshEvents::member_names().
   [[nodiscard]] virtual std::vector<peer::MemberNames> member_names() { return {}; }
 };
@@ -167,9 +167,9 @@ class Host {
   /// the host, or the group's removal. Blocking: recovers the group. If the node runs already, the replica starts in
   /// the next loop iteration, so that its service can be attached before. ErrorCode::busy: the group is still being
   /// removed.
-  [[nodiscard]] virtual Status add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) = 0;
+  [[nodiscard]] virtual Status add_group(GroupConfig config, StateMachine& state_machine, GroupEvents& events) = 0;
   /// Like add_group(), for a protocol without a log.
-  [[nodiscard]] virtual Status add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) = 0;
+  [[nodiscard]] virtual Status add_cells(GroupConfig config, CellStateMachine& state_machine, CellEvents& events) = 0;
   /// Stops this node's replica of a group, and deletes its data from the log and the record store. Other members are
   /// not asked: for them this node has failed, until they remove it from the membership. Do not use the id again:
   /// the group would begin without the promises that it gave to other members, and late messages would reach it.
@@ -194,7 +194,7 @@ class Host {
   /// The URLs of the members and of other nodes that were linked, ordered by node.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
   /// True if this node has ever accepted a link of `member`. It then refuses every other directory with that id.
-  [[nodiscard]] virtual bool has_met(NodeId member) const = 0;
+  [[nodiscard]] virtual bool has_known_incarnation(NodeId member) const = 0;
   /// Joins the cluster: listens, connects, starts the cores.
   [[nodiscard]] virtual Status start() = 0;
 
@@ -205,10 +205,10 @@ class Host {
   [[nodiscard]] virtual consensus::CoreStatus status(GroupId group) const = 0;
   [[nodiscard]] virtual const PutStages& put_stages(GroupId group) const = 0;
   [[nodiscard]] virtual std::vector<peer::LinkStatus> links() const = 0;
-  [[nodiscard]] virtual const storage::LogStats& log_stats() const = 0;
+  [[nodiscard]] virtual const wal::LogStats& log_stats() const = 0;
   /// See EngineWriter::flush_times().
   [[nodiscard]] virtual const Histogram& flush_times() const = 0;
-  [[nodiscard]] virtual const storage::Recovery& recovery() const = 0;
+  [[nodiscard]] virtual const wal::Recovery& recovery() const = 0;
   /// True if damaged records are the reason why add_group() failed or this host stopped.
   [[nodiscard]] virtual bool found_damaged_records() const = 0;
   /// Number of groups whose replica here has lost data and waits for other members to send it.

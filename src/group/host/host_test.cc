@@ -44,34 +44,34 @@ class HostTest : public testing::Test {
     cluster_.process(node).host->replica(GroupId(group)).read(RequestId(1000));
     cluster_.run(1ms);
   }
-  [[nodiscard]] Events told(std::size_t core) { return std::exchange(made()[core].script.told, {}); }
+  [[nodiscard]] Events reported(std::size_t core) { return std::exchange(made()[core].script.reported, {}); }
 
   Cluster cluster_{{.nodes = 2, .groups = 2, .factory = {"scripted", &make_scripted}}};
 };
 
 TEST_F(HostTest, LinkEventsReachEveryReplicaInOrder) {
   start_both();
-  EXPECT_EQ(told(0), (Events{"up 2"}));
-  EXPECT_EQ(told(1), (Events{"up 2"}));
-  EXPECT_EQ(told(2), (Events{"up 1"}));
+  EXPECT_EQ(reported(0), (Events{"up 2"}));
+  EXPECT_EQ(reported(1), (Events{"up 2"}));
+  EXPECT_EQ(reported(2), (Events{"up 1"}));
   cluster_.kill(2);
   cluster_.run(20ms);
-  EXPECT_EQ(told(0), (Events{"down 2"}));
-  EXPECT_EQ(told(1), (Events{"down 2"}));
+  EXPECT_EQ(reported(0), (Events{"down 2"}));
+  EXPECT_EQ(reported(1), (Events{"down 2"}));
   EXPECT_EQ(cluster_.process(1).services[0]->peers_lost, 1);
 }
 
 TEST_F(HostTest, MessagesReachTheSameGroupWithTheirEntries) {
   start_both();
-  (void)told(2);
-  (void)told(3);
+  (void)reported(2);
+  (void)reported(3);
   effects(1, 1, 2, [](FakeCore::Script& core) {
     core.persist({put(1, 1, "a"), put(2, 1, "b")});
     core.emit(Send{NodeId(2), Buffer::copy_of("append"), Attach{LogIndex(1), LogIndex(2), Term(1)}, WriteSeq()});
   });
   cluster_.run(5ms);
-  EXPECT_TRUE(told(2).empty()) << "group 1 of node 2";
-  EXPECT_EQ(told(3), (Events{"receive append +2"}));
+  EXPECT_TRUE(reported(2).empty()) << "group 1 of node 2";
+  EXPECT_EQ(reported(3), (Events{"receive append +2"}));
   EXPECT_TRUE(cluster_.process(1).host->replica(GroupId(2)).send_service_message(NodeId(2), Buffer::copy_of("hello")));
   cluster_.run(5ms);
   EXPECT_EQ(cluster_.process(2).services[1]->messages, (Events{"hello"}));
@@ -84,14 +84,14 @@ TEST_F(HostTest, AMessageLeavesBeforeTheOwnDiskWriteBegins) {
   made()[0].script.persist({put(1, 1, "a")});
   made()[0].script.emit(
       Send{NodeId(2), Buffer::copy_of("append"), Attach{LogIndex(1), LogIndex(1), Term(1)}, WriteSeq()});
-  (void)told(2);
+  (void)reported(2);
   cluster_.network.on_send = [&process] { EXPECT_FALSE(process.files->has_work()) << "the disk came first"; };
   process.host->replica(GroupId(1)).read(RequestId(1000));
   process.loop.end_iteration();
   cluster_.network.on_send = nullptr;
   EXPECT_TRUE(process.files->has_work()) << "both at the end of the same loop iteration";
   cluster_.run(1ms);
-  EXPECT_EQ(told(2), (Events{"receive append +1"}));
+  EXPECT_EQ(reported(2), (Events{"receive append +1"}));
 }
 
 TEST_F(HostTest, ANewIncarnationBeginsWithTheContentOfLogAndMachine) {
@@ -109,8 +109,8 @@ TEST_F(HostTest, ANewIncarnationBeginsWithTheContentOfLogAndMachine) {
   EXPECT_EQ(first.state.log[2].id, (EntryId{LogIndex(3), Term(3)}));
   EXPECT_EQ(first.state.applied, LogIndex(2));
   EXPECT_EQ(first.config.incarnation, Incarnation(2));
-  EXPECT_EQ(cluster_.machine(1, 1).applied(), LogIndex(2));
-  EXPECT_EQ(cluster_.machine(1, 1).journal.size(), 2U);
+  EXPECT_EQ(cluster_.state_machine(1, 1).applied(), LogIndex(2));
+  EXPECT_EQ(cluster_.state_machine(1, 1).journal.size(), 2U);
   EXPECT_TRUE(made()[5].state.log.empty()) << "the other group had nothing";
 }
 
@@ -187,14 +187,14 @@ TEST_F(HostTest, AFailedLogStopsEveryReplica) {
     core.emit(Send{NodeId(2), Buffer::copy_of("ack"), std::nullopt, write_seq});
   });
   EXPECT_NE(process.stopped.find("the write-ahead log failed"), std::string::npos) << process.stopped;
-  (void)told(0);
-  (void)told(1);
-  (void)told(2);
+  (void)reported(0);
+  (void)reported(1);
+  (void)reported(2);
   EXPECT_FALSE(process.host->replica(GroupId(2)).propose(RequestId(1), Buffer::copy_of("x"), {}));
   cluster_.run(500ms);
-  EXPECT_TRUE(told(0).empty());
-  EXPECT_TRUE(told(1).empty());
-  EXPECT_EQ(told(2), Events{}) << "the acknowledgement never left";
+  EXPECT_TRUE(reported(0).empty());
+  EXPECT_TRUE(reported(1).empty());
+  EXPECT_EQ(reported(2), Events{}) << "the acknowledgement never left";
 }
 
 TEST_F(HostTest, AFailedEngineStopsEveryReplica) {

@@ -10,7 +10,7 @@ void LinkEvents::add(NodeId node, Incarnation incarnation, bool is_up) {
   for (const auto& [group, hosted] : groups_.all()) {
     behind_.try_emplace(behind_.end(), group, last_number_);
   }
-  tell_slice(GroupId());
+  notify_slice(GroupId());
   if (behind_.empty() || is_slicing_) {
     return;
   }
@@ -40,8 +40,8 @@ void LinkEvents::catch_up(GroupId group) {
   }
 }
 
-GroupId LinkEvents::tell_slice(GroupId first) {
-  for (std::size_t told = 0; told < kSliceGroups && !behind_.empty(); ++told) {
+GroupId LinkEvents::notify_slice(GroupId first) {
+  for (std::size_t reported = 0; reported < kSliceGroups && !behind_.empty(); ++reported) {
     const auto found = behind_.lower_bound(first);
     first = (found == behind_.end() ? behind_.begin() : found)->first;
     catch_up(first);
@@ -50,7 +50,7 @@ GroupId LinkEvents::tell_slice(GroupId first) {
 }
 
 void LinkEvents::on_timer(std::uint64_t) {
-  next_ = tell_slice(next_);
+  next_ = notify_slice(next_);
   is_slicing_ = false;
   if (!behind_.empty()) {
     arm();

@@ -16,7 +16,7 @@
 
 #include "env/timer.h"
 #include "group/host/hosted_groups.h"
-#include "group/node_parts.h"
+#include "group/host_context.h"
 
 namespace quorate::group {
 
@@ -25,7 +25,7 @@ class LinkEvents {
   static constexpr std::size_t kSliceGroups = 256;
   static constexpr Duration kSliceInterval = std::chrono::milliseconds(10);
 
-  LinkEvents(NodeParts& node, const HostedGroups& groups) : node_(node), groups_(groups) {}
+  LinkEvents(HostContext& node, const HostedGroups& groups) : node_(node), groups_(groups) {}
 
   void add(NodeId node, Incarnation incarnation, bool is_up);
   /// Gives the group the events that it has not got yet. Call it before each message for the group.
@@ -42,11 +42,11 @@ class LinkEvents {
   };
 
   /// Tells one slice, from `first` on. Returns the group at which the next slice begins.
-  GroupId tell_slice(GroupId first);
+  GroupId notify_slice(GroupId first);
   void on_timer(std::uint64_t);
   void arm();
 
-  NodeParts& node_;
+  HostContext& node_;
   const HostedGroups& groups_;
   std::vector<Event> events_;  ///< the last event of each node and kind, by rising number
   std::uint64_t last_number_ = 0;

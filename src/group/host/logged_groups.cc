@@ -6,19 +6,19 @@
 
 namespace quorate::group {
 
-LoggedGroups::LoggedGroups(storage::Recovery found) : found_(std::move(found)) {
-  for (const storage::RecoveredGroup& one : found_.groups) {
+LoggedGroups::LoggedGroups(wal::Recovery found) : found_(std::move(found)) {
+  for (const wal::RecoveredGroup& one : found_.groups) {
     places_.emplace(one.group, places_.size());
     (one.is_removed ? half_removed_ : is_tombstone(one) ? retired_ : absent_).insert(one.group);
   }
 }
 
-storage::RecoveredGroup* LoggedGroups::find(GroupId group) {
+wal::RecoveredGroup* LoggedGroups::find(GroupId group) {
   const auto place = places_.find(group);
   return place == places_.end() ? nullptr : &found_.groups[place->second];
 }
 
-storage::RecoveredGroup& LoggedGroups::put(storage::RecoveredGroup group) {
+wal::RecoveredGroup& LoggedGroups::put(wal::RecoveredGroup group) {
   const auto [place, is_new] = places_.try_emplace(group.group, found_.groups.size());
   if (is_new) {
     return found_.groups.emplace_back(std::move(group));
@@ -26,7 +26,7 @@ storage::RecoveredGroup& LoggedGroups::put(storage::RecoveredGroup group) {
   return found_.groups[place->second] = std::move(group);
 }
 
-storage::RecoveredGroup& LoggedGroups::note_lost(GroupId group) {
+wal::RecoveredGroup& LoggedGroups::note_lost(GroupId group) {
   return put({.group = group, .log_lost = true, .state_lost = true});
 }
 
@@ -36,7 +36,7 @@ void LoggedGroups::claim(GroupId group) {
   half_removed_.erase(group);
 }
 
-void LoggedGroups::note_tombstone(storage::RecoveredGroup tombstone) {
+void LoggedGroups::note_tombstone(wal::RecoveredGroup tombstone) {
   claim(tombstone.group);
   retired_.insert(tombstone.group);
   put(std::move(tombstone));

@@ -6,10 +6,10 @@ namespace quorate::group {
 
 using consensus::MemberUrls;
 
-MemberLinks::MemberLinks(const HostConfig& config, NodeParts& node, const HostedGroups& groups, HostEvents& events)
+MemberLinks::MemberLinks(const HostConfig& config, HostContext& node, const HostedGroups& groups, HostEvents& events)
     : mesh_config_(config.mesh), node_(node), groups_(groups), events_(events) {
   for (const MemberUrls& member : config.member_urls) {
-    book_.learn(member);
+    url_table_.learn(member);
   }
 }
 
@@ -29,7 +29,7 @@ void MemberLinks::learn(std::span<const MemberUrls> member_urls) {
 peer::MeshConfig MemberLinks::prepare_mesh() {
   learn_logged();
   remove_former_members();
-  for (const MemberUrls& member : book_.all()) {
+  for (const MemberUrls& member : url_table_.all()) {
     if (member.node != mesh_config_.self) {
       std::erase_if(mesh_config_.peers, [&](const peer::Peer& peer) { return peer.node == member.node; });
       mesh_config_.peers.push_back({member.node, address_of(member)});
@@ -40,7 +40,7 @@ peer::MeshConfig MemberLinks::prepare_mesh() {
 }
 
 void MemberLinks::set_peer(const MemberUrls& member) {
-  if (book_.learn(member) && node_.mesh != nullptr && member.node != mesh_config_.self) {
+  if (url_table_.learn(member) && node_.mesh != nullptr && member.node != mesh_config_.self) {
     node_.traces.trace({"group.member_urls_learnt", member.node.value()});
     node_.mesh->set_peer({member.node, address_of(member)});
   }
@@ -62,7 +62,7 @@ void MemberLinks::remove_peer(NodeId node) {
     former_members_.push_back(node);
     return;
   }
-  book_.forget(node);
+  url_table_.forget(node);
   if (node_.mesh != nullptr) {
     node_.traces.trace({"group.member_gone", node.value()});
     node_.mesh->retire(node);
@@ -105,22 +105,22 @@ void MemberLinks::on_configuration_changed(GroupId group, const consensus::Confi
   remove_former_members();
 }
 
-void MemberLinks::on_removed(std::string_view why) {
+void MemberLinks::on_removed(std::string_view reason) {
   node_.traces.trace({"group.removed_from_cluster"});
-  events_.on_removed(why);
+  events_.on_removed(reason);
 }
 
 Buffer MemberLinks::describe(std::string_view joining) {
-  JoinAnswer own = joining.empty() ? JoinAnswer() : events_.on_join_asked(joining);
-  MembersAnswer answer{.cluster = mesh_config_.cluster,
-                       .configuration = {.membership = {}, .member_urls = book_.all()},
+  JoinResponse own = joining.empty() ? JoinResponse() : events_.on_join_request(joining);
+  MembersReply response{.cluster = mesh_config_.cluster,
+                       .configuration = {.membership = {}, .member_urls = url_table_.all()},
                        .quorum_sizes = mesh_config_.quorum_sizes,
-                       .standing = own.standing,
+                       .join_status = own.join_status,
                        .listed_urls = std::move(own.listed_urls)};
   if (!groups_.all().empty()) {
-    answer.configuration.membership = groups_.all().begin()->second.runtime->core().status().membership;
+    response.configuration.membership = groups_.all().begin()->second.runtime->core().status().membership;
   }
-  return encode_members_answer(answer);
+  return encode_members_reply(response);
 }
 
 }  // namespace quorate::group

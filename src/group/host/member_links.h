@@ -16,15 +16,15 @@
 
 #include "group/host/host.h"
 #include "group/host/hosted_groups.h"
-#include "group/host/member_url_book.h"
-#include "group/node_parts.h"
+#include "group/host/member_url_table.h"
+#include "group/host_context.h"
 #include "group/range_groups.h"
 
 namespace quorate::group {
 
 class MemberLinks {
  public:
-  MemberLinks(const HostConfig& config, NodeParts& node, const HostedGroups& groups, HostEvents& events);
+  MemberLinks(const HostConfig& config, HostContext& node, const HostedGroups& groups, HostEvents& events);
 
   /// Recovery found these URLs in a log. An entry that is not applied yet may be the only place with a new member's
   /// address.
@@ -47,9 +47,9 @@ class MemberLinks {
   void remove_group(GroupId group) { committed_.erase(group); }
   void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change);
   /// This node is no longer a member.
-  void on_removed(std::string_view why);
+  void on_removed(std::string_view reason);
 
-  [[nodiscard]] std::vector<consensus::MemberUrls> urls() const { return book_.all(); }
+  [[nodiscard]] std::vector<consensus::MemberUrls> urls() const { return url_table_.all(); }
   /// See peer::MeshEvents::describe_members().
   [[nodiscard]] Buffer describe(std::string_view joining);
 
@@ -61,10 +61,10 @@ class MemberLinks {
   [[nodiscard]] bool is_member_anywhere(NodeId node) const;
 
   peer::MeshConfig mesh_config_;  ///< collects the changes until the mesh starts
-  NodeParts& node_;
+  HostContext& node_;
   const HostedGroups& groups_;
   HostEvents& events_;
-  MemberUrlBook book_;
+  MemberUrlTable url_table_;
   std::vector<consensus::MemberUrls> logged_;           ///< in the order of the log
   std::vector<NodeId> former_members_;                  ///< former members whose links are not retired yet
   std::map<GroupId, consensus::Membership> committed_;  ///< the latest committed membership of each group

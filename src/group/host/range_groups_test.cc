@@ -25,15 +25,15 @@ using consensus::Loss;
 class RangeGroupsTest : public testing::Test {
  protected:
   struct Local {
-    Local(GroupId group, env::RecordStore& records) : machine(group, records) {}
-    JournalMachine machine;
+    Local(GroupId group, env::RecordStore& records) : state_machine(group, records) {}
+    JournalStateMachine state_machine;
     CountingService service;
   };
 
   static GroupId id(std::uint64_t range) { return GroupId(kFirstRangeGroup.value() + range); }
   Host& host(std::uint64_t node) { return *cluster_.process(node).host; }
   Replica& replica(std::uint64_t node, std::uint64_t range = 1) { return host(node).replica(id(range)); }
-  JournalMachine& machine(std::uint64_t node, std::uint64_t range = 1) { return locals_.at({node, range})->machine; }
+  JournalStateMachine& state_machine(std::uint64_t node, std::uint64_t range = 1) { return locals_.at({node, range})->state_machine; }
   int traced(const std::string& name) { return cluster_.traces.counts[name]; }
 
   void start(std::uint64_t node) { ASSERT_TRUE(cluster_.start(node).has_value()); }
@@ -45,39 +45,39 @@ class RangeGroupsTest : public testing::Test {
   void lose_power(std::uint64_t node) {
     cluster_.kill(node);
     cluster_.nodes[node - 1].disk.lose_power(
-        [](const storage::TestDisk::Write&) { return storage::TestDisk::Ranges(); });
+        [](const fakes::TestDisk::Write&) { return fakes::TestDisk::Ranges(); });
   }
 
   void add(std::uint64_t node, std::uint64_t range = 1, bool is_new = false) {
     auto local = std::make_unique<Local>(id(range), *cluster_.process(node).records);
-    GroupConfig config{.group = id(range), .factory = cluster_.options.factory, .is_new = is_new, .may_be_blank = true};
+    GroupConfig config{.group = id(range), .factory = cluster_.options.factory, .is_new = is_new, .may_be_uninitialized = true};
     config.core.self = NodeId(node);
-    config.core.may_rest = true;
-    if (local->machine.recover(state::kFirstGeneration) == LogIndex(1)) {
-      config.birth = consensus::Membership{.voters = {NodeId(1), NodeId(2), NodeId(3)}};
+    config.core.may_quiesce = true;
+    if (local->state_machine.recover(kFirstGeneration) == LogIndex(1)) {
+      config.bootstrap_membership = consensus::Membership{.voters = {NodeId(1), NodeId(2), NodeId(3)}};
     }
-    const Status added = host(node).add_group(config, local->machine, local->service);
+    const Status added = host(node).add_group(config, local->state_machine, local->service);
     ASSERT_TRUE(added.has_value()) << added.error().text;
     locals_[{node, range}] = std::move(local);
   }
   /// Writes the records of index 1, as a parent does, and adds the range.
-  void bear(std::uint64_t node, std::uint64_t range = 1, bool is_new = false) {
+  void bootstrap(std::uint64_t node, std::uint64_t range = 1, bool is_new = false) {
     env::RecordBatch batch;
-    static_cast<void>(JournalMachine(id(range), *cluster_.process(node).records).collect(LogIndex(1), batch));
+    static_cast<void>(JournalStateMachine(id(range), *cluster_.process(node).records).collect(LogIndex(1), batch));
     ASSERT_TRUE(cluster_.process(node).records->write(std::move(batch)).has_value());
     add(node, range, is_new);
   }
   void bear_everywhere(std::uint64_t range = 1) {
     for (std::uint64_t node = 1; node <= 3; ++node) {
-      bear(node, range);
+      bootstrap(node, range);
     }
   }
-  void ask_to_retire(std::uint64_t node, std::uint64_t range = 1) {
+  void request_retirement(std::uint64_t node, std::uint64_t range = 1) {
     ASSERT_TRUE(host(node).retire_group(id(range), Callback<>::to<&RangeGroupsTest::on_removed>(this)).has_value());
   }
   void retire(std::uint64_t node) {
     const int before = removed_;
-    ask_to_retire(node);
+    request_retirement(node);
     ASSERT_TRUE(cluster_.run_until([&] { return removed_ > before; }));
   }
   void on_removed(std::uint64_t) { ++removed_; }
@@ -96,13 +96,13 @@ class RangeGroupsTest : public testing::Test {
   void write(const std::string& command, std::uint64_t range = 1) {
     ASSERT_TRUE(cluster_.run_until([&] { return leader(range) != 0; }));
     const std::uint64_t node = leader(range);
-    const std::size_t before = machine(node, range).journal.size();
+    const std::size_t before = state_machine(node, range).journal.size();
     ASSERT_TRUE(replica(node, range).propose(RequestId(++cluster_.last_request_id), Buffer::copy_of(command), {}));
-    ASSERT_TRUE(cluster_.run_until([&] { return machine(node, range).journal.size() > before; }));
+    ASSERT_TRUE(cluster_.run_until([&] { return state_machine(node, range).journal.size() > before; }));
   }
   [[nodiscard]] bool gets(std::uint64_t node, std::size_t commands, std::uint64_t range = 1) {
     return cluster_.run_until(
-        [&] { return machine(node, range).journal.size() == commands && host(node).groups_in_repair() == 0; });
+        [&] { return state_machine(node, range).journal.size() == commands && host(node).groups_in_repair() == 0; });
   }
   /// A range with one command on all nodes. Returns a follower.
   std::uint64_t begin_range() {
@@ -127,7 +127,7 @@ class RangeGroupsTest : public testing::Test {
   int removed_ = 0;
 };
 
-TEST_F(RangeGroupsTest, AChildIsBornAgainWithItsLogAfterAllNodesLostPower) {
+TEST_F(RangeGroupsTest, AChildIsBootstrappedAgainWithItsLogAfterAllNodesLostPower) {
   begin_range();
   const Term term = replica(1).status().term;
   for (std::uint64_t node = 1; node <= 3; ++node) {
@@ -141,7 +141,7 @@ TEST_F(RangeGroupsTest, AChildIsBornAgainWithItsLogAfterAllNodesLostPower) {
   EXPECT_TRUE(gets(1, 1) && gets(2, 1) && gets(3, 1));
 }
 
-TEST_F(RangeGroupsTest, AChildWithoutRecordsStartsBlankAndRemembersItsEnd) {
+TEST_F(RangeGroupsTest, AChildWithoutRecordsStartsUninitializedAndRemembersItsEnd) {
   const std::uint64_t node = begin_range();
   const consensus::CoreStatus before = replica(node).status();
   lose_power(node);
@@ -151,10 +151,10 @@ TEST_F(RangeGroupsTest, AChildWithoutRecordsStartsBlankAndRemembersItsEnd) {
   EXPECT_TRUE(gets(node, 1));
 }
 
-TEST_F(RangeGroupsTest, ABlankReplicaKeepsItsTermWhenItIsBornAfterAll) {
+TEST_F(RangeGroupsTest, AnUninitializedReplicaKeepsItsTermWhenItIsBootstrapped) {
   start_all();
-  bear(1);
-  bear(2);
+  bootstrap(1);
+  bootstrap(2);
   cluster_.process(3).records->behaviour.stalled = true;  // it takes no snapshot
   add(3);
   write("first");
@@ -162,7 +162,7 @@ TEST_F(RangeGroupsTest, ABlankReplicaKeepsItsTermWhenItIsBornAfterAll) {
   const Term term = replica(3).status().term;
   lose_power(3);
   start(3);
-  bear(3);
+  bootstrap(3);
   EXPECT_EQ(replica(3).status().term, term);
   EXPECT_EQ(replica(3).status().loss, Loss());
   EXPECT_TRUE(gets(3, 1));
@@ -171,16 +171,16 @@ TEST_F(RangeGroupsTest, ABlankReplicaKeepsItsTermWhenItIsBornAfterAll) {
 
 TEST_F(RangeGroupsTest, ASecuredCommitIsAppliedWithoutALeaderAndDelaysTheRemoval) {
   const std::uint64_t node = begin_range();
-  replica(node).secure_commit(replica(node).applied());
+  replica(node).persist_commit(replica(node).applied());
   write("second");
   for (std::uint64_t each = 1; each <= 3; ++each) {
     lose_power(each);
   }
   start(node);
-  bear(node);
-  ask_to_retire(node);
+  bootstrap(node);
+  request_retirement(node);
   ASSERT_TRUE(cluster_.run_until([&] { return !host(node).has_group(id(1)); }));
-  EXPECT_EQ(machine(node).journal.size(), 1U) << "only what is known to be committed";
+  EXPECT_EQ(state_machine(node).journal.size(), 1U) << "only what is known to be committed";
   EXPECT_EQ(traced("group.removal_waits"), 1);
 }
 
@@ -192,14 +192,14 @@ TEST_F(RangeGroupsTest, NoSnapshotReplacesASecuredStateBeforeTheEngineHasIt) {
   cluster_.nodes[node - 1].disk_delay = 10s;  // the engine must wait for the log
   write("split");
   ASSERT_TRUE(gets(node, 2));
-  replica(node).secure_commit(replica(node).applied());
+  replica(node).persist_commit(replica(node).applied());
   cluster_.network.cut.insert(node);
   write("missed");
   cluster_.run(4s);
   cluster_.network.cut.clear();
   ASSERT_TRUE(cluster_.run_until([&] { return replica(node).receives_snapshot_since().has_value(); }, 3s));
   cluster_.run(1s);
-  EXPECT_EQ(machine(node).journal.size(), 2U);
+  EXPECT_EQ(state_machine(node).journal.size(), 2U);
   cluster_.nodes[node - 1].disk_delay = {};
   EXPECT_TRUE(gets(node, 3));
 }
@@ -208,14 +208,14 @@ TEST_F(RangeGroupsTest, NoSnapshotReplacesASecuredStateBeforeTheEngineHasIt) {
 TEST_F(RangeGroupsTest, ATombstoneKeepsTermAndEndThroughEveryCrash) {
   cluster_.options.flush_interval = 200ms;
   begin_range();
-  int blank = 0;
+  int uninitialized = 0;
   for (std::size_t moment = 0; moment < 24 && !HasFailure(); ++moment) {
     SCOPED_TRACE(moment);
     cluster_.run(300ms);
     const std::uint64_t node = leader() % 3 + 1;
     const consensus::CoreStatus before = replica(node).status();
     cluster_.nodes[node - 1].disk_delay = 4ms;
-    ask_to_retire(node);
+    request_retirement(node);
     cluster_.run(moment * moment / 4 * 1ms);
     lose_power(node);
     cluster_.nodes[node - 1].disk_delay = {};
@@ -228,22 +228,22 @@ TEST_F(RangeGroupsTest, ATombstoneKeepsTermAndEndThroughEveryCrash) {
     const consensus::CoreStatus after = replica(node).status();
     EXPECT_EQ(after.term, before.term);
     EXPECT_EQ(std::max(after.last, after.loss.end.index), before.last);
-    blank += after.last.is_none() ? 1 : 0;
+    uninitialized += after.last.is_none() ? 1 : 0;
     write("next");
     ASSERT_TRUE(gets(node, moment + 2));
   }
-  EXPECT_GT(blank, 10);
-  EXPECT_LT(blank, 24);
+  EXPECT_GT(uninitialized, 10);
+  EXPECT_LT(uninitialized, 24);
 }
 
-TEST_F(RangeGroupsTest, AReplicaReturnsAtOnceOrIsBornBesideItsTombstoneOrIsForgotten) {
+TEST_F(RangeGroupsTest, AReplicaReturnsAtOnceOrIsBootstrappedBesideItsTombstoneOrIsForgotten) {
   const std::uint64_t node = begin_range();
   const consensus::CoreStatus before = replica(node).status();
-  for (const bool is_born : {false, true}) {
+  for (const bool is_bootstrapped : {false, true}) {
     retire(node);
     EXPECT_EQ(host(node).retired_groups(), std::vector{id(1)});
     EXPECT_TRUE(host(node).absent_groups().empty());
-    is_born ? bear(node) : add(node);
+    is_bootstrapped ? bootstrap(node) : add(node);
     EXPECT_EQ(replica(node).status().term, before.term);
     EXPECT_EQ(replica(node).status().loss, (Loss{Loss::Kind::tail, {before.last, before.term}}));
     EXPECT_TRUE(host(node).retired_groups().empty());
@@ -265,7 +265,7 @@ TEST_F(RangeGroupsTest, AnUncertainTailBecomesALossOfPromisesAndSparesNewRanges)
   flip_last(node, "the last batch");
   start(node);
   ASSERT_TRUE(host(node).recovery().uncertain_tail);
-  bear(node, 2);
+  bootstrap(node, 2);
   EXPECT_FALSE(replica(node, 2).status().uncertain_tail);
   cluster_.run(1s);
   EXPECT_EQ(traced("group.tail_settled"), 0) << "range 1 is absent";
@@ -291,15 +291,15 @@ TEST_F(RangeGroupsTest, ADamagedTombstoneKeepsALossOfPromises) {
   }
   start(node);
   ASSERT_TRUE(host(node).recovery().lost_frames);
-  bear(node, 2);
-  bear(node, 3, /*is_new=*/true);
+  bootstrap(node, 2);
+  bootstrap(node, 3, /*is_new=*/true);
   EXPECT_EQ(replica(node, 2).status().loss.kind, Loss::Kind::promises);
   EXPECT_EQ(replica(node, 3).status().loss.kind, Loss::Kind::none);
   ASSERT_TRUE(cluster_.run_until([&] { return traced("group.damage_noted") == 1; }));
   cluster_.run(10ms);
   cluster_.kill(node);
   start(node);
-  bear(node, 3);
+  bootstrap(node, 3);
   EXPECT_EQ(replica(node, 3).status().loss.kind, Loss::Kind::none) << "it was born after the damage";
   add(node);
   EXPECT_EQ(replica(node).status().loss.kind, Loss::Kind::promises);
@@ -310,8 +310,8 @@ TEST_F(RangeGroupsTest, ManySnapshotsTakeTurnsAndShareFlushes) {
   cluster_.options.snapshots.at_once = 2;
   start_all();
   for (std::uint64_t range = 1; range <= kRanges; ++range) {
-    bear(1, range);
-    bear(2, range);
+    bootstrap(1, range);
+    bootstrap(2, range);
   }
   for (std::uint64_t range = 1; range <= kRanges; ++range) {
     write("x", range);
@@ -329,7 +329,7 @@ TEST_F(RangeGroupsTest, ManySnapshotsTakeTurnsAndShareFlushes) {
     ASSERT_TRUE(gets(3, 1, range));
   }
   for (std::uint64_t range = 1; range <= kRanges; ++range) {
-    ask_to_retire(3, range);
+    request_retirement(3, range);
   }
   ASSERT_TRUE(cluster_.run_until([&] { return removed_ == kRanges; }));
   EXPECT_LE(cluster_.process(3).records->counters.flushes, 6U);

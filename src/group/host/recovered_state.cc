@@ -42,7 +42,7 @@ Status check_meets(GroupId group, LogIndex discarded, LogIndex last, LogIndex ap
 
 }  // namespace
 
-Result<consensus::PersistedState> make_persisted_state(GroupId group, const storage::RecoveredGroup* recovered,
+Result<consensus::PersistedState> make_persisted_state(GroupId group, const wal::RecoveredGroup* recovered,
                                                        LogIndex applied, bool uncertain_tail) {
   consensus::PersistedState state;
   state.applied = applied;
@@ -58,7 +58,7 @@ Result<consensus::PersistedState> make_persisted_state(GroupId group, const stor
   if (!recovered->discarded_blob.empty()) {
     std::optional<consensus::Membership> membership =
         consensus::decode_membership(recovered->discarded_blob.view(), &unknown);
-    if (unknown.is_there()) {
+    if (unknown.is_present()) {
       return newer(group, "the membership at the beginning of the log", unknown);
     }
     if (!membership.has_value()) {
@@ -68,7 +68,7 @@ Result<consensus::PersistedState> make_persisted_state(GroupId group, const stor
   }
   LogIndex last = recovered->discarded.index;
   state.log.reserve(recovered->entries.size());
-  for (const storage::LogEntry& entry : recovered->entries) {
+  for (const wal::LogEntry& entry : recovered->entries) {
     if (entry.id.index <= last || entry.kind > static_cast<std::uint8_t>(consensus::EntryKind::configuration)) {
       return damaged(group, "the log entry at index " + number(entry.id.index) +
                                 " is out of order or of an "
@@ -77,7 +77,7 @@ Result<consensus::PersistedState> make_persisted_state(GroupId group, const stor
     last = entry.id.index;
     const auto kind = static_cast<consensus::EntryKind>(entry.kind);
     const bool is_membership = kind == consensus::EntryKind::configuration;
-    if (is_membership && !consensus::decode_configuration(entry.payload.view(), &unknown) && unknown.is_there()) {
+    if (is_membership && !consensus::decode_configuration(entry.payload.view(), &unknown) && unknown.is_present()) {
       return newer(group, "the membership at index " + number(last), unknown);
     }
     state.log.push_back({entry.id, kind, is_membership ? entry.payload : Buffer()});

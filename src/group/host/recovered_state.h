@@ -14,7 +14,7 @@ namespace quorate::group {
 /// index in the state machine's records. Errors tell an operator what is damaged and what to do.
 /// ErrorCode::newer_format: a newer program wrote one of the memberships.
 [[nodiscard]] Result<consensus::PersistedState> make_persisted_state(GroupId group,
-                                                                     const storage::RecoveredGroup* recovered,
+                                                                     const wal::RecoveredGroup* recovered,
                                                                      LogIndex applied, bool uncertain_tail);
 
 }  // namespace quorate::group

@@ -7,8 +7,8 @@
 namespace quorate::group {
 namespace {
 
-storage::RecoveredGroup log_from(std::uint64_t discarded, std::uint64_t last) {
-  storage::RecoveredGroup group;
+wal::RecoveredGroup log_from(std::uint64_t discarded, std::uint64_t last) {
+  wal::RecoveredGroup group;
   group.group = GroupId(7);
   group.discarded = {LogIndex(discarded), Term(1)};
   consensus::Membership membership;
@@ -22,7 +22,7 @@ storage::RecoveredGroup log_from(std::uint64_t discarded, std::uint64_t last) {
 }
 
 TEST(RecoveredState, LogAndRecordsThatFitTogetherAreUsed) {
-  const storage::RecoveredGroup group = log_from(10, 15);
+  const wal::RecoveredGroup group = log_from(10, 15);
   for (const std::uint64_t applied : {10U, 12U, 15U}) {
     const auto state = make_persisted_state(GroupId(7), &group, LogIndex(applied), false);
     ASSERT_TRUE(state.has_value()) << applied;
@@ -37,7 +37,7 @@ TEST(RecoveredState, LogAndRecordsThatFitTogetherAreUsed) {
 
 // N-02.
 TEST(RecoveredState, AGapBetweenRecordsAndLogIsRefused) {
-  const storage::RecoveredGroup group = log_from(10, 15);
+  const wal::RecoveredGroup group = log_from(10, 15);
   const auto state = make_persisted_state(GroupId(7), &group, LogIndex(9), false);
   ASSERT_FALSE(state.has_value());
   EXPECT_EQ(state.error().code, ErrorCode::corrupt);
@@ -45,14 +45,14 @@ TEST(RecoveredState, AGapBetweenRecordsAndLogIsRefused) {
 }
 
 TEST(RecoveredState, RecordsAheadOfTheLogAreRefused) {
-  const storage::RecoveredGroup group = log_from(10, 15);
+  const wal::RecoveredGroup group = log_from(10, 15);
   EXPECT_FALSE(make_persisted_state(GroupId(7), &group, LogIndex(16), false).has_value());
   EXPECT_FALSE(make_persisted_state(GroupId(7), nullptr, LogIndex(1), false).has_value());
   EXPECT_TRUE(make_persisted_state(GroupId(7), nullptr, LogIndex(), false).has_value());
 }
 
 TEST(RecoveredState, ConfigurationsKeepTheirPayloadAndDamageIsRefused) {
-  storage::RecoveredGroup group = log_from(0, 3);
+  wal::RecoveredGroup group = log_from(0, 3);
   group.entries[1].kind = 2;
   const auto state = make_persisted_state(GroupId(7), &group, LogIndex(), true);
   ASSERT_TRUE(state.has_value());
@@ -75,12 +75,12 @@ TEST(RecoveredState, TheCriticalFieldOfANewerMembershipIsNamed) {
     codec::write_critical_field(writer, 4, 9, "");
     return writer.take_buffer();
   };
-  const auto error_of = [](const storage::RecoveredGroup& group) {
+  const auto error_of = [](const wal::RecoveredGroup& group) {
     const auto state = make_persisted_state(GroupId(7), &group, LogIndex(10), false);
     EXPECT_EQ(state.error().code, ErrorCode::newer_format);
     return state.error().text;
   };
-  storage::RecoveredGroup group = log_from(10, 12);
+  wal::RecoveredGroup group = log_from(10, 12);
   group.entries[1].kind = 2;
   group.entries[1].payload = extended(group.discarded_blob);
   EXPECT_TRUE(

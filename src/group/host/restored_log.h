@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "consensus/contract/membership_codec.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "wal/log.h"
 
 namespace quorate::group {
@@ -16,14 +16,14 @@ namespace quorate::group {
 inline constexpr EntryId kRestoredEntry{LogIndex(1), Term(1)};
 
 /// The first frame. It makes the log look like that of a member which got a snapshot up to kRestoredEntry and discarded
-/// everything up to there. `state`: consensus::CoreFactory::state_behind(kRestoredEntry).
-[[nodiscard]] inline std::vector<storage::LogOp> restored_log(const consensus::Membership& membership, Buffer state) {
-  storage::LogOp begin{.kind = storage::LogOp::Kind::reset_to, .generation = state::kFirstGeneration};
+/// everything up to there. `state`: consensus::CoreFactory::state_after_snapshot(kRestoredEntry).
+[[nodiscard]] inline std::vector<wal::LogOp> restored_log(const consensus::Membership& membership, Buffer state) {
+  wal::LogOp begin{.kind = wal::LogOp::Kind::reset_to, .generation = kFirstGeneration};
   begin.entry.id = kRestoredEntry;
   begin.blob = consensus::encode_membership(membership);
-  storage::LogOp state_op{.kind = storage::LogOp::Kind::set_state};
+  wal::LogOp state_op{.kind = wal::LogOp::Kind::set_state};
   state_op.blob = std::move(state);
-  std::vector<storage::LogOp> ops;
+  std::vector<wal::LogOp> ops;
   ops.push_back(std::move(begin));
   ops.push_back(std::move(state_op));
   return ops;
@@ -31,8 +31,8 @@ inline constexpr EntryId kRestoredEntry{LogIndex(1), Term(1)};
 
 /// The log entry for a command that comes after the backup. The new cluster commits it again. `number` counts these
 /// commands from 1.
-[[nodiscard]] inline storage::LogOp restored_command(std::uint64_t number, Buffer command) {
-  return {.kind = storage::LogOp::Kind::put,
+[[nodiscard]] inline wal::LogOp restored_command(std::uint64_t number, Buffer command) {
+  return {.kind = wal::LogOp::Kind::put,
           .entry = {.id = {LogIndex(kRestoredEntry.index.value() + number), kRestoredEntry.term},
                     .kind = std::to_underlying(consensus::EntryKind::command),
                     .payload = std::move(command)}};

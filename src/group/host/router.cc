@@ -14,7 +14,7 @@ constexpr ByteView kReplicaChanged("\0\0", 2);
 
 }  // namespace
 
-Router::Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, NodeParts& node, const HostedGroups& groups,
+Router::Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, HostContext& node, const HostedGroups& groups,
                MemberLinks& members, HostEvents& events)
     : known_incarnations_(std::move(known_incarnations)),
       node_(node),
@@ -22,7 +22,7 @@ Router::Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, Node
       members_(members),
       events_(events),
       link_events_(node, groups) {
-  known_incarnations_->set_events(Callback<NodeId>::to<&Router::on_incarnation_noted>(this),
+  known_incarnations_->set_events(Callback<NodeId>::to<&Router::on_incarnation_recorded>(this),
                                   Callback<const Error&>::to<&Router::on_incarnations_failed>(this));
 }
 
@@ -123,7 +123,7 @@ void Router::on_message(NodeId from, peer::Channel channel, GroupId group, Buffe
       }
       break;
   }
-  if (unknown.is_there()) {
+  if (unknown.is_present()) {
     node_.traces.trace({"group.critical_field_unknown", from.value(), unknown.number});
   } else {
     node_.traces.trace({"group.message_malformed", group.value(), from.value()});
@@ -142,7 +142,7 @@ void Router::on_peer_up(NodeId node, Incarnation incarnation) {
   repair_->on_peer_up(node);
 }
 
-void Router::on_peer_down(NodeId node, Incarnation incarnation, std::string_view /*why*/) {
+void Router::on_peer_down(NodeId node, Incarnation incarnation, std::string_view /*reason*/) {
   if (incarnation < latest_[node]) {
     node_.traces.trace({"group.peer_down_outdated", node.value(), incarnation.value()});
     return;
@@ -161,15 +161,15 @@ void Router::on_peer_suspected(NodeId node) {
   }
 }
 
-void Router::on_incarnation_noted(std::uint64_t, NodeId node) {
+void Router::on_incarnation_recorded(std::uint64_t, NodeId node) {
   if (mesh_ != nullptr && !groups_.is_stopped()) {
-    mesh_->on_incarnation_noted(node);
+    mesh_->on_incarnation_recorded(node);
   }
 }
 
-void Router::on_incarnations_failed(std::uint64_t, const Error& why) {
+void Router::on_incarnations_failed(std::uint64_t, const Error& reason) {
   node_.owner.on_fatal(
-      {why.code, why.text + ". So this node stops; nothing it acknowledged is lost. Check the disk, then start "
+      {reason.code, reason.text + ". So this node stops; nothing it acknowledged is lost. Check the disk, then start "
                             "the node again."});
 }
 

@@ -18,17 +18,17 @@
 #include "group/host/link_events.h"
 #include "group/host/member_links.h"
 #include "group/message.h"
-#include "group/node_parts.h"
+#include "group/host_context.h"
 #include "group/repair/payload_repair.h"
 
 namespace quorate::group {
 
 class Router final : private peer::MeshEvents {
  public:
-  Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, NodeParts& node, const HostedGroups& groups,
+  Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, HostContext& node, const HostedGroups& groups,
          MemberLinks& members, HostEvents& events);
 
-  /// Listens and connects. Sets NodeParts::mesh.
+  /// Listens and connects. Sets HostContext::mesh.
   [[nodiscard]] Status start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair);
   /// Starts a replica later than the others, and tells it which nodes are linked.
   void start_late(CoreDriver& replica);
@@ -36,8 +36,8 @@ class Router final : private peer::MeshEvents {
   /// replicas get PeerUp, because a group that rests would not notice the change.
   void announce_change(GroupId group);
 
-  /// See Host::has_met().
-  [[nodiscard]] bool has_met(NodeId node) const { return known_incarnations_->find(node) != nullptr; }
+  /// See Host::has_known_incarnation().
+  [[nodiscard]] bool has_known_incarnation(NodeId node) const { return known_incarnations_->find(node) != nullptr; }
   /// True if the node has had no link for at least `time`.
   [[nodiscard]] bool is_down_for(NodeId node, Duration time) const;
 
@@ -45,19 +45,19 @@ class Router final : private peer::MeshEvents {
   // peer::MeshEvents
   void on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) override;
   void on_peer_up(NodeId node, Incarnation incarnation) override;
-  void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) override;
+  void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) override;
   void on_peer_suspected(NodeId node) override;
-  void on_peer_rejected(NodeId node, std::string_view why) override { events_.on_peer_rejected(node, why); }
-  void on_link_news(NodeId node, peer::LinkNews news) override { events_.on_link_news(node, news); }
-  void on_removed(std::string_view why) override { members_.on_removed(why); }
+  void on_peer_rejected(NodeId node, std::string_view reason) override { events_.on_peer_rejected(node, reason); }
+  void on_link_event(NodeId node, peer::LinkEvent event) override { events_.on_link_event(node, event); }
+  void on_removed(std::string_view reason) override { members_.on_removed(reason); }
   [[nodiscard]] Buffer describe_members(std::string_view joining) override { return members_.describe(joining); }
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override { return events_.member_names(); }
 
-  void on_incarnation_noted(std::uint64_t, NodeId node);
-  void on_incarnations_failed(std::uint64_t, const Error& why);
+  void on_incarnation_recorded(std::uint64_t, NodeId node);
+  void on_incarnations_failed(std::uint64_t, const Error& reason);
 
   std::unique_ptr<peer::KnownIncarnations> known_incarnations_;
-  NodeParts& node_;
+  HostContext& node_;
   const HostedGroups& groups_;
   MemberLinks& members_;
   HostEvents& events_;

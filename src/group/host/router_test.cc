@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const consensus::Protocol& protocol_that_rests() {
+const consensus::Protocol& quiescing_protocol() {
   return **std::ranges::find_if(protocols::all(), [](const auto* one) { return one->cores.ids_identify_prefix; });
 }
 
@@ -33,17 +33,17 @@ class RouterTest : public testing::Test {
       ASSERT_TRUE(cluster_.start(node).has_value());
     }
     cluster_.run(3s);
-    ASSERT_TRUE(all_rest());
+    ASSERT_TRUE(all_quiesced());
   }
   [[nodiscard]] consensus::CoreStatus status(std::uint64_t node, std::uint64_t group) {
     return cluster_.process(node).host->status(cluster_.id_of(group));
   }
   /// True if every replica of a live node rests, and follows the group's leader.
-  [[nodiscard]] bool all_rest() {
+  [[nodiscard]] bool all_quiesced() {
     for (std::uint64_t node = 1; node <= 3; ++node) {
       for (std::uint64_t group = 1; cluster_.nodes[node - 1].process && group <= cluster_.options.groups; ++group) {
         const consensus::CoreStatus one = status(node, group);
-        if (!one.is_resting || one.leader.is_none() || one.leader != NodeId(cluster_.leader_of(group))) {
+        if (!one.is_quiesced || one.leader.is_none() || one.leader != NodeId(cluster_.leader_of(group))) {
           return false;
         }
       }
@@ -52,16 +52,16 @@ class RouterTest : public testing::Test {
   }
   [[nodiscard]] int count(const std::string& trace_point) { return cluster_.traces.counts[trace_point]; }
   [[nodiscard]] int count_of_core(const std::string& trace_point) {
-    return count(std::string(protocol_that_rests().name()) + "." + trace_point);
+    return count(std::string(quiescing_protocol().name()) + "." + trace_point);
   }
   void add(std::uint64_t node, std::uint64_t group, bool campaigns) {
     cluster_.options.core.campaigns_at_once = campaigns;
     ASSERT_TRUE(cluster_.add_group(node, group).has_value());
   }
 
-  Cluster cluster_{{.factory = protocol_that_rests().cores,
+  Cluster cluster_{{.factory = quiescing_protocol().cores,
                     .ids_after = kFirstRangeGroup.value(),
-                    .core = {.commit_notice_delay = 2ms, .may_rest = true}}};
+                    .core = {.commit_notice_delay = 2ms, .may_quiesce = true}}};
 };
 
 TEST_F(RouterTest, a_dead_node_costs_one_election_for_each_of_its_groups_and_its_return_none) {
@@ -77,14 +77,14 @@ TEST_F(RouterTest, a_dead_node_costs_one_election_for_each_of_its_groups_and_its
   cluster_.traces.counts.clear();
   cluster_.kill(3);
   cluster_.run(900ms);
-  EXPECT_TRUE(all_rest());
+  EXPECT_TRUE(all_quiesced());
   EXPECT_EQ(count("group.link_event_in_slices"), 2);
   EXPECT_EQ(count_of_core("campaign_started"), led);
 
   cluster_.traces.counts.clear();
   ASSERT_TRUE(cluster_.start(3).has_value());
   cluster_.run(3s);
-  EXPECT_TRUE(all_rest());
+  EXPECT_TRUE(all_quiesced());
   EXPECT_TRUE(cluster_.all_equal());
   EXPECT_EQ(count_of_core("follower_wakes"), 0) << "no follower was asked for a vote";
 }
@@ -107,7 +107,7 @@ TEST_F(RouterTest, a_group_gets_its_pending_link_event_before_a_message) {
   EXPECT_EQ(replica.status().leader, NodeId(leader));
 }
 
-TEST_F(RouterTest, followers_replace_a_resting_leader_that_is_removed_from_its_node) {
+TEST_F(RouterTest, followers_replace_a_quiesced_leader_that_is_removed_from_its_node) {
   start(1);
   const std::uint64_t leader = cluster_.leader_of(1);
   IgnoredRemoval ignored;

@@ -10,8 +10,8 @@ namespace {
 
 constexpr auto kConfiguration = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
 
-consensus::Membership latest_membership(const consensus::Membership& initial, const storage::RecoveredGroup& group) {
-  for (const storage::LogEntry& entry : group.entries | std::views::reverse) {
+consensus::Membership latest_membership(const consensus::Membership& initial, const wal::RecoveredGroup& group) {
+  for (const wal::LogEntry& entry : group.entries | std::views::reverse) {
     if (entry.kind == kConfiguration) {
       if (std::optional<consensus::Configuration> read = consensus::decode_configuration(entry.payload.view())) {
         return std::move(read->membership);
@@ -24,16 +24,16 @@ consensus::Membership latest_membership(const consensus::Membership& initial, co
 
 }  // namespace
 
-void keep_only(NodeId self, const consensus::Membership& initial, storage::RecoveredGroup& group, LogRepair& repair) {
+void make_sole_member(NodeId self, const consensus::Membership& initial, wal::RecoveredGroup& group, LogRepair& repair) {
   const consensus::Membership sole{.voters = {self}, .outgoing_voters = {}, .learners = {}};
   if (latest_membership(initial, group) == sole) {
     return;
   }
   const EntryId last = group.entries.empty() ? group.discarded : group.entries.back().id;
-  const storage::LogEntry entry{.id = {last.index.next(), std::max(last.term, Term(1))},
+  const wal::LogEntry entry{.id = {last.index.next(), std::max(last.term, Term(1))},
                                 .kind = kConfiguration,
                                 .payload = consensus::encode_configuration({.membership = sole, .member_urls = {}})};
-  repair.ops.push_back({.kind = storage::LogOp::Kind::put, .entry = entry});
+  repair.ops.push_back({.kind = wal::LogOp::Kind::put, .entry = entry});
   group.entries.push_back(entry);
 }
 

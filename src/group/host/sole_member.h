@@ -11,6 +11,6 @@
 namespace quorate::group {
 
 /// `initial`: the membership if the log has none. Does nothing if `self` is the only member already.
-void keep_only(NodeId self, const consensus::Membership& initial, storage::RecoveredGroup& group, LogRepair& repair);
+void make_sole_member(NodeId self, const consensus::Membership& initial, wal::RecoveredGroup& group, LogRepair& repair);
 
 }  // namespace quorate::group

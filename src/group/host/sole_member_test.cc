@@ -12,17 +12,17 @@ consensus::Membership members(std::vector<NodeId> voters) {
 }
 
 TEST(SoleMember, TheChangeIsTheLastEntryAndIsMadeOnce) {
-  storage::RecoveredGroup group{.group = GroupId(1), .discarded = {LogIndex(9), Term(4)}};
+  wal::RecoveredGroup group{.group = GroupId(1), .discarded = {LogIndex(9), Term(4)}};
   group.entries.push_back({.id = {LogIndex(10), Term(4)}, .kind = 0, .payload = Buffer::copy_of("a put")});
   LogRepair repair;
-  keep_only(NodeId(2), members({NodeId(1), NodeId(2), NodeId(3)}), group, repair);
+  make_sole_member(NodeId(2), members({NodeId(1), NodeId(2), NodeId(3)}), group, repair);
   ASSERT_EQ(group.entries.size(), 2U);
   EXPECT_EQ(group.entries[1].id, (EntryId{LogIndex(11), Term(4)}));
   EXPECT_EQ(consensus::decode_configuration(group.entries[1].payload.view())->membership, members({NodeId(2)}));
   ASSERT_EQ(repair.ops.size(), 1U);
   EXPECT_EQ(repair.ops[0].entry.id, group.entries[1].id);
 
-  keep_only(NodeId(2), members({NodeId(1), NodeId(2), NodeId(3)}), group, repair);
+  make_sole_member(NodeId(2), members({NodeId(1), NodeId(2), NodeId(3)}), group, repair);
   EXPECT_EQ(group.entries.size(), 2U) << "a restart with the same flag changes nothing";
 }
 

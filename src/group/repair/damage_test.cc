@@ -57,7 +57,7 @@ class DamageTest : public testing::TestWithParam<const consensus::Protocol*> {
   [[nodiscard]] bool all_have_everything() {
     for (std::uint64_t group = 1; group <= cluster_.options.groups; ++group) {
       for (std::uint64_t node = 1; node <= 3; ++node) {
-        const auto& journal = cluster_.machine(node, group).journal;
+        const auto& journal = cluster_.state_machine(node, group).journal;
         if (!std::ranges::equal(journal, expected_[group], {}, [](const auto& entry) { return entry.second; })) {
           return false;
         }
@@ -91,8 +91,8 @@ class DamageTest : public testing::TestWithParam<const consensus::Protocol*> {
     }
   }
   /// Flips one bit in the log's files, or loses one sector.
-  void damage(storage::TestDisk& disk) {
-    std::vector<std::pair<storage::TestDisk::Content*, std::size_t>> places;
+  void damage(fakes::TestDisk& disk) {
+    std::vector<std::pair<fakes::TestDisk::Content*, std::size_t>> places;
     for (auto& [name, content] : disk.files) {
       content.durable = content.current();
       content.unsynced.clear();
@@ -128,8 +128,8 @@ TEST_P(DamageTest, ADamagedNodeIsRepairedByTheOthers) {
     write_some();
     const std::uint64_t victim = 1 + random_() % 3;
     cluster_.kill(victim);
-    storage::TestDisk& disk = cluster_.nodes[victim - 1].disk;
-    const storage::TestDisk whole = disk;
+    fakes::TestDisk& disk = cluster_.nodes[victim - 1].disk;
+    const fakes::TestDisk whole = disk;
     damage(disk);
     if (random_() % 2 == 0 && cluster_.run_until([this] { return cluster_.all_led(); })) {
       write_some();
@@ -216,13 +216,13 @@ TEST_P(DamageTest, ARepairIsReportedOnlyWhenItIsDurable) {
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
   EXPECT_GT(cluster_.process(1).host->groups_in_repair(), 0U);
   cluster_.kill(1);
-  cluster_.nodes[0].disk.lose_power([](const auto&) { return storage::TestDisk::Ranges(); });
+  cluster_.nodes[0].disk.lose_power([](const auto&) { return fakes::TestDisk::Ranges(); });
   ASSERT_TRUE(cluster_.start(1).has_value()) << "once more";
   cluster_.nodes[0].disk_delay = {};
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.process(1).host->groups_in_repair() == 0; }));
   EXPECT_TRUE(all_have_everything());
   cluster_.kill(1);
-  cluster_.nodes[0].disk.lose_power([](const auto&) { return storage::TestDisk::Ranges(); });
+  cluster_.nodes[0].disk.lose_power([](const auto&) { return fakes::TestDisk::Ranges(); });
   cluster_.options.records_quarantined = false;
   EXPECT_TRUE(cluster_.start(1).has_value()) << "the records that were moved aside are deleted";
   EXPECT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
@@ -255,7 +255,7 @@ TEST_P(DamageTest, ADamagedNodeThatLeadsLaterTakesNothingFromTheOthers) {
     for (std::uint64_t group = 1; group <= cluster_.options.groups; ++group) {
       EXPECT_TRUE(loss_of(1, group) == Loss::Kind::none || cluster_.leader_of(group) != 1) << "it leads too early";
       for (const std::uint64_t node : {2, 3}) {
-        const std::size_t has = cluster_.machine(node, group).journal.size();
+        const std::size_t has = cluster_.state_machine(node, group).journal.size();
         EXPECT_GE(has, (had[{node, group}])) << "node " << node << ", group " << group;
         had[{node, group}] = has;
       }
@@ -345,7 +345,7 @@ TEST_P(DamageTest, ManyPayloadsComeBack) {
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
   const auto& counts = cluster_.traces.counts;
   std::printf("%zu payloads damaged, %d of them behind the records\n", lost, counts.at("group.payload_repaired"));
-  EXPECT_GT(counts.at("group.payload_repaired"), static_cast<int>(kMostAskedAtOnce));
+  EXPECT_GT(counts.at("group.payload_repaired"), static_cast<int>(kMaxEntriesPerRequest));
   EXPECT_EQ(counts.at("group.log_repaired"), 1);
 }
 
@@ -433,7 +433,7 @@ TEST_P(DamageTest, TheOnlyVoterWaitsForAPayloadThatOneLearnerDoesNotNeed) {
 /// The leader is needed for every election. Its log is the longest, and the others have discarded its damaged entries.
 class DiscardedPayloadTest : public DamageTest {
  protected:
-  static constexpr int kDamaged = kMostAskedAtOnce + 6;
+  static constexpr int kDamaged = kMaxEntriesPerRequest + 6;
 
   /// Leaves the leader down. It is one of so many voters; the other nodes are learners.
   void damage_leader(std::size_t voters) {
@@ -492,13 +492,13 @@ TEST_P(DiscardedPayloadTest, TheOnlyVoterGetsASnapshotFromALearner) {
 }
 
 // Such an answer comes from an older program, or from a node that has not yet missed its leader.
-TEST_P(DiscardedPayloadTest, ASlowSnapshotIsNotEndedByAnAnswerThatThePayloadIsNeedless) {
+TEST_P(DiscardedPayloadTest, ASlowSnapshotIsNotEndedByAResponseThatThePayloadIsNeedless) {
   cluster_.options.snapshot_bytes_per_second = 1000;
   ASSERT_NO_FATAL_FAILURE(damage_leader(2));
   ASSERT_TRUE(cluster_.start(victim_).has_value());
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.traces.counts["group.snapshot_begun"] > 0; }));
   auto& other = dynamic_cast<ReplicaImpl&>(cluster_.process(victim_ % 3 + 1).host->replica(GroupId(1)));
-  const Buffer needless = encode_payload_repair_message(PayloadNeedless{}).front();
+  const Buffer needless = encode_payload_repair_message(PayloadNotNeeded{}).front();
   ASSERT_TRUE(cluster_.run_until([&] { return other.send(NodeId(victim_), peer::Channel::repairing, needless); }));
   cluster_.run(2s);
   ASSERT_EQ(cluster_.traces.counts["group.payloads_replaced"], 0) << "the transfer is slow";
@@ -528,7 +528,7 @@ TEST_P(DiscardedPayloadTest, APowerLossAtAnyStepOfTheRepairLosesNothing) {
     const int before = cluster_.traces.counts[step];
     ASSERT_TRUE(cluster_.run_until([&] { return cluster_.traces.counts[step] > before; })) << step;
     cluster_.kill(victim_);
-    cluster_.nodes[victim_ - 1].disk.lose_power([](const auto&) { return storage::TestDisk::Ranges(); });
+    cluster_.nodes[victim_ - 1].disk.lose_power([](const auto&) { return fakes::TestDisk::Ranges(); });
   }
   cluster_.nodes[victim_ - 1].disk_delay = {};
   ASSERT_NO_FATAL_FAILURE(expect_repair());
@@ -538,12 +538,12 @@ TEST_P(DiscardedPayloadTest, APowerLossAtAnyStepOfTheRepairLosesNothing) {
 /// the cluster continues without a loss.
 TEST_P(DamageTest, ADamagedMajorityWaitsAndLosesNothing) {
   write_some();
-  std::map<std::uint64_t, storage::TestDisk> whole;
+  std::map<std::uint64_t, fakes::TestDisk> whole;
   for (std::uint64_t node = 1; node <= 3; ++node) {
     cluster_.kill(node);
   }
   for (const std::uint64_t node : {1, 2}) {
-    storage::TestDisk& disk = cluster_.nodes[node - 1].disk;
+    fakes::TestDisk& disk = cluster_.nodes[node - 1].disk;
     whole[node] = disk;
     for (auto& [name, content] : disk.files) {
       content.durable = content.current();

@@ -18,9 +18,9 @@ namespace {
 
 using consensus::EntryKind;
 using consensus::Loss;
-using storage::LogEntry;
-using storage::LogOp;
-using storage::RecoveredGroup;
+using wal::LogEntry;
+using wal::LogOp;
+using wal::RecoveredGroup;
 
 constexpr std::uint8_t kNoteVersion = 1;
 constexpr std::uint8_t kTombstoneVersion = 2;  ///< the same fields; the replica has left the node
@@ -95,7 +95,7 @@ void log_repair_around_payloads(RecoveredGroup& group, LogIndex applied, LogRepa
   const EntryId end = end_of(group);
   if (group.unreadable.front() <= applied) {
     if (!begin_after(group, applied)) {
-      result.blank = true;
+      result.starts_uninitialized = true;
       result.loss = worse_of(result.loss, {.kind = Loss::Kind::tail, .end = end});
       return;
     }
@@ -123,7 +123,7 @@ Loss worse_of(const Loss& a, const Loss& b) {
 LogRepair repair_log(RecoveredGroup& group, LogIndex applied, bool records_quarantined) {
   LogRepair result{.loss = take_note(group)};
   if (group.log_lost) {
-    result.blank = true;
+    result.starts_uninitialized = true;
     result.loss = worse_of(result.loss, {.kind = Loss::Kind::promises, .end = group.lost_end});
     return result;
   }
@@ -132,13 +132,13 @@ LogRepair repair_log(RecoveredGroup& group, LogIndex applied, bool records_quara
     result.ops.push_back({.kind = LogOp::Kind::set_state, .blob = group.state});
   }
   if (records_quarantined && applied < group.discarded.index) {
-    result.blank = true;
+    result.starts_uninitialized = true;
     result.loss = worse_of(result.loss, {.kind = Loss::Kind::tail, .end = end_of(group)});
     return result;
   }
   if (lacks_applied(group, applied)) {
     const EntryId end = end_of(group);
-    result.blank = true;
+    result.starts_uninitialized = true;
     result.loss =
         worse_of(result.loss, {.kind = Loss::Kind::promises, .end = {std::max(applied, end.index), end.term}});
     return result;
@@ -146,13 +146,13 @@ LogRepair repair_log(RecoveredGroup& group, LogIndex applied, bool records_quara
   if (!group.unreadable.empty()) {
     log_repair_around_payloads(group, applied, result);
   }
-  if (!result.blank && !result.ops.empty()) {
+  if (!result.starts_uninitialized && !result.ops.empty()) {
     result.ops.push_back(note_of(result.loss));
   }
   return result;
 }
 
-void begin_blank(RecoveredGroup& group, LogRepair& repair_log, Generation unused) {
+void reset_to_uninitialized(RecoveredGroup& group, LogRepair& repair_log, Generation unused) {
   group.discarded = {};
   group.discarded_blob = {};
   group.generation = unused;
@@ -163,17 +163,17 @@ void begin_blank(RecoveredGroup& group, LogRepair& repair_log, Generation unused
                     note_of(repair_log.loss)};
 }
 
-void begin_born(RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
+void reset_to_bootstrapped(RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
                 Buffer first_state) {
   if (repair_log.loss.kind == Loss::Kind::tail && repair_log.loss.end.index <= kRestoredEntry.index) {
     repair_log.loss = {};
   }
-  if (group.state.empty() || QUORATE_INJECTED_BUG(birth_forgets_vote)) {
+  if (group.state.empty() || QUORATE_INJECTED_BUG(bootstrap_forgets_vote)) {
     group.state = std::move(first_state);
   }
   group.discarded = kRestoredEntry;
   group.discarded_blob = consensus::encode_membership(members);
-  group.generation = state::kFirstGeneration;
+  group.generation = kFirstGeneration;
   group.entries.clear();
   group.unreadable.clear();
   repair_log.ops = restored_log(members, group.state);
@@ -205,13 +205,13 @@ bool is_tombstone(const RecoveredGroup& group) {
   });
 }
 
-std::vector<LogOp> secured_commit_frame(LogIndex index) {
+std::vector<LogOp> persisted_commit_frame(LogIndex index) {
   codec::Writer writer;
   writer.varint(index.value());
   return {{.kind = LogOp::Kind::set_cell, .key = Buffer::copy_of(kSecuredCommitCell), .blob = writer.take_buffer()}};
 }
 
-LogIndex take_secured_commit(RecoveredGroup& group) {
+LogIndex take_persisted_commit(RecoveredGroup& group) {
   const auto cell =
       std::ranges::find_if(group.cells, [](const auto& one) { return one.first.view() == kSecuredCommitCell; });
   if (cell == group.cells.end()) {

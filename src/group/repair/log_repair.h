@@ -26,39 +26,39 @@ namespace quorate::group {
 
 struct LogRepair {
   consensus::Loss loss;
-  bool blank = false;               ///< neither the log nor the records can be used
-  std::vector<storage::LogOp> ops;  ///< one frame, written before everything else that the replica writes
+  bool starts_uninitialized = false;               ///< neither the log nor the records can be used
+  std::vector<wal::LogOp> ops;  ///< one frame, written before everything else that the replica writes
 };
 
 /// Removes from `group` everything that cannot be trusted. `applied`: the last index that the records contain. If the
 /// damaged records were moved aside, the entries that the log has discarded are missing.
-[[nodiscard]] LogRepair repair_log(storage::RecoveredGroup& group, LogIndex applied, bool records_quarantined);
+[[nodiscard]] LogRepair repair_log(wal::RecoveredGroup& group, LogIndex applied, bool records_quarantined);
 /// The replica starts empty, in the generation `unused`, which must never have been used.
-void begin_blank(storage::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
+void reset_to_uninitialized(wal::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
 
 /// The replica starts with the records of its birth, and keeps its loss. `first_state`: its state if it has none yet.
-void begin_born(storage::RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
+void reset_to_bootstrapped(wal::RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
                 Buffer first_state);
 
 /// The greater kind of loss, and the later end.
 [[nodiscard]] consensus::Loss worse_of(const consensus::Loss& a, const consensus::Loss& b);
 /// The group's loss once all its entries are deleted.
-[[nodiscard]] consensus::Loss loss_without_entries(storage::RecoveredGroup group);
+[[nodiscard]] consensus::Loss loss_without_entries(wal::RecoveredGroup group);
 
 /// The remains of a replica that leaves the node: the frame, and the group as recovery finds it after that frame.
 struct Tombstone {
-  std::vector<storage::LogOp> frame;
-  storage::RecoveredGroup logged;
+  std::vector<wal::LogOp> frame;
+  wal::RecoveredGroup logged;
 };
 [[nodiscard]] Tombstone make_tombstone(GroupId group, Buffer state, const consensus::Loss& loss, Generation unused);
-[[nodiscard]] bool is_tombstone(const storage::RecoveredGroup& group);
+[[nodiscard]] bool is_tombstone(const wal::RecoveredGroup& group);
 
-/// The frame of Replica::secure_commit().
-[[nodiscard]] std::vector<storage::LogOp> secured_commit_frame(LogIndex index);
+/// The frame of Replica::persist_commit().
+[[nodiscard]] std::vector<wal::LogOp> persisted_commit_frame(LogIndex index);
 /// Removes and returns what such a frame has recorded; none if there is nothing. Only for a group with a log.
-[[nodiscard]] LogIndex take_secured_commit(storage::RecoveredGroup& group);
+[[nodiscard]] LogIndex take_persisted_commit(wal::RecoveredGroup& group);
 
 /// The frame that records the end of a loss.
-[[nodiscard]] std::vector<storage::LogOp> loss_repaired_frame();
+[[nodiscard]] std::vector<wal::LogOp> loss_repaired_frame();
 
 }  // namespace quorate::group

@@ -8,8 +8,8 @@ namespace quorate::group {
 namespace {
 
 using consensus::Loss;
-using storage::LogOp;
-using storage::RecoveredGroup;
+using wal::LogOp;
+using wal::RecoveredGroup;
 
 EntryId id(std::uint64_t index) { return {LogIndex(index), Term(2)}; }
 
@@ -39,7 +39,7 @@ std::vector<LogOp::Kind> kinds(const LogRepair& repair_log) {
 }
 
 /// The loss that the next process reads, after the frame was written.
-Loss told_again(const LogRepair& written) {
+Loss reread(const LogRepair& written) {
   RecoveredGroup group = some_log();
   group.cells.emplace_back(Buffer(), written.ops.back().blob);
   const LogRepair again = repair_log(group, LogIndex(10), false);
@@ -50,18 +50,18 @@ Loss told_again(const LogRepair& written) {
 
 TEST(LogRepair, AnUndamagedLogIsNotChanged) {
   RecoveredGroup group = some_log();
-  const LogRepair rest = repair_log(group, LogIndex(12), false);
-  EXPECT_EQ(rest.loss, Loss());
-  EXPECT_TRUE(rest.ops.empty());
+  const LogRepair repair = repair_log(group, LogIndex(12), false);
+  EXPECT_EQ(repair.loss, Loss());
+  EXPECT_TRUE(repair.ops.empty());
   EXPECT_EQ(group.entries.size(), 6U);
 }
 
 TEST(LogRepair, DamagedEntriesInTheRecordsAreNoLoss) {
   RecoveredGroup group = some_log();
   group.unreadable = {LogIndex(12)};
-  const LogRepair rest = repair_log(group, LogIndex(14), false);
-  EXPECT_EQ(rest.loss, Loss()) << "nothing is lost";
-  EXPECT_EQ(kinds(rest), (std::vector{LogOp::Kind::discard_below, LogOp::Kind::set_cell}));
+  const LogRepair repair = repair_log(group, LogIndex(14), false);
+  EXPECT_EQ(repair.loss, Loss()) << "nothing is lost";
+  EXPECT_EQ(kinds(repair), (std::vector{LogOp::Kind::discard_below, LogOp::Kind::set_cell}));
   EXPECT_EQ(group.discarded, id(14));
   EXPECT_EQ(consensus::decode_membership(group.discarded_blob.view()), members_at_13()) << "the membership there";
   EXPECT_EQ(group.entries.front().id, id(15));
@@ -70,21 +70,21 @@ TEST(LogRepair, DamagedEntriesInTheRecordsAreNoLoss) {
 TEST(LogRepair, APayloadBehindTheRecordsEndsTheLog) {
   RecoveredGroup group = some_log();
   group.unreadable = {LogIndex(15)};
-  const LogRepair rest = repair_log(group, LogIndex(12), false);
-  EXPECT_EQ(rest.loss, (Loss{Loss::Kind::tail, id(16)}));
-  EXPECT_EQ(kinds(rest), (std::vector{LogOp::Kind::truncate_from, LogOp::Kind::set_cell}));
-  EXPECT_EQ(rest.ops[0].entry.id.index, LogIndex(15));
+  const LogRepair repair = repair_log(group, LogIndex(12), false);
+  EXPECT_EQ(repair.loss, (Loss{Loss::Kind::tail, id(16)}));
+  EXPECT_EQ(kinds(repair), (std::vector{LogOp::Kind::truncate_from, LogOp::Kind::set_cell}));
+  EXPECT_EQ(repair.ops[0].entry.id.index, LogIndex(15));
   EXPECT_EQ(group.entries.back().id, id(14));
-  EXPECT_EQ(told_again(rest), rest.loss);
+  EXPECT_EQ(reread(repair), repair.loss);
 }
 
 TEST(LogRepair, WithoutItsRecordsADiscardedLogIsUseless) {
   RecoveredGroup group = some_log();
-  LogRepair rest = repair_log(group, LogIndex(), true);
-  EXPECT_TRUE(rest.blank);
-  EXPECT_EQ(rest.loss, (Loss{Loss::Kind::tail, id(16)})) << "it votes for no candidate with a shorter log";
-  begin_blank(group, rest, Generation(5));
-  EXPECT_EQ(rest.ops[1].blob.view(), "term 2") << "term and vote are whole";
+  LogRepair repair = repair_log(group, LogIndex(), true);
+  EXPECT_TRUE(repair.starts_uninitialized);
+  EXPECT_EQ(repair.loss, (Loss{Loss::Kind::tail, id(16)})) << "it votes for no candidate with a shorter log";
+  reset_to_uninitialized(group, repair, Generation(5));
+  EXPECT_EQ(repair.ops[1].blob.view(), "term 2") << "term and vote are whole";
   group = some_log();
   group.discarded = {};
   EXPECT_EQ(repair_log(group, LogIndex(), true).loss, Loss()) << "the log has everything: it is executed again";
@@ -93,16 +93,16 @@ TEST(LogRepair, WithoutItsRecordsADiscardedLogIsUseless) {
 TEST(LogRepair, AnUnreadableMembershipMeansAnEmptyReplica) {
   RecoveredGroup group = some_log();
   group.unreadable = {LogIndex(13)};
-  LogRepair rest = repair_log(group, LogIndex(14), false);
-  EXPECT_TRUE(rest.blank);
-  EXPECT_EQ(rest.loss, (Loss{Loss::Kind::tail, id(16)}));
-  begin_blank(group, rest, Generation(5));
-  EXPECT_EQ(kinds(rest), (std::vector{LogOp::Kind::reset_to, LogOp::Kind::set_state, LogOp::Kind::set_cell}));
-  EXPECT_EQ(rest.ops[0].generation, Generation(5));
-  EXPECT_EQ(rest.ops[1].blob.view(), "term 2") << "term and vote are whole";
+  LogRepair repair = repair_log(group, LogIndex(14), false);
+  EXPECT_TRUE(repair.starts_uninitialized);
+  EXPECT_EQ(repair.loss, (Loss{Loss::Kind::tail, id(16)}));
+  reset_to_uninitialized(group, repair, Generation(5));
+  EXPECT_EQ(kinds(repair), (std::vector{LogOp::Kind::reset_to, LogOp::Kind::set_state, LogOp::Kind::set_cell}));
+  EXPECT_EQ(repair.ops[0].generation, Generation(5));
+  EXPECT_EQ(repair.ops[1].blob.view(), "term 2") << "term and vote are whole";
   EXPECT_TRUE(group.entries.empty());
   EXPECT_TRUE(group.discarded.index.is_none());
-  EXPECT_EQ(told_again(rest), rest.loss);
+  EXPECT_EQ(reread(repair), repair.loss);
 }
 
 TEST(LogRepair, LostFramesMeanThatAllPromisesAreLost) {
@@ -111,17 +111,17 @@ TEST(LogRepair, LostFramesMeanThatAllPromisesAreLost) {
   group.log_lost = true;
   group.state_lost = true;
   group.lost_end = id(16);
-  const LogRepair rest = repair_log(group, LogIndex(12), false);
-  EXPECT_TRUE(rest.blank);
-  EXPECT_EQ(rest.loss, (Loss{Loss::Kind::promises, id(16)}));
+  const LogRepair repair = repair_log(group, LogIndex(12), false);
+  EXPECT_TRUE(repair.starts_uninitialized);
+  EXPECT_EQ(repair.loss, (Loss{Loss::Kind::promises, id(16)}));
 }
 
 /// A damaged end looks like one that was never written. But entries that are in the records were confirmed.
 TEST(LogRepair, RecordsAheadOfTheLogShowThatItsEndIsLost) {
   RecoveredGroup group = some_log();
-  const LogRepair rest = repair_log(group, LogIndex(18), false);
-  EXPECT_TRUE(rest.blank);
-  EXPECT_EQ(rest.loss, (Loss{Loss::Kind::promises, {LogIndex(18), id(16).term}}));
+  const LogRepair repair = repair_log(group, LogIndex(18), false);
+  EXPECT_TRUE(repair.starts_uninitialized);
+  EXPECT_EQ(repair.loss, (Loss{Loss::Kind::promises, {LogIndex(18), id(16).term}}));
 }
 
 /// In protocols with gaps, later slots may be there although the end of the log was lost. The simulator found it on
@@ -130,19 +130,19 @@ TEST(LogRepair, RecordsAheadOfAGapShowThatEntriesAreLost) {
   RecoveredGroup group = some_log();
   group.entries.erase(group.entries.begin() + 2, group.entries.begin() + 4);  // 13 and 14
   RecoveredGroup same = group;
-  EXPECT_FALSE(repair_log(same, LogIndex(12), false).blank) << "a gap behind the records is normal there";
-  const LogRepair rest = repair_log(group, LogIndex(14), false);
-  EXPECT_TRUE(rest.blank);
-  EXPECT_EQ(rest.loss, (Loss{.kind = Loss::Kind::promises, .end = id(16)}));
+  EXPECT_FALSE(repair_log(same, LogIndex(12), false).starts_uninitialized) << "a gap behind the records is normal there";
+  const LogRepair repair = repair_log(group, LogIndex(14), false);
+  EXPECT_TRUE(repair.starts_uninitialized);
+  EXPECT_EQ(repair.loss, (Loss{.kind = Loss::Kind::promises, .end = id(16)}));
 }
 
 TEST(LogRepair, AStateThatMayBeOutOfDateMeansLostPromises) {
   RecoveredGroup group = some_log();
   group.state_lost = true;
-  const LogRepair rest = repair_log(group, LogIndex(12), false);
-  EXPECT_FALSE(rest.blank);
-  EXPECT_EQ(rest.loss, (Loss{Loss::Kind::promises, id(16)}));
-  EXPECT_EQ(kinds(rest), (std::vector{LogOp::Kind::set_state, LogOp::Kind::set_cell}));
+  const LogRepair repair = repair_log(group, LogIndex(12), false);
+  EXPECT_FALSE(repair.starts_uninitialized);
+  EXPECT_EQ(repair.loss, (Loss{Loss::Kind::promises, id(16)}));
+  EXPECT_EQ(kinds(repair), (std::vector{LogOp::Kind::set_state, LogOp::Kind::set_cell}));
   EXPECT_EQ(group.entries.size(), 6U);
 }
 

@@ -9,7 +9,7 @@
 #include "consensus/contract/membership_codec.h"
 
 namespace quorate::group {
-void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix,
+void PayloadRepair::lacks(GroupId group, std::vector<wal::LogEntry> entries, bool ids_identify_prefix,
                           std::vector<NodeId> members) {
   QUORATE_ASSERT(!entries.empty(), "a repair needs a missing payload", group);
   Gap& gap = gaps_[group];
@@ -23,23 +23,23 @@ void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries,
 void PayloadRepair::start() {
   if (!gaps_.empty()) {
     timer_.cancel();
-    ask_again(0);
+    resend_request(0);
   }
 }
 
 void PayloadRepair::stop() {
   is_stopped_ = true;
   gaps_.clear();
-  debts_.clear();
+  pending_requests_.clear();
   timer_.cancel();
 }
 
 // ---- payloads that this node lacks ----------------------------------------------------------------------------
 
-void PayloadRepair::ask_again(std::uint64_t) {
+void PayloadRepair::resend_request(std::uint64_t) {
   ++rounds_;
   end_repaired();
-  end_needless();
+  finish_not_needed();
   if (gaps_.empty() || is_stopped_) {
     return;
   }
@@ -48,25 +48,25 @@ void PayloadRepair::ask_again(std::uint64_t) {
       on_peer_up(link.node);
     }
   }
-  if (QUORATE_INJECTED_BUG(payloads_asked_once)) {
+  if (QUORATE_INJECTED_BUG(payloads_requested_once)) {
     return;
   }
-  timer_.arm(node_.clock.now() + intervals_.ask_every);
+  timer_.arm(node_.clock.now() + intervals_.retry_interval);
 }
 
 void PayloadRepair::on_peer_up(NodeId node) {
   constexpr std::uint64_t kRoundsForOthers = 32;
   for (const auto& [group, gap] : gaps_) {
     if (gap.members.empty() || std::ranges::count(gap.members, node) > 0 || rounds_ % kRoundsForOthers == 0) {
-      ask(node, group, gap);
+      send_request(node, group, gap);
     }
   }
 }
 
 /// Asks for the last missing payloads, so that a snapshot with the question's last entry contains all of them.
-void PayloadRepair::ask(NodeId node, GroupId group, const Gap& gap) {
-  PayloadQuestion question{.entries = {}, .takes_snapshot = true};
-  for (std::size_t i = gap.entries.size(); i > 0 && question.entries.size() < kMostAskedAtOnce; --i) {
+void PayloadRepair::send_request(NodeId node, GroupId group, const Gap& gap) {
+  PayloadRequest question{.entries = {}, .accepts_snapshot = true};
+  for (std::size_t i = gap.entries.size(); i > 0 && question.entries.size() < kMaxEntriesPerRequest; --i) {
     if (!gap.is_there[i - 1]) {
       question.entries.push_back(gap.entries[i - 1].id);
     }
@@ -78,31 +78,31 @@ void PayloadRepair::ask(NodeId node, GroupId group, const Gap& gap) {
 }
 
 /// Writes the entry to the log again, as when a record is moved: only its place changes.
-void PayloadRepair::take(NodeId from, GroupId group, const PayloadAnswer& answer) {
+void PayloadRepair::handle_response(NodeId from, GroupId group, const PayloadResponse& response) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end()) {
     return;
   }
-  std::vector<storage::LogEntry>& entries = gap->second.entries;
-  const auto at = std::ranges::lower_bound(entries, answer.entry.index, {},
-                                           [](const storage::LogEntry& entry) { return entry.id.index; });
+  std::vector<wal::LogEntry>& entries = gap->second.entries;
+  const auto at = std::ranges::lower_bound(entries, response.entry.index, {},
+                                           [](const wal::LogEntry& entry) { return entry.id.index; });
   const auto index = static_cast<std::size_t>(at - entries.begin());
-  if (at == entries.end() || at->id != answer.entry || gap->second.is_there[index]) {
+  if (at == entries.end() || at->id != response.entry || gap->second.is_there[index]) {
     return;  // a second answer to the same question
   }
-  if (!node_.log.is_payload_of(group, answer.entry, answer.payload.view())) {
+  if (!node_.log.is_payload_of(group, response.entry, response.payload.view())) {
     trace("group.payload_refused", group, from.value());
     return;
   }
-  at->payload = Buffer::copy_of(answer.payload.view());
+  at->payload = Buffer::copy_of(response.payload.view());
   gap->second.is_there[index] = true;
-  gap->second.needless_since.reset();
+  gap->second.not_needed_since.reset();
   --gap->second.missing;
-  node_.log.append(group, WriteSeq(0), {{.kind = storage::LogOp::Kind::put, .entry = *at}});
+  node_.log.append(group, WriteSeq(0), {{.kind = wal::LogOp::Kind::put, .entry = *at}});
   gap->second.last_frame = node_.log.added_frames();
-  trace("group.payload_repaired", group, answer.entry.index.value());
-  if (gap->second.missing > 0 && (entries.size() - gap->second.missing) % kMostAskedAtOnce == 0) {
-    ask(from, group, gap->second);  // the last question is answered in full: ask for more
+  trace("group.payload_repaired", group, response.entry.index.value());
+  if (gap->second.missing > 0 && (entries.size() - gap->second.missing) % kMaxEntriesPerRequest == 0) {
+    send_request(from, group, gap->second);  // the last question is answered in full: ask for more
   }
 }
 
@@ -124,10 +124,10 @@ bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
     return false;
   }
   if (gap->second.ids_identify_prefix && node_.log.term_of(group, id.index) != id.term) {
-    note_needless(group);
+    handle_not_needed(group);
     return false;
   }
-  gap->second.needless_since.reset();
+  gap->second.not_needed_since.reset();
   return true;
 }
 
@@ -139,13 +139,13 @@ bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotRec
   }
   Gap& gap = found->second;
   node_.log.append(group, WriteSeq(0),
-                   {{.kind = storage::LogOp::Kind::discard_below,
+                   {{.kind = wal::LogOp::Kind::discard_below,
                      .entry = {.id = snapshot.id},
                      .generation = snapshot.generation,
                      .blob = consensus::encode_membership(snapshot.membership)}});
   gap.last_frame = node_.log.added_frames();
   std::erase_if(gap.entries,
-                [&snapshot](const storage::LogEntry& entry) { return entry.id.index <= snapshot.id.index; });
+                [&snapshot](const wal::LogEntry& entry) { return entry.id.index <= snapshot.id.index; });
   gap.is_there.assign(gap.entries.size(), true);
   gap.missing = 0;
   gap.snapshot = snapshot;
@@ -171,27 +171,27 @@ void PayloadRepair::end_repaired() {
   }
 }
 
-void PayloadRepair::note_needless(GroupId group) {
-  if (const auto gap = gaps_.find(group); gap != gaps_.end() && !gap->second.needless_since) {
-    gap->second.needless_since = node_.clock.now();
+void PayloadRepair::handle_not_needed(GroupId group) {
+  if (const auto gap = gaps_.find(group); gap != gaps_.end() && !gap->second.not_needed_since) {
+    gap->second.not_needed_since = node_.clock.now();
   }
 }
 
-/// Gives up missing payloads if a node has answered PayloadNeedless and no payload has arrived within the timeout. The
+/// Gives up missing payloads if a node has answered PayloadNotNeeded and no payload has arrived within the timeout. The
 /// other members then have enough data to restore this replica.
-void PayloadRepair::end_needless() {
+void PayloadRepair::finish_not_needed() {
   for (auto& [group, gap] : gaps_) {
     if (owner_.receives_snapshot(group)) {
-      gap.needless_since.reset();  // the sender of PayloadNeedless may not have noticed yet that its leader is gone
+      gap.not_needed_since.reset();  // the sender of PayloadNotNeeded may not have noticed yet that its leader is gone
     }
   }
   const auto is_given_up = [this](const Gap& gap) {
-    return gap.missing > 0 && gap.needless_since && node_.clock.now() - *gap.needless_since >= intervals_.timeout;
+    return gap.missing > 0 && gap.not_needed_since && node_.clock.now() - *gap.not_needed_since >= intervals_.timeout;
   };
   while (const std::optional<GroupId> group = find_gap(is_given_up)) {
     gaps_.erase(*group);
     trace("group.repair_needless", *group, 0);
-    owner_.on_needless(*group);
+    owner_.on_not_needed(*group);
   }
 }
 
@@ -199,78 +199,78 @@ void PayloadRepair::on_message(NodeId from, GroupId group, const PayloadRepairMe
   if (is_stopped_) {
     return;
   }
-  std::visit(Match{[&](const PayloadQuestion& one) { answer(from, group, one); },
-                   [&](const PayloadAnswer& one) { take(from, group, one); },
-                   [&](const PayloadNeedless&) { note_needless(group); }},
+  std::visit(Match{[&](const PayloadRequest& one) { respond(from, group, one); },
+                   [&](const PayloadResponse& one) { handle_response(from, group, one); },
+                   [&](const PayloadNotNeeded&) { handle_not_needed(group); }},
              message);
 }
 
 // ---- payloads that other nodes lack -----------------------------------------------------------------------
 
-void PayloadRepair::answer(NodeId from, GroupId group, const PayloadQuestion& question) {
+void PayloadRepair::respond(NodeId from, GroupId group, const PayloadRequest& question) {
   if (QUORATE_INJECTED_BUG(waiting_replica_gives_no_payload) && !gaps_.empty()) {
     return;
   }
   for (const EntryId& entry : question.entries) {
-    const Debt asked{from, group, entry, question.takes_snapshot, entry == question.entries.back()};
+    const PendingRequest requested{from, group, entry, question.accepts_snapshot, entry == question.entries.back()};
     if (node_.log.term_of(group, entry.index) == entry.term) {
       const bool is_owed = std::ranges::any_of(
-          debts_, [&](const Debt& debt) { return debt.to == from && debt.group == group && debt.entry == entry; });
-      if (!is_owed && debts_.size() < kMostAskedAtOnce) {
-        debts_.push_back(asked);
+          pending_requests_, [&](const PendingRequest& pending) { return pending.to == from && pending.group == group && pending.entry == entry; });
+      if (!is_owed && pending_requests_.size() < kMaxEntriesPerRequest) {
+        pending_requests_.push_back(requested);
       }
-    } else if (answer_without_payload(asked)) {
+    } else if (respond_without_payload(requested)) {
       return;
     }
   }
-  pay_debts();
+  serve_pending_requests();
 }
 
 /// A snapshot is offered only for the last entry of a question. So the other node first gets all available payloads.
-bool PayloadRepair::answer_without_payload(const Debt& debt) {
-  if (debt.takes_snapshot && owner_.must_replace_payload(debt.group, debt.entry, debt.to)) {
-    if (debt.is_last) {
-      owner_.offer_snapshot(debt.group, debt.entry.index, debt.to);
+bool PayloadRepair::respond_without_payload(const PendingRequest& pending) {
+  if (pending.accepts_snapshot && owner_.must_replace_payload(pending.group, pending.entry, pending.to)) {
+    if (pending.is_last) {
+      owner_.offer_snapshot(pending.group, pending.entry.index, pending.to);
     }
     return false;
   }
-  if (!owner_.goes_on_without(debt.group, debt.entry, debt.to)) {
+  if (!owner_.can_proceed_without(pending.group, pending.entry, pending.to)) {
     return false;
   }
-  static_cast<void>(send(debt.to, debt.group, PayloadNeedless{}));  // if this is lost, the other node asks again
+  static_cast<void>(send(pending.to, pending.group, PayloadNotNeeded{}));  // if this is lost, the other node asks again
   return true;
 }
 
 /// Reads one payload at a time, so that the disk stays free for other work.
-void PayloadRepair::pay_debts() {
-  while (!debts_.empty() && !is_fetching_) {
-    const Debt debt = debts_.front();
+void PayloadRepair::serve_pending_requests() {
+  while (!pending_requests_.empty() && !is_fetching_) {
+    const PendingRequest pending = pending_requests_.front();
     read_.clear();
-    const LogIndex at = debt.entry.index;
-    if (node_.log.term_of(debt.group, at) != debt.entry.term) {
-      debts_.pop_front();  // removed from the log in the meantime
-    } else if (node_.log.cached(debt.group, at, at, SIZE_MAX, read_)) {
-      static_cast<void>(send(debt.to, debt.group, PayloadAnswer{debt.entry, read_.front().payload}));
-      debts_.pop_front();
+    const LogIndex at = pending.entry.index;
+    if (node_.log.term_of(pending.group, at) != pending.entry.term) {
+      pending_requests_.pop_front();  // removed from the log in the meantime
+    } else if (node_.log.cached(pending.group, at, at, SIZE_MAX, read_)) {
+      static_cast<void>(send(pending.to, pending.group, PayloadResponse{pending.entry, read_.front().payload}));
+      pending_requests_.pop_front();
     } else {
       is_fetching_ = true;
-      node_.log.fetch(debt.group, at, at, 1, Callback<Status>::to<&PayloadRepair::on_fetched>(this));
+      node_.log.fetch(pending.group, at, at, 1, Callback<Status>::to<&PayloadRepair::on_fetched>(this));
     }
   }
 }
 
 void PayloadRepair::on_fetched(std::uint64_t, Status status) {
   is_fetching_ = false;
-  if (is_stopped_ || debts_.empty()) {
+  if (is_stopped_ || pending_requests_.empty()) {
     return;
   }
   if (!status) {
-    const Debt debt = debts_.front();
-    debts_.pop_front();
-    trace("group.payload_lost_here_too", debt.group, debt.entry.index.value());
-    answer_without_payload(debt);
+    const PendingRequest pending = pending_requests_.front();
+    pending_requests_.pop_front();
+    trace("group.payload_lost_here_too", pending.group, pending.entry.index.value());
+    respond_without_payload(pending);
   }
-  pay_debts();
+  serve_pending_requests();
 }
 
 bool PayloadRepair::send(NodeId to, GroupId group, const PayloadRepairMessage& message) {

@@ -3,10 +3,10 @@
 // with the same id has the same payload on every node. So each payload needs to be intact on one node only.
 //
 //  this node                                    another node
-//  PayloadQuestion{entries}         -------->   looks into its log, even if its own replica waits for repair
-//  checks size and checksum         <--------   PayloadAnswer{entry, payload}, one for each that it has
+//  PayloadRequest{entries}         -------->   looks into its log, even if its own replica waits for repair
+//  checks size and checksum         <--------   PayloadResponse{entry, payload}, one for each that it has
 //  replaces the log up to there     <--------   a snapshot, if it has discarded the entry and no leader may come
-//  gives up after `timeout`,       <--------   PayloadNeedless, if it lacks an entry and does not need it
+//  gives up after `timeout`,       <--------   PayloadNotNeeded, if it lacks an entry and does not need it
 //  if no payload arrives
 //
 // Invariants:
@@ -15,7 +15,7 @@
 //    log keeps its entries after the snapshot.
 // 3. A question is repeated until the payloads are repaired or needless, however long that takes. As long as every
 //    other node needs the entry, it may be a committed one.
-// 4. At most kMostAskedAtOnce answers wait to be sent, over all nodes.
+// 4. At most kMaxEntriesPerRequest answers wait to be sent, over all nodes.
 // Owned by a host, on its loop. docs/internals/decisions/damaged-logs.md shows why this is safe.
 
 #include <cstdint>
@@ -29,7 +29,7 @@
 #include "base/callback.h"
 #include "base/ids.h"
 #include "env/timer.h"
-#include "group/node_parts.h"
+#include "group/host_context.h"
 #include "group/repair/payload_repair_message.h"
 #include "wal/log.h"
 
@@ -44,31 +44,31 @@ class PayloadRepairOwner {
   /// - It has an entry of a later term at that index or at the end of its log.
   /// - It knows a leader other than `asking`.
   /// Never true if `asking` is the only voter.
-  [[nodiscard]] virtual bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const = 0;
+  [[nodiscard]] virtual bool can_proceed_without(GroupId group, const EntryId& entry, NodeId requester) const = 0;
   /// True if `asking` needs a snapshot of this node's replica in place of the entry.
-  [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const = 0;
-  virtual void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) = 0;
+  [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId requester) const = 0;
+  virtual void offer_snapshot(GroupId group, LogIndex min_index, NodeId to) = 0;
   [[nodiscard]] virtual bool receives_snapshot(GroupId group) const = 0;
   /// All payloads that the group lacked, in the order of its entries. With a `snapshot`, only those after it.
-  virtual void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+  virtual void on_repaired(GroupId group, std::span<const wal::LogEntry> entries,
                            const std::optional<consensus::SnapshotReceived>& snapshot) = 0;
-  virtual void on_needless(GroupId group) = 0;
+  virtual void on_not_needed(GroupId group) = 0;
 };
 
 class PayloadRepair {
  public:
   struct Intervals {
-    Duration ask_every;
-    Duration timeout;  ///< after one node has answered PayloadNeedless, wait this long for a payload from others
+    Duration retry_interval;
+    Duration timeout;  ///< after one node has answered PayloadNotNeeded, wait this long for a payload from others
   };
 
-  PayloadRepair(Intervals intervals, NodeParts& node, PayloadRepairOwner& owner)
+  PayloadRepair(Intervals intervals, HostContext& node, PayloadRepairOwner& owner)
       : intervals_(intervals), node_(node), owner_(owner) {}
 
   /// The log has these entries of the group, but not their payloads. Their indexes rise. `ids_identify_prefix`: see
   /// consensus::CoreFactory. `members`: the nodes to ask; empty: all. The others are asked rarely, because the log may
   /// not know all members.
-  void lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix,
+  void lacks(GroupId group, std::vector<wal::LogEntry> entries, bool ids_identify_prefix,
              std::vector<NodeId> members);
   /// Gives up all questions: there is no other node to ask.
   void forget() { gaps_.clear(); }
@@ -89,39 +89,39 @@ class PayloadRepair {
  private:
   /// The missing payloads of one group.
   struct Gap {
-    std::vector<storage::LogEntry> entries;
+    std::vector<wal::LogEntry> entries;
     std::vector<bool> is_there;  ///< by entry: the log has its payload again
     std::size_t missing = 0;
     bool ids_identify_prefix = false;
     std::vector<NodeId> members;
     std::uint64_t last_frame = 0;           ///< the last frame of the log that contains a repaired payload
-    std::optional<Instant> needless_since;  ///< a node has answered PayloadNeedless, and no payload has come since
+    std::optional<Instant> not_needed_since;  ///< a node has answered PayloadNotNeeded, and no payload has come since
     std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries
 
     /// True if some payloads are missing, but none after `index`.
     [[nodiscard]] bool ends_by(LogIndex index) const;
   };
   /// One entry that another node has asked for.
-  struct Debt {
+  struct PendingRequest {
     NodeId to;
     GroupId group;
     EntryId entry;
-    bool takes_snapshot = false;
+    bool accepts_snapshot = false;
     bool is_last = false;  ///< the last entry that the question names
   };
 
-  void ask_again(std::uint64_t);
-  void ask(NodeId node, GroupId group, const Gap& gap);
-  void answer(NodeId from, GroupId group, const PayloadQuestion& question);
-  /// For an entry whose payload this node lacks. Returns true if it has sent PayloadNeedless.
-  bool answer_without_payload(const Debt& debt);
-  void take(NodeId from, GroupId group, const PayloadAnswer& answer);
-  void note_needless(GroupId group);
+  void resend_request(std::uint64_t);
+  void send_request(NodeId node, GroupId group, const Gap& gap);
+  void respond(NodeId from, GroupId group, const PayloadRequest& question);
+  /// For an entry whose payload this node lacks. Returns true if it has sent PayloadNotNeeded.
+  bool respond_without_payload(const PendingRequest& pending);
+  void handle_response(NodeId from, GroupId group, const PayloadResponse& response);
+  void handle_not_needed(GroupId group);
   template <class Condition>
   [[nodiscard]] std::optional<GroupId> find_gap(Condition condition) const;
   void end_repaired();
-  void end_needless();
-  void pay_debts();
+  void finish_not_needed();
+  void serve_pending_requests();
   void on_fetched(std::uint64_t, Status status);
   [[nodiscard]] bool send(NodeId to, GroupId group, const PayloadRepairMessage& message);
   void trace(std::string_view name, GroupId group, std::uint64_t number) {
@@ -129,15 +129,15 @@ class PayloadRepair {
   }
 
   const Intervals intervals_;
-  NodeParts& node_;
+  HostContext& node_;
   PayloadRepairOwner& owner_;
   std::map<GroupId, Gap> gaps_;
-  std::deque<Debt> debts_;
+  std::deque<PendingRequest> pending_requests_;
   bool is_fetching_ = false;  ///< a fetch for the first debt is running
   bool is_stopped_ = false;
-  env::Timer timer_{node_.loop, Callback<>::to<&PayloadRepair::ask_again>(this)};
+  env::Timer timer_{node_.loop, Callback<>::to<&PayloadRepair::resend_request>(this)};
   std::uint64_t rounds_ = 0;             ///< of questions
-  std::vector<storage::LogEntry> read_;  ///< a member only to reuse its memory
+  std::vector<wal::LogEntry> read_;  ///< a member only to reuse its memory
 };
 
 }  // namespace quorate::group

@@ -10,8 +10,8 @@
 namespace quorate::group {
 namespace {
 
-/// Only later versions write `answer_with_added_fields`. In it, the added fields come before the payload.
-enum class RepairKind : std::uint8_t { question = 1, answer = 2, needless = 3, answer_with_added_fields = 4 };
+/// Only later versions write `response_with_added_fields`. In it, the added fields come before the payload.
+enum class RepairKind : std::uint8_t { question = 1, response = 2, needless = 3, response_with_added_fields = 4 };
 
 constexpr std::uint64_t kTakesSnapshotField = 1;
 
@@ -29,10 +29,10 @@ EntryId read_id(codec::Reader& reader) {
 
 std::optional<PayloadRepairMessage> decode_question(codec::Reader& reader, codec::UnknownField* unknown) {
   const std::uint64_t count = reader.varint();
-  if (count == 0 || count > kMostAskedAtOnce) {
+  if (count == 0 || count > kMaxEntriesPerRequest) {
     return std::nullopt;
   }
-  PayloadQuestion question;
+  PayloadRequest question;
   for (std::uint64_t i = 0; i < count; ++i) {
     question.entries.push_back(read_id(reader));
     if (question.entries.back() == EntryId()) {
@@ -40,7 +40,7 @@ std::optional<PayloadRepairMessage> decode_question(codec::Reader& reader, codec
     }
   }
   codec::AddedFields fields;
-  question.takes_snapshot = fields.find(reader, kTakesSnapshotField).has_value();
+  question.accepts_snapshot = fields.find(reader, kTakesSnapshotField).has_value();
   if (fields.finish(reader)) {
     return question;
   }
@@ -51,13 +51,13 @@ std::optional<PayloadRepairMessage> decode_question(codec::Reader& reader, codec
 }
 
 /// The payload is the rest of the message.
-std::optional<PayloadRepairMessage> decode_answer(codec::Reader& reader, const Buffer& message, bool has_added_fields,
+std::optional<PayloadRepairMessage> decode_response(codec::Reader& reader, const Buffer& message, bool has_added_fields,
                                                   codec::UnknownField* unknown) {
   const EntryId id = read_id(reader);
   if (id == EntryId() || !reader.ok() || (has_added_fields && !codec::skip_sized_added_fields(reader, unknown))) {
     return std::nullopt;
   }
-  return PayloadAnswer{id, message.slice_of(reader.rest())};
+  return PayloadResponse{id, message.slice_of(reader.rest())};
 }
 
 }  // namespace
@@ -65,24 +65,24 @@ std::optional<PayloadRepairMessage> decode_answer(codec::Reader& reader, const B
 std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& message) {
   codec::Writer writer;
   std::vector<Buffer> parts;
-  std::visit(Match{[&](const PayloadQuestion& one) {
+  std::visit(Match{[&](const PayloadRequest& one) {
                      writer.u8(static_cast<std::uint8_t>(RepairKind::question));
                      writer.varint(one.entries.size());
                      for (const EntryId& id : one.entries) {
                        write_id(writer, id);
                      }
-                     if (one.takes_snapshot) {
+                     if (one.accepts_snapshot) {
                        codec::write_added_field(writer, kTakesSnapshotField, {});
                      }
                      parts.push_back(writer.take_buffer());
                    },
-                   [&](const PayloadAnswer& one) {
-                     writer.u8(static_cast<std::uint8_t>(RepairKind::answer));
+                   [&](const PayloadResponse& one) {
+                     writer.u8(static_cast<std::uint8_t>(RepairKind::response));
                      write_id(writer, one.entry);
                      parts.push_back(writer.take_buffer());
                      parts.push_back(one.payload);
                    },
-                   [&](const PayloadNeedless&) {
+                   [&](const PayloadNotNeeded&) {
                      writer.u8(static_cast<std::uint8_t>(RepairKind::needless));
                      parts.push_back(writer.take_buffer());
                    }},
@@ -94,10 +94,10 @@ std::optional<PayloadRepairMessage> decode_payload_repair_message(const Buffer& 
   codec::Reader reader(bytes.view());
   switch (static_cast<RepairKind>(reader.u8())) {
     case RepairKind::question: return decode_question(reader, unknown);
-    case RepairKind::answer: return decode_answer(reader, bytes, false, unknown);
-    case RepairKind::answer_with_added_fields: return decode_answer(reader, bytes, true, unknown);
+    case RepairKind::response: return decode_response(reader, bytes, false, unknown);
+    case RepairKind::response_with_added_fields: return decode_response(reader, bytes, true, unknown);
     case RepairKind::needless:
-      return codec::skip_added_fields(reader, unknown) ? std::optional<PayloadRepairMessage>(PayloadNeedless{})
+      return codec::skip_added_fields(reader, unknown) ? std::optional<PayloadRepairMessage>(PayloadNotNeeded{})
                                                        : std::nullopt;
   }
   return std::nullopt;

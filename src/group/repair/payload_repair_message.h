@@ -17,25 +17,25 @@
 namespace quorate::group {
 
 /// The most entries in one question; a longer question is refused.
-inline constexpr std::size_t kMostAskedAtOnce = 64;
+inline constexpr std::size_t kMaxEntriesPerRequest = 64;
 
 /// Asks for the payloads of these entries.
-struct PayloadQuestion {
-  std::vector<EntryId> entries;  ///< 1 to kMostAskedAtOnce
+struct PayloadRequest {
+  std::vector<EntryId> entries;  ///< 1 to kMaxEntriesPerRequest
   /// The sender also takes a snapshot that contains these entries. Older programs neither write nor read this field.
-  bool takes_snapshot = false;
+  bool accepts_snapshot = false;
 };
 
 /// The payload of one entry that was asked for.
-struct PayloadAnswer {
+struct PayloadResponse {
   EntryId entry;
   Buffer payload;
 };
 
 /// The sender lacks an entry that was asked for, and its replica of the group does not need it.
-struct PayloadNeedless {};
+struct PayloadNotNeeded {};
 
-using PayloadRepairMessage = std::variant<PayloadQuestion, PayloadAnswer, PayloadNeedless>;
+using PayloadRepairMessage = std::variant<PayloadRequest, PayloadResponse, PayloadNotNeeded>;
 
 /// The parts of the message on the wire.
 [[nodiscard]] std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& message);

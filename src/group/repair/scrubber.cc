@@ -16,19 +16,19 @@ void Scrubber::stop() {
 void Scrubber::begin(std::uint64_t) { log_.verify(Callback<Status>::to<&Scrubber::on_log_read>(this)); }
 
 void Scrubber::on_log_read(std::uint64_t, Status status) {
-  if (judge(status, false)) {
+  if (check_result(status, false)) {
     records_.verify(Callback<Status>::to<&Scrubber::on_records_read>(this));
   }
 }
 
 void Scrubber::on_records_read(std::uint64_t, Status status) {
-  if (judge(status, true)) {
+  if (check_result(status, true)) {
     traces_.trace({"group.scrubbed"});
     start();
   }
 }
 
-bool Scrubber::judge(const Status& status, bool in_records) {
+bool Scrubber::check_result(const Status& status, bool in_records) {
   if (stopped_) {
     return false;
   }

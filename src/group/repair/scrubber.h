@@ -22,12 +22,12 @@ namespace quorate::group {
 class Scrubber {
  public:
   struct Damage {
-    Error why;
+    Error reason;
     bool in_records = false;  ///< false: the damage is in the log
   };
 
   /// `interval` 0: never. `damaged` is called at most once.
-  Scrubber(Duration interval, env::Clock& clock, env::Loop& loop, storage::Log& log, env::RecordStore& records,
+  Scrubber(Duration interval, env::Clock& clock, env::Loop& loop, wal::Log& log, env::RecordStore& records,
            TraceSink& traces, Callback<const Damage&> damaged)
       : interval_(interval),
         clock_(clock),
@@ -45,11 +45,11 @@ class Scrubber {
   void on_log_read(std::uint64_t, Status status);
   void on_records_read(std::uint64_t, Status status);
   /// Handles the result of a read. Returns false if the pass must end.
-  [[nodiscard]] bool judge(const Status& status, bool in_records);
+  [[nodiscard]] bool check_result(const Status& status, bool in_records);
 
   const Duration interval_;
   env::Clock& clock_;
-  storage::Log& log_;
+  wal::Log& log_;
   env::RecordStore& records_;
   TraceSink& traces_;
   const Callback<const Damage&> damaged_;

@@ -12,28 +12,28 @@
 namespace quorate::group {
 
 using consensus::EntryKind;
-using storage::LogEntry;
+using wal::LogEntry;
 
 std::uint64_t SliceWork::share_of(std::uint64_t replicas) const {
-  return std::max(units_ / replicas, std::min(units_, kLeastUnits));
+  return std::max(units_ / replicas, std::min(units_, kMinUnits));
 }
 
 /// The work of a slice changes by at most a factor of two each time: one slice may be slow for other reasons.
 void SliceWork::on_slice(std::uint64_t used, Duration took, std::uint64_t replicas) {
-  constexpr std::uint64_t kMost = 1U << 18;
+  constexpr std::uint64_t kMax = 1U << 18;
   if (used < share_of(replicas) / 2 || took <= Duration()) {
     return;
   }
   const auto fitting = used * static_cast<std::uint64_t>(time_.count()) / static_cast<std::uint64_t>(took.count());
-  units_ = std::clamp(std::clamp(fitting, units_ / 2, units_ * 2), kLeastUnits, kMost);
+  units_ = std::clamp(std::clamp(fitting, units_ / 2, units_ * 2), kMinUnits, kMax);
 }
 
-Applier::Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
+Applier::Applier(GroupId group, HostContext& node, const ReplicaLimits& limits, StateMachine& state_machine,
                  Proposals& proposals, LogIndex applied, Callback<> resume)
     : group_(group),
       node_(node),
       limits_(limits),
-      machine_(machine),
+      state_machine_(state_machine),
       proposals_(proposals),
       resume_(resume),
       committed_(applied),
@@ -60,18 +60,18 @@ void Applier::run(std::vector<consensus::Dropped>& dropped) {
   }
   const std::uint64_t replicas = budget_ != nullptr ? 1 : node_.postponed_appliers + 1;
   const std::uint64_t units = slice_work_.share_of(replicas);
-  state::Work work{units};
+  Work work{units};
   const Instant began = node_.clock.now();
   run_slice(work, dropped);
   const Duration took = node_.clock.now() - began;
   slice_work_.on_slice(units - work.left, took, replicas);
-  machine_.on_time_spent(took);
+  state_machine_.on_time_spent(took);
   if (budget_ != nullptr) {
     budget_->spend(took);
   }
 }
 
-void Applier::run_slice(state::Work& work, std::vector<consensus::Dropped>& dropped) {
+void Applier::run_slice(Work& work, std::vector<consensus::Dropped>& dropped) {
   // Copying and checking this many bytes costs about as much as changing a key.
   constexpr std::size_t kBytesAUnit = 4096;
   std::size_t entries = 0;
@@ -113,7 +113,7 @@ void Applier::reset(LogIndex index) {
   applied_ = index;
 }
 
-bool Applier::apply(const LogEntry& entry, state::Work& work) {
+bool Applier::apply(const LogEntry& entry, Work& work) {
   QUORATE_ASSERT(entry.id.index == applied_.next(), "entries are executed in order, once each", group_, entry.id.index,
                  applied_);
   QUORATE_ASSERT(entry.id.index <= committed_, "only committed entries are executed", group_, entry.id.index);
@@ -123,23 +123,23 @@ bool Applier::apply(const LogEntry& entry, state::Work& work) {
     return true;
   }
   if (static_cast<EntryKind>(entry.kind) != EntryKind::command) {
-    machine_.skip(entry.id.index);
+    state_machine_.skip(entry.id.index);
     applied_ = entry.id.index;
     return true;
   }
-  const state::Execution execution =
-      machine_.apply(entry.id, entry.payload, work, Callback<>::to<&Applier::on_ready>(this));
-  if (execution == state::Execution::paused) {
+  const WorkStatus progress =
+      state_machine_.apply(entry.id, entry.payload, work, Callback<>::to<&Applier::on_ready>(this));
+  if (progress == WorkStatus::paused) {
     wait_for_next_iteration();
     return false;
   }
-  if (execution == state::Execution::pending) {
+  if (progress == WorkStatus::pending) {
     if (!QUORATE_INJECTED_BUG(skip_entry_on_pending)) {
       waiting_ = Waiting::record;
       node_.traces.trace({"group.execution_pending", group_.value(), entry.id.index.value()});
       return false;
     }
-    machine_.skip(entry.id.index);
+    state_machine_.skip(entry.id.index);
   }
   applied_ = entry.id.index;
   return true;
@@ -153,7 +153,7 @@ void Applier::configure(const LogEntry& entry) {
   for (const consensus::MemberUrls& member : read->member_urls) {
     texts.push_back(consensus::member_urls_text(member));
   }
-  std::vector<state::MemberWithUrls> member_urls;
+  std::vector<MemberWithUrls> member_urls;
   for (std::size_t i = 0; i < texts.size(); ++i) {
     member_urls.push_back({read->member_urls[i].node, texts[i]});
   }
@@ -162,7 +162,7 @@ void Applier::configure(const LogEntry& entry) {
   for (const NodeId member : members) {
     (read->membership.is_voter(member) ? voters : learners).push_back(member);
   }
-  machine_.configure(entry.id.index, {members, voters, learners, read->membership.is_joint(), member_urls});
+  state_machine_.configure(entry.id.index, {members, voters, learners, read->membership.is_joint(), member_urls});
 }
 
 /// Without this, entries that each miss the cache would wait for the disk one after the other.
@@ -170,7 +170,7 @@ void Applier::look_ahead() {
   for (const LogEntry& entry : slice_) {
     if (entry.id.index > std::max(looked_ahead_, applied_.next()) &&
         static_cast<EntryKind>(entry.kind) == EntryKind::command) {
-      machine_.look_ahead(entry.payload);
+      state_machine_.look_ahead(entry.payload);
       looked_ahead_ = entry.id.index;
     }
   }

@@ -18,8 +18,8 @@
 #include "base/ids.h"
 #include "consensus/contract/entry.h"
 #include "env/timer.h"
-#include "group/machine/state_machine.h"
-#include "group/node_parts.h"
+#include "group/state_machine/state_machine.h"
+#include "group/host_context.h"
 #include "group/replica/proposals.h"
 #include "wal/log.h"
 
@@ -36,7 +36,7 @@ class SliceWork {
   void on_slice(std::uint64_t used, Duration took, std::uint64_t replicas = 1);
 
  private:
-  static constexpr std::uint64_t kLeastUnits = 64;
+  static constexpr std::uint64_t kMinUnits = 64;
 
   std::uint64_t units_;
   Duration time_;
@@ -44,7 +44,7 @@ class SliceWork {
 
 class Applier {
  public:
-  Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
+  Applier(GroupId group, HostContext& node, const ReplicaLimits& limits, StateMachine& state_machine,
           Proposals& proposals, LogIndex applied, Callback<> resume);
   ~Applier() { stop(); }
   Applier(const Applier&) = delete;
@@ -60,7 +60,7 @@ class Applier {
   /// The state machine's state was replaced by a snapshot that ends at `index`.
   void reset(LogIndex index);
   void stop();
-  void release_buffers() { slice_ = std::vector<storage::LogEntry>(); }
+  void release_buffers() { slice_ = std::vector<wal::LogEntry>(); }
 
   [[nodiscard]] LogIndex committed() const { return committed_; }
   [[nodiscard]] LogIndex applied() const { return applied_; }
@@ -72,10 +72,10 @@ class Applier {
   /// woken once for each.
   enum class Waiting : std::uint8_t { nothing, record, disk, next_iteration };
 
-  void run_slice(state::Work& work, std::vector<consensus::Dropped>& dropped);
+  void run_slice(Work& work, std::vector<consensus::Dropped>& dropped);
   /// False if the entry must wait, or is not finished.
-  [[nodiscard]] bool apply(const storage::LogEntry& entry, state::Work& work);
-  void configure(const storage::LogEntry& entry);
+  [[nodiscard]] bool apply(const wal::LogEntry& entry, Work& work);
+  void configure(const wal::LogEntry& entry);
   void look_ahead();
   void fetch();
   void wait_for_next_iteration();
@@ -87,9 +87,9 @@ class Applier {
   void on_budget(std::uint64_t);
 
   GroupId group_;
-  NodeParts& node_;
+  HostContext& node_;
   const ReplicaLimits& limits_;
-  state::StateMachine& machine_;
+  StateMachine& state_machine_;
   Proposals& proposals_;
   Callback<> resume_;
   LogIndex committed_;
@@ -101,7 +101,7 @@ class Applier {
   SliceBudget* const budget_;  ///< only for a range
   bool awaits_budget_ = false;
   env::Timer next_iteration_{node_.loop, Callback<>::to<&Applier::on_next_iteration>(this)};
-  std::vector<storage::LogEntry> slice_;  ///< empty between runs
+  std::vector<wal::LogEntry> slice_;  ///< empty between runs
   SliceWork slice_work_;
 };
 

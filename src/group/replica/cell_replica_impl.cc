@@ -9,7 +9,7 @@
 namespace quorate::group {
 
 using namespace consensus;  // this file uses the contract's types throughout
-using storage::LogOp;
+using wal::LogOp;
 
 void CellReplicaImpl::start() {
   CoreDriver::start();
@@ -31,7 +31,7 @@ void CellReplicaImpl::drop_requests() {
 
 bool CellReplicaImpl::propose(RequestId request_id, Buffer cell, Buffer value) {
   QUORATE_ASSERT(!request_id.is_none(), "a proposal has a request id", group_);
-  if (stopped_ || node_.owner.pushes_back()) {
+  if (stopped_ || node_.owner.has_backpressure()) {
     trace("group.pushed_back", proposals_.size());
     return false;
   }
@@ -62,7 +62,7 @@ void CellReplicaImpl::finish_input() {
     if (stopped_) {
       break;
     }
-    std::visit(Match{[this](const Chosen& one) { machine_.decide(one.cell, one.value); },
+    std::visit(Match{[this](const Chosen& one) { state_machine_.decide(one.cell, one.value); },
                      [this](const CellReadServed& one) { events_.on_read_ready(one.request_id); },
                      [this](const CellRefused& one) { events_.on_refused(one.request_id); }},
                outcome);
@@ -72,7 +72,7 @@ void CellReplicaImpl::finish_input() {
 
 // ---- effects ----------------------------------------------------------------------------------------------
 
-void CellReplicaImpl::carry_out(Effect& effect) {
+void CellReplicaImpl::process_effect(Effect& effect) {
   std::visit(Match{[this](Persist& one) { write(one); }, [this](Send& one) { send(one); },
                    [this](SetTimer& one) { timers_.set(one); }, [this](CancelTimer& one) { timers_.cancel(one.kind); },
                    [this](Trace& one) { node_.traces.trace(one.event); },

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "consensus/contract/cells.h"
-#include "group/machine/cell_machine.h"
+#include "group/state_machine/cell_state_machine.h"
 #include "group/replica/cell_replica.h"
 #include "group/replica/core_driver.h"
 
@@ -16,8 +16,8 @@ namespace quorate::group {
 class CellReplicaImpl final : public CoreDriver, public CellReplica {
  public:
   /// `start.core` is a CellCore.
-  CellReplicaImpl(ReplicaStart start, NodeParts& node, state::CellMachine& machine, CellEvents& events)
-      : CoreDriver(start, node), machine_(machine), events_(events) {}
+  CellReplicaImpl(ReplicaStart start, HostContext& node, CellStateMachine& state_machine, CellEvents& events)
+      : CoreDriver(start, node), state_machine_(state_machine), events_(events) {}
 
   void start() override;
   /// Drops only requests that the core has not seen. The others may still be decided, and get no event.
@@ -29,14 +29,14 @@ class CellReplicaImpl final : public CoreDriver, public CellReplica {
   [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
 
  private:
-  void carry_out(consensus::Effect& effect) override;
+  void process_effect(consensus::Effect& effect) override;
   void write(consensus::Persist& effect);
   void send(const consensus::Send& effect);
   void finish_input() override;
   void end_iteration() override;
   [[nodiscard]] consensus::CellCore& cells() { return consensus::cells_of(*core_); }
 
-  state::CellMachine& machine_;
+  CellStateMachine& state_machine_;
   CellEvents& events_;
   std::vector<consensus::CellProposal> proposals_;  ///< collected in this loop iteration
   std::vector<consensus::CellRead> reads_;          ///< collected in this loop iteration

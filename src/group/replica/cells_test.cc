@@ -88,7 +88,7 @@ TEST_P(CellsTest, AreDecidedOnceAmongCompetingProposers) {
   compete(200);
   ASSERT_TRUE(cluster_.run_until([this] { return all_known(); }));
   // Many cells share one write, although three proposers wrote each cell about three times.
-  const storage::LogStats& log = cluster_.process(1).host->log_stats();
+  const wal::LogStats& log = cluster_.process(1).host->log_stats();
   EXPECT_LT(log.syncs, last_cell_) << log.frames << " frames";
 }
 
@@ -112,15 +112,15 @@ TEST_P(CellsTest, DoNotPinTheLog) {
   compete(20);
   ASSERT_TRUE(cluster_.run_until([this] { return all_known(); }));
   const std::map<std::string, std::string> before = cells_of(1);
-  std::uint64_t most = 0;
+  std::uint64_t max = 0;
   for (int i = 0; i < 3000; ++i) {  // each of them asks for promises, but decides nothing
     cluster_.process(1).host->cells(GroupId(1)).read(RequestId(++cluster_.last_request_id), Buffer::copy_of("open"));
     cluster_.run(1ms);
-    most = std::max(most, cluster_.process(1).host->log_stats().live_segments);
+    max = std::max(max, cluster_.process(1).host->log_stats().live_segments);
   }
-  const storage::LogStats& log = cluster_.process(1).host->log_stats();
+  const wal::LogStats& log = cluster_.process(1).host->log_stats();
   EXPECT_GT(log.bytes_written, 10 * (16U << 10));
-  EXPECT_LT(most, 8U);
+  EXPECT_LT(max, 8U);
   EXPECT_GT(log.rewritten_bytes, 0U);
   for (std::uint64_t node = 1; node <= 3; ++node) {
     cluster_.kill(node);
@@ -137,9 +137,9 @@ TEST_P(CellsTest, ADamagedNodeIsRepairedByTheOthers) {
     cluster_.run(std::chrono::milliseconds(random_() % 30));
     const std::uint64_t victim = 1 + random_() % 3;
     cluster_.kill(victim);
-    storage::TestDisk& disk = cluster_.nodes[victim - 1].disk;
-    const storage::TestDisk whole = disk;
-    std::vector<std::pair<storage::TestDisk::Content*, std::size_t>> places;
+    fakes::TestDisk& disk = cluster_.nodes[victim - 1].disk;
+    const fakes::TestDisk whole = disk;
+    std::vector<std::pair<fakes::TestDisk::Content*, std::size_t>> places;
     for (auto& [name, content] : disk.files) {
       content.durable = content.current();
       content.unsynced.clear();

@@ -14,7 +14,7 @@ constexpr std::size_t kSpareBuffers = 8;
 
 }  // namespace
 
-CoreDriver::CoreDriver(ReplicaStart& start, NodeParts& node)
+CoreDriver::CoreDriver(ReplicaStart& start, HostContext& node)
     : group_(start.group),
       self_(start.self),
       node_(node),
@@ -34,7 +34,7 @@ void CoreDriver::start() {
   handling_ = true;
   core_->take_effects(effects_);
   executor_.admit(effects_, ready_);
-  carry_out_ready();
+  process_ready();
   finish_input();
   give_back_buffers();
   handling_ = false;
@@ -75,27 +75,27 @@ void CoreDriver::handle(const Input& input) {
 
 void CoreDriver::step(const Input& input) {
   core_->step(node_.clock.now(), input);
-  carry_out_effects();
+  process_effects();
 }
 
-void CoreDriver::carry_out_effects() {
+void CoreDriver::process_effects() {
   core_->take_effects(effects_);
   executor_.admit(effects_, ready_);
-  carry_out_ready();
+  process_ready();
   if (QUORATE_INJECTED_BUG(ack_before_sync) && executor_.durable() < executor_.issued()) {
     const WriteSeq write_seq = executor_.issued();
     executor_.confirm(write_seq, ready_);
-    carry_out_ready();
+    process_ready();
     step(Persisted{write_seq});
   }
 }
 
-void CoreDriver::carry_out_ready() {
+void CoreDriver::process_ready() {
   for (Effect& effect : ready_) {
     if (stopped_) {
       break;
     }
-    carry_out(effect);
+    process_effect(effect);
   }
   ready_.clear();
 }
@@ -142,7 +142,7 @@ bool CoreDriver::confirm(WriteSeq write_seq) {
     borrow(ready_);
   }
   executor_.confirm(write_seq, ready_);
-  carry_out_ready();
+  process_ready();
   handle(Persisted{write_seq});
   return true;
 }
@@ -181,7 +181,7 @@ Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
     }
   }
   // About one heartbeat interval, because the voters' election timers run again when they continue.
-  return longest / peer::kHeartbeatsOfAKeepalive;
+  return longest / peer::kHeartbeatsPerKeepalive;
 }
 
 void CoreDriver::schedule_iteration_end() {
@@ -216,16 +216,16 @@ void CoreDriver::record_loss_repaired() {
   has_loss_ = false;
   write_log_repair();
   node_.log.append(group_, WriteSeq(0), loss_repaired_frame());
-  loss_note_ = node_.log.added_frames();
+  loss_end_frame_ = node_.log.added_frames();
 }
 
 /// Reports only when the end of the loss is durable. Until then a crash could bring the loss back. The old records
 /// would then be needed again, even if they were moved aside.
 void CoreDriver::report_loss_repaired() {
-  if (!loss_note_ || stopped_ || node_.log.durable_frames() < *loss_note_) {
+  if (!loss_end_frame_ || stopped_ || node_.log.durable_frames() < *loss_end_frame_) {
     return;
   }
-  loss_note_.reset();
+  loss_end_frame_.reset();
   end_loss();
 }
 

@@ -21,7 +21,7 @@
 #include "base/injected_bug.h"
 #include "consensus/contract/core.h"
 #include "consensus/contract/executor.h"
-#include "group/node_parts.h"
+#include "group/host_context.h"
 #include "group/replica/core_timers.h"
 
 namespace quorate::group {
@@ -40,11 +40,11 @@ struct ReplicaStart {
   Generation last_generation;  ///< the highest generation of which the engine may have records
   /// The operations that repair the log (group/repair/log_repair.h). They go at the front of the frame with the
   /// replica's first write. So the damaged log stays unchanged until other members answer.
-  std::vector<storage::LogOp> repair_log;
+  std::vector<wal::LogOp> repair_log;
   /// Terms never fall along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
   bool notifies_readers = false;  ///< as in consensus::CoreConfig
-  LogIndex secured{};             ///< the log is committed up to here: see Replica::secure_commit()
+  LogIndex persisted_commit{};             ///< the log is committed up to here: see Replica::persist_commit()
   /// The frame with which a born or blank replica begins, or 0. The core's first write goes into a later batch.
   std::uint64_t first_frame = 0;
 };
@@ -74,17 +74,17 @@ class CoreDriver {
   /// The highest generation of which the engine may have records.
   [[nodiscard]] virtual Generation last_generation() const { return last_generation_; }
   /// The core has lost data that others must send, or the end of that loss is not durable yet.
-  [[nodiscard]] bool has_loss() const { return has_loss_ || loss_note_.has_value(); }
+  [[nodiscard]] bool has_loss() const { return has_loss_ || loss_end_frame_.has_value(); }
   /// Reports that the loss is repaired, once the log says so durably.
   void report_loss_repaired();
   /// True if the losses that recovery found, if any, are recorded in the log.
-  [[nodiscard]] bool has_noted_loss() const { return log_repair_.empty(); }
+  [[nodiscard]] bool has_recorded_loss() const { return log_repair_.empty(); }
 
  protected:
   /// Takes the core and the repair of the log out of `start`.
-  CoreDriver(ReplicaStart& start, NodeParts& node);
+  CoreDriver(ReplicaStart& start, HostContext& node);
 
-  virtual void carry_out(consensus::Effect& effect) = 0;
+  virtual void process_effect(consensus::Effect& effect) = 0;
   /// Called when all effects of an input were carried out.
   virtual void finish_input() = 0;
   /// The end of a loop iteration in which schedule_iteration_end() was called.
@@ -94,15 +94,15 @@ class CoreDriver {
 
   /// Steps the core and does everything that follows from it.
   void handle(const consensus::Input& input);
-  /// Like handle(), but runs `ask`, which calls one function of the core.
-  template <class Ask>
-  void handle_request(const Ask& ask) {
+  /// Like handle(), but runs `invoke`, which calls one function of the core.
+  template <class Invoke>
+  void handle_request(const Invoke& invoke) {
     if (stopped_ || !started_) {
       return;
     }
     begin_input();
-    ask();
-    carry_out_effects();
+    invoke();
+    process_effects();
     end_input();
   }
   void step(const consensus::Input& input);
@@ -116,14 +116,14 @@ class CoreDriver {
 
   const GroupId group_;
   const NodeId self_;
-  NodeParts& node_;
+  HostContext& node_;
   std::unique_ptr<consensus::Core> core_;
   CoreTimers timers_;
   bool started_ = false;
   bool stopped_ = false;
   bool handling_ = false;                   ///< the core runs, or its effects are carried out
   bool has_loss_ = false;                   ///< the core has a loss that is not repaired yet
-  std::vector<storage::LogOp> log_repair_;  ///< to be written before everything else
+  std::vector<wal::LogOp> log_repair_;  ///< to be written before everything else
 
  private:
   void begin_input();
@@ -132,8 +132,8 @@ class CoreDriver {
   void borrow(std::vector<consensus::Effect>& buffer);
   void give_back(std::vector<consensus::Effect>& buffer);
   void give_back_buffers();
-  void carry_out_effects();
-  void carry_out_ready();
+  void process_effects();
+  void process_ready();
   /// Called when the core's loss is repaired: records that in the log.
   void record_loss_repaired();
   void on_timer(std::uint64_t, consensus::TimerKind kind);
@@ -143,7 +143,7 @@ class CoreDriver {
   const Generation last_generation_;  ///< the value at the time of recovery
   std::uint64_t first_frame_;
   consensus::Executor executor_;
-  std::optional<std::uint64_t> loss_note_;  ///< frame of the log that ends the loss, until it is durable
+  std::optional<std::uint64_t> loss_end_frame_;  ///< frame of the log that ends the loss, until it is durable
   bool iteration_end_scheduled_ = false;
 
   // Buffers that every step uses again.

@@ -14,7 +14,7 @@
 namespace quorate::group {
 
 using namespace consensus;  // this file uses the contract's types throughout
-using storage::LogOp;
+using wal::LogOp;
 
 namespace {
 
@@ -22,11 +22,11 @@ constexpr LogIndex kNoIndex{std::numeric_limits<std::uint64_t>::max()};
 
 }  // namespace
 
-void ReplicaImpl::carry_out(Effect& effect) {
-  std::visit([this](auto& one) { carry_out(one); }, effect);
+void ReplicaImpl::process_effect(Effect& effect) {
+  std::visit([this](auto& one) { process_effect(one); }, effect);
 }
 
-void ReplicaImpl::carry_out(Persist& effect) {
+void ReplicaImpl::process_effect(Persist& effect) {
   std::vector<LogOp>& ops = node_.log_ops;
   ops.reserve(effect.ops.size());
   LogIndex lowest = kNoIndex;
@@ -103,20 +103,20 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
       op);
 }
 
-void ReplicaImpl::carry_out(Send& effect) { outbox_.send(std::move(effect)); }
+void ReplicaImpl::process_effect(Send& effect) { outbox_.send(std::move(effect)); }
 
-void ReplicaImpl::carry_out(Commit& effect) {
+void ReplicaImpl::process_effect(Commit& effect) {
   stages_.on_commit(effect.up_to);
   applier_.commit(effect.up_to);
   apply();
 }
 
-void ReplicaImpl::carry_out(Appended& effect) {
+void ReplicaImpl::process_effect(Appended& effect) {
   proposals_.on_appended(effect.request_id, effect.id);
   stages_.on_appended(effect.id.index);
 }
 
-void ReplicaImpl::carry_out(Dropped& effect) {
+void ReplicaImpl::process_effect(Dropped& effect) {
   if (effect.refusal != ReconfigureRefusal::none) {
     proposals_.on_dropped(effect.request_id);
     events_.on_reconfiguration_refused(effect.request_id, effect.refusal);
@@ -132,7 +132,7 @@ void ReplicaImpl::carry_out(Dropped& effect) {
   }
 }
 
-void ReplicaImpl::carry_out(ServeRead& effect) {
+void ReplicaImpl::process_effect(ServeRead& effect) {
   if (!reads_.on_serve(effect.request_id, effect.index)) {
     return;
   }
@@ -150,7 +150,7 @@ void ReplicaImpl::carry_out(ServeRead& effect) {
   serve_reads();
 }
 
-void ReplicaImpl::carry_out(ConfigurationChanged& effect) {
+void ReplicaImpl::process_effect(ConfigurationChanged& effect) {
   node_.owner.on_configuration_changed(group_, effect);
   events_.on_configuration_changed(effect);
   if (effect.id.index <= discarded_.index) {
@@ -163,16 +163,16 @@ void ReplicaImpl::carry_out(ConfigurationChanged& effect) {
   changes_.emplace_back(effect.id.index, std::move(effect.membership));
 }
 
-void ReplicaImpl::carry_out(SetTimer& effect) { timers_.set(effect); }
+void ReplicaImpl::process_effect(SetTimer& effect) { timers_.set(effect); }
 
-void ReplicaImpl::carry_out(CancelTimer& effect) {
+void ReplicaImpl::process_effect(CancelTimer& effect) {
   timers_.cancel(effect.kind);
   may_be_idle_ = true;
 }
 
-void ReplicaImpl::carry_out(RoleChanged& effect) {
+void ReplicaImpl::process_effect(RoleChanged& effect) {
   if (effect.from == Role::leader && effect.to != Role::leader) {
-    proposals_.forgive_bytes();
+    proposals_.release_bytes();
     stages_.on_leadership_lost();
     sender_.cancel_all();
     openings_.clear();
@@ -184,6 +184,6 @@ void ReplicaImpl::carry_out(RoleChanged& effect) {
   events_.on_role_changed(effect);
 }
 
-void ReplicaImpl::carry_out(Trace& effect) { node_.traces.trace(effect.event); }
+void ReplicaImpl::process_effect(Trace& effect) { node_.traces.trace(effect.event); }
 
 }  // namespace quorate::group

@@ -14,26 +14,26 @@ void Outbox::send(Send message) {
   if (stopped_) {
     return;
   }
-  if (const auto lane = std::ranges::find(lanes_, message.to, &Lane::to); lane != lanes_.end() && lane->fetching) {
-    park(*lane, std::move(message));
+  if (const auto queue = std::ranges::find(queues_, message.to, &PeerQueue::to); queue != queues_.end() && queue->fetching) {
+    park(*queue, std::move(message));
     return;
   }
   LogIndex missing;
   if (attempt(message, missing) == Attempt::needs_disk) {
     node_.traces.trace({"group.send_fetches", group_.value(), missing.value()});
-    Lane& lane = lane_of(message.to);
-    park(lane, std::move(message));
-    fetch(lane, missing);
+    PeerQueue& queue = queue_of(message.to);
+    park(queue, std::move(message));
+    fetch(queue, missing);
   }
 }
 
-Outbox::Lane& Outbox::lane_of(NodeId node) {
-  for (Lane& lane : lanes_) {
-    if (lane.to == node) {
-      return lane;
+Outbox::PeerQueue& Outbox::queue_of(NodeId node) {
+  for (PeerQueue& queue : queues_) {
+    if (queue.to == node) {
+      return queue;
     }
   }
-  return lanes_.emplace_back(Lane{.to = node});
+  return queues_.emplace_back(PeerQueue{.to = node});
 }
 
 Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
@@ -57,7 +57,7 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
 }
 
 Outbox::Attempt Outbox::collect(const Attach& attach, LogIndex& missing) {
-  std::vector<storage::LogEntry>& entries = node_.message.entries;
+  std::vector<wal::LogEntry>& entries = node_.message.entries;
   std::size_t bytes = 0;
   for (LogIndex next = attach.first; next <= attach.last;) {
     const std::size_t before = entries.size();
@@ -98,20 +98,20 @@ void Outbox::pass_to_links(const Send& message) {
   }
 }
 
-void Outbox::park(Lane& lane, Send message) {
-  if (lane.parked.size() < limits_.max_parked_sends) {
-    lane.parked.push_back(std::move(message));
+void Outbox::park(PeerQueue& queue, Send message) {
+  if (queue.parked.size() < limits_.max_parked_sends) {
+    queue.parked.push_back(std::move(message));
   } else if (message.attach.has_value()) {
     drop(message.to, message.attach->first, message.attach->last);
   }
 }
 
-void Outbox::fetch(Lane& lane, LogIndex missing) {
-  lane.fetching = true;
+void Outbox::fetch(PeerQueue& queue, LogIndex missing) {
+  queue.fetching = true;
   const auto index = static_cast<std::uint64_t>(
-      std::find_if(lanes_.begin(), lanes_.end(), [&lane](const Lane& other) { return &other == &lane; }) -
-      lanes_.begin());
-  const Attach& attach = *lane.parked.front().attach;
+      std::find_if(queues_.begin(), queues_.end(), [&queue](const PeerQueue& other) { return &other == &queue; }) -
+      queues_.begin());
+  const Attach& attach = *queue.parked.front().attach;
   node_.log.fetch(group_, missing, attach.last, limits_.max_attached_bytes,
                   Callback<Status>::to<&Outbox::on_fetched>(this, index));
 }
@@ -124,15 +124,15 @@ void Outbox::on_fetched(std::uint64_t index, Status fetched) {
     node_.owner.on_fatal(fetched.error());
     return;
   }
-  Lane& lane = lanes_[static_cast<std::size_t>(index)];
-  lane.fetching = false;
-  while (!lane.parked.empty()) {
+  PeerQueue& queue = queues_[static_cast<std::size_t>(index)];
+  queue.fetching = false;
+  while (!queue.parked.empty()) {
     LogIndex missing;
-    if (attempt(lane.parked.front(), missing) == Attempt::needs_disk) {
-      fetch(lane, missing);
+    if (attempt(queue.parked.front(), missing) == Attempt::needs_disk) {
+      fetch(queue, missing);
       return;
     }
-    lane.parked.pop_front();
+    queue.parked.pop_front();
   }
 }
 
@@ -150,15 +150,15 @@ void Outbox::take_dropped(std::vector<consensus::SendDropped>& out) {
 }
 
 void Outbox::release_buffers() {
-  if (std::ranges::none_of(lanes_, &Lane::fetching)) {
-    lanes_ = std::vector<Lane>();
+  if (std::ranges::none_of(queues_, &PeerQueue::fetching)) {
+    queues_ = std::vector<PeerQueue>();
   }
 }
 
 void Outbox::stop() {
   stopped_ = true;
-  for (Lane& lane : lanes_) {
-    lane.parked.clear();
+  for (PeerQueue& queue : queues_) {
+    queue.parked.clear();
   }
   next_iteration_.cancel();
 }

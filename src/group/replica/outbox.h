@@ -17,13 +17,13 @@
 #include "base/fifo.h"
 #include "consensus/contract/effect.h"
 #include "env/timer.h"
-#include "group/node_parts.h"
+#include "group/host_context.h"
 
 namespace quorate::group {
 
 class Outbox {
  public:
-  Outbox(GroupId group, NodeParts& node, const ReplicaLimits& limits, Callback<> wake)
+  Outbox(GroupId group, HostContext& node, const ReplicaLimits& limits, Callback<> wake)
       : group_(group), node_(node), limits_(limits), next_iteration_(node.loop, wake) {}
 
   void send(consensus::Send message);
@@ -36,7 +36,7 @@ class Outbox {
 
  private:
   /// The messages to one node that wait for entries from the disk.
-  struct Lane {
+  struct PeerQueue {
     NodeId to;
     bool fetching = false;
     Fifo<consensus::Send> parked;
@@ -44,20 +44,20 @@ class Outbox {
   enum class Attempt : std::uint8_t { finished, needs_disk };
 
   /// Valid until the next call.
-  [[nodiscard]] Lane& lane_of(NodeId node);
+  [[nodiscard]] PeerQueue& queue_of(NodeId node);
   [[nodiscard]] Attempt attempt(const consensus::Send& message, LogIndex& missing);
   /// Collects the attached entries into the node's buffer, up to the size limit of a message.
   [[nodiscard]] Attempt collect(const consensus::Attach& attach, LogIndex& missing);
   void pass_to_links(const consensus::Send& message);
-  void park(Lane& lane, consensus::Send message);
-  void fetch(Lane& lane, LogIndex missing);
+  void park(PeerQueue& queue, consensus::Send message);
+  void fetch(PeerQueue& queue, LogIndex missing);
   void drop(NodeId to, LogIndex first, LogIndex last);
-  void on_fetched(std::uint64_t lane, Status fetched);
+  void on_fetched(std::uint64_t queue, Status fetched);
 
   GroupId group_;
-  NodeParts& node_;
+  HostContext& node_;
   const ReplicaLimits& limits_;
-  std::vector<Lane> lanes_;  ///< one per node whose messages ever had to wait
+  std::vector<PeerQueue> queues_;  ///< one per node whose messages ever had to wait
   std::vector<consensus::SendDropped> dropped_;
   env::Timer next_iteration_;
   bool stopped_ = false;

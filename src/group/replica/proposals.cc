@@ -111,7 +111,7 @@ void Proposals::on_applied(EntryId id, std::vector<consensus::Dropped>& dropped)
   trim();
 }
 
-void Proposals::forgive_bytes() {
+void Proposals::release_bytes() {
   for (std::size_t i = head_; i < list_.size(); ++i) {
     if (!list_[i].id.index.is_none()) {
       release(list_[i]);

@@ -48,7 +48,7 @@ class Proposals {
   /// The entry `id` was executed. Appends to `dropped` the proposals that this replica will not execute any more.
   void on_applied(EntryId id, std::vector<consensus::Dropped>& dropped);
   /// This replica no longer leads: the proposals that it appended no longer count against the limit for new ones.
-  void forgive_bytes();
+  void release_bytes();
   /// Frees the memory that no proposal uses.
   void release_buffers();
 

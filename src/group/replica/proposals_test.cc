@@ -21,7 +21,7 @@ class ProposalsTest : public ::testing::Test {
     }
   }
   /// The ends that the execution of the entry reports.
-  std::vector<std::pair<std::uint64_t, Outcome>> execute(std::uint64_t index, std::uint64_t term) {
+  std::vector<std::pair<std::uint64_t, Outcome>> apply(std::uint64_t index, std::uint64_t term) {
     std::vector<consensus::Dropped> dropped;
     proposals_.on_applied({LogIndex(index), Term(term)}, dropped);
     std::vector<std::pair<std::uint64_t, Outcome>> found;
@@ -36,21 +36,21 @@ class ProposalsTest : public ::testing::Test {
   Proposals proposals_{true, node_bytes_};
 };
 
-TEST_F(ProposalsTest, AnExecutedProposalIsNotReported) {
+TEST_F(ProposalsTest, AnAppliedProposalIsNotReported) {
   append(11, 2);
-  EXPECT_EQ(execute(11, 2), Ends());
+  EXPECT_EQ(apply(11, 2), Ends());
   EXPECT_EQ(proposals_.outstanding(), 1U);
 }
 
 TEST_F(ProposalsTest, AReplacedProposalNeverHappens) {
   append(11, 3);
-  EXPECT_EQ(execute(11, 3), (Ends{{11, Outcome::never}, {12, Outcome::never}, {13, Outcome::never}}));
+  EXPECT_EQ(apply(11, 3), (Ends{{11, Outcome::never}, {12, Outcome::never}, {13, Outcome::never}}));
   EXPECT_EQ(node_bytes_, 0U);
 }
 
 TEST_F(ProposalsTest, ASnapshotMayContainWhatItSkipped) {
   append(11, 3);
-  EXPECT_EQ(execute(13, 3), (Ends{{11, Outcome::unknown}, {12, Outcome::unknown}, {13, Outcome::never}}));
+  EXPECT_EQ(apply(13, 3), (Ends{{11, Outcome::unknown}, {12, Outcome::unknown}, {13, Outcome::never}}));
 }
 
 }  // namespace

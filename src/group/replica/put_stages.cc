@@ -22,7 +22,7 @@ StageTimeline::Times PutStages::during(Instant from, Instant to) const {
     time = std::min(time + (to - std::max(since, from)), to - from);
   };
   if (phase_ == Phase::appended || phase_ == Phase::committed) {
-    add_running(phase_ == Phase::appended ? Stage::replication : Stage::execution, since_);
+    add_running(phase_ == Phase::appended ? Stage::replication : Stage::apply, since_);
   }
   if (!write_.is_none()) {
     add_running(Stage::sync, write_began_);
@@ -74,7 +74,7 @@ void PutStages::on_commit(LogIndex up_to) {
 
 void PutStages::on_applied(LogIndex up_to) {
   if (phase_ == Phase::committed && up_to >= index_) {
-    count(Stage::execution, since_);
+    count(Stage::apply, since_);
     phase_ = Phase::idle;
   }
 }

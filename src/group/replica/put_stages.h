@@ -25,7 +25,7 @@ class PutStages {
     receive,      ///< leader: from the proposal until it is appended, at the end of the loop iteration
     sync,         ///< any node: from giving a write to the log until it is durable
     replication,  ///< leader: from append to commit
-    execution,    ///< leader: from commit until the state machine has applied the entry
+    apply,    ///< leader: from commit until the state machine has applied the entry
   };
   static constexpr std::array<std::string_view, 4> kNames = {"receive", "sync", "replication", "execution"};
 

@@ -48,7 +48,7 @@ TEST_F(PutStagesTest, EachStageBeginsAtTheEndOfTheOneBefore) {
   expect(Stage::sync, 1, 100);
   expect(Stage::replication, 1, 160);
   EXPECT_EQ(stages_.commit_times().count(), 1U);
-  expect(Stage::execution, 1, 4);
+  expect(Stage::apply, 1, 4);
 }
 
 TEST_F(PutStagesTest, RefusedPutsAndThoseOfADeposedLeaderAreNotCounted) {
@@ -63,7 +63,7 @@ TEST_F(PutStagesTest, RefusedPutsAndThoseOfADeposedLeaderAreNotCounted) {
   stages_.on_applied(LogIndex(3));
   expect(Stage::receive, 1, 1);
   expect(Stage::replication, 0, 0);
-  expect(Stage::execution, 0, 0);
+  expect(Stage::apply, 0, 0);
 }
 
 TEST_F(PutStagesTest, OneWriteIsMeasuredAtATime) {

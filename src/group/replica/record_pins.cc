@@ -4,10 +4,10 @@
 
 namespace quorate::group {
 
-void RecordPins::serve(const state::RecordSpace& space, LogIndex written) {
+void RecordPins::serve(const RecordSpace& space, LogIndex written) {
   std::vector<Waiting> due;
   std::erase_if(waiting_, [&](const Waiting& each) {
-    const bool is_due = each.at_least <= written || QUORATE_INJECTED_BUG(backup_not_awaited);
+    const bool is_due = each.min_index <= written || QUORATE_INJECTED_BUG(backup_not_awaited);
     if (is_due) {
       due.push_back(each);
     }

@@ -4,7 +4,7 @@
 //
 // Invariants:
 // 1. Both cursors of a view walk over the same records.
-// 2. No callback runs inside ask().
+// 2. No callback runs inside request_pin().
 // 3. Each callback runs at most once, and never after the replica has stopped.
 // Owned by the replica's runtime, on the node's loop.
 
@@ -14,7 +14,7 @@
 #include "base/callback.h"
 #include "base/ids.h"
 #include "env/record_store.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 
 namespace quorate::group {
 
@@ -31,14 +31,14 @@ class RecordPins {
  public:
   explicit RecordPins(env::RecordStore& store) : store_(store) {}
 
-  void ask(LogIndex at_least, Callback<PinnedRecords> to) { waiting_.push_back({at_least, to}); }
+  void request_pin(LogIndex min_index, Callback<PinnedRecords> to) { waiting_.push_back({min_index, to}); }
   /// The records in `space` contain everything up to `written`. Gives a view to each caller that needs no later index.
-  void serve(const state::RecordSpace& space, LogIndex written);
+  void serve(const RecordSpace& space, LogIndex written);
   void stop() { waiting_.clear(); }
 
  private:
   struct Waiting {
-    LogIndex at_least;
+    LogIndex min_index;
     Callback<PinnedRecords> to;
   };
 

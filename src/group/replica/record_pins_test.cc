@@ -11,11 +11,11 @@
 namespace quorate::group {
 namespace {
 
-constexpr state::RecordSpace kSpace{GroupId(1), Generation(2)};
+constexpr RecordSpace kSpace{GroupId(1), Generation(2)};
 
 class RecordPinsTest : public testing::Test {
  protected:
-  void write(const state::RecordSpace& space, std::string_view name) {
+  void write(const RecordSpace& space, std::string_view name) {
     env::RecordBatch batch;
     batch.put(Buffer::adopt(std::string(space.first().view()) + std::string(name)), Buffer::copy_of("v"));
     ASSERT_TRUE(records_.write(std::move(batch)));
@@ -24,28 +24,28 @@ class RecordPinsTest : public testing::Test {
     std::string names;
     for (const auto& walk : {records.first, records.second}) {
       for (; walk->valid(); walk->next()) {
-        names += walk->key().substr(state::kSpaceBytes);
+        names += walk->key().substr(kSpaceBytes);
       }
       names += '/';
     }
     got_[number] = names + std::to_string(records.index.value());
   }
-  void ask(std::uint64_t number, std::uint64_t at_least) {
-    pins_.ask(LogIndex(at_least), Callback<PinnedRecords>::to<&RecordPinsTest::on_pinned>(this, number));
+  void request_pin(std::uint64_t number, std::uint64_t min_index) {
+    pins_.request_pin(LogIndex(min_index), Callback<PinnedRecords>::to<&RecordPinsTest::on_pinned>(this, number));
   }
 
-  storage::TestLoop loop_;
-  storage::TestEntropy entropy_{1};
-  storage::MemoryRecords memory_;
-  storage::MemoryRecordStore records_{memory_, loop_, loop_, entropy_};
+  fakes::TestLoop loop_;
+  fakes::TestEntropy entropy_{1};
+  env::MemoryRecords memory_;
+  env::MemoryRecordStore records_{memory_, loop_, loop_, entropy_};
   RecordPins pins_{records_};
   std::map<std::uint64_t, std::string> got_;
 };
 
-TEST_F(RecordPinsTest, WaitsUntilTheEngineHasAllExecutedEntries) {
+TEST_F(RecordPinsTest, WaitsUntilTheEngineHasAllAppliedEntries) {
   write(kSpace, "a");
-  ask(1, 4);
-  ask(2, 6);
+  request_pin(1, 4);
+  request_pin(2, 6);
   pins_.serve(kSpace, LogIndex(3));
   EXPECT_TRUE(got_.empty());
   write(kSpace, "b");
@@ -62,13 +62,13 @@ TEST_F(RecordPinsTest, ShowsNothingOfOtherGroupsAndGenerations) {
   write(kSpace, "a");
   write({GroupId(1), Generation(3)}, "new");
   write({GroupId(2), Generation(2)}, "other");
-  ask(1, 1);
+  request_pin(1, 1);
   pins_.serve(kSpace, LogIndex(1));
   EXPECT_EQ(got_[1], "a/a/1");
 }
 
 TEST_F(RecordPinsTest, RunsNoCallbackAfterAStop) {
-  ask(1, 1);
+  request_pin(1, 1);
   pins_.stop();
   pins_.serve(kSpace, LogIndex(1));
   EXPECT_TRUE(got_.empty());

@@ -58,7 +58,7 @@ class Replica {
   /// applied here. After a restart the replica applies up to there at once, without a leader; if damage has cut the
   /// log, as far as it reaches. Until the engine has that index durably, no snapshot replaces the replica's state, and
   /// its removal waits.
-  virtual void secure_commit(LogIndex /*index*/) {}
+  virtual void persist_commit(LogIndex /*index*/) {}
 
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
   /// See consensus::Core::progress().

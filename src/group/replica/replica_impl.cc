@@ -27,33 +27,33 @@ LogIndex first_applied(LogIndex recovered) {
 
 }  // namespace
 
-ReplicaImpl::ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
+ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLimits& limits, StateMachine& state_machine,
                          GroupEvents& events)
     : CoreDriver(start, node),
       terms_rise_(start.terms_rise),
       notifies_readers_(start.notifies_readers),
       limits_(limits),
-      machine_(machine),
-      files_(dynamic_cast<state::FileMachine*>(&machine)),
+      state_machine_(state_machine),
+      files_(dynamic_cast<FileStateMachine*>(&state_machine)),
       events_(events),
       proposals_(start.terms_rise, node.proposed_bytes),
       throttle_(limits.throttle),
       stages_(node.clock, /*is_on=*/!is_range(start.group)),
       outbox_(start.group, node, limits, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
-      applier_(start.group, node, limits, machine, proposals_, first_applied(start.applied),
+      applier_(start.group, node, limits, state_machine, proposals_, first_applied(start.applied),
                Callback<>::to<&ReplicaImpl::resume_apply>(this)),
       sender_(start.group, start.incarnation, node, limits.snapshots,
               Callback<const SnapshotSent&>::to<&ReplicaImpl::on_snapshot_sent>(this),
-              Callback<const SnapshotNews&>::to<&ReplicaImpl::on_snapshot_news>(this)),
-      receiver_(start.group, start.generation, start.last_generation, node, limits.snapshots, machine, *this,
-                Callback<const SnapshotNews&>::to<&ReplicaImpl::on_snapshot_news>(this)),
+              Callback<const SnapshotEvent&>::to<&ReplicaImpl::on_snapshot_event>(this)),
+      receiver_(start.group, start.generation, start.last_generation, node, limits.snapshots, state_machine, *this,
+                Callback<const SnapshotEvent&>::to<&ReplicaImpl::on_snapshot_event>(this)),
       pins_(node.records),
-      secured_(start.secured),
-      told_applied_(applier_.applied()),
+      persisted_commit_(start.persisted_commit),
+      reported_applied_(applier_.applied()),
       discarded_(start.discarded),
       base_membership_(std::move(start.membership)),
       changes_(std::move(start.changes)) {
-  applier_.know_committed(secured_);
+  applier_.know_committed(persisted_commit_);
   if (files_ != nullptr) {
     files_->set_owner(this);
   }
@@ -70,8 +70,8 @@ void ReplicaImpl::begin_with(ReplicaStart start) {
   if (start.generation != receiver_.present()) {
     adopt_before_start();
   }
-  secured_ = start.secured;
-  applier_.know_committed(secured_);
+  persisted_commit_ = start.persisted_commit;
+  applier_.know_committed(persisted_commit_);
   if (std::exchange(has_loss_, core_->status().loss.kind != Loss::Kind::none) && !has_loss_) {
     end_loss();
   }
@@ -79,31 +79,31 @@ void ReplicaImpl::begin_with(ReplicaStart start) {
 
 /// A node with entries of a later leader can be elected with the vote of the requester. The requester may be a deposed
 /// leader that does not know it yet, so its own leadership does not count.
-bool ReplicaImpl::goes_on_without(const EntryId& entry, NodeId asking) const {
+bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) const {
   if (!started_) {
     return false;
   }
   const CoreStatus status = core_->status();
-  if (status.membership.voters == std::vector{asking} && !status.membership.is_joint()) {
+  if (status.membership.voters == std::vector{requester} && !status.membership.is_joint()) {
     return false;  // no other leader can ever give the only voter its entries back
   }
   const Term latest = std::max(term_at(entry.index), term_at(status.last));
   return applier_.applied() >= entry.index || latest > entry.term ||
-         (!status.leader.is_none() && status.leader != asking);
+         (!status.leader.is_none() && status.leader != requester);
 }
 
 /// Normally the requester gives up its payloads, and a leader repairs it. But if a leader must still be elected, the
 /// requester may have to vote, and for that it needs its whole log. With two voters, every election needs both.
-bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId asking) const {
+bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId requester) const {
   const Term here = term_at(entry.index);
   if (!started_ || applier_.applied() < entry.index || (!here.is_none() && here != entry.term)) {
     return false;
   }
   const CoreStatus status = core_->status();
-  const auto needs_requester = [asking](const std::vector<NodeId>& voters) {
-    return voters.size() <= 2 && std::ranges::binary_search(voters, asking);
+  const auto needs_requester = [requester](const std::vector<NodeId>& voters) {
+    return voters.size() <= 2 && std::ranges::binary_search(voters, requester);
   };
-  return status.leader.is_none() || status.leader == asking || needs_requester(status.membership.voters) ||
+  return status.leader.is_none() || status.leader == requester || needs_requester(status.membership.voters) ||
          needs_requester(status.membership.outgoing_voters);
 }
 
@@ -111,8 +111,8 @@ void ReplicaImpl::start() {
   receiver_.cancel();  // ends any transfer of a snapshot that was to replace lost payloads
   drop_old_files();
   CoreDriver::start();
-  if (secured_ > applier_.applied()) {
-    trace("group.secured_commit_replayed", secured_.value());
+  if (persisted_commit_ > applier_.applied()) {
+    trace("group.secured_commit_replayed", persisted_commit_.value());
     resume_apply(0);
   }
   if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty() || readers_timer_.is_armed()) {
@@ -130,8 +130,8 @@ void ReplicaImpl::drop_requests() {
   }
   std::vector<RequestId> unheard;
   reads_.take_all(unheard);
-  for (const Reconfigure& wish : std::exchange(reconfigurations_, {})) {
-    unheard.push_back(wish.request_id);
+  for (const Reconfigure& change : std::exchange(reconfigurations_, {})) {
+    unheard.push_back(change.request_id);
   }
   for (const RequestId request_id : unheard) {
     events_.on_dropped(request_id, Dropped::Outcome::never);
@@ -164,8 +164,8 @@ void ReplicaImpl::drop_old_files() {
 }
 
 void ReplicaImpl::finish_input() {
-  tell_applied();
-  if (account.parked_as != 0) {
+  report_applied();
+  if (write_progress.parked_as != 0) {
     node_.engine->unpark(*this);
   }
   if (std::exchange(may_be_idle_, false) && is_range(group_) && !timers_.any_armed()) {
@@ -183,10 +183,10 @@ void ReplicaImpl::release_buffers() {
   request_ids_ = std::vector<RequestId>();
 }
 
-void ReplicaImpl::tell_applied() {
-  while (!stopped_ && applier_.applied() > told_applied_) {
-    told_applied_ = applier_.applied();
-    step(Applied{told_applied_});
+void ReplicaImpl::report_applied() {
+  while (!stopped_ && applier_.applied() > reported_applied_) {
+    reported_applied_ = applier_.applied();
+    step(Applied{reported_applied_});
   }
 }
 
@@ -226,7 +226,7 @@ bool ReplicaImpl::propose(RequestId request_id, Buffer command, NodeId origin) {
   const bool is_full = proposals_.bytes() > 0 &&
                        proposals_.bytes() + command.size() > limits_.uncommitted_share_bytes &&
                        node_.proposed_bytes + command.size() > limits_.max_uncommitted_bytes;
-  if (stopped_ || is_full || node_.owner.pushes_back()) {
+  if (stopped_ || is_full || node_.owner.has_backpressure()) {
     trace("group.pushed_back", proposals_.bytes());
     return false;
   }
@@ -267,12 +267,12 @@ void ReplicaImpl::reconfigure(RequestId request_id, Membership target, std::vect
   schedule_iteration_end();
 }
 
-void ReplicaImpl::secure_commit(LogIndex index) {
+void ReplicaImpl::persist_commit(LogIndex index) {
   QUORATE_ASSERT(index <= applier_.applied(), "only an applied index is secured", group_, index, applier_.applied());
-  if (index > secured_ && !stopped_) {
-    secured_ = index;
+  if (index > persisted_commit_ && !stopped_) {
+    persisted_commit_ = index;
     write_log_repair();
-    node_.log.append(group_, WriteSeq(0), secured_commit_frame(index));
+    node_.log.append(group_, WriteSeq(0), persisted_commit_frame(index));
   }
 }
 
@@ -282,13 +282,13 @@ EntryId ReplicaImpl::last_entry() const {
 }
 
 bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>& out, Callback<Status> ready) {
-  std::vector<storage::LogEntry> slice;
+  std::vector<wal::LogEntry> slice;
   last = std::min(last, LogIndex(first.value() + limits_.slice_entries));
   if (!node_.log.cached(group_, first, last, limits_.slice_bytes, slice)) {
     node_.log.fetch(group_, first, last, limits_.slice_bytes, ready);
     return false;
   }
-  for (storage::LogEntry& entry : slice) {
+  for (wal::LogEntry& entry : slice) {
     out.push_back({entry.id, static_cast<EntryKind>(entry.kind), std::move(entry.payload)});
   }
   return true;
@@ -316,7 +316,7 @@ void ReplicaImpl::set_cluster_version(Version version) {
 }
 
 void ReplicaImpl::end_iteration() {
-  if (const bool has_readers = readers_timer_.is_armed(); has_readers != std::exchange(told_readers_, has_readers)) {
+  if (const bool has_readers = readers_timer_.is_armed(); has_readers != std::exchange(reported_readers_, has_readers)) {
     handle(LocalReaders{has_readers});
   }
   propose_batches();
@@ -324,9 +324,9 @@ void ReplicaImpl::end_iteration() {
   if (const std::optional<RequestId> round = reads_.begin_round()) {
     handle(Read{*round});
   }
-  for (const Reconfigure& wish : std::exchange(reconfigurations_, {})) {
-    proposals_.expect(wish.request_id);
-    handle(wish);
+  for (const Reconfigure& change : std::exchange(reconfigurations_, {})) {
+    proposals_.expect(change.request_id);
+    handle(change);
   }
   if (transfer_to_) {
     handle(TransferLeadership{*std::exchange(transfer_to_, std::nullopt)});
@@ -386,9 +386,9 @@ void ReplicaImpl::apply() {
     trace(is_replaced ? "group.proposal_replaced" : "group.proposal_skipped", dropped.request_id.value());
     events_.on_dropped(dropped.request_id, dropped.outcome);
   }
-  if (terms_rise_ && applier_.applied_term() > told_term_) {
-    told_term_ = applier_.applied_term();
-    events_.on_term_applied(told_term_);
+  if (terms_rise_ && applier_.applied_term() > reported_term_) {
+    reported_term_ = applier_.applied_term();
+    events_.on_term_applied(reported_term_);
   }
   serve_reads();
 }
@@ -400,7 +400,7 @@ void ReplicaImpl::resume_apply(std::uint64_t) {
   QUORATE_ASSERT(!handling_, "execution is resumed by the loop", group_);
   handling_ = true;
   apply();
-  tell_applied();
+  report_applied();
   handling_ = false;
 }
 
@@ -431,7 +431,7 @@ bool ReplicaImpl::discard(LogIndex durable) {
   if (stopped_) {
     return true;
   }
-  machine_.on_saved(durable);  // also while the replica waits for its repair: it may never get another flush
+  state_machine_.on_saved(durable);  // also while the replica waits for its repair: it may never get another flush
   if (!started_) {
     return true;
   }

@@ -19,12 +19,12 @@
 #include "env/timer.h"
 #include "group/host/engine_writer.h"
 #include "group/host/host.h"
-#include "group/machine/file_machine.h"
-#include "group/machine/state_machine.h"
-#include "group/node_parts.h"
+#include "group/state_machine/file_state_machine.h"
+#include "group/state_machine/state_machine.h"
+#include "group/host_context.h"
 #include "group/replica/applier.h"
 #include "group/replica/core_driver.h"
-#include "group/replica/durable_mark.h"
+#include "group/replica/durable_watermark.h"
 #include "group/replica/log_reader.h"
 #include "group/replica/outbox.h"
 #include "group/replica/proposals.h"
@@ -42,10 +42,10 @@ class ReplicaImpl final : public CoreDriver,
                           public Replica,
                           public LogReader,
                           public EngineClient,
-                          private SnapshotTaker,
-                          private state::FileMachineOwner {
+                          private SnapshotReceiverOwner,
+                          private FileStateMachineOwner {
  public:
-  ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
+  ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLimits& limits, StateMachine& state_machine,
               GroupEvents& events);
   ~ReplicaImpl() override { release_files(); }
 
@@ -61,9 +61,9 @@ class ReplicaImpl final : public CoreDriver,
   void on_durable(WriteSeq write_seq) override;
   void on_peer_down(NodeId node, Incarnation incarnation) override;
   /// This replica lacks the entry, and needs neither it nor any data of `asking`; see PayloadRepairOwner.
-  [[nodiscard]] bool goes_on_without(const EntryId& entry, NodeId asking) const;
+  [[nodiscard]] bool can_proceed_without(const EntryId& entry, NodeId requester) const;
   /// True if this replica has applied the entry but lacks its payload, and `asking` cannot rely on repair by a leader.
-  [[nodiscard]] bool must_replace_payload(const EntryId& entry, NodeId asking) const;
+  [[nodiscard]] bool must_replace_payload(const EntryId& entry, NodeId requester) const;
   /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless it is being sent one.
   void offer_snapshot_for_payloads(NodeId to, LogIndex index);
   /// Sends bytes to this group on another node. False if not sent.
@@ -72,8 +72,8 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] const PutStages& put_stages() const { return stages_; }
   /// This replica's loss once its entries are deleted.
   [[nodiscard]] consensus::Loss loss_without_entries() const;
-  /// True if the engine does not have the index of secure_commit() durably yet, but will.
-  [[nodiscard]] bool awaits_secured() const override { return started_ && secured_ > account.durable; }
+  /// True if the engine does not have the index of persist_commit() durably yet, but will.
+  [[nodiscard]] bool awaits_persisted_commit() const override { return started_ && persisted_commit_ > write_progress.durable; }
 
   // Replica
   [[nodiscard]] bool propose(RequestId request_id, Buffer command, NodeId origin) override;
@@ -86,7 +86,7 @@ class ReplicaImpl final : public CoreDriver,
     return send(to, peer::Channel::service, std::move(message));
   }
   void pin_records(Callback<PinnedRecords> to) override;
-  void secure_commit(LogIndex index) override;
+  void persist_commit(LogIndex index) override;
   [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return core_->progress(); }
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return node_.owner.member_urls(); }
@@ -107,11 +107,11 @@ class ReplicaImpl final : public CoreDriver,
                                   Callback<Status> ready) override;
 
   // EngineClient
-  [[nodiscard]] std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
+  [[nodiscard]] std::uint64_t additional_writes() const override { return state_machine_.additional_writes(); }
   [[nodiscard]] LogIndex collectable() const override { return files_ == nullptr ? applied() : files_->saved(); }
   [[nodiscard]] LogIndex writable() const override;
   [[nodiscard]] LogIndex collect(LogIndex limit, env::RecordBatch& batch) override {
-    return machine_.collect(limit, batch);
+    return state_machine_.collect(limit, batch);
   }
   void on_written() override { serve_pins(0); }
   [[nodiscard]] bool discard(LogIndex durable) override;
@@ -119,7 +119,7 @@ class ReplicaImpl final : public CoreDriver,
  private:
   void finish_input() override;
   void release_buffers();
-  void tell_applied();
+  void report_applied();
   /// Also drops the records of the damaged state.
   void on_loss_repaired() override;
   void apply();
@@ -138,15 +138,15 @@ class ReplicaImpl final : public CoreDriver,
   // snapshots: snapshots.cc
   void send_snapshot(NodeId to, bool replaces_payloads);
   void on_snapshot_slot(std::uint64_t to);
-  void open_snapshot(NodeId to, LogIndex at_least, bool replaces_payloads);
-  void on_snapshot_opened(std::uint64_t to, std::shared_ptr<state::SnapshotFile> file);
+  void open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads);
+  void on_snapshot_opened(std::uint64_t to, std::shared_ptr<SnapshotFile> file);
   void on_offer(NodeId from, const SnapshotOffer& offer);
   [[nodiscard]] bool wants(NodeId from, const SnapshotOffer& offer) override;
   [[nodiscard]] bool adopts(const consensus::SnapshotReceived& snapshot) override;
   void adopt(EntryId snapshot);
   void adopt_before_start();
   void on_snapshot_sent(std::uint64_t, const consensus::SnapshotSent& outcome) { handle(outcome); }
-  void on_snapshot_news(std::uint64_t, const SnapshotNews& news) { events_.on_snapshot_news(news); }
+  void on_snapshot_event(std::uint64_t, const SnapshotEvent& event) { events_.on_snapshot_event(event); }
   /// The term of an entry in the log, or of the last discarded one; else none.
   [[nodiscard]] Term term_at(LogIndex index) const;
   /// The last index that no member needs from the log any more.
@@ -165,30 +165,30 @@ class ReplicaImpl final : public CoreDriver,
   void drop_old_files();
   void release_files();
 
-  void carry_out(consensus::Effect& effect) override;
+  void process_effect(consensus::Effect& effect) override;
   // One per effect
-  void carry_out(consensus::Persist& effect);
-  void carry_out(consensus::Send& effect);
-  void carry_out(consensus::Commit& effect);
-  void carry_out(consensus::Appended& effect);
-  void carry_out(consensus::Dropped& effect);
-  void carry_out(consensus::ServeRead& effect);
-  void carry_out(consensus::SendSnapshot& effect);
-  void carry_out(consensus::InstallSnapshot& effect);
-  void carry_out(consensus::ConfigurationChanged& effect);
-  void carry_out(consensus::SetTimer& effect);
-  void carry_out(consensus::CancelTimer& effect);
-  void carry_out(consensus::RoleChanged& effect);
-  void carry_out(consensus::Trace& effect);
+  void process_effect(consensus::Persist& effect);
+  void process_effect(consensus::Send& effect);
+  void process_effect(consensus::Commit& effect);
+  void process_effect(consensus::Appended& effect);
+  void process_effect(consensus::Dropped& effect);
+  void process_effect(consensus::ServeRead& effect);
+  void process_effect(consensus::SendSnapshot& effect);
+  void process_effect(consensus::InstallSnapshot& effect);
+  void process_effect(consensus::ConfigurationChanged& effect);
+  void process_effect(consensus::SetTimer& effect);
+  void process_effect(consensus::CancelTimer& effect);
+  void process_effect(consensus::RoleChanged& effect);
+  void process_effect(consensus::Trace& effect);
 
-  [[nodiscard]] storage::LogOp to_log_op(consensus::PersistOp& op, LogIndex& lowest);
+  [[nodiscard]] wal::LogOp to_log_op(consensus::PersistOp& op, LogIndex& lowest);
   [[nodiscard]] const consensus::Membership& membership_at(LogIndex index) const;
 
   const bool terms_rise_;
   const bool notifies_readers_;
   const ReplicaLimits& limits_;
-  state::StateMachine& machine_;
-  state::FileMachine* files_;  ///< the same machine, if it has files; null after stop()
+  StateMachine& state_machine_;
+  FileStateMachine* files_;  ///< the same machine, if it has files; null after stop()
   GroupEvents& events_;
   Proposals proposals_;
   WriteThrottle throttle_;
@@ -197,9 +197,9 @@ class ReplicaImpl final : public CoreDriver,
   /// Armed while the replica has local readers.
   env::Timer readers_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_readers_timer>(this)};
   bool was_read_ = false;      ///< there was a local read since that timer was armed
-  bool told_readers_ = false;  ///< the last LocalReaders that the core got
+  bool reported_readers_ = false;  ///< the last LocalReaders that the core got
   WaitingReads reads_;
-  DurableMark durable_;
+  DurableWatermark durable_;
   PutStages stages_;
   Outbox outbox_;
   Applier applier_;
@@ -207,15 +207,15 @@ class ReplicaImpl final : public CoreDriver,
   SnapshotReceiver receiver_;
   RecordPins pins_;
   struct Opening {
-    LogIndex at_least;
+    LogIndex min_index;
     bool replaces_payloads = false;
   };
   std::map<NodeId, Opening> openings_;  ///< the snapshots that `files_` prepares, by receiver
 
   bool may_be_idle_ = false;  ///< the present input has stopped a timer or confirmed that the log is empty
-  LogIndex secured_;          ///< see secure_commit()
-  LogIndex told_applied_;     ///< index of the last Applied that the core got
-  Term told_term_;            ///< the term passed to the last on_term_applied
+  LogIndex persisted_commit_;          ///< see persist_commit()
+  LogIndex reported_applied_;     ///< index of the last Applied that the core got
+  Term reported_term_;            ///< the term passed to the last on_term_applied
   EntryId discarded_;         ///< the last entry that the log no longer has
   EntryId wanted_;            ///< the last snapshot that the core asked for
   WriteSeq adopting_;         ///< the write that adopts a snapshot; none: no adoption is running

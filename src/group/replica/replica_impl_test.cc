@@ -18,11 +18,11 @@ class ReplicaImplTest : public Test, public ReplicaOwner {
 
   void begin(LogIndex applied, bool terms_rise = false) {
     node_.mesh = &mesh_;
-    machine_.done = applied;
+    state_machine_.done = applied;
     ReplicaStart start{.group = GroupId(1), .self = NodeId(1), .applied = applied, .terms_rise = terms_rise};
     start.core = std::make_unique<FakeCore>(core_);
     start.membership.voters = {NodeId(1), NodeId(2), NodeId(3)};
-    replica_ = std::make_unique<ReplicaImpl>(std::move(start), node_, limits_, machine_, service_);
+    replica_ = std::make_unique<ReplicaImpl>(std::move(start), node_, limits_, state_machine_, service_);
   }
   void start() {
     replica_->start();
@@ -59,38 +59,38 @@ class ReplicaImplTest : public Test, public ReplicaOwner {
     });
     return happened();
   }
-  [[nodiscard]] Events told() { return std::exchange(core_.told, {}); }
+  [[nodiscard]] Events reported() { return std::exchange(core_.reported, {}); }
   [[nodiscard]] Events happened() { return std::exchange(events_, {}); }
 
-  void on_applied(ReplicaImpl&) override { ++executions_; }
+  void on_applied(ReplicaImpl&) override { ++applies_; }
   bool on_snapshot_offered(GroupId, EntryId) override { return false; }
   bool replace_payloads(GroupId, const consensus::SnapshotReceived&) override { return false; }
-  void on_fatal(const Error& why) override { fatal_ = why.text; }
+  void on_fatal(const Error& reason) override { fatal_ = reason.text; }
   void on_configuration_changed(GroupId, const consensus::ConfigurationChanged&) override {}
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return {}; }
-  [[nodiscard]] bool pushes_back() const override { return pushes_back_; }
+  [[nodiscard]] bool has_backpressure() const override { return pushes_back_; }
   [[nodiscard]] bool is_log_full() const override { return false; }
   [[nodiscard]] bool is_away(NodeId node) const override { return away_.contains(node); }
 
   Events events_;
-  storage::TestLoop loop_;
-  storage::TestEntropy entropy_{1};
+  fakes::TestLoop loop_;
+  fakes::TestEntropy entropy_{1};
   FakeTraces traces_;
   FakeLog log_{events_};
   FakeMesh mesh_{events_};
-  FakeMachine machine_{events_};
+  FakeStateMachine state_machine_{events_};
   FakeService service_{events_};
   FakeCore::Script core_;
   FakeRecords records_{events_};
   RateLimiter rate_limiter_{0};
-  NodeParts node_{loop_, loop_, entropy_, traces_, log_, records_, rate_limiter_, *this};
+  HostContext node_{loop_, loop_, entropy_, traces_, log_, records_, rate_limiter_, *this};
   ReplicaLimits limits_{
       .max_uncommitted_bytes = 100, .uncommitted_share_bytes = 100, .max_attached_bytes = 40, .slice_entries = 4};
   std::unique_ptr<ReplicaImpl> replica_;
   std::string fatal_;
   bool pushes_back_ = false;
   std::set<NodeId> away_;
-  int executions_ = 0;
+  int applies_ = 0;
 };
 
 TEST_F(ReplicaImplTest, ProposalsOfAnIterationAreOneBatchAndReadsOneRound) {
@@ -99,9 +99,9 @@ TEST_F(ReplicaImplTest, ProposalsOfAnIterationAreOneBatchAndReadsOneRound) {
   EXPECT_TRUE(replica_->propose(RequestId(2), Buffer::copy_of("b"), {}));
   replica_->read(RequestId(3));
   replica_->read(RequestId(4));
-  EXPECT_TRUE(told().empty()) << "nothing before the end of the loop iteration";
+  EXPECT_TRUE(reported().empty()) << "nothing before the end of the loop iteration";
   loop_.end_iteration();
-  EXPECT_EQ(told(), (Events{"propose 2", "read 3"}));
+  EXPECT_EQ(reported(), (Events{"propose 2", "read 3"}));
 }
 
 TEST_F(ReplicaImplTest, LargeBatchesAreSplitToFitIntoOneMessage) {
@@ -110,7 +110,7 @@ TEST_F(ReplicaImplTest, LargeBatchesAreSplitToFitIntoOneMessage) {
     EXPECT_TRUE(replica_->propose(RequestId(i), Buffer::adopt(std::string(15, 'x')), {}));
   }
   loop_.end_iteration();
-  EXPECT_EQ(told(), (Events{"propose 2", "propose 2", "propose 1"}));
+  EXPECT_EQ(reported(), (Events{"propose 2", "propose 2", "propose 1"}));
 }
 
 TEST_F(ReplicaImplTest, ALeadersAppendLeavesWhileItsOwnWriteWaits) {
@@ -129,28 +129,28 @@ TEST_F(ReplicaImplTest, AnAcknowledgementWaitsForItsWrite) {
     core.emit(Send{NodeId(2), Buffer::copy_of("ack"), std::nullopt, write_seq});
   });
   EXPECT_EQ(happened(), (Events{"append 1: put 1"}));
-  (void)told();
+  (void)reported();
   replica_->on_durable(WriteSeq(1));
   EXPECT_EQ(happened(), (Events{"send 2 ack +0"}));
-  EXPECT_EQ(told(), (Events{"persisted 1"}));
+  EXPECT_EQ(reported(), (Events{"persisted 1"}));
 }
 
-TEST_F(ReplicaImplTest, CommittedEntriesAreExecutedInTheSameIterationAndReported) {
+TEST_F(ReplicaImplTest, CommittedEntriesAreAppliedInTheSameIterationAndReported) {
   start();
   effects([](FakeCore::Script& core) {
     core.persist({Put{{{LogIndex(1), Term(1)}, EntryKind::noop, {}}}, put(2, 1, "b")});
     core.emit(Commit{LogIndex(2)});
   });
   EXPECT_EQ(happened(), (Events{"append 1: put 1 put 2", "skip 1", "execute 2 b"}));
-  EXPECT_EQ(told(), (Events{"receive go +0", "applied 2"}));
+  EXPECT_EQ(reported(), (Events{"receive go +0", "applied 2"}));
   EXPECT_EQ(replica_->applied(), LogIndex(2));
-  EXPECT_EQ(executions_, 1);
+  EXPECT_EQ(applies_, 1);
 }
 
 // L-09.
-TEST_F(ReplicaImplTest, AReadWaitsUntilItsIndexIsExecuted) {
+TEST_F(ReplicaImplTest, AReadWaitsUntilItsIndexIsApplied) {
   start();
-  machine_.is_pending = true;
+  state_machine_.is_pending = true;
   replica_->read(RequestId(7));
   loop_.end_iteration();
   effects([](FakeCore::Script& core) {
@@ -159,12 +159,12 @@ TEST_F(ReplicaImplTest, AReadWaitsUntilItsIndexIsExecuted) {
     core.emit(ServeRead{RequestId(7), LogIndex(2)});
   });
   EXPECT_EQ(happened(), (Events{"append 1: put 1 put 2", "execute 1 a"}));
-  machine_.is_pending = false;
-  machine_.waits();
+  state_machine_.is_pending = false;
+  state_machine_.waits();
   EXPECT_EQ(happened(), (Events{"execute 2 ?b", "serve 7"}));
 }
 
-TEST_F(ReplicaImplTest, AReadOfAnExecutedIndexIsServedAtOnce) {
+TEST_F(ReplicaImplTest, AReadOfAnAppliedIndexIsServedAtOnce) {
   start();
   replica_->read(RequestId(7));
   replica_->read(RequestId(8));
@@ -183,9 +183,9 @@ TEST_F(ReplicaImplTest, ADroppedRoundDropsAllItsReads) {
 }
 
 //
-TEST_F(ReplicaImplTest, NothingOvertakesAPendingEntryAndItIsExecutedOnce) {
+TEST_F(ReplicaImplTest, NothingOvertakesAPendingEntryAndItIsAppliedOnce) {
   start();
-  machine_.is_pending = true;
+  state_machine_.is_pending = true;
   effects([](FakeCore::Script& core) {
     core.persist({put(1, 1, "?a"), put(2, 1, "b")});
     core.emit(Commit{LogIndex(2)});
@@ -196,19 +196,19 @@ TEST_F(ReplicaImplTest, NothingOvertakesAPendingEntryAndItIsExecutedOnce) {
     core.emit(Commit{LogIndex(3)});
   });
   EXPECT_EQ(happened(), (Events{"append 2: put 3"})) << "still waiting";
-  machine_.waits();
+  state_machine_.waits();
   EXPECT_TRUE(happened().empty()) << "woken, and still pending";
-  machine_.is_pending = false;
-  machine_.waits();
+  state_machine_.is_pending = false;
+  state_machine_.waits();
   EXPECT_EQ(happened(), (Events{"execute 1 ?a", "execute 2 b", "execute 3 c"}));
-  (void)told();
-  machine_.waits();
+  (void)reported();
+  state_machine_.waits();
   EXPECT_TRUE(happened().empty()) << "a second wake-up of the same wait finds nothing to do";
 }
 
-TEST_F(ReplicaImplTest, ALargeEntryIsExecutedInSeveralIterationsAndNothingOvertakesIt) {
+TEST_F(ReplicaImplTest, ALargeEntryIsAppliedInSeveralIterationsAndNothingOvertakesIt) {
   start();
-  machine_.parts_left = 2;
+  state_machine_.parts_left = 2;
   effects([](FakeCore::Script& core) {
     core.persist({put(1, 1, "a"), put(2, 1, "b")});
     core.emit(Commit{LogIndex(2)});
@@ -308,15 +308,15 @@ TEST_F(ReplicaImplTest, ProposalsOfAnIterationAreDroppedWhenTheRoleChanges) {
   start();
   EXPECT_TRUE(replica_->propose(RequestId(1), Buffer::copy_of("a"), {}));
   effects([](FakeCore::Script& core) {
-    core.emit(RoleChanged{.from = Role::leader, .to = Role::follower, .term = Term(2), .leader = NodeId(2), .why = ""});
+    core.emit(RoleChanged{.from = Role::leader, .to = Role::follower, .term = Term(2), .leader = NodeId(2), .reason = ""});
   });
   EXPECT_EQ(happened(), (Events{"lost 1 never", "role 0"}));
-  (void)told();
+  (void)reported();
   loop_.end_iteration();
-  EXPECT_TRUE(told().empty()) << "the core never sees it";
+  EXPECT_TRUE(reported().empty()) << "the core never sees it";
 }
 
-TEST_F(ReplicaImplTest, EntriesThatLeftMemoryAreFetchedForExecution) {
+TEST_F(ReplicaImplTest, EntriesThatLeftMemoryAreFetchedForApplying) {
   start();
   log_.memory_from = LogIndex(10);
   effects([](FakeCore::Script& core) {
@@ -361,9 +361,9 @@ TEST_F(ReplicaImplTest, ASendOfReplacedEntriesIsDroppedAndReportedInALaterIterat
   });
   loop_.end_iteration();
   EXPECT_TRUE(happened().empty());
-  EXPECT_EQ(told(), (Events{"receive go +0"}));
+  EXPECT_EQ(reported(), (Events{"receive go +0"}));
   EXPECT_TRUE(loop_.fire_next(loop_.now()));
-  EXPECT_EQ(told(), (Events{"dropped 1-1"}));
+  EXPECT_EQ(reported(), (Events{"dropped 1-1"}));
 }
 
 TEST_F(ReplicaImplTest, ASendThatTheLinkRefusesIsReported) {
@@ -374,9 +374,9 @@ TEST_F(ReplicaImplTest, ASendThatTheLinkRefusesIsReported) {
     core.emit(Send{NodeId(2), Buffer::copy_of("m"), Attach{LogIndex(1), LogIndex(1), Term(1)}, WriteSeq()});
     core.emit(Send{NodeId(2), Buffer::copy_of("plain"), std::nullopt, WriteSeq()});
   });
-  (void)told();
+  (void)reported();
   loop_.pass(1ms);
-  EXPECT_EQ(told(), (Events{"dropped 1-1"}));
+  EXPECT_EQ(reported(), (Events{"dropped 1-1"}));
 }
 
 TEST_F(ReplicaImplTest, OnlyTheBeginningOfATooLargeAttachmentIsSent) {
@@ -388,9 +388,9 @@ TEST_F(ReplicaImplTest, OnlyTheBeginningOfATooLargeAttachmentIsSent) {
     core.emit(Send{NodeId(2), Buffer::copy_of("m"), Attach{LogIndex(1), LogIndex(5), Term(1)}, WriteSeq()});
   });
   EXPECT_EQ(happened(), (Events{"send 2 m +2"}));
-  (void)told();
+  (void)reported();
   loop_.pass(1ms);
-  EXPECT_EQ(told(), (Events{"dropped 3-5"}));
+  EXPECT_EQ(reported(), (Events{"dropped 3-5"}));
 }
 
 //
@@ -502,24 +502,24 @@ TEST_F(ReplicaImplTest, APostponedTimerArmsNoOtherTimerAndFiresOnce) {
   effects([](FakeCore::Script& core) { core.emit(SetTimer{TimerKind::election, 100ms, 100ms}); });
   loop_.pass(60ms);
   effects([](FakeCore::Script& core) { core.emit(SetTimer{TimerKind::election, 100ms, 100ms}); });
-  (void)told();
+  (void)reported();
   loop_.pass(99ms);
-  EXPECT_TRUE(told().empty());
+  EXPECT_TRUE(reported().empty());
   loop_.pass(1ms);
-  EXPECT_EQ(told(), (Events{"timer"}));
+  EXPECT_EQ(reported(), (Events{"timer"}));
   loop_.pass(1s);
-  EXPECT_TRUE(told().empty());
+  EXPECT_TRUE(reported().empty());
 }
 
 TEST_F(ReplicaImplTest, ATimerMovedNearerFiresAtTheNewTime) {
   start();
   effects([](FakeCore::Script& core) { core.emit(SetTimer{TimerKind::election, 100ms, 100ms}); });
   effects([](FakeCore::Script& core) { core.emit(SetTimer{TimerKind::election, 10ms, 10ms}); });
-  (void)told();
+  (void)reported();
   loop_.pass(10ms);
-  EXPECT_EQ(told(), (Events{"timer"}));
+  EXPECT_EQ(reported(), (Events{"timer"}));
   loop_.pass(1s);
-  EXPECT_TRUE(told().empty());
+  EXPECT_TRUE(reported().empty());
 }
 
 TEST_F(ReplicaImplTest, AfterStopNothingIsSentConfirmedOrServed) {
@@ -529,7 +529,7 @@ TEST_F(ReplicaImplTest, AfterStopNothingIsSentConfirmedOrServed) {
     core.emit(Send{NodeId(2), Buffer::copy_of("ack"), std::nullopt, write_seq});
     core.emit(SetTimer{TimerKind::election, 10ms, 10ms});
   });
-  (void)told();
+  (void)reported();
   (void)happened();
   replica_->stop();
   replica_->on_durable(WriteSeq(1));
@@ -537,7 +537,7 @@ TEST_F(ReplicaImplTest, AfterStopNothingIsSentConfirmedOrServed) {
   EXPECT_FALSE(replica_->propose(RequestId(1), Buffer::copy_of("x"), {}));
   replica_->read(RequestId(2));
   loop_.pass(1s);
-  EXPECT_TRUE(told().empty());
+  EXPECT_TRUE(reported().empty());
   EXPECT_TRUE(happened().empty());
 }
 
@@ -546,9 +546,9 @@ TEST_F(ReplicaImplTest, FirstEffectsOfACoreAreCarriedOutAtTheStart) {
   EXPECT_TRUE(replica_->propose(RequestId(1), Buffer::copy_of("early"), {})) << "waits for the start";
   replica_->start();
   loop_.end_iteration();
-  EXPECT_EQ(told(), (Events{"propose 1"}));
+  EXPECT_EQ(reported(), (Events{"propose 1"}));
   loop_.pass(10ms);
-  EXPECT_EQ(told(), (Events{"timer"}));
+  EXPECT_EQ(reported(), (Events{"timer"}));
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "base/match.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "group/range_groups.h"
 #include "group/replica/replica_impl.h"
 
@@ -23,7 +23,7 @@ void ReplicaImpl::on_snapshot_message(NodeId from, const SnapshotMessage& messag
   }
   std::visit(Match{[&](const SnapshotOffer& one) { on_offer(from, one); },
                    [&](const SnapshotChunk& one) { receiver_.on_chunk(from, one); },
-                   [&](const SnapshotWant& one) { sender_.on_want(from, one); },
+                   [&](const SnapshotChunkRequest& one) { sender_.on_chunk_request(from, one); },
                    [&](const SnapshotEnd& one) {
                      // Sessions of two nodes may have the same number, so both sides check whether it is theirs.
                      receiver_.on_end(from, one);
@@ -83,11 +83,11 @@ ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
 
 // ---- sending ------------------------------------------------------------------------------------------------
 
-void ReplicaImpl::carry_out(SendSnapshot& effect) {
-  QUORATE_ASSERT(account.written >= effect.at_least, "the engine has everything that the log discarded", group_,
-                 account.written, effect.at_least);
+void ReplicaImpl::process_effect(SendSnapshot& effect) {
+  QUORATE_ASSERT(write_progress.written >= effect.min_index, "the engine has everything that the log discarded", group_,
+                 write_progress.written, effect.min_index);
   if (files_ != nullptr) {
-    open_snapshot(effect.to, effect.at_least, false);
+    open_snapshot(effect.to, effect.min_index, false);
     return;
   }
   const auto granted = Callback<>::to<&ReplicaImpl::on_snapshot_slot>(this, effect.to.value());
@@ -112,28 +112,28 @@ void ReplicaImpl::offer_snapshot_for_payloads(NodeId to, LogIndex index) {
   }
   if (files_ != nullptr) {
     open_snapshot(to, index, true);
-  } else if (account.written >= index) {
+  } else if (write_progress.written >= index) {
     send_snapshot(to, true);
   }
 }
 
 /// The transfer and its time-outs begin only when the machine has its files ready. That may take minutes.
-void ReplicaImpl::open_snapshot(NodeId to, LogIndex at_least, bool replaces_payloads) {
-  openings_[to] = {at_least, replaces_payloads};
+void ReplicaImpl::open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads) {
+  openings_[to] = {min_index, replaces_payloads};
   files_->open_snapshot(
-      std::max(at_least, discarded_.index),
-      Callback<std::shared_ptr<state::SnapshotFile>>::to<&ReplicaImpl::on_snapshot_opened>(this, to.value()));
+      std::max(min_index, discarded_.index),
+      Callback<std::shared_ptr<SnapshotFile>>::to<&ReplicaImpl::on_snapshot_opened>(this, to.value()));
 }
 
-void ReplicaImpl::on_snapshot_opened(std::uint64_t number, std::shared_ptr<state::SnapshotFile> file) {
+void ReplicaImpl::on_snapshot_opened(std::uint64_t number, std::shared_ptr<SnapshotFile> file) {
   const NodeId to(number);
   const auto opening = openings_.extract(to);
   if (opening.empty()) {
     return;
   }
-  const auto [at_least, replaces_payloads] = opening.mapped();
+  const auto [min_index, replaces_payloads] = opening.mapped();
   const LogIndex index = file == nullptr ? LogIndex() : file->index();
-  if (!index.is_none() && index >= std::max(at_least, discarded_.index)) {
+  if (!index.is_none() && index >= std::max(min_index, discarded_.index)) {
     const EntryId id{index, term_at(index)};
     QUORATE_ASSERT(!id.term.is_none(), "the log knows the term of a saved state", group_, index);
     sender_.begin(to, {.id = id, .membership = membership_at(index), .replaces_payloads = replaces_payloads},
@@ -145,10 +145,10 @@ void ReplicaImpl::on_snapshot_opened(std::uint64_t number, std::shared_ptr<state
 
 /// The engine's records are the snapshot. They contain everything up to the last index that was written to the engine.
 void ReplicaImpl::send_snapshot(NodeId to, bool replaces_payloads) {
-  const LogIndex index = account.written;
+  const LogIndex index = write_progress.written;
   const Term term = term_at(index);
   QUORATE_ASSERT(!term.is_none(), "the log knows the term of the engine's last entry", group_, index);
-  const state::RecordSpace space{group_, receiver_.present()};
+  const RecordSpace space{group_, receiver_.present()};
   sender_.begin(to, {.id = {index, term}, .membership = membership_at(index), .replaces_payloads = replaces_payloads},
                 node_.records.scan(space.first().view(), space.end_key().view()));
 }
@@ -156,7 +156,7 @@ void ReplicaImpl::send_snapshot(NodeId to, bool replaces_payloads) {
 // ---- backups ------------------------------------------------------------------------------------------------
 
 void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
-  pins_.ask(applier_.applied(), to);
+  pins_.request_pin(applier_.applied(), to);
   node_.loop.defer(Callback<>::to<&ReplicaImpl::serve_pins>(this));
 }
 
@@ -164,13 +164,13 @@ void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
 /// the old records stay in force until the frame is durable.
 void ReplicaImpl::serve_pins(std::uint64_t) {
   if (!stopped_ && adopting_.is_none()) {
-    pins_.serve({group_, receiver_.present()}, account.written);
+    pins_.serve({group_, receiver_.present()}, write_progress.written);
   }
 }
 
 // ---- receiving ----------------------------------------------------------------------------------------------
 
-void ReplicaImpl::carry_out(InstallSnapshot& effect) { wanted_ = effect.id; }
+void ReplicaImpl::process_effect(InstallSnapshot& effect) { wanted_ = effect.id; }
 
 /// Before its start, a replica ignores unwanted offers and sends no refusal: its next question for payloads would only
 /// bring a new offer. It stays with one sender, because two senders would replace each other's transfer forever.
@@ -216,11 +216,11 @@ void ReplicaImpl::adopt_before_start() {
 void ReplicaImpl::adopt(EntryId snapshot) {
   QUORATE_ASSERT(snapshot.index > applier_.applied() || QUORATE_INJECTED_BUG(snapshot_lowers_commit),
                  "a snapshot brings a replica forward", group_, snapshot.index, applier_.applied());
-  machine_.adopt_restored();
-  account.written = snapshot.index;
-  account.flushing = snapshot.index;
-  account.durable = snapshot.index;
-  told_applied_ = snapshot.index;
+  state_machine_.adopt_restored();
+  write_progress.written = snapshot.index;
+  write_progress.flushing = snapshot.index;
+  write_progress.durable = snapshot.index;
+  reported_applied_ = snapshot.index;
   applier_.reset(QUORATE_INJECTED_BUG(snapshot_at_wrong_index) ? snapshot.index.next() : snapshot.index);
   trace("group.snapshot_adopted", snapshot.index.value());
   serve_reads();

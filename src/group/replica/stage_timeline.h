@@ -2,7 +2,7 @@
 // Remembers which stages were slow in the last seconds, so that a slow request can be explained afterwards. No request
 // carries time stamps for this.
 //
-// Only stages that took at least kLeast are kept. A faster stage costs one comparison.
+// Only stages that took at least kMin are kept. A faster stage costs one comparison.
 // Owned by PutStages, on the node's loop.
 
 #include <array>
@@ -16,14 +16,14 @@ namespace quorate::group {
 class StageTimeline {
  public:
   static constexpr std::size_t kStages = 4;
-  static constexpr Duration kLeast = std::chrono::milliseconds(1);
+  static constexpr Duration kMin = std::chrono::milliseconds(1);
   static constexpr Duration kSlot = std::chrono::milliseconds(100);
   static constexpr std::int64_t kSlots = 128;  ///< 12.8 s: longer than a request may wait
 
   using Times = std::array<Duration, kStages>;
 
   void add(std::size_t stage, Instant from, Instant to) {
-    if (to - from >= kLeast) {
+    if (to - from >= kMin) {
       spread(stage, from, to);
     }
   }

@@ -17,14 +17,14 @@ std::optional<RequestId> WaitingReads::begin_round() {
   return request_id;
 }
 
-Fifo<WaitingReads::Round>::iterator WaitingReads::find_unanswered(RequestId round) {
+Fifo<WaitingReads::Round>::iterator WaitingReads::find_pending(RequestId round) {
   return std::find_if(rounds_.begin(), rounds_.end(), [round](const Round& candidate) {
     return candidate.request_id == round && !candidate.index.has_value();
   });
 }
 
 bool WaitingReads::on_serve(RequestId round, LogIndex index) {
-  const auto found = find_unanswered(round);
+  const auto found = find_pending(round);
   if (found == rounds_.end()) {
     return false;
   }
@@ -33,7 +33,7 @@ bool WaitingReads::on_serve(RequestId round, LogIndex index) {
 }
 
 bool WaitingReads::on_dropped(RequestId round, std::vector<RequestId>& out) {
-  const auto found = find_unanswered(round);
+  const auto found = find_pending(round);
   if (found == rounds_.end()) {
     return false;
   }

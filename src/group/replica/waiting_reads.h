@@ -52,7 +52,7 @@ class WaitingReads {
     std::vector<RequestId> reads;
   };
 
-  [[nodiscard]] Fifo<Round>::iterator find_unanswered(RequestId round);
+  [[nodiscard]] Fifo<Round>::iterator find_pending(RequestId round);
   void erase(Fifo<Round>::iterator round);
 
   std::vector<RequestId> next_;

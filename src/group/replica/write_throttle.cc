@@ -41,7 +41,7 @@ bool WriteThrottle::must_wait(Instant now, std::span<const Follower> followers) 
   for (const Follower& follower : followers) {
     const std::uint64_t taken = total_at(follower.last);
     lowest_ = std::min(lowest_, taken);
-    any = holds_up(now, follower, taken) || any;
+    any = must_wait_for(now, follower, taken) || any;
   }
   if (!any) {
     return false;
@@ -52,7 +52,7 @@ bool WriteThrottle::must_wait(Instant now, std::span<const Follower> followers) 
   return now - *waits_since_ < limits_.longest_wait;
 }
 
-bool WriteThrottle::holds_up(Instant now, const Follower& follower, std::uint64_t taken) {
+bool WriteThrottle::must_wait_for(Instant now, const Follower& follower, std::uint64_t taken) {
   const std::uint64_t lag = total_ - taken;
   if (follower.gets_snapshot) {
     followers_.erase(follower.node);

@@ -67,7 +67,7 @@ class WriteThrottle {
   };
 
   [[nodiscard]] std::uint64_t total_at(LogIndex index) const;
-  [[nodiscard]] bool holds_up(Instant now, const Follower& follower, std::uint64_t taken);
+  [[nodiscard]] bool must_wait_for(Instant now, const Follower& follower, std::uint64_t taken);
 
   const WriteThrottleLimits& limits_;
   std::uint64_t total_ = 0;   ///< bytes appended since the start; older entries do not count as lag

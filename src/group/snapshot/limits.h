@@ -13,7 +13,7 @@ struct SnapshotLimits {
   std::uint32_t window_chunks = 16;                        ///< chunks in the sender's memory and on their way
   Duration repeat_after = std::chrono::milliseconds(500);  ///< without an answer: ask again
   Duration stall_timeout = std::chrono::seconds(10);       ///< without progress: give up
-  Duration news_every = std::chrono::seconds(10);          ///< interval of progress reports in the log
+  Duration report_interval = std::chrono::seconds(10);          ///< interval of progress reports in the log
   /// Snapshots of ranges that a node sends at a time, and that it receives at a time. The others wait.
   std::uint32_t at_once = 4;
 };

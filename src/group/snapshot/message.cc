@@ -32,7 +32,7 @@ struct Encoder {
     writer.sized_bytes(consensus::encode_membership(one.membership).view());
     parts.push_back(writer.take_buffer());
   }
-  void operator()(const SnapshotWant& one) {
+  void operator()(const SnapshotChunkRequest& one) {
     begin(SnapshotKind::want, one.session);
     writer.varint(one.next);
     writer.varint(one.end);
@@ -78,7 +78,7 @@ std::optional<SnapshotMessage> decode_offer(codec::Reader& reader, SnapshotOffer
 }
 
 std::optional<SnapshotMessage> decode_want(codec::Reader& reader, SnapshotSession session) {
-  SnapshotWant want{.session = session, .next = reader.varint(), .end = reader.varint()};
+  SnapshotChunkRequest want{.session = session, .next = reader.varint(), .end = reader.varint()};
   const std::uint8_t again = reader.u8();
   want.again = again == 1;
   if (!reader.ok() || again > 1 || want.end < want.next) {
@@ -91,7 +91,7 @@ std::optional<SnapshotMessage> decode_chunk(codec::Reader& reader, SnapshotSessi
   SnapshotChunk chunk{.session = session, .number = reader.varint()};
   const std::uint8_t flags = reader.u8();
   if (flags == 1) {
-    chunk.whole = SnapshotChunk::Whole{};
+    chunk.whole = SnapshotChunk::Trailer{};
     chunk.whole->sum = reader.u32();
     chunk.whole->records = reader.varint();
   }
@@ -118,7 +118,7 @@ std::optional<SnapshotMessage> decode_chunk(codec::Reader& reader, SnapshotSessi
     return std::nullopt;
   }
   chunk.bytes = message.slice_of(bytes);
-  chunk.sum = sum_of_chunk(chunk.sizes, bytes);
+  chunk.sum = chunk_checksum(chunk.sizes, bytes);
   return chunk;
 }
 
@@ -165,7 +165,7 @@ std::optional<SnapshotMessage> decode_snapshot_message(const Buffer& bytes, code
   return message;
 }
 
-std::uint32_t sum_of_chunk(std::span<const Sizes> sizes, ByteView bytes) {
+std::uint32_t chunk_checksum(std::span<const Sizes> sizes, ByteView bytes) {
   codec::Writer shape;
   for (const Sizes& one : sizes) {
     shape.varint(one.key);
@@ -174,7 +174,7 @@ std::uint32_t sum_of_chunk(std::span<const Sizes> sizes, ByteView bytes) {
   return codec::crc32c(bytes, codec::crc32c(shape.view()));
 }
 
-std::uint32_t add_to_sum(std::uint32_t before, std::uint32_t chunk) {
+std::uint32_t extend_checksum(std::uint32_t before, std::uint32_t chunk) {
   std::array<char, 4> raw{};
   for (std::size_t i = 0; i < raw.size(); ++i) {
     raw[i] = static_cast<char>(static_cast<unsigned char>(chunk >> (8 * i)));

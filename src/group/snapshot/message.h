@@ -3,11 +3,11 @@
 //
 //  sender                                   receiver
 //  SnapshotOffer{id, membership}  -------->  asks its core
-//                                 <--------  SnapshotWant{from chunk 0, up to the window's end}
+//                                 <--------  SnapshotChunkRequest{from chunk 0, up to the window's end}
 //  SnapshotChunk 0, 1, ...        -------->  checks and stores; each chunk allows one more
-//                                 <--------  SnapshotWant{from chunk 1, ...}
+//                                 <--------  SnapshotChunkRequest{from chunk 1, ...}
 //  last chunk: checksum of all    -------->  makes everything durable, then uses it as its state
-//                                 <--------  SnapshotEnd{has_it}
+//                                 <--------  SnapshotEnd{succeeded}
 //
 // Invariants:
 // 1. A damaged chunk, or one of another session or number, does not decode: its checksum covers session, number and
@@ -37,12 +37,12 @@ struct SnapshotOffer {
   SnapshotSession session = 0;
   EntryId id;
   consensus::Membership membership;  ///< in force at `id`
-  /// True if this offer answers a PayloadQuestion. The receiving replica has not started, and no core asked for it.
+  /// True if this offer answers a PayloadRequest. The receiving replica has not started, and no core asked for it.
   bool replaces_payloads = false;
 };
 
 /// To the sender: chunks below `next` have arrived; those from `next` to below `end` may be sent.
-struct SnapshotWant {
+struct SnapshotChunkRequest {
   SnapshotSession session = 0;
   std::uint64_t next = 0;
   std::uint64_t end = 0;
@@ -57,23 +57,23 @@ struct SnapshotChunk {
   Buffer bytes;           ///< keys and values, concatenated
   std::uint32_t sum = 0;  ///< checksum of the content, for the checksum of the whole snapshot
   /// Only in the last chunk: the checksum of all contents, and the number of records.
-  struct Whole {
+  struct Trailer {
     std::uint32_t sum = 0;
     std::uint64_t records = 0;
   };
-  std::optional<Whole> whole;
+  std::optional<Trailer> whole;
 };
 
 /// In both directions: the session has ended.
 struct SnapshotEnd {
-  enum class Outcome : std::uint8_t { has_it = 1, failed = 2 };
+  enum class Outcome : std::uint8_t { succeeded = 1, failed = 2 };
   SnapshotSession session = 0;
   Outcome outcome = Outcome::failed;
 };
 
-using SnapshotMessage = std::variant<SnapshotOffer, SnapshotWant, SnapshotChunk, SnapshotEnd>;
+using SnapshotMessage = std::variant<SnapshotOffer, SnapshotChunkRequest, SnapshotChunk, SnapshotEnd>;
 
-/// The parts of the message on the wire. A chunk's `sum` is ignored here; see sum_of_chunk().
+/// The parts of the message on the wire. A chunk's `sum` is ignored here; see chunk_checksum().
 [[nodiscard]] std::vector<Buffer> encode_snapshot_message(const SnapshotMessage& message);
 /// Nothing if the bytes break the format, a checksum does not match, or there is a critical field that this program
 /// does not know; then `unknown` names it.
@@ -81,8 +81,8 @@ using SnapshotMessage = std::variant<SnapshotOffer, SnapshotWant, SnapshotChunk,
                                                                      codec::UnknownField* unknown = nullptr);
 
 /// The checksum of a chunk's content.
-[[nodiscard]] std::uint32_t sum_of_chunk(std::span<const env::RecordPage::Sizes> sizes, ByteView bytes);
+[[nodiscard]] std::uint32_t chunk_checksum(std::span<const env::RecordPage::Sizes> sizes, ByteView bytes);
 /// The checksum of all chunks so far, from that of the earlier ones and that of the next chunk.
-[[nodiscard]] std::uint32_t add_to_sum(std::uint32_t before, std::uint32_t chunk);
+[[nodiscard]] std::uint32_t extend_checksum(std::uint32_t before, std::uint32_t chunk);
 
 }  // namespace quorate::group

@@ -24,7 +24,7 @@ SnapshotChunk some_chunk() {
           .number = 5,
           .sizes = {{3, 4}, {1, 0}},
           .bytes = Buffer::copy_of("keyvalu!"),
-          .whole = SnapshotChunk::Whole{.sum = 0xDEADBEEF, .records = 1000}};
+          .whole = SnapshotChunk::Trailer{.sum = 0xDEADBEEF, .records = 1000}};
 }
 
 TEST(SnapshotMessage, ReadsBackWhatWasWritten) {
@@ -36,10 +36,10 @@ TEST(SnapshotMessage, ReadsBackWhatWasWritten) {
   EXPECT_EQ(std::get<SnapshotOffer>(*offered).id, offer.id);
   EXPECT_EQ(std::get<SnapshotOffer>(*offered).membership, offer.membership);
 
-  const auto wanted = decode_snapshot_message(joined(SnapshotWant{.session = 2, .next = 3, .end = 19, .again = true}));
+  const auto wanted = decode_snapshot_message(joined(SnapshotChunkRequest{.session = 2, .next = 3, .end = 19, .again = true}));
   ASSERT_TRUE(wanted.has_value());
-  EXPECT_EQ(std::get<SnapshotWant>(*wanted).end, 19U);
-  EXPECT_TRUE(std::get<SnapshotWant>(*wanted).again);
+  EXPECT_EQ(std::get<SnapshotChunkRequest>(*wanted).end, 19U);
+  EXPECT_TRUE(std::get<SnapshotChunkRequest>(*wanted).again);
 
   const auto read = decode_snapshot_message(joined(some_chunk()));
   ASSERT_TRUE(read.has_value());
@@ -47,14 +47,14 @@ TEST(SnapshotMessage, ReadsBackWhatWasWritten) {
   EXPECT_EQ(chunk.number, 5U);
   EXPECT_EQ(chunk.bytes.view(), "keyvalu!");
   EXPECT_EQ(chunk.sizes[0].value, 4U);
-  EXPECT_EQ(chunk.sum, sum_of_chunk(chunk.sizes, chunk.bytes.view()));
+  EXPECT_EQ(chunk.sum, chunk_checksum(chunk.sizes, chunk.bytes.view()));
   EXPECT_EQ(chunk.whole->records, 1000U);
   EXPECT_EQ(chunk.whole->sum, 0xDEADBEEF);
 
   const auto ended =
-      decode_snapshot_message(joined(SnapshotEnd{.session = 4, .outcome = SnapshotEnd::Outcome::has_it}));
+      decode_snapshot_message(joined(SnapshotEnd{.session = 4, .outcome = SnapshotEnd::Outcome::succeeded}));
   ASSERT_TRUE(ended.has_value());
-  EXPECT_EQ(std::get<SnapshotEnd>(*ended).outcome, SnapshotEnd::Outcome::has_it);
+  EXPECT_EQ(std::get<SnapshotEnd>(*ended).outcome, SnapshotEnd::Outcome::succeeded);
 }
 
 TEST(SnapshotMessage, SkipsAddedFieldsAndNamesACriticalOne) {
@@ -67,7 +67,7 @@ TEST(SnapshotMessage, SkipsAddedFieldsAndNamesACriticalOne) {
       codec::write_critical_field(fields, 6, 9, "");
     }
     for (const SnapshotMessage& message :
-         {SnapshotMessage(offer), SnapshotMessage(SnapshotWant{.session = 2, .next = 3, .end = 19}),
+         {SnapshotMessage(offer), SnapshotMessage(SnapshotChunkRequest{.session = 2, .next = 3, .end = 19}),
           SnapshotMessage(SnapshotEnd{.session = 4})}) {
       codec::UnknownField unknown;
       const std::string bytes = std::string(joined(message).view()) + std::string(fields.view());
@@ -124,8 +124,8 @@ TEST(SnapshotMessage, AChunkWithAnyByteChangedDoesNotDecode) {
 }
 
 TEST(SnapshotMessage, TheChecksumOfAllChunksDependsOnTheirOrder) {
-  const std::uint32_t ab = add_to_sum(add_to_sum(0, 1), 2);
-  const std::uint32_t ba = add_to_sum(add_to_sum(0, 2), 1);
+  const std::uint32_t ab = extend_checksum(extend_checksum(0, 1), 2);
+  const std::uint32_t ba = extend_checksum(extend_checksum(0, 2), 1);
   EXPECT_NE(ab, ba);
 }
 

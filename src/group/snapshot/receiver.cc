@@ -10,7 +10,6 @@
 
 namespace quorate::group {
 
-using state::RecordSpace;
 
 // ---- messages -----------------------------------------------------------------------------------------------
 
@@ -23,8 +22,8 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
       (incoming_->stage != Stage::arriving || (incoming_->from == from && offer.session < incoming_->offer.session))) {
     return;  // the present transfer is nearly finished, or this offer is old; a current offer will be repeated
   }
-  if (!taker_.wants(from, offer)) {
-    send(from, SnapshotEnd{.session = offer.session, .outcome = SnapshotEnd::Outcome::has_it});
+  if (!owner_.wants(from, offer)) {
+    send(from, SnapshotEnd{.session = offer.session, .outcome = SnapshotEnd::Outcome::succeeded});
     return;
   }
   if (incoming_) {
@@ -45,7 +44,7 @@ bool SnapshotReceiver::has_slot_for(NodeId from, const SnapshotOffer& offer) {
   }
   node_.traces.trace({"group.snapshot_waits_for_receiver", group_.value(), from.value()});
   waiting_ = std::make_unique<Waiting>(Waiting{from, offer, node_.clock.now()});
-  send(from, SnapshotWant{.session = offer.session});
+  send(from, SnapshotChunkRequest{.session = offer.session});
   return false;
 }
 
@@ -86,18 +85,18 @@ void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   incoming_->generation = last_used_;
   incoming_->began = now;
   incoming_->heard = now;
-  machine_.begin_restore(last_used_);
+  state_machine_.begin_restore(last_used_);
   node_.traces.trace({"group.snapshot_begun", group_.value(), offer.id.index.value()});
-  tell(SnapshotNews::What::receiving);
+  notify(SnapshotEvent::What::receiving);
   want(false);
   incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
 }
 
 /// While the engine cannot keep up, no further chunk is asked for; the timer does that later.
 void SnapshotReceiver::want(bool again) {
-  incoming_->asked = node_.clock.now();
+  incoming_->requested_at = node_.clock.now();
   const std::uint64_t window = node_.records.stalled() || are_files_behind() ? 0 : limits_.window_chunks;
-  send(incoming_->from, SnapshotWant{.session = incoming_->offer.session,
+  send(incoming_->from, SnapshotChunkRequest{.session = incoming_->offer.session,
                                      .next = incoming_->next,
                                      .end = incoming_->next + window,
                                      .again = again});
@@ -121,7 +120,7 @@ void SnapshotReceiver::on_chunk(NodeId from, const SnapshotChunk& chunk) {
     return;  // a repeated chunk, or an earlier one was lost: the timer asks again
   }
   incoming_->heard = node_.clock.now();
-  if (const Status taken = take(chunk); !taken) {
+  if (const Status taken = store_chunk(chunk); !taken) {
     refuse(taken.error().text);
     return;
   }
@@ -147,7 +146,7 @@ void SnapshotReceiver::on_end(NodeId from, const SnapshotEnd& end) {
 
 // ---- content ------------------------------------------------------------------------------------------------
 
-Status SnapshotReceiver::take(const SnapshotChunk& chunk) {
+Status SnapshotReceiver::store_chunk(const SnapshotChunk& chunk) {
   const Buffer space = RecordSpace{group_, incoming_->generation}.first();
   env::RecordBatch batch;
   batch.ops.reserve(chunk.sizes.size());
@@ -156,13 +155,13 @@ Status SnapshotReceiver::take(const SnapshotChunk& chunk) {
     const ByteView key = chunk.bytes.view().substr(offset, sizes.key);
     Buffer value = chunk.bytes.slice(offset + sizes.key, sizes.value);
     offset += sizes.key + sizes.value;
-    QUORATE_TRY(machine_.restore(key, value.view()));
+    QUORATE_TRY(state_machine_.restore(key, value.view()));
     if (files_ == nullptr) {
       const ByteView parts[] = {space.view(), key};
       batch.put(Buffer::concat(parts), std::move(value));
     }
   }
-  incoming_->sum = add_to_sum(incoming_->sum, chunk.sum);
+  incoming_->sum = extend_checksum(incoming_->sum, chunk.sum);
   incoming_->records += chunk.sizes.size();
   incoming_->bytes += chunk.bytes.size();
   ++incoming_->next;
@@ -184,11 +183,11 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   }
   if (files_ != nullptr) {
     incoming_->stage = Stage::settling;
-    files_->settle_restore(incoming_->offer.id.index, Callback<Status>::to<&SnapshotReceiver::on_files_settled>(
+    files_->persist_restore(incoming_->offer.id.index, Callback<Status>::to<&SnapshotReceiver::on_files_settled>(
                                                           this, incoming_->generation.value()));
     return;
   }
-  const Result<LogIndex> index = machine_.finish_restore();
+  const Result<LogIndex> index = state_machine_.finish_restore();
   if (!index || *index != incoming_->offer.id.index) {
     refuse(index ? "it is for another log index than announced" : index.error().text);
     return;
@@ -228,7 +227,7 @@ void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
     node_.owner.on_fatal(flushed.error());
     return;
   }
-  if (taker_.awaits_secured() && !QUORATE_INJECTED_BUG(snapshot_replaces_parent_early)) {
+  if (owner_.awaits_persisted_commit() && !QUORATE_INJECTED_BUG(snapshot_replaces_parent_early)) {
     node_.traces.trace({"group.snapshot_waits_for_secured", group_.value()});
     node_.engine->flush_soon(Callback<Status>::to<&SnapshotReceiver::on_durable>(this, generation));
     return;
@@ -239,25 +238,25 @@ void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
 
 /// Meanwhile a leader may have sent the entries instead. Then the snapshot is dropped.
 void SnapshotReceiver::adopt_if_allowed() {
-  if (machine_.applied() < incoming_->offer.id.index && !machine_.may_adopt_restored()) {
+  if (state_machine_.applied() < incoming_->offer.id.index && !state_machine_.may_adopt_restored()) {
     node_.traces.trace({"group.snapshot_waits_for_machine", group_.value()});
     return;
   }
   const consensus::SnapshotReceived snapshot{
       .id = incoming_->offer.id, .membership = incoming_->offer.membership, .generation = incoming_->generation};
   incoming_->stage = Stage::adopted;
-  if (!taker_.adopts(snapshot)) {
+  if (!owner_.adopts(snapshot)) {
     node_.traces.trace({"group.snapshot_not_needed", group_.value(), snapshot.id.index.value()});
-    give_up(SnapshotEnd::Outcome::has_it);
+    give_up(SnapshotEnd::Outcome::succeeded);
   }
 }
 
 void SnapshotReceiver::on_adopted_durable() {
   QUORATE_ASSERT(incoming_ && incoming_->stage == Stage::adopted, "a snapshot was adopted", group_);
   node_.traces.trace({"group.snapshot_installed", group_.value(), incoming_->offer.id.index.value()});
-  tell(SnapshotNews::What::received);
+  notify(SnapshotEvent::What::received);
   const Generation old = std::exchange(present_, incoming_->generation);
-  end(SnapshotEnd::Outcome::has_it);
+  end(SnapshotEnd::Outcome::succeeded);
   drop(QUORATE_INJECTED_BUG(drops_new_generation) ? present_ : old);
 }
 
@@ -268,15 +267,15 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
     return;
   }
   const Instant now = node_.clock.now();
-  if (now - incoming_->told >= limits_.news_every) {
-    tell(SnapshotNews::What::receiving);
+  if (now - incoming_->reported_at >= limits_.report_interval) {
+    notify(SnapshotEvent::What::receiving);
   }
   if (incoming_->stage == Stage::arriving) {
     if (now - incoming_->heard > limits_.stall_timeout && !are_files_behind()) {
       refuse("no more chunks arrived");
       return;
     }
-    if (now - std::max(incoming_->heard, incoming_->asked) >= limits_.repeat_after / 2) {
+    if (now - std::max(incoming_->heard, incoming_->requested_at) >= limits_.repeat_after / 2) {
       want(true);
     }
   }
@@ -295,14 +294,14 @@ void SnapshotReceiver::cancel() {
   }
 }
 
-void SnapshotReceiver::refuse(std::string_view why) {
+void SnapshotReceiver::refuse(std::string_view reason) {
   node_.traces.trace({"group.snapshot_refused", group_.value(), incoming_->offer.id.index.value()});
-  tell(SnapshotNews::What::not_received, why);
+  notify(SnapshotEvent::What::not_received, reason);
   give_up(SnapshotEnd::Outcome::failed);
 }
 
 void SnapshotReceiver::give_up(SnapshotEnd::Outcome outcome) {
-  machine_.abandon_restore();
+  state_machine_.abandon_restore();
   const Generation unfinished = incoming_->generation;
   end(outcome);
   drop(unfinished);
@@ -323,15 +322,15 @@ void SnapshotReceiver::drop(Generation generation) {
   }
 }
 
-void SnapshotReceiver::tell(SnapshotNews::What what, std::string_view why) {
-  incoming_->told = node_.clock.now();
-  news_({.what = what,
+void SnapshotReceiver::notify(SnapshotEvent::What what, std::string_view reason) {
+  incoming_->reported_at = node_.clock.now();
+  on_event_({.what = what,
          .peer = incoming_->from,
          .index = incoming_->offer.id.index,
          .records = incoming_->records,
          .bytes = incoming_->bytes,
-         .took = incoming_->told - incoming_->began,
-         .why = why});
+         .took = incoming_->reported_at - incoming_->began,
+         .reason = reason});
 }
 
 void SnapshotReceiver::send(NodeId to, const SnapshotMessage& message) {
@@ -351,15 +350,15 @@ Status SnapshotReceiver::drop_others() {
   return incoming_ ? Status() : drop_other_generations(node_.records, group_, present_);
 }
 
-Generation highest_generation(env::RecordStore& records, GroupId group, Generation least) {
+Generation highest_generation(env::RecordStore& records, GroupId group, Generation min) {
   const Buffer after_all = RecordSpace::after_all(group);
   while (true) {
-    const auto cursor = records.scan(RecordSpace{group, least}.end_key().view(), after_all.view());
+    const auto cursor = records.scan(RecordSpace{group, min}.end_key().view(), after_all.view());
     const std::optional<Generation> next = cursor->valid() ? RecordSpace::generation_of(cursor->key()) : std::nullopt;
     if (!next) {
-      return least;
+      return min;
     }
-    least = *next;
+    min = *next;
   }
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 // Receives a snapshot. Its chunks become a new generation of records, and a second state in memory, while the old state
-// still serves. One frame of the log then replaces the old state by the new one. A state::FileMachine writes the chunks
+// still serves. One frame of the log then replaces the old state by the new one. A group::FileStateMachine writes the chunks
 // to its own files instead.
 //
 //  nothing  --an offer that the core accepts-->  arriving   (timeout, failure or another offer: back to nothing)
@@ -23,9 +23,9 @@
 #include "consensus/contract/input.h"
 #include "env/record_store.h"
 #include "env/timer.h"
-#include "group/machine/file_machine.h"
-#include "group/machine/state_machine.h"
-#include "group/node_parts.h"
+#include "group/state_machine/file_state_machine.h"
+#include "group/state_machine/state_machine.h"
+#include "group/host_context.h"
 #include "group/snapshot/message.h"
 #include "group/snapshot/sender.h"
 #include "group/snapshot/slots.h"
@@ -33,30 +33,30 @@
 namespace quorate::group {
 
 /// The replica, as the receiver sees it.
-class SnapshotTaker {
+class SnapshotReceiverOwner {
  public:
-  virtual ~SnapshotTaker() = default;
+  virtual ~SnapshotReceiverOwner() = default;
   /// Asks the core whether it accepts an offer.
   [[nodiscard]] virtual bool wants(NodeId from, const SnapshotOffer& offer) = 0;
   /// Gives the core a complete and durable snapshot. True if it was adopted, and on_adopted_durable() follows.
   [[nodiscard]] virtual bool adopts(const consensus::SnapshotReceived& snapshot) = 0;
-  /// True if the present state must not be replaced yet: see Replica::secure_commit().
-  [[nodiscard]] virtual bool awaits_secured() const = 0;
+  /// True if the present state must not be replaced yet: see Replica::persist_commit().
+  [[nodiscard]] virtual bool awaits_persisted_commit() const = 0;
 };
 
 class SnapshotReceiver {
  public:
   /// `last_used`: the highest generation of which the engine may have records.
-  SnapshotReceiver(GroupId group, Generation present, Generation last_used, NodeParts& node,
-                   const SnapshotLimits& limits, state::StateMachine& machine, SnapshotTaker& taker,
-                   Callback<const SnapshotNews&> news)
+  SnapshotReceiver(GroupId group, Generation present, Generation last_used, HostContext& node,
+                   const SnapshotLimits& limits, StateMachine& state_machine, SnapshotReceiverOwner& owner,
+                   Callback<const SnapshotEvent&> on_event)
       : group_(group),
         node_(node),
         limits_(limits),
-        machine_(machine),
-        files_(dynamic_cast<state::FileMachine*>(&machine)),
-        taker_(taker),
-        news_(news),
+        state_machine_(state_machine),
+        files_(dynamic_cast<FileStateMachine*>(&state_machine)),
+        owner_(owner),
+        on_event_(on_event),
         present_(present),
         last_used_(last_used) {}
   SnapshotReceiver(const SnapshotReceiver&) = delete;
@@ -66,7 +66,7 @@ class SnapshotReceiver {
   void on_chunk(NodeId from, const SnapshotChunk& chunk);
   void on_end(NodeId from, const SnapshotEnd& end);
   void on_peer_down(NodeId node);
-  /// See state::FileMachineOwner::on_restore_caught_up().
+  /// See FileStateMachineOwner::on_restore_caught_up().
   void on_files_caught_up();
   /// The frame that adopts the snapshot is durable.
   void on_adopted_durable();
@@ -101,8 +101,8 @@ class SnapshotReceiver {
     std::uint64_t bytes = 0;
     Instant began;
     Instant heard;  ///< when the last chunk came
-    Instant asked;
-    Instant told;
+    Instant requested_at;
+    Instant reported_at;
     env::Timer timer;
   };
 
@@ -119,27 +119,27 @@ class SnapshotReceiver {
   void begin(NodeId from, const SnapshotOffer& offer);
   [[nodiscard]] bool are_files_behind() const { return files_ != nullptr && files_->is_restore_behind(); }
   void want(bool again);
-  [[nodiscard]] Status take(const SnapshotChunk& chunk);
+  [[nodiscard]] Status store_chunk(const SnapshotChunk& chunk);
   void settle(const SnapshotChunk& last);
   void on_files_settled(std::uint64_t generation, Status settled);
   void on_durable(std::uint64_t generation, Status flushed);
   void adopt_if_allowed();
   void on_timer(std::uint64_t generation);
-  void refuse(std::string_view why);
+  void refuse(std::string_view reason);
   /// Drops what has arrived, and tells the sender.
   void give_up(SnapshotEnd::Outcome outcome);
   void end(SnapshotEnd::Outcome outcome);
   void drop(Generation generation);
-  void tell(SnapshotNews::What what, std::string_view why = {});
+  void notify(SnapshotEvent::What what, std::string_view reason = {});
   void send(NodeId to, const SnapshotMessage& message);
 
   GroupId group_;
-  NodeParts& node_;
+  HostContext& node_;
   const SnapshotLimits& limits_;
-  state::StateMachine& machine_;
-  state::FileMachine* const files_;  ///< the same machine, if it has files
-  SnapshotTaker& taker_;
-  Callback<const SnapshotNews&> news_;
+  StateMachine& state_machine_;
+  FileStateMachine* const files_;  ///< the same machine, if it has files
+  SnapshotReceiverOwner& owner_;
+  Callback<const SnapshotEvent&> on_event_;
   Generation present_;
   Generation last_used_;
   std::unique_ptr<Incoming> incoming_;
@@ -148,8 +148,8 @@ class SnapshotReceiver {
   bool stopped_ = false;
 };
 
-/// The highest generation of the group that has records in the engine; at least `least`.
-[[nodiscard]] Generation highest_generation(env::RecordStore& records, GroupId group, Generation least);
+/// The highest generation of the group that has records in the engine; at least `min`.
+[[nodiscard]] Generation highest_generation(env::RecordStore& records, GroupId group, Generation min);
 /// At start: drops the group's records of other generations from the engine.
 [[nodiscard]] Status drop_other_generations(env::RecordStore& records, GroupId group, Generation present);
 

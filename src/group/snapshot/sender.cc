@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "group/range_groups.h"
 
 namespace quorate::group {
@@ -15,7 +15,7 @@ using consensus::SnapshotSent;
 namespace {
 
 bool is_file(const SnapshotSender::Source& source) {
-  return std::holds_alternative<std::shared_ptr<state::SnapshotFile>>(source);
+  return std::holds_alternative<std::shared_ptr<SnapshotFile>>(source);
 }
 
 }  // namespace
@@ -70,7 +70,7 @@ void SnapshotSender::begin(NodeId to, SnapshotOffer content, Source records) {
   session->progressed = now;
   Session& begun = *sessions_.emplace_back(std::move(session));
   node_.traces.trace({"group.snapshot_offered", group_.value(), to.value()});
-  tell(begun, SnapshotNews::What::sending);
+  notify(begun, SnapshotEvent::What::sending);
   offer(begun);
   read_ahead(begun);
 }
@@ -108,7 +108,7 @@ void SnapshotSender::offer(Session& session) {
   session.timer.arm(session.offered + limits_.repeat_after);
 }
 
-void SnapshotSender::on_want(NodeId from, const SnapshotWant& want) {
+void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& want) {
   Session* session = find(want.session);
   if (session == nullptr || session->to != from) {
     send(from, SnapshotEnd{.session = want.session});
@@ -130,7 +130,7 @@ void SnapshotSender::on_want(NodeId from, const SnapshotWant& want) {
   if (session->is_read && session->held.empty()) {
     session->slot.reset();  // the receiver only waits for its disk
   }
-  session->is_answered = true;
+  session->has_response = true;
   session->progressed = node_.clock.now();
   session->wanted_end = std::max(session->wanted_end, want.end);
   if (want.again && session->next > want.next) {
@@ -143,7 +143,7 @@ void SnapshotSender::on_want(NodeId from, const SnapshotWant& want) {
 void SnapshotSender::on_end(NodeId from, const SnapshotEnd& message) {
   Session* session = find(message.session);
   if (session != nullptr && session->to == from) {
-    end(*session, message.outcome == SnapshotEnd::Outcome::has_it);
+    end(*session, message.outcome == SnapshotEnd::Outcome::succeeded);
   }
 }
 
@@ -171,7 +171,7 @@ void SnapshotSender::read_ahead(Session& session) {
   session.is_reading = true;
   const auto done = Callback<Result<env::RecordPage>>::to<&SnapshotSender::on_page>(this, session.number);
   if (is_file(session.records)) {
-    std::get<std::shared_ptr<state::SnapshotFile>>(session.records)->read_page(limits_.chunk_bytes, done);
+    std::get<std::shared_ptr<SnapshotFile>>(session.records)->read_page(limits_.chunk_bytes, done);
   } else {
     node_.records.read_page_async(std::get<std::shared_ptr<env::RecordCursor>>(session.records), limits_.chunk_bytes,
                                   done);
@@ -199,7 +199,7 @@ void SnapshotSender::on_page(std::uint64_t number, Result<env::RecordPage> page)
 
 void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
   // Group and generation differ on the receiver, so the keys are sent without them.
-  const std::size_t prefix = is_file(session.records) ? 0 : state::kSpaceBytes;
+  const std::size_t prefix = is_file(session.records) ? 0 : kSpaceBytes;
   std::string bytes;
   bytes.reserve(page.bytes.size());
   std::size_t offset = 0;
@@ -212,13 +212,13 @@ void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
   session.sent_records += page.sizes.size();
   session.sent_bytes += bytes.size();
   session.is_read = page.is_last;
-  session.sum = add_to_sum(session.sum, sum_of_chunk(page.sizes, bytes));
+  session.sum = extend_checksum(session.sum, chunk_checksum(page.sizes, bytes));
   SnapshotChunk chunk{.session = session.number,
                       .number = session.first_held + session.held.size(),
                       .sizes = std::move(page.sizes),
                       .bytes = Buffer::adopt(std::move(bytes))};
   if (page.is_last) {
-    chunk.whole = SnapshotChunk::Whole{.sum = session.sum, .records = session.sent_records};
+    chunk.whole = SnapshotChunk::Trailer{.sum = session.sum, .records = session.sent_records};
     session.records = {};
   }
   Chunk held{.parts = encode_snapshot_message(chunk)};
@@ -235,15 +235,15 @@ void SnapshotSender::on_timer(std::uint64_t number) {
   }
   const Instant now = node_.clock.now();
   // The receiver may have no replica of the range any more, and others wait for the slot.
-  const bool is_in_the_way = session->slot != nullptr && !session->is_answered;
+  const bool is_in_the_way = session->slot != nullptr && !session->has_response;
   if (now - session->progressed > (is_in_the_way ? 4 * limits_.repeat_after : limits_.stall_timeout)) {
     node_.traces.trace({"group.snapshot_given_up", group_.value(), session->to.value()});
     send(session->to, SnapshotEnd{.session = number});
     end(*session, false);
     return;
   }
-  if (now - session->told >= limits_.news_every) {
-    tell(*session, SnapshotNews::What::sending);
+  if (now - session->reported_at >= limits_.report_interval) {
+    notify(*session, SnapshotEvent::What::sending);
   }
   if (now - std::max(session->progressed, session->offered) >= limits_.repeat_after) {
     offer(*session);  // the offer was lost, or the receiver has restarted; it answers with the chunks that it wants
@@ -259,14 +259,14 @@ bool SnapshotSender::send(NodeId to, const SnapshotMessage& message) {
          node_.mesh->send(to, peer::Channel::snapshot, group_, encode_snapshot_message(message));
 }
 
-void SnapshotSender::tell(Session& session, SnapshotNews::What what) {
-  session.told = node_.clock.now();
-  news_({.what = what,
+void SnapshotSender::notify(Session& session, SnapshotEvent::What what) {
+  session.reported_at = node_.clock.now();
+  on_event_({.what = what,
          .peer = session.to,
          .index = session.id.index,
          .records = session.sent_records,
          .bytes = session.sent_bytes,
-         .took = session.told - session.began});
+         .took = session.reported_at - session.began});
 }
 
 // ---- ends ---------------------------------------------------------------------------------------------------
@@ -275,7 +275,7 @@ void SnapshotSender::end(Session& session, bool delivered) {
   const SnapshotSent outcome{.to = session.to, .delivered = delivered, .index = session.id.index};
   node_.traces.trace(
       {delivered ? "group.snapshot_sent" : "group.snapshot_not_sent", group_.value(), session.to.value()});
-  tell(session, delivered ? SnapshotNews::What::sent : SnapshotNews::What::not_sent);
+  notify(session, delivered ? SnapshotEvent::What::sent : SnapshotEvent::What::not_sent);
   const bool is_for_core = !session.replaces_payloads;
   erase(session);
   if (is_for_core) {
@@ -292,7 +292,7 @@ void SnapshotSender::cancel_all() {
   while (!sessions_.empty()) {
     Session& session = *sessions_.back();
     send(session.to, SnapshotEnd{.session = session.number});
-    tell(session, SnapshotNews::What::not_sent);
+    notify(session, SnapshotEvent::What::not_sent);
     erase(session);
   }
 }

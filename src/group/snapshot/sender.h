@@ -2,7 +2,7 @@
 // Sends snapshots of one replica's records to followers that need entries which the log no longer has.
 //
 // A session reads a pinned view of the group's records in the engine, off the loop, chunk by chunk. For a
-// state::FileMachine it reads that machine's files instead.
+// group::FileStateMachine it reads that machine's files instead.
 // Invariants:
 // 1. At most a window of a session's chunks is in memory, and no chunk is sent before the receiver asks for it.
 // 2. Each session that the core asked for ends once, delivered or not. A session that a newer view replaces ends
@@ -22,8 +22,8 @@
 #include "env/record_store.h"
 #include "env/timer.h"
 #include "group/host/host.h"
-#include "group/machine/file_machine.h"
-#include "group/node_parts.h"
+#include "group/state_machine/file_state_machine.h"
+#include "group/host_context.h"
 #include "group/snapshot/message.h"
 #include "group/snapshot/slots.h"
 
@@ -31,16 +31,16 @@ namespace quorate::group {
 
 class SnapshotSender {
  public:
-  using Source = std::variant<std::shared_ptr<env::RecordCursor>, std::shared_ptr<state::SnapshotFile>>;
+  using Source = std::variant<std::shared_ptr<env::RecordCursor>, std::shared_ptr<SnapshotFile>>;
 
-  /// `ended` tells the core how a session ended. `news` reports its beginning, its progress and its end.
-  SnapshotSender(GroupId group, Incarnation incarnation, NodeParts& node, const SnapshotLimits& limits,
-                 Callback<const consensus::SnapshotSent&> ended, Callback<const SnapshotNews&> news)
+  /// `ended` tells the core how a session ended. `on_event` reports its beginning, its progress and its end.
+  SnapshotSender(GroupId group, Incarnation incarnation, HostContext& node, const SnapshotLimits& limits,
+                 Callback<const consensus::SnapshotSent&> ended, Callback<const SnapshotEvent&> on_event)
       : group_(group),
         node_(node),
         limits_(limits),
         ended_(ended),
-        news_(news),
+        on_event_(on_event),
         first_session_(incarnation.value() << 24) {}
   ~SnapshotSender() { stop(); }
   SnapshotSender(const SnapshotSender&) = delete;
@@ -53,7 +53,7 @@ class SnapshotSender {
   void on_peer_down(NodeId node);
   /// `records` reads all records of the state at `content.id`. The sender chooses the session's number.
   void begin(NodeId to, SnapshotOffer content, Source records);
-  void on_want(NodeId from, const SnapshotWant& want);
+  void on_chunk_request(NodeId from, const SnapshotChunkRequest& want);
   void on_end(NodeId from, const SnapshotEnd& end);
   /// This replica no longer leads: its sessions end.
   void cancel_all();
@@ -82,7 +82,7 @@ class SnapshotSender {
     std::uint64_t next = 0;  ///< the next chunk to send
     std::uint64_t wanted_end = 0;
     std::unique_ptr<SnapshotSlots::Claim> slot;
-    bool is_answered = false;
+    bool has_response = false;
     bool is_reading = false;
     bool is_read = false;  ///< all records were read
     std::uint32_t sum = 0;
@@ -91,7 +91,7 @@ class SnapshotSender {
     Instant began;
     Instant progressed;  ///< when the receiver last asked for a further chunk
     Instant offered;
-    Instant told;  ///< when the last progress report was made
+    Instant reported_at;  ///< when the last progress report was made
     env::Timer timer;
   };
 
@@ -104,15 +104,15 @@ class SnapshotSender {
   void add_chunk(Session& session, env::RecordPage page);
   void on_timer(std::uint64_t number);
   bool send(NodeId to, const SnapshotMessage& message);
-  void tell(Session& session, SnapshotNews::What what);
+  void notify(Session& session, SnapshotEvent::What what);
   void end(Session& session, bool delivered);
   void erase(Session& session);
 
   GroupId group_;
-  NodeParts& node_;
+  HostContext& node_;
   const SnapshotLimits& limits_;
   Callback<const consensus::SnapshotSent&> ended_;
-  Callback<const SnapshotNews&> news_;
+  Callback<const SnapshotEvent&> on_event_;
   const SnapshotSession first_session_;
   std::uint64_t sessions_begun_ = 0;
   std::map<NodeId, std::unique_ptr<SnapshotSlots::Claim>> claims_;  ///< for sessions that have not begun

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "library/service/machine_errors.h"
+#include "library/service/state_machine_errors.h"
 
 namespace quorate::library {
 
@@ -18,7 +18,7 @@ v1::Pending<T> GroupHandle::call(std::size_t bytes, Begin begin) {
 
 v1::Pending<std::string> GroupHandle::submit(std::string command, std::optional<v1::Once> once) {
   std::string refusal;
-  const Status checked = check_ == nullptr ? Status() : call_machine("check", [&] { refusal = check_(command); });
+  const Status checked = check_ == nullptr ? Status() : call_state_machine("check", [&] { refusal = check_(command); });
   if (!checked || !refusal.empty()) {
     auto promise = std::make_shared<v1::detail::Promise<std::string>>(executor_);
     promise->set(v1::Error{v1::ErrorCode::refused, checked ? refusal : checked.error().text});
@@ -60,7 +60,7 @@ v1::Pending<std::uint64_t> GroupHandle::backup(v1::Path file) {
 }
 
 v1::GroupStatus GroupHandle::status() const {
-  if (auto status = inbox_->ask([this](const Member& member) { return member.status_of(number_); })) {
+  if (auto status = inbox_->run_query([this](const Member& member) { return member.status_of(number_); })) {
     return std::move(*status);
   }
   const v1::NodeStatus last = inbox_->last_status();

@@ -7,9 +7,9 @@ namespace quorate::library {
 void Inbox::call_group(v1::GroupNumber group, std::size_t bytes, Done<GroupService*> call) {
   bytes += kBytesOfACall;
   std::unique_lock lock(mutex_);
-  if (last_.stopped || (waiting_bytes_ > 0 && waiting_bytes_ + bytes > kMostBytes)) {
+  if (last_.stopped || (waiting_bytes_ > 0 && waiting_bytes_ + bytes > kMaxBytes)) {
     v1::Error error = last_.stopped.value_or(v1::Error{
-        v1::ErrorCode::not_done, "too many calls wait: the limit is " + std::to_string(kMostBytes) + " bytes"});
+        v1::ErrorCode::not_done, "too many calls wait: the limit is " + std::to_string(kMaxBytes) + " bytes"});
     lock.unlock();
     call(std::move(error));
     return;
@@ -48,16 +48,16 @@ void Inbox::post(std::function<void()> work) {
 }
 
 void Inbox::schedule(std::unique_lock<std::mutex>& lock) {
-  constexpr unsigned kMostBatchesInIteration = 4;
+  constexpr unsigned kMaxBatchesInIteration = 4;
   const bool was_scheduled = std::exchange(is_scheduled_, true);
   lock.unlock();
   if (was_scheduled) {
     return;
   }
-  if (is_current() && batches_in_iteration_ < kMostBatchesInIteration) {
+  if (is_current() && batches_in_iteration_ < kMaxBatchesInIteration) {
     loop_.defer(Callback<>::to<&Inbox::run_batch>(this));
   } else {
-    poster_->post([this] { run_batch(0); });
+    task_runner_->post([this] { run_batch(0); });
   }
 }
 

@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. Each call runs exactly once: on the loop, or with an error on the calling thread.
-//   2. The waiting calls take at most kMostBytes, but one always fits.
+//   2. The waiting calls take at most kMaxBytes, but one always fits.
 //   3. The loop itself adds without a system call. Yet a chain of callbacks cannot keep its iteration from ending.
 // Shared by the node and its handles, so it may outlive the loop.
 
@@ -18,17 +18,17 @@
 #include <vector>
 
 #include "env/posix/loop.h"
-#include "library/runtime/lane_thread.h"
+#include "library/runtime/executor_thread.h"
 #include "library/service/member.h"
 
 namespace quorate::library {
 
 class Inbox final : public v1::detail::Executor {
  public:
-  static constexpr std::size_t kMostBytes = 32U << 20;
+  static constexpr std::size_t kMaxBytes = 32U << 20;
   static constexpr std::size_t kBytesOfACall = 256;  ///< with its promise, and without its command
 
-  explicit Inbox(env_posix::EventLoop& loop) : loop_(loop), poster_(loop.shared_poster()) {}
+  explicit Inbox(posix::EventLoop& loop) : loop_(loop), task_runner_(loop.shared_task_runner()) {}
 
   // ---- on any thread
 
@@ -41,17 +41,17 @@ class Inbox final : public v1::detail::Executor {
 
   /// Waits for the result of `function(const Member&)`. Nothing after close().
   template <class Function>
-  [[nodiscard]] auto ask(Function function) {
-    using Answer = std::optional<std::invoke_result_t<Function&, const Member&>>;
+  [[nodiscard]] auto run_query(Function function) {
+    using Value = std::optional<std::invoke_result_t<Function&, const Member&>>;
     if (is_current()) {
-      return member_ == nullptr ? Answer() : Answer(function(*member_));
+      return member_ == nullptr ? Value() : Value(function(*member_));
     }
-    std::promise<Answer> promise;
-    std::future<Answer> answer = promise.get_future();
+    std::promise<Value> promise;
+    std::future<Value> future = promise.get_future();
     call_member([&function, promise = std::move(promise)](v1::Result<Member*> member) mutable {
-      promise.set_value(member ? Answer(function(**member)) : Answer());
+      promise.set_value(member ? Value(function(**member)) : Value());
     });
-    return answer.get();
+    return future.get();
   }
   /// The argument of close().
   [[nodiscard]] v1::NodeStatus last_status() const;
@@ -82,8 +82,8 @@ class Inbox final : public v1::detail::Executor {
   void schedule(std::unique_lock<std::mutex>& lock);
   void run_batch(std::uint64_t);
 
-  env_posix::EventLoop& loop_;  ///< used only on the loop, until close()
-  const std::shared_ptr<env_posix::Poster> poster_;
+  posix::EventLoop& loop_;  ///< used only on the loop, until close()
+  const std::shared_ptr<posix::TaskRunner> task_runner_;
   Member* member_ = nullptr;
   unsigned batches_in_iteration_ = 0;
   Batch running_;  ///< empty between batches; kept for its memory

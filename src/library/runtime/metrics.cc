@@ -70,7 +70,7 @@ void add_node_state(MetricsText& out, bool is_ready, bool is_stopped) {
 
 void add_group_metrics(MetricsText& out, const Member& member, const v1::GroupStatus& group) {
   const std::string of = MetricsText::label("group", std::to_string(group.number));
-  const MachineStatus machine = member.groups().machine_status(group.number);
+  const StateMachineStatus state_machine = member.groups().state_machine_status(group.number);
   const bool has_replica = member.node().host().has_group(group_of(group.number));
   out.add("quorate_group_has_leader", "1 if this member knows a leader.", !group.leader.empty(), of);
   out.add("quorate_group_is_leader", "1 if this member leads.", group.is_leader, of);
@@ -84,8 +84,8 @@ void add_group_metrics(MetricsText& out, const Member& member, const v1::GroupSt
   out.add("quorate_group_backlog_entries", "Committed log entries that wait for the machine. The log keeps them.",
           member.groups().backlog(group.number), of);
   out.add("quorate_group_version", "Step::version of the next command.", group.version, of);
-  out.add("quorate_group_saves_total", "Saves or commits of the machine.", machine.saves, of);
-  out.add("quorate_group_saved_bytes", "The last saved state, without a machine's own files.", machine.saved_bytes, of);
+  out.add("quorate_group_saves_total", "Saves or commits of the machine.", state_machine.saves, of);
+  out.add("quorate_group_saved_bytes", "The last saved state, without a machine's own files.", state_machine.saved_bytes, of);
 }
 
 void add_link_metrics(MetricsText& out, const Member& member) {
@@ -100,7 +100,7 @@ void add_link_metrics(MetricsText& out, const Member& member) {
 
 }  // namespace
 
-std::string metrics_of(const Member& member, const env_posix::PosixFiles& files) {
+std::string metrics_of(const Member& member, const posix::PosixFiles& files) {
   MetricsText out;
   const v1::NodeStatus status = member.status();
   add_node_state(out, status.is_ready, status.stopped.has_value());

@@ -10,7 +10,7 @@
 
 namespace quorate::library {
 
-[[nodiscard]] std::string metrics_of(const Member& member, const env_posix::PosixFiles& files);
+[[nodiscard]] std::string metrics_of(const Member& member, const posix::PosixFiles& files);
 [[nodiscard]] std::string metrics_of_stopped_node();
 
 }  // namespace quorate::library

@@ -6,7 +6,7 @@
 #include <system_error>
 #include <thread>
 
-#include "library/runtime/directory.h"
+#include "library/runtime/data_directory.h"
 #include "library/runtime/runtime.h"
 #include "library/service/member_options.h"
 
@@ -42,7 +42,7 @@ Result<Node> Node::open(const Options& options) {
   if (!checked) {
     return checked.error();
   }
-  auto loop = env_posix::EventLoop::make();
+  auto loop = posix::EventLoop::make();
   if (!loop) {
     return library::public_error(loop.error());
   }
@@ -85,7 +85,7 @@ void Node::close() {
   }
 }
 
-Result<std::shared_ptr<detail::AnyGroup>> Node::open_group(GroupNumber number, detail::MachineType type) {
+Result<std::shared_ptr<detail::AnyGroup>> Node::open_group(GroupNumber number, detail::StateMachineType type) {
   return runtime_->open_group(number, std::move(type));
 }
 

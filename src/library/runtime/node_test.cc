@@ -256,17 +256,17 @@ TEST_F(NodeThreads, AllFoundersAreReplacedThoughOnlyOneHasOpenedTheGroup) {
   }
   EXPECT_EQ(add_once(nodes_.at("c").group<Counter>(1).value(), "5"), "5");
   for (const auto& [leaving, coming] : {std::pair("a", "d"), std::pair("b", "e"), std::pair("c", "f")}) {
-    const Node& asked = nodes_.at(leaving == std::string("a") ? "b" : "d");
+    const Node& requested = nodes_.at(leaving == std::string("a") ? "b" : "d");
     const Member added = member(coming);
-    patiently([&] { return asked.can_stop(leaving); });
-    EXPECT_EQ(code_of(asked.can_stop("nobody").get()), ErrorCode::not_done);
+    patiently([&] { return requested.can_stop(leaving); });
+    EXPECT_EQ(code_of(requested.can_stop("nobody").get()), ErrorCode::not_done);
     Pending<void> twice = nodes_.at(leaving).add_member(added);
-    patiently([&] { return asked.add_member(added); });
+    patiently([&] { return requested.add_member(added); });
     EXPECT_NE(code_of(twice.get()), ErrorCode::refused);
     join(coming, leaving);
     const std::string name = leaving;
     twice = nodes_.at(name).remove_member(name);
-    patiently([&] { return asked.remove_member(name); });
+    patiently([&] { return requested.remove_member(name); });
     EXPECT_NE(code_of(twice.get()), ErrorCode::refused);
     EXPECT_TRUE(name != "a" || eventually([&] { return nodes_.at(name).status().stopped.has_value(); }));
     nodes_.erase(name);

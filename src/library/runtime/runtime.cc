@@ -4,16 +4,16 @@
 #include <utility>
 
 #include "base/text.h"
-#include "library/runtime/directory.h"
+#include "library/runtime/data_directory.h"
 #include "library/runtime/group_handle.h"
 #include "library/runtime/metrics.h"
-#include "library/service/joining.h"
+#include "library/service/joiner.h"
 
 namespace quorate::library {
 namespace {
 
 /// If the user's callback is slower than the node, further lines are dropped.
-constexpr std::size_t kMostWaitingLines = 10'000;
+constexpr std::size_t kMaxWaitingLines = 10'000;
 
 v1::Error thread_error(const std::system_error& refused) {
   return {v1::ErrorCode::io, std::string("cannot start a thread: ") + refused.what()};
@@ -22,11 +22,11 @@ v1::Error thread_error(const std::system_error& refused) {
 /// A first start with a wrong list makes a cluster that never begins. The corrected list must not be ignored in
 /// silence.
 Status check_first_members(const v1::Options& options, const node::Node& node) {
-  const consensus::CoreStatus cluster = node.roster().members().status();
+  const consensus::CoreStatus cluster = node.member_sync().members().status();
   const bool has_begun = !cluster.term.is_none() || !cluster.last.is_none() || cluster.uncertain_tail ||
                          cluster.loss.kind != consensus::Loss::Kind::none;
-  if (has_begun || !node.identity().founded ||
-      (!options.join && node.identity().member_urls() == founder_identity(options).member_urls())) {
+  if (has_begun || !node.identity().bootstrapped ||
+      (!options.join && node.identity().member_urls() == initial_member_identity(options).member_urls())) {
     return {};
   }
   return fail(ErrorCode::foreign, "Options::directory '" + options.directory.string() +
@@ -38,22 +38,22 @@ Status check_first_members(const v1::Options& options, const node::Node& node) {
 
 }  // namespace
 
-Runtime::GroupLanes::GroupLanes(v1::GroupNumber group, Inbox& the_loop)
+Runtime::GroupWorkers::GroupWorkers(v1::GroupNumber group, Inbox& the_loop)
     : loop(the_loop),
-      machine(std::make_shared<LaneThread>("machine-" + std::to_string(group))),
+      apply(std::make_shared<ExecutorThread>("machine-" + std::to_string(group))),
       saving("saving-" + std::to_string(group)),
       transfer("transfer-" + std::to_string(group)) {}
 
-void Runtime::GroupLanes::post(Lane lane, Job job) {
-  switch (lane) {
-    case Lane::loop: loop.add(std::move(job)); return;
-    case Lane::machine: machine->add(std::move(job)); return;
-    case Lane::saving: saving.add(std::move(job)); return;
-    case Lane::transfer: transfer.add(std::move(job)); return;
+void Runtime::GroupWorkers::post(Worker worker, Job job) {
+  switch (worker) {
+    case Worker::loop: loop.add(std::move(job)); return;
+    case Worker::apply: apply->add(std::move(job)); return;
+    case Worker::saving: saving.add(std::move(job)); return;
+    case Worker::transfer: transfer.add(std::move(job)); return;
   }
 }
 
-Runtime::Runtime(v1::Options options, std::unique_ptr<env_posix::EventLoop> loop)
+Runtime::Runtime(v1::Options options, std::unique_ptr<posix::EventLoop> loop)
     : options_(std::move(options)), loop_(std::move(loop)), inbox_(std::make_shared<Inbox>(*loop_)) {}
 
 // ---- on any thread --------------------------------------------------------------------------------------
@@ -85,7 +85,7 @@ void Runtime::close() {
 }
 
 v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupNumber number,
-                                                                      v1::detail::MachineType type) {
+                                                                      v1::detail::StateMachineType type) {
   if (current_executor() != nullptr) {
     return v1::Error{v1::ErrorCode::refused, "Node::group cannot wait inside a machine or a callback"};
   }
@@ -97,12 +97,12 @@ v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupN
   const auto begin = [&](Member& member, Done<void> done) {
     if (!options_.apply_on_loop) {
       try {
-        threads_of(number).machine->add([] {});  // starts the thread while an error can still be returned
+        workers_of(number).apply->add([] {});  // starts the thread while an error can still be returned
       } catch (const std::system_error& refused) {
         done(thread_error(refused));
         return;
       }
-      executor = threads_of(number).machine;
+      executor = workers_of(number).apply;
     }
     member.groups().open_group(number, std::move(type), std::move(done));
   };
@@ -132,97 +132,97 @@ v1::Pending<void> Runtime::can_stop(std::string name) {
 }
 
 v1::NodeStatus Runtime::status() {
-  std::optional<v1::NodeStatus> status = inbox_->ask([](const Member& member) { return member.status(); });
+  std::optional<v1::NodeStatus> status = inbox_->run_query([](const Member& member) { return member.status(); });
   return status ? std::move(*status) : inbox_->last_status();
 }
 
 std::string Runtime::metrics() {
   std::optional<std::string> text =
-      inbox_->ask([this](const Member& member) { return metrics_of(member, *parts_->files); });
+      inbox_->run_query([this](const Member& member) { return metrics_of(member, *components_->files); });
   return text ? std::move(*text) : metrics_of_stopped_node();
 }
 
 // ---- on the loop's thread -------------------------------------------------------------------------------
 
 void Runtime::run(std::promise<v1::Result<void>> started) {
-  parts_ = std::make_unique<Parts>();
+  components_ = std::make_unique<Components>();
   v1::Result<node::ClusterIdentity> identity = find_identity();
   const Status running = identity ? start_member(std::move(*identity)) : Status();
   if (identity && running) {
-    inbox_->open(*parts_->member);
+    inbox_->open(*components_->member);
     started.set_value({});
     while (!has_ended_) {
       inbox_->begin_iteration();
       loop_->run_once(Duration::max());
     }
-    inbox_->close(parts_->member->status());
+    inbox_->close(components_->member->status());
   } else {
     const v1::Error error = identity ? public_error(running.error()) : identity.error();
     inbox_->close({.stopped = error});
     started.set_value(error);
   }
-  for (auto& [group, lanes] : parts_->lanes) {
-    lanes.machine->end();
-    lanes.saving.end();
-    lanes.transfer.end();
+  for (auto& [group, workers] : components_->workers) {
+    workers.apply->end();
+    workers.saving.end();
+    workers.transfer.end();
   }
-  parts_.reset();
+  components_.reset();
   loop_.reset();
   events_->end();
 }
 
 v1::Result<node::ClusterIdentity> Runtime::find_identity() {
-  Result<std::unique_ptr<Links>> links =
-      Links::make(options_, *loop_, [this](std::string line) { on_log(v1::Severity::warning, std::move(line)); });
+  Result<std::unique_ptr<PeerTransport>> peer_transport =
+      PeerTransport::make(options_, *loop_, [this](std::string line) { on_log(v1::Severity::warning, std::move(line)); });
   Result<std::optional<node::ClusterIdentity>> stored = stored_identity(options_);
-  if (!links || !stored) {
-    return public_error(links ? stored.error() : links.error());
+  if (!peer_transport || !stored) {
+    return public_error(peer_transport ? stored.error() : peer_transport.error());
   }
-  parts_->links = std::move(*links);
+  components_->peer_transport = std::move(*peer_transport);
   if (*stored || options_.members.size() == 1) {
-    return *stored ? std::move(**stored) : founder_identity(options_);
+    return *stored ? std::move(**stored) : initial_member_identity(options_);
   }
-  std::optional<v1::Result<node::ClusterIdentity>> told;
-  const Joining joining(options_, *loop_, *loop_, parts_->links->transport(),
-                        [&told](v1::Result<node::ClusterIdentity> identity) { told = std::move(identity); });
-  while (!told) {
+  std::optional<v1::Result<node::ClusterIdentity>> reported;
+  const Joiner joiner(options_, *loop_, *loop_, components_->peer_transport->transport(),
+                        [&reported](v1::Result<node::ClusterIdentity> identity) { reported = std::move(identity); });
+  while (!reported) {
     loop_->run_once(Duration::max());
   }
-  return std::move(*told);
+  return std::move(*reported);
 }
 
 Status Runtime::start_member(node::ClusterIdentity identity) {
-  Parts& parts = *parts_;
-  Result<env_posix::DataDirectory> directory = open_directory(options_, identity);
+  Components& components = *components_;
+  Result<posix::DataDirectory> directory = open_directory(options_, identity);
   QUORATE_TRY(directory);
-  parts.directory = std::move(*directory);
-  identity.cluster = parts.directory->cluster();
+  components.directory = std::move(*directory);
+  identity.cluster = components.directory->cluster();
   const std::string known_at = member_at(join(identity.find(identity.self)->peer_urls, ",")).address;
   if (known_at != own_member(options_).address) {
     on_log(v1::Severity::warning, "the other members look for this one at " + known_at +
                                       "; to move it, remove it and add it again with an empty directory");
   }
-  Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(options_.directory, *loop_);
+  Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(options_.directory, *loop_);
   QUORATE_TRY(files);
-  parts.files = std::move(*files);
-  Result<std::unique_ptr<RecordFile>> records = RecordFile::open(*parts.files, *loop_, *loop_, parts.entropy);
+  components.files = std::move(*files);
+  Result<std::unique_ptr<RecordFile>> records = RecordFile::open(*components.files, *loop_, *loop_, components.entropy);
   QUORATE_TRY(records);
-  parts.records = std::move(*records);
-  const peer::ProcessInstance instance{parts.directory->incarnation(), parts.directory->birth(), parts.entropy.next()};
-  parts.member = std::make_unique<Member>(
+  components.records = std::move(*records);
+  const peer::ProcessInstance instance{components.directory->incarnation(), components.directory->data_dir_id(), components.entropy.next()};
+  components.member = std::make_unique<Member>(
       member_config(options_, std::move(identity), instance),
-      group::Environment{*loop_, *loop_, parts.entropy, *parts.files, parts.links->transport(), *parts.records, *this},
+      group::Environment{*loop_, *loop_, components.entropy, *components.files, components.peer_transport->transport(), *components.records, *this},
       static_cast<MemberOwner&>(*this));
-  QUORATE_TRY(parts.member->start());
-  return check_first_members(options_, parts.member->node());
+  QUORATE_TRY(components.member->start());
+  return check_first_members(options_, components.member->node());
 }
 
-Runtime::GroupLanes& Runtime::threads_of(v1::GroupNumber group) {
-  return parts_->lanes.try_emplace(group, group, *inbox_).first->second;
+Runtime::GroupWorkers& Runtime::workers_of(v1::GroupNumber group) {
+  return components_->workers.try_emplace(group, group, *inbox_).first->second;
 }
 
 void Runtime::on_log(v1::Severity severity, std::string line) {
-  if (options_.on_log && waiting_lines_ < kMostWaitingLines) {
+  if (options_.on_log && waiting_lines_ < kMaxWaitingLines) {
     ++waiting_lines_;
     events_->add([this, severity, line = std::move(line)] {
       --waiting_lines_;
@@ -238,10 +238,10 @@ void Runtime::on_leader(v1::GroupNumber group, std::string leader) {
 }
 
 history::Reading Runtime::read_syncs() {
-  const env_posix::FileStats& stats = parts_->files->stats();
+  const posix::FileStats& stats = components_->files->stats();
   return {.syncs = stats.syncs.load(),
           .sync_time = Duration(stats.sync_nanoseconds.load()),
-          .longest_sync = parts_->files->take_longest_sync()};
+          .longest_sync = components_->files->take_longest_sync()};
 }
 
 }  // namespace quorate::library

@@ -23,8 +23,8 @@
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
 #include "library/runtime/inbox.h"
-#include "library/runtime/lane_thread.h"
-#include "library/runtime/links.h"
+#include "library/runtime/executor_thread.h"
+#include "library/runtime/peer_transport.h"
 #include "library/state/record_file.h"
 
 namespace quorate::library {
@@ -32,7 +32,7 @@ namespace quorate::library {
 class Runtime : private MemberOwner, private TraceSink {
  public:
   /// `options` are checked.
-  Runtime(v1::Options options, std::unique_ptr<env_posix::EventLoop> loop);
+  Runtime(v1::Options options, std::unique_ptr<posix::EventLoop> loop);
   ~Runtime() override { close(); }
   Runtime(const Runtime&) = delete;
   Runtime& operator=(const Runtime&) = delete;
@@ -43,7 +43,7 @@ class Runtime : private MemberOwner, private TraceSink {
   void close();
 
   [[nodiscard]] v1::Result<std::shared_ptr<v1::detail::AnyGroup>> open_group(v1::GroupNumber number,
-                                                                             v1::detail::MachineType type);
+                                                                             v1::detail::StateMachineType type);
   [[nodiscard]] v1::Pending<void> add_member(v1::Member member);
   [[nodiscard]] v1::Pending<void> remove_member(std::string name);
   [[nodiscard]] v1::Pending<void> can_stop(std::string name);
@@ -51,23 +51,23 @@ class Runtime : private MemberOwner, private TraceSink {
   [[nodiscard]] std::string metrics();
 
  private:
-  struct GroupLanes final : Threads {
-    GroupLanes(v1::GroupNumber group, Inbox& the_loop);
-    void post(Lane lane, Job job) override;
+  struct GroupWorkers final : Workers {
+    GroupWorkers(v1::GroupNumber group, Inbox& the_loop);
+    void post(Worker worker, Job job) override;
 
     Inbox& loop;
-    const std::shared_ptr<LaneThread> machine;
-    LaneThread saving;
-    LaneThread transfer;
+    const std::shared_ptr<ExecutorThread> apply;
+    ExecutorThread saving;
+    ExecutorThread transfer;
   };
   /// In the order in which they are made.
-  struct Parts {
-    env_posix::SystemEntropy entropy;
-    std::optional<env_posix::DataDirectory> directory;
-    std::unique_ptr<env_posix::PosixFiles> files;
+  struct Components {
+    posix::SystemEntropy entropy;
+    std::optional<posix::DataDirectory> directory;
+    std::unique_ptr<posix::PosixFiles> files;
     std::unique_ptr<RecordFile> records;
-    std::unique_ptr<Links> links;
-    std::map<v1::GroupNumber, GroupLanes> lanes;
+    std::unique_ptr<PeerTransport> peer_transport;
+    std::map<v1::GroupNumber, GroupWorkers> workers;
     std::unique_ptr<Member> member;
   };
 
@@ -75,7 +75,7 @@ class Runtime : private MemberOwner, private TraceSink {
   void run(std::promise<v1::Result<void>> started);
   [[nodiscard]] v1::Result<node::ClusterIdentity> find_identity();
   [[nodiscard]] Status start_member(node::ClusterIdentity identity);
-  [[nodiscard]] GroupLanes& threads_of(v1::GroupNumber group) override;
+  [[nodiscard]] GroupWorkers& workers_of(v1::GroupNumber group) override;
   void on_log(v1::Severity severity, std::string line) override;
   void on_leader(v1::GroupNumber group, std::string leader) override;
   void on_ended() override { has_ended_ = true; }
@@ -83,12 +83,12 @@ class Runtime : private MemberOwner, private TraceSink {
   void trace(const TraceEvent& /*event*/) override {}
 
   const v1::Options options_;
-  std::unique_ptr<env_posix::EventLoop> loop_;
+  std::unique_ptr<posix::EventLoop> loop_;
   const std::shared_ptr<Inbox> inbox_;
   /// For log lines, news of leaders, and the callbacks of the node's own calls.
-  const std::shared_ptr<LaneThread> events_ = std::make_shared<LaneThread>("quorate-events");
+  const std::shared_ptr<ExecutorThread> events_ = std::make_shared<ExecutorThread>("quorate-events");
   std::atomic<std::size_t> waiting_lines_{0};
-  std::unique_ptr<Parts> parts_;
+  std::unique_ptr<Components> components_;
   bool has_ended_ = false;
   std::mutex closing_;
   std::thread thread_;

@@ -17,16 +17,16 @@ constexpr int kTicksPerTimeout = 10;
 
 }  // namespace
 
-Calls::Calls(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine,
+Calls::Calls(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
              std::function<void(std::shared_ptr<Queries>)> run_queries)
     : config_(config),
-      parts_(parts),
+      context_(context),
       engine_(engine),
       run_queries_(std::move(run_queries)),
-      waiting_({.clock = parts.clock,
-                .loop = parts.loop,
+      waiting_({.clock = context.clock,
+                .loop = context.loop,
                 .timeout = config.timeout,
-                .sweep_interval = std::min(config.timeout, parts.config.election_timeout) / kTicksPerTimeout},
+                .sweep_interval = std::min(config.timeout, context.config.election_timeout) / kTicksPerTimeout},
                Table::OnSweep::to<&Calls::on_sweep>(this)) {}
 
 // ---- batches ------------------------------------------------------------------------------------------------
@@ -64,7 +64,7 @@ bool Calls::has_room(std::size_t bytes) {
 }
 
 v1::Error Calls::no_room() const {
-  return {v1::ErrorCode::not_done, "too many calls wait for " + group_text(parts_.group) + ": they may take " +
+  return {v1::ErrorCode::not_done, "too many calls wait for " + group_text(context_.group) + ": they may take " +
                                        std::to_string(config_.max_waiting_bytes) + " bytes"};
 }
 
@@ -75,9 +75,9 @@ Calls::Callers& Calls::open_batch(Kind kind, std::size_t bytes) {
     Callers callers{.replies = is_read ? nullptr : std::make_shared<Replies>(),
                     .queries = is_read ? std::make_shared<Queries>() : nullptr};
     batch = waiting_.add({.kind = kind}, Instant::max(), std::move(callers)).call;
-    QUORATE_ASSERT(batch != nullptr, "the table has no limits of its own", parts_.group);
+    QUORATE_ASSERT(batch != nullptr, "the table has no limits of its own", context_.group);
     if (!std::exchange(is_closing_scheduled_, true)) {
-      parts_.loop.defer(Callback<>::to<&Calls::close_batches>(this));
+      context_.loop.defer(Callback<>::to<&Calls::close_batches>(this));
     }
   }
   waiting_.add_bytes(*batch, bytes);
@@ -106,45 +106,45 @@ void Calls::close_batches(std::uint64_t) {
 
 bool Calls::is_held(const Waiting& batch, Instant now) const {
   return must_hold_ && must_hold_() &&
-         now - batch.began < std::min(2 * parts_.config.election_timeout, config_.timeout / 2);
+         now - batch.began < std::min(2 * context_.config.election_timeout, config_.timeout / 2);
 }
 
 void Calls::send(Waiting& batch) {
-  batch.sent = parts_.clock.now();
+  batch.sent = context_.clock.now();
   if (batch.kind == Kind::local) {
-    parts_.replica->note_local_read();
+    context_.replica->note_local_read();
     note_queued(batch);
   } else if (batch.kind == Kind::linearizable) {
-    batch.attempt = engine_.barrier_read(service::RequestEngine::ReadFrom::newest, batch.deadline,
-                                         service::AnswerTo::to<&Calls::on_read_answered>(this, batch.ticket));
+    batch.attempt = engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, batch.deadline,
+                                         service::ResponseCallback::to<&Calls::on_read_completed>(this, batch.ticket));
   } else if (!is_held(batch, batch.sent)) {
     while (!writes_.empty() && !engine_.is_pending(writes_.front().attempt)) {
       writes_.pop_front();
     }
     batch.attempt =
         engine_.write(kOperationsKind, batch.request, batch.deadline,
-                      service::AnswerTo::to<&Calls::on_write_answered>(this, batch.ticket), /*while_behind=*/true);
+                      service::ResponseCallback::to<&Calls::on_write_completed>(this, batch.ticket), /*while_behind=*/true);
     writes_.push_back({batch.attempt, batch.ticket});
   }
 }
 
 /// The next sweep tries again after a failure.
-void Calls::on_read_answered(std::uint64_t ticket, const service::Answer& answer) {
+void Calls::on_read_completed(std::uint64_t ticket, const service::Response& response) {
   Waiting& batch = waiting_.at(ticket);
   batch.attempt = 0;
-  if (answer.outcome == service::Outcome::ok) {
+  if (response.outcome == service::Outcome::ok) {
     note_queued(batch);
   }
 }
 
 /// on_committed() has handled a success already.
-void Calls::on_write_answered(std::uint64_t ticket, const service::Answer& answer) {
-  if (answer.outcome != service::Outcome::ok) {
-    end_attempt(waiting_.at(ticket), answer.may_be_appended);
+void Calls::on_write_completed(std::uint64_t ticket, const service::Response& response) {
+  if (response.outcome != service::Outcome::ok) {
+    end_attempt(waiting_.at(ticket), response.may_be_appended);
   }
 }
 
-std::shared_ptr<Replies> Calls::on_committed(const state::RequestOrigin& origin) {
+std::shared_ptr<Replies> Calls::on_committed(const group::RequestOrigin& origin) {
   service::Request* request = engine_.on_applied(origin);
   if (request == nullptr) {
     return nullptr;
@@ -181,10 +181,10 @@ bool Calls::must_send_again(const Waiting& batch, Instant now) const {
   if (batch.attempt == 0) {
     return batch.is_closed && !batch.is_queued && (batch.kind == Kind::repeatable || !batch.may_be_logged);
   }
-  if (batch.kind != Kind::repeatable || now - batch.sent < parts_.config.election_timeout) {
+  if (batch.kind != Kind::repeatable || now - batch.sent < context_.config.election_timeout) {
     return false;
   }
-  const bool has_backlog = parts_.replica->applied() < parts_.replica->committed();
+  const bool has_backlog = context_.replica->applied() < context_.replica->committed();
   return engine_.may_be_lost(batch.attempt) && (!has_backlog || now - batch.sent >= config_.timeout / 2);
 }
 
@@ -193,12 +193,12 @@ void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) 
     waiting_.erase(batch.ticket);
   } else if (status == service::CallStatus::timed_out) {
     const std::string_view reason = batch.is_queued                  ? ": its machine is busy"
-                                    : parts_.leadership.has_leader() ? ""
+                                    : context_.leadership.has_leader() ? ""
                                                                      : ": it has no leader";
     fail(batch, v1::ErrorCode::not_done,
-         "no result from " + group_text(parts_.group) + " within " +
+         "no result from " + group_text(context_.group) + " within " +
              std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms" + std::string(reason));
-  } else if (must_send_again(batch, parts_.clock.now())) {
+  } else if (must_send_again(batch, context_.clock.now())) {
     end_attempt(batch, engine_.abandon(batch.attempt));
     send(batch);
   }
@@ -206,14 +206,14 @@ void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) 
 
 // ---- ends ---------------------------------------------------------------------------------------------------
 
-void Calls::fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& why) {
+void Calls::fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& reason) {
   if (!batch.is_closed) {
     open_[std::to_underlying(batch.kind)] = {};
   }
   end_attempt(batch, engine_.abandon(batch.attempt));
   waiting_.pass(batch.ticket, batch.may_be_logged
-                                  ? v1::Error{v1::ErrorCode::unknown, why + "; the command may be applied"}
-                                  : v1::Error{code_without_effect, why + "; the call had no effect"});
+                                  ? v1::Error{v1::ErrorCode::unknown, reason + "; the command may be applied"}
+                                  : v1::Error{code_without_effect, reason + "; the call had no effect"});
 }
 
 void Calls::Callers::operator()(const v1::Error& error) const {
@@ -228,8 +228,8 @@ void Calls::Callers::operator()(const v1::Error& error) const {
   }
 }
 
-void Calls::fail_all(const std::string& why) {
-  waiting_.for_each([&](Waiting& batch) { fail(batch, v1::ErrorCode::stopped, why); });
+void Calls::fail_all(const std::string& reason) {
+  waiting_.for_each([&](Waiting& batch) { fail(batch, v1::ErrorCode::stopped, reason); });
   queued_.clear();
 }
 

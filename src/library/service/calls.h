@@ -28,7 +28,7 @@ namespace quorate::library {
 class Calls {
  public:
   /// `run_queries` puts reads into the machine's queue, after all entries that are there.
-  Calls(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine,
+  Calls(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
         std::function<void(std::shared_ptr<Queries>)> run_queries);
 
   void submit(const Operation& operation, Done<std::string> done);
@@ -36,9 +36,9 @@ class Calls {
   /// While `is_so` holds, new commands wait for at most two election time-outs.
   void hold_commands_while(std::function<bool()> is_so) { must_hold_ = std::move(is_so); }
   /// This entry goes into the machine's queue. Returns the calls that wait for it; null: none.
-  [[nodiscard]] std::shared_ptr<Replies> on_committed(const state::RequestOrigin& origin);
+  [[nodiscard]] std::shared_ptr<Replies> on_committed(const group::RequestOrigin& origin);
   /// Ends all calls, because the group or the node has stopped. Their callbacks must not reach submit() or query().
-  void fail_all(const std::string& why);
+  void fail_all(const std::string& reason);
   [[nodiscard]] bool is_empty() const;
 
  private:
@@ -59,7 +59,7 @@ class Calls {
   struct State {
     Kind kind = Kind::plain;
     Buffer request{};             ///< the operations, once the batch is closed
-    service::Ticket attempt = 0;  ///< the engine's present request; 0: there is none
+    Ticket attempt = 0;  ///< the engine's present request; 0: there is none
     Instant sent{};
     bool is_closed = false;
     bool is_queued = false;      ///< it is in the machine's queue
@@ -72,8 +72,8 @@ class Calls {
     codec::Writer operations;
   };
   struct Write {
-    service::Ticket attempt = 0;
-    service::Ticket batch = 0;
+    Ticket attempt = 0;
+    Ticket batch = 0;
   };
 
   [[nodiscard]] bool has_room(std::size_t bytes);
@@ -83,24 +83,24 @@ class Calls {
   void close_batches(std::uint64_t);
   [[nodiscard]] bool is_held(const Waiting& batch, Instant now) const;
   void send(Waiting& batch);
-  void on_read_answered(std::uint64_t ticket, const service::Answer& answer);
-  void on_write_answered(std::uint64_t ticket, const service::Answer& answer);
+  void on_read_completed(std::uint64_t ticket, const service::Response& response);
+  void on_write_completed(std::uint64_t ticket, const service::Response& response);
   void note_queued(Waiting& batch);
   static void end_attempt(Waiting& batch, bool may_be_appended);
   [[nodiscard]] bool must_send_again(const Waiting& batch, Instant now) const;
-  void fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& why);
+  void fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& reason);
   void forget_finished();
   void on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status);
 
   const GroupConfig& config_;
-  service::Parts& parts_;
+  service::EngineContext& context_;
   service::RequestEngine& engine_;
   const std::function<void(std::shared_ptr<Queries>)> run_queries_;
   std::function<bool()> must_hold_;
   Table waiting_;
   Open open_[kKinds];
   Fifo<Write> writes_;            ///< sorted by attempt; includes every write that the engine still has
-  Fifo<service::Ticket> queued_;  ///< in the machine's order
+  Fifo<Ticket> queued_;  ///< in the machine's order
   bool is_closing_scheduled_ = false;
 };
 

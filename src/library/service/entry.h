@@ -1,6 +1,6 @@
 #pragma once
 // The content of a log entry of a user's group: a row of operations, which one member has collected in one loop
-// iteration. It follows the header of group/machine/command.h.
+// iteration. It follows the header of group/state_machine/command.h.
 //
 // Format: docs/internals/formats/library.md. Pure.
 
@@ -13,7 +13,7 @@
 
 namespace quorate::library {
 
-/// state::CommandHeader::kind of all these entries. CommandHeader::decided is a random number.
+/// group::CommandHeader::kind of all these entries. CommandHeader::decided is a random number.
 inline constexpr std::uint8_t kOperationsKind = 1;
 
 struct Operation {

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "library/service/calls.h"
-#include "library/service/feeder.h"
-#include "library/service/leading.h"
-#include "library/service/machine_errors.h"
+#include "library/service/apply_queue.h"
+#include "library/service/leader_tasks.h"
+#include "library/service/state_machine_errors.h"
 #include "library/state/group_number.h"
 #include "service/request_engine.h"
 
@@ -28,7 +28,7 @@ service::ServiceConfig engine_config_of(service::ServiceConfig engine, const Gro
 class Barrier final : public v1::detail::Query {
  public:
   explicit Barrier(Done<void> done) : done_(std::move(done)) {}
-  void run(const void* /*machine*/) override { done_({}); }
+  void run(const void* /*state_machine*/) override { done_({}); }
   void fail(v1::Error error) override { done_(std::move(error)); }
 
  private:
@@ -40,40 +40,40 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   GroupServiceImpl(const service::GroupContext& context, GroupConfig config, GroupEnvironment environment)
       : config_(std::move(config)),
         environment_(std::move(environment)),
-        parts_(engine_config_of(context.config, config_), context.group, context.self, context.incarnation,
+        context_(engine_config_of(context.config, config_), context.group, context.self, context.incarnation,
                context.clock, context.loop, context.traces, *this),
-        calls_(config_, parts_, engine_,
-               [this](std::shared_ptr<Queries> queries) { feeder_.run_queries(std::move(queries)); }),
-        feeder_(context, config_, environment_, calls_, engine_, [this] { on_group_changed(); }),
-        leading_(config_, parts_, engine_, feeder_) {}
+        calls_(config_, context_, engine_,
+               [this](std::shared_ptr<Queries> queries) { apply_queue_.run_queries(std::move(queries)); }),
+        apply_queue_(context, config_, environment_, calls_, engine_, [this] { on_group_changed(); }),
+        leader_tasks_(config_, context_, engine_, apply_queue_) {}
 
   // service::ReplicatedService
-  [[nodiscard]] state::StateMachine& machine() override { return feeder_; }
+  [[nodiscard]] group::StateMachine& state_machine() override { return apply_queue_; }
   [[nodiscard]] group::GroupEvents& events() override { return engine_; }
   void attach(group::Replica& replica) override { engine_.attach(replica); }
-  service::Ticket change_members(service::MemberChange change, Instant deadline, service::AnswerTo to) override {
+  Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) override {
     return engine_.change_members(std::move(change), deadline, to);
   }
-  void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
+  void abandon(Ticket ticket) override { engine_.abandon(ticket); }
   [[nodiscard]] std::size_t pending() const override {
-    return (calls_.is_empty() ? 0 : 1) + leading_.transfers() + feeder_.backups();
+    return (calls_.is_empty() ? 0 : 1) + leader_tasks_.transfers() + apply_queue_.backups();
   }
   void shut_down() override;
 
   // GroupService
-  void open_machine(v1::detail::MachineType type, Done<void> done) override;
+  void open_state_machine(v1::detail::StateMachineType type, Done<void> done) override;
   void submit(std::string_view command, std::optional<v1::Once> once, Done<std::string> done) override;
   void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) override;
   void open_session(Done<std::uint64_t> done) override;
   void close_session(std::uint64_t session, Done<void> done) override;
   void transfer_leadership(NodeId to, Done<void> done) override;
   void backup(v1::Path file, Done<std::uint64_t> done) override;
-  [[nodiscard]] MachineStatus status() const override { return feeder_.status(); }
+  [[nodiscard]] StateMachineStatus status() const override { return apply_queue_.status(); }
 
  private:
   // service::ServiceState
-  bool answer_member(service::Request& question) override {
-    leading_.answer(question);
+  bool handle_member_query(service::Request& question) override {
+    leader_tasks_.respond(question);
     return true;
   }
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
@@ -92,17 +92,17 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
 
   const GroupConfig config_;
   const GroupEnvironment environment_;
-  service::Parts parts_;
-  service::RequestEngine engine_{parts_};
+  service::EngineContext context_;
+  service::RequestEngine engine_{context_};
   Calls calls_;
-  Feeder feeder_;
-  Leading leading_;
+  ApplyQueue apply_queue_;
+  LeaderTasks leader_tasks_;
   std::string (*check_)(std::string_view command) = nullptr;
   bool is_shut_down_ = false;
 };
 
 void GroupServiceImpl::on_group_changed() {
-  leading_.on_changed();
+  leader_tasks_.on_changed();
   if (environment_.on_changed && !is_shut_down_) {
     environment_.on_changed();
   }
@@ -110,28 +110,28 @@ void GroupServiceImpl::on_group_changed() {
 
 void GroupServiceImpl::shut_down() {
   if (!std::exchange(is_shut_down_, true)) {
-    leading_.shut_down();
-    feeder_.shut_down({v1::ErrorCode::stopped, "the node has stopped"});
+    leader_tasks_.shut_down();
+    apply_queue_.shut_down({v1::ErrorCode::stopped, "the node has stopped"});
     engine_.shut_down();
   }
 }
 
 v1::Error GroupServiceImpl::stopped_error() const {
-  const std::optional<v1::Error> why = feeder_.status().stopped;
-  return {v1::ErrorCode::stopped, why ? why->text : group_text(parts_.group) + " is not open on this member"};
+  const std::optional<v1::Error> reason = apply_queue_.status().stopped;
+  return {v1::ErrorCode::stopped, reason ? reason->text : group_text(context_.group) + " is not open on this member"};
 }
 
-void GroupServiceImpl::open_machine(v1::detail::MachineType type, Done<void> done) {
+void GroupServiceImpl::open_state_machine(v1::detail::StateMachineType type, Done<void> done) {
   if (is_shut_down_) {
     done(stopped_error());
-  } else if (feeder_.is_taken()) {
-    done(v1::Error{v1::ErrorCode::refused, group_text(parts_.group) + " is open already"});
+  } else if (apply_queue_.is_taken()) {
+    done(v1::Error{v1::ErrorCode::refused, group_text(context_.group) + " is open already"});
   } else {
     check_ = type.check;
-    leading_.set_version(type.version);
+    leader_tasks_.set_version(type.version);
     // In a new group, the first command should already see the version that all members have.
-    calls_.hold_commands_while([this, version = type.version] { return feeder_.is_unused_and_below(version); });
-    feeder_.open_machine(std::move(type), std::move(done));
+    calls_.hold_commands_while([this, version = type.version] { return apply_queue_.is_unused_and_below(version); });
+    apply_queue_.open_state_machine(std::move(type), std::move(done));
   }
 }
 
@@ -145,12 +145,12 @@ std::string GroupServiceImpl::check(std::string_view command, const std::optiona
                               : "Once::number is 0; begin with 1";
   }
   std::string refusal;
-  const Status called = check_ == nullptr ? Status() : call_machine("check", [&] { refusal = check_(command); });
+  const Status called = check_ == nullptr ? Status() : call_state_machine("check", [&] { refusal = check_(command); });
   return called ? refusal : called.error().text;
 }
 
 void GroupServiceImpl::write(const Operation& operation, Done<std::string> done) {
-  if (feeder_.is_running()) {
+  if (apply_queue_.is_running()) {
     calls_.submit(operation, std::move(done));
   } else {
     done(stopped_error());
@@ -168,7 +168,7 @@ void GroupServiceImpl::submit(std::string_view command, std::optional<v1::Once> 
 }
 
 void GroupServiceImpl::query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) {
-  if (feeder_.is_running()) {
+  if (apply_queue_.is_running()) {
     calls_.query(std::move(query), is_linearizable);
   } else {
     query->fail(stopped_error());
@@ -194,20 +194,20 @@ void GroupServiceImpl::transfer_leadership(NodeId to, Done<void> done) {
   if (is_shut_down_) {
     done(stopped_error());
   } else {
-    leading_.transfer(to, std::move(done));
+    leader_tasks_.transfer(to, std::move(done));
   }
 }
 
 void GroupServiceImpl::backup(v1::Path file, Done<std::uint64_t> done) {
-  if (!feeder_.is_running()) {
+  if (!apply_queue_.is_running()) {
     done(stopped_error());
     return;
   }
-  const std::uint64_t number = feeder_.snapshots().add_backup(std::move(done));
+  const std::uint64_t number = apply_queue_.snapshots().add_backup(std::move(done));
   auto begin = [this, number, file = std::move(file)](v1::Result<void> confirmed) {
-    environment_.threads.post(Lane::loop, [this, number, file, confirmed] {
-      confirmed ? feeder_.snapshots().begin_backup(number, file)
-                : feeder_.snapshots().finish_backup(number, confirmed.error());
+    environment_.workers.post(Worker::loop, [this, number, file, confirmed] {
+      confirmed ? apply_queue_.snapshots().begin_backup(number, file)
+                : apply_queue_.snapshots().finish_backup(number, confirmed.error());
     });
   };
   calls_.query(std::make_unique<Barrier>(std::move(begin)), /*is_linearizable=*/true);

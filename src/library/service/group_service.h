@@ -1,16 +1,16 @@
 #pragma once
 // One group of a user's machine on one member. The runtime and the simulator put it on a node::Node:
 //
-//   auto service = GroupService::make(node.place_of(spec), config, {files, entropy, threads, on_changed});
+//   auto service = GroupService::make(node.group_context_of(spec), config, {files, entropy, threads, on_changed});
 //   node.start_following_group(owner, spec, *service);   the replica votes, logs and takes snapshots from now on
-//   service->open_machine(type, done);                   at any later time, or never
+//   service->open_state_machine(type, done);                   at any later time, or never
 //
 // Invariants:
 //   1. Each call gets exactly one result, at the latest in shut_down(). It may come inside the call. It comes on the
 //      loop or on the machine's lane.
 //   2. `not_done`, `refused` and `stopped` mean that this call's command is not in any log, and never will be.
 //   3. Without a running machine the replica applies nothing, and gives its leadership to a member that has one.
-// All functions are called on the loop. Destroy it after its replica, and after the end of its lanes (threads.h).
+// All functions are called on the loop. Destroy it after its replica, and after the end of its lanes (workers.h).
 
 #include <cstdint>
 #include <functional>
@@ -22,7 +22,7 @@
 #include "env/entropy.h"
 #include "env/files.h"
 #include "library/service/group_config.h"
-#include "library/service/threads.h"
+#include "library/service/workers.h"
 #include "quorate/group.h"
 #include "service/replicated_service.h"
 
@@ -35,13 +35,13 @@ using Done = std::move_only_function<void(v1::Result<T>)>;
 struct GroupEnvironment {
   env::FileSystem& files;  ///< its blocking calls are made on all lanes except the loop
   env::Entropy& entropy;
-  Threads& threads;
-  /// Called on the loop when the leader, the members or MachineStatus::stopped may have changed. May be empty.
+  Workers& workers;
+  /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
   std::function<void()> on_changed{};
 };
 
-struct MachineStatus {
-  bool is_open = false;                ///< open_machine() has succeeded
+struct StateMachineStatus {
+  bool is_open = false;                ///< open_state_machine() has succeeded
   std::uint64_t applied = 0;           ///< v1::Step::index
   std::uint32_t version = 1;           ///< v1::Step::version
   std::optional<v1::Error> stopped{};  ///< why the machine has stopped
@@ -56,7 +56,7 @@ class GroupService : public service::ReplicatedService {
 
   /// Makes the machine and loads its saved state, on the machine's lane. Until then the calls below fail with
   /// `stopped`.
-  virtual void open_machine(v1::detail::MachineType type, Done<void> done) = 0;
+  virtual void open_state_machine(v1::detail::StateMachineType type, Done<void> done) = 0;
 
   // ---- the calls of v1::Group, with its errors. submit() checks the size, and calls the machine's `check`.
   virtual void submit(std::string_view command, std::optional<v1::Once> once, Done<std::string> done) = 0;
@@ -67,7 +67,7 @@ class GroupService : public service::ReplicatedService {
   /// `file` is a real path. See restore_group() in library/state/backup.h.
   virtual void backup(v1::Path file, Done<std::uint64_t> done) = 0;
 
-  [[nodiscard]] virtual MachineStatus status() const = 0;
+  [[nodiscard]] virtual StateMachineStatus status() const = 0;
 };
 
 }  // namespace quorate::library

@@ -6,12 +6,12 @@
 
 #include "library/service/members_for_test.h"
 #include "library/state/backup.h"
-#include "library/state/mark.h"
+#include "library/state/manifest.h"
 
 namespace quorate::library {
 namespace {
 
-using v1::detail::machine_type;
+using v1::detail::state_machine_type;
 
 /// Appends each command to its text, and replies with the text.
 struct Text {
@@ -67,7 +67,7 @@ class UsersGroup : public TestMembers {
   }
 
   /// The lanes of both sides stand still for longer than a transfer may stall.
-  void expect_snapshot_with_sessions(const v1::detail::MachineType& type) {
+  void expect_snapshot_with_sessions(const v1::detail::StateMachineType& type) {
     start_all(type);
     const std::uint64_t first = leader();
     const std::uint64_t late = after(first);
@@ -76,9 +76,9 @@ class UsersGroup : public TestMembers {
     const v1::Once once{open_session(first), 1};
     EXPECT_EQ(submit(first, "b", once).value(), "ab");
     const std::string text = fill(first);
-    processes[first]->held = {Lane::machine, Lane::transfer};
+    processes[first]->held = {Worker::apply, Worker::transfer};
     start(late, type);
-    processes[late]->held = {Lane::transfer};
+    processes[late]->held = {Worker::transfer};
     run(1500);
     processes[first]->held = {};
     run(1500);
@@ -94,7 +94,7 @@ class UsersGroup : public TestMembers {
     EXPECT_EQ(submit(late, "c").value(), text + "c");
   }
 
-  void expect_damage_repaired(const v1::detail::MachineType& type) {
+  void expect_damage_repaired(const v1::detail::StateMachineType& type) {
     start_all(type);
     const std::uint64_t damaged = after(leader());
     const std::string text = fill(leader());
@@ -119,13 +119,13 @@ class UsersGroup : public TestMembers {
   }
 };
 
-TEST_F(UsersGroup, ALateMemberGetsAStateInMemory) { expect_snapshot_with_sessions(machine_type<Text>()); }
-TEST_F(UsersGroup, ALateMemberGetsAStateOnDisk) { expect_snapshot_with_sessions(machine_type<TextOnDisk>()); }
-TEST_F(UsersGroup, ADamagedStateInMemoryIsReplaced) { expect_damage_repaired(machine_type<NewerText>()); }
-TEST_F(UsersGroup, ADamagedStateOnDiskIsReplaced) { expect_damage_repaired(machine_type<TextOnDisk>()); }
+TEST_F(UsersGroup, ALateMemberGetsAStateInMemory) { expect_snapshot_with_sessions(state_machine_type<Text>()); }
+TEST_F(UsersGroup, ALateMemberGetsAStateOnDisk) { expect_snapshot_with_sessions(state_machine_type<TextOnDisk>()); }
+TEST_F(UsersGroup, ADamagedStateInMemoryIsReplaced) { expect_damage_repaired(state_machine_type<NewerText>()); }
+TEST_F(UsersGroup, ADamagedStateOnDiskIsReplaced) { expect_damage_repaired(state_machine_type<TextOnDisk>()); }
 
 TEST_F(UsersGroup, AMachineOnDiskThatIsAheadOfItsMarkGetsNoCommandTwice) {
-  start_all(machine_type<TextOnDisk>());
+  start_all(state_machine_type<TextOnDisk>());
   const std::string text = fill(1);
   const v1::Once once{open_session(1), 1};
   EXPECT_TRUE(submit(1, "a", once));
@@ -133,13 +133,13 @@ TEST_F(UsersGroup, AMachineOnDiskThatIsAheadOfItsMarkGetsNoCommandTwice) {
   const std::uint64_t saves = group(1).status().saves;
   run_until([&] { return group(1).status().saves > saves; });
   EXPECT_TRUE(submit(1, "b"));
-  start_all(machine_type<TextOnDisk>());
+  start_all(state_machine_type<TextOnDisk>());
   EXPECT_EQ(submit(1, "a", once).value(), text + "a");
   EXPECT_EQ(submit(1, "c").value(), text + "a-bc");
 }
 
 TEST_F(UsersGroup, AnErrorSaysWhetherTheCommandMayBeApplied) {
-  start_all(machine_type<Text>());
+  start_all(state_machine_type<Text>());
   const std::uint64_t first = leader();
   EXPECT_EQ(submit(first, "?").error().code, v1::ErrorCode::refused);
   EXPECT_EQ(submit(first, "x", v1::Once{77, 1}).error().code, v1::ErrorCode::session_expired);
@@ -151,7 +151,7 @@ TEST_F(UsersGroup, AnErrorSaysWhetherTheCommandMayBeApplied) {
 }
 
 TEST_F(UsersGroup, OnlyACommandOfASessionIsSentAgain) {
-  start_all(machine_type<Text>());
+  start_all(state_machine_type<Text>());
   const std::uint64_t follower = after(leader());
   const v1::Once once{open_session(follower), 1};
   network.cut = {follower};
@@ -164,14 +164,14 @@ TEST_F(UsersGroup, OnlyACommandOfASessionIsSentAgain) {
 }
 
 TEST_F(UsersGroup, ASlowMachineChangesNoTermAndLosesNoCommand) {
-  start_all(machine_type<Text>());
+  start_all(state_machine_type<Text>());
   const std::uint64_t first = leader();
   EXPECT_TRUE(submit(first, "a"));
   const std::uint64_t term = status(first).term;
-  processes[first]->held = {Lane::machine};
+  processes[first]->held = {Worker::apply};
   const auto waiting = begin(first, "b");
   const std::string text = fill(after(first));
-  EXPECT_LT(processes[first]->lanes[Lane::machine].size(), 10U);
+  EXPECT_LT(processes[first]->workers[Worker::apply].size(), 10U);
   EXPECT_EQ(await(waiting).error().code, v1::ErrorCode::unknown);
   processes[first]->held = {};
   EXPECT_EQ(submit(first, "c").value(), text + "c");
@@ -179,8 +179,8 @@ TEST_F(UsersGroup, ASlowMachineChangesNoTermAndLosesNoCommand) {
 }
 
 TEST_F(UsersGroup, AnExceptionStopsOneMemberAndAMendedProgramGoesOn) {
-  start_all(machine_type<Text>(true));
-  start(1, machine_type<Text>(false));
+  start_all(state_machine_type<Text>(true));
+  start(1, state_machine_type<Text>(false));
   Awaited<void> transfer;
   group(1).transfer_leadership(processes[1]->member->node().identity().self, transfer.done());
   EXPECT_TRUE(await(transfer));
@@ -191,13 +191,13 @@ TEST_F(UsersGroup, AnExceptionStopsOneMemberAndAMendedProgramGoesOn) {
   for (int start_count = 0; start_count < 2; ++start_count) {
     run_until([this] { return status(1).stopped.has_value(); });
     EXPECT_EQ(status(1).stopped->text, "group 1 has stopped on this member: at index 2, apply threw: not this one");
-    start(1, machine_type<Text>(start_count == 1));
+    start(1, state_machine_type<Text>(start_count == 1));
   }
   EXPECT_EQ(submit(1, "c").value(), "a!c");
 }
 
 TEST_F(UsersGroup, TheLeadershipStaysIfAllMachinesHaveStopped) {
-  start_all(machine_type<Text>());
+  start_all(state_machine_type<Text>());
   EXPECT_FALSE(submit(1, "!"));
   run(500);
   const std::uint64_t term = status(1).term;
@@ -206,29 +206,29 @@ TEST_F(UsersGroup, TheLeadershipStaysIfAllMachinesHaveStopped) {
 }
 
 TEST_F(UsersGroup, TheVersionRisesWhenAllMembersHaveIt) {
-  start_all(machine_type<Text>());
-  start(1, machine_type<NewerText>());
-  start(2, machine_type<NewerText>());
+  start_all(state_machine_type<Text>());
+  start(1, state_machine_type<NewerText>());
+  start(2, state_machine_type<NewerText>());
   Awaited<void> transfer;
   group(2).transfer_leadership(processes[1]->member->node().identity().self, transfer.done());
   EXPECT_TRUE(await(transfer));
   run(500);
   EXPECT_EQ(submit(1, "version").value(), "1");
-  start(3, machine_type<NewerText>());
+  start(3, state_machine_type<NewerText>());
   run_until([this] { return status(3).version == 2; });
   EXPECT_EQ(submit(1, "version").value(), "2");
-  start(3, machine_type<Text>());
+  start(3, state_machine_type<Text>());
   run_until([this] { return status(3).stopped.has_value(); });
   EXPECT_TRUE(status(3).stopped->text.contains("needs version 2")) << status(3).stopped->text;
 }
 
 TEST_F(UsersGroup, TheFirstCommandOfANewGroupSeesTheVersionOfAllMembers) {
-  start_all(machine_type<NewerText>());
+  start_all(state_machine_type<NewerText>());
   EXPECT_EQ(submit(leader(), "version").value(), "2");
 }
 
-TEST_F(UsersGroup, ABackupHasEveryAnsweredCommandAndNeverReplacesAFile) {
-  start_all(machine_type<TextOnDisk>());
+TEST_F(UsersGroup, ABackupHasEveryAcknowledgedCommandAndNeverReplacesAFile) {
+  start_all(state_machine_type<TextOnDisk>());
   EXPECT_TRUE(submit(1, "a"));
   EXPECT_TRUE(submit(2, "b"));
   Awaited<std::uint64_t> first;
@@ -239,9 +239,9 @@ TEST_F(UsersGroup, ABackupHasEveryAnsweredCommandAndNeverReplacesAFile) {
   EXPECT_EQ(await(second).error().code, v1::ErrorCode::io);
 
   Process& any = *processes[1];
-  ASSERT_TRUE(restore_group(group_of(2), root / "backup", {.machines = root, .syncs_real_files = false}, any.files,
+  ASSERT_TRUE(restore_group(group_of(2), root / "backup", {.state_machine_root = root, .syncs_real_files = false}, any.files,
                             *any.records));
-  EXPECT_EQ(read_mark(*any.records, {group_of(2), state::kFirstGeneration})->index, LogIndex(1));
+  EXPECT_EQ(read_manifest(*any.records, {group_of(2), group::kFirstGeneration})->index, LogIndex(1));
   EXPECT_EQ(TextOnDisk(root / "group-2/machine-1").text, "ab");
 }
 

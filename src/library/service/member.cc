@@ -19,7 +19,7 @@ Member::Member(MemberConfig config, const group::Environment& environment, Membe
 Status Member::start() {
   auto groups = std::make_unique<MemberGroups>(
       node_, group_config_,
-      MemberGroups::Hooks{[this](v1::GroupNumber group) -> Threads& { return owner_.threads_of(group); },
+      MemberGroups::Hooks{[this](v1::GroupNumber group) -> Workers& { return owner_.workers_of(group); },
                           [this](v1::GroupNumber group, NodeId leader) { on_leader(group, leader); }});
   groups_ = groups.get();
   std::vector<std::unique_ptr<node::Service>> services;
@@ -36,20 +36,20 @@ std::string Member::name_of(NodeId member) const {
   return member.is_none() ? "" : found == all.end() ? node_.name_of(member) : member_at(found->urls).name;
 }
 
-/// See joining.h. `not_listed`: that member has run before. `no_data`: it is a founder that has not started.
+/// See joiner.h. `not_listed`: that member has run before. `no_data`: it is a founder that has not started.
 /// `member`: its addition is committed, and it has not started. `awaited`: nothing is known.
-group::JoinAnswer Member::on_join_asked(std::string_view urls) {
-  const service::ClusterMembers& members = node_.roster().members();
+group::JoinResponse Member::on_join_request(std::string_view urls) {
+  const service::ClusterMembers& members = node_.member_sync().members();
   for (const consensus::MemberUrls& member : members.urls()) {
     if (member.urls != urls || !members.stored_urls().contains(member.node)) {
       continue;
     }
-    if (members.published_name(member.node) || node_.host().has_met(member.node)) {
-      return {group::Standing::not_listed};
+    if (members.published_name(member.node) || node_.host().has_known_incarnation(member.node)) {
+      return {group::JoinStatus::not_listed};
     }
-    return {members.status().membership.is_voter(member.node) ? group::Standing::no_data : group::Standing::member};
+    return {members.status().membership.is_voter(member.node) ? group::JoinStatus::no_data : group::JoinStatus::member};
   }
-  return {group::Standing::awaited};
+  return {group::JoinStatus::awaited};
 }
 
 void Member::transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done) {
@@ -58,7 +58,7 @@ void Member::transfer_leadership(v1::GroupNumber group, const std::string& name,
       done(open.error());
       return;
     }
-    for (const consensus::MemberUrls& member : node_.roster().members().urls()) {
+    for (const consensus::MemberUrls& member : node_.member_sync().members().urls()) {
       if (member_at(member.urls).name == name) {
         (*open)->transfer_leadership(member.node, std::move(done));
         return;
@@ -72,22 +72,22 @@ void Member::transfer_leadership(v1::GroupNumber group, const std::string& name,
 
 v1::GroupStatus Member::status_of(v1::GroupNumber group) const {
   const consensus::CoreStatus core = groups_->core_status(group);
-  const MachineStatus machine = groups_->machine_status(group);
+  const StateMachineStatus state_machine = groups_->state_machine_status(group);
   const NodeId leader = stopped_ ? NodeId() : core.leader;
   return {.number = group,
           .leader = name_of(leader),
           .is_leader = !stopped_ && core.role == consensus::Role::leader,
           .term = core.term.value(),
-          .applied = machine.applied,
-          .version = machine.version,
-          .stopped = machine.stopped ? machine.stopped : stopped_};
+          .applied = state_machine.applied,
+          .version = state_machine.version,
+          .stopped = state_machine.stopped ? state_machine.stopped : stopped_};
 }
 
 v1::NodeStatus Member::status() const {
-  const service::ClusterMembers& members = node_.roster().members();
+  const service::ClusterMembers& members = node_.member_sync().members();
   const consensus::Membership cluster = members.status().membership;
   v1::NodeStatus status{.name = node_.options().published.name,
-                        .is_ready = node_.is_ready() && !node_.roster().lacks_votes() && !stopped_,
+                        .is_ready = node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_,
                         .stopped = stopped_};
   // A replica that waits for its first snapshot knows no voters. That only shows that this member has no vote there.
   const auto votes_in_all_groups = [&](NodeId node) {
@@ -138,7 +138,7 @@ void Member::on_notice(const node::Notice& notice) {
 /// The second case: this member has always been alone, and yet its cluster has another member.
 bool Member::shows_lost_directory(std::string_view refusal) const {
   const std::string self = hex(node_.identity().self.value());
-  const service::ClusterMembers& members = node_.roster().members();
+  const service::ClusterMembers& members = node_.member_sync().members();
   return refusal.starts_with("lost data: node " + self + " ") ||
          (refusal.ends_with(" is not a member that node " + self + " knows") && members.all_ids().size() <= 1 &&
           members.status().membership.all_nodes() == std::vector{node_.identity().self});
@@ -156,37 +156,37 @@ void Member::on_leader(v1::GroupNumber group, NodeId leader) {
 
 void Member::close() {
   if (!stopped_) {
-    node_.begin_to_stop();
-    begin_to_stop("the node was closed", node_.surroundings().election_timeout);
+    node_.begin_graceful_stop();
+    begin_graceful_stop("the node was closed", node_.context().election_timeout);
   }
 }
 
-void Member::on_failed(const Error& why) {
-  on_notice({node::Severity::error, "this node stops", {{"why", why.text}}});
-  begin_to_stop(why.text, Duration());
+void Member::on_failed(const Error& reason) {
+  on_notice({node::Severity::error, "this node stops", {{"why", reason.text}}});
+  begin_graceful_stop(reason.text, Duration());
 }
 
-void Member::on_removed(std::string_view why) {
+void Member::on_removed(std::string_view reason) {
   is_removed_ = true;
-  on_notice({node::Severity::error, "this member was removed from the cluster", {{"why", std::string(why)}}});
-  begin_to_stop("this member was removed from the cluster", Duration());
+  on_notice({node::Severity::error, "this member was removed from the cluster", {{"why", std::string(reason)}}});
+  begin_graceful_stop("this member was removed from the cluster", Duration());
 }
 
-void Member::begin_to_stop(std::string why, Duration timeout) {
+void Member::begin_graceful_stop(std::string reason, Duration timeout) {
   if (!stopped_) {
-    const node::Surroundings& around = node_.surroundings();
-    stopped_ = {v1::ErrorCode::stopped, std::move(why)};
-    end_by_ = around.clock.now() + timeout;
-    timer_.arm(around.clock.now());
+    const node::NodeContext& context = node_.context();
+    stopped_ = {v1::ErrorCode::stopped, std::move(reason)};
+    end_by_ = context.clock.now() + timeout;
+    timer_.arm(context.clock.now());
   }
 }
 
 void Member::end_when_idle(std::uint64_t) {
-  const node::Surroundings& around = node_.surroundings();
+  const node::NodeContext& context = node_.context();
   const std::vector<peer::LinkStatus> links = node_.host().links();
   const bool has_others = links.empty() || std::ranges::any_of(links, &peer::LinkStatus::up);
-  if (around.clock.now() < end_by_ && has_others && (node_.leads_others() || groups_->is_answering())) {
-    timer_.arm(around.clock.now() + around.election_timeout / 200);
+  if (context.clock.now() < end_by_ && has_others && (node_.leads_others() || groups_->has_pending_requests())) {
+    timer_.arm(context.clock.now() + context.election_timeout / 200);
     return;
   }
   changes_.shut_down(is_removed_);

@@ -9,7 +9,7 @@
 //   1. Each call gets exactly one result, at the latest before MemberOwner::on_ended().
 //   2. It ends after close(), after its removal from the cluster, if its disk fails, and if the others know it with
 //      another directory.
-// Deterministic. All functions are called on the loop. End the groups' lanes before you destroy it (threads.h).
+// Deterministic. All functions are called on the loop. End the groups' lanes before you destroy it (workers.h).
 
 #include <cstddef>
 #include <cstdint>
@@ -31,7 +31,7 @@ class MemberOwner {
  public:
   virtual ~MemberOwner() = default;
   /// Always the same object for a group; it outlives the member.
-  [[nodiscard]] virtual Threads& threads_of(v1::GroupNumber group) = 0;
+  [[nodiscard]] virtual Workers& workers_of(v1::GroupNumber group) = 0;
   virtual void on_log(v1::Severity severity, std::string line) = 0;
   virtual void on_leader(v1::GroupNumber /*group*/, std::string /*leader*/) {}
   /// Called once. The member is still running: destroy it later.
@@ -67,14 +67,14 @@ class Member final : private node::NodeEvents {
   // node::NodeEvents
   void on_notice(const node::Notice& notice) override;
   void on_ready() override;
-  void on_failed(const Error& why) override;
-  void on_removed(std::string_view why) override;
-  group::JoinAnswer on_join_asked(std::string_view urls) override;
+  void on_failed(const Error& reason) override;
+  void on_removed(std::string_view reason) override;
+  group::JoinResponse on_join_request(std::string_view urls) override;
   [[nodiscard]] history::Reading read_syncs() override { return owner_.read_syncs(); }
 
   void on_leader(v1::GroupNumber group, NodeId leader);
   [[nodiscard]] bool shows_lost_directory(std::string_view refusal) const;
-  void begin_to_stop(std::string why, Duration timeout);
+  void begin_graceful_stop(std::string reason, Duration timeout);
   void end_when_idle(std::uint64_t);
 
   MemberOwner& owner_;
@@ -84,7 +84,7 @@ class Member final : private node::NodeEvents {
   MemberChanges changes_;
   std::optional<v1::Error> stopped_;
   Instant end_by_;
-  env::Timer timer_{node_.surroundings().loop, Callback<>::to<&Member::end_when_idle>(this)};
+  env::Timer timer_{node_.context().loop, Callback<>::to<&Member::end_when_idle>(this)};
   bool is_removed_ = false;
 };
 

@@ -10,12 +10,12 @@
 namespace quorate::library {
 namespace {
 
-std::string why_not_changed(const service::Answer& answer) {
+std::string failure_reason(const service::Response& response) {
   using service::Outcome;
-  switch (answer.outcome) {
+  switch (response.outcome) {
     case Outcome::not_enough_started: return "too few of the members would have started";
     case Outcome::unhealthy_cluster: return "the cluster or a group would lack a reachable majority";
-    case Outcome::member_is_needed: return std::string(answer.body.view());
+    case Outcome::member_is_needed: return std::string(response.body.view());
     case Outcome::catching_up: return "this member has not caught up with the cluster";
     case Outcome::too_many_requests: return "too many calls wait";
     case Outcome::peer_url_exists:
@@ -28,11 +28,11 @@ std::string why_not_changed(const service::Answer& answer) {
 
 MemberChanges::MemberChanges(node::Node& node, Duration timeout)
     : node_(node),
-      changes_({.clock = node.surroundings().clock,
-                .loop = node.surroundings().loop,
+      changes_({.clock = node.context().clock,
+                .loop = node.context().loop,
                 .timeout = timeout,
                 .sweep_interval = node.options().core.heartbeat_interval,
-                .max_calls = kMostAtOnce},
+                .max_calls = kMaxAtOnce},
                Table::OnSweep::to<&MemberChanges::on_sweep>(this)) {}
 
 void MemberChanges::add(v1::Member member, Done<void> done, NodeId id) {
@@ -54,9 +54,9 @@ void MemberChanges::check_stop(const std::string& name, Done<void> done) {
     done(v1::Error{v1::ErrorCode::not_done, "this member knows no member '" + name + "'"});
   } else {
     stop_checks_.emplace(++last_id_, std::move(done));
-    node_.check_stop(found->first, [this, id = last_id_](const std::string& objection) {
+    node_.check_stop(found->first, [this, id = last_id_](const std::string& blocker) {
       if (auto check = stop_checks_.extract(id)) {
-        check.mapped()(objection.empty() ? v1::Result<void>() : v1::Error{v1::ErrorCode::not_done, objection});
+        check.mapped()(blocker.empty() ? v1::Result<void>() : v1::Error{v1::ErrorCode::not_done, blocker});
       }
     });
   }
@@ -80,18 +80,18 @@ void MemberChanges::attempt(Change& change) {
     try_again(change, "an earlier change of the members has not ended");
     return;
   }
-  node_.roster().members().confirm(change.deadline,
-                                   service::AnswerTo::to<&MemberChanges::on_confirmed>(this, change.ticket));
+  node_.member_sync().members().confirm(change.deadline,
+                                   service::ResponseCallback::to<&MemberChanges::on_confirmed>(this, change.ticket));
 }
 
-void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Answer& answer) {
+void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Response& response) {
   Change* change = changes_.find(ticket);
   if (change == nullptr) {
     return;
   }
-  const service::ClusterMembers& members = node_.roster().members();
-  if (answer.outcome != service::Outcome::ok) {
-    try_again(*change, why_not_changed(answer));
+  const service::ClusterMembers& members = node_.member_sync().members();
+  if (response.outcome != service::Outcome::ok) {
+    try_again(*change, failure_reason(response));
   } else if (!members.published_name(node_.identity().self)) {  // until then the table may lack the first members
     try_again(*change, "the cluster does not know yet that this member runs");
   } else if (change->member.address.empty()) {
@@ -103,7 +103,7 @@ void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Answer& an
 
 std::map<NodeId, v1::Member> MemberChanges::committed_members() const {
   std::map<NodeId, v1::Member> members;
-  for (const auto& [node, text] : node_.roster().members().stored_urls()) {
+  for (const auto& [node, text] : node_.member_sync().members().stored_urls()) {
     if (const std::string urls = consensus::member_urls_from_text(node, text.view()).urls; !urls.empty()) {
       members.emplace(node, member_at(urls));
     }
@@ -125,7 +125,7 @@ void MemberChanges::try_to_add(Change& change) {
       return;
     }
   }
-  ask_leader(change, {.kind = service::MemberChange::Kind::add, .node = change.joining, .urls = urls_of(wanted)});
+  send_to_leader(change, {.kind = service::MemberChange::Kind::add, .node = change.joining, .urls = urls_of(wanted)});
 }
 
 void MemberChanges::try_to_remove(Change& change) {
@@ -141,34 +141,34 @@ void MemberChanges::try_to_remove(Change& change) {
   } else if (members.size() == 1) {
     changes_.pass(change.ticket, v1::Error{v1::ErrorCode::refused, "'" + change.member.name + "' is the last member"});
   } else {
-    ask_leader(change, {.kind = service::MemberChange::Kind::remove, .node = change.leaving});
+    send_to_leader(change, {.kind = service::MemberChange::Kind::remove, .node = change.leaving});
   }
 }
 
 bool MemberChanges::do_groups_need_former_members() const {
-  const service::ClusterMembers& members = node_.roster().members();
+  const service::ClusterMembers& members = node_.member_sync().members();
   const consensus::Membership cluster = members.status().membership;
   const auto counts = [&](NodeId node) { return cluster.contains(node) && members.is_linked(node); };
-  return std::ranges::any_of(node_.roster().following(), [&](const service::FollowingGroup& group) {
+  return std::ranges::any_of(node_.member_sync().following(), [&](const service::FollowingGroup& group) {
     return group.status.is_changing_members || group.status.membership.voters.empty() ||
            !(service::is_in_step(group.status, cluster) || service::has_quorum(group, counts));
   });
 }
 
-void MemberChanges::ask_leader(Change& change, service::MemberChange wanted) {
+void MemberChanges::send_to_leader(Change& change, service::MemberChange wanted) {
   change.is_with_leader = true;
-  node_.roster().members().change(std::move(wanted), change.deadline,
-                                  service::AnswerTo::to<&MemberChanges::on_answer>(this, change.ticket));
+  node_.member_sync().members().change(std::move(wanted), change.deadline,
+                                  service::ResponseCallback::to<&MemberChanges::on_response>(this, change.ticket));
 }
 
-void MemberChanges::on_answer(std::uint64_t ticket, const service::Answer& answer) {
+void MemberChanges::on_response(std::uint64_t ticket, const service::Response& response) {
   using service::Outcome;
   if (changes_.find(ticket) == nullptr) {
     return;
   }
   Change& change = changes_.at(ticket);
   change.is_with_leader = false;
-  switch (answer.outcome) {
+  switch (response.outcome) {
     case Outcome::ok: changes_.pass(change.ticket, {}); return;
     case Outcome::too_many_members:
       changes_.pass(change.ticket,
@@ -185,15 +185,15 @@ void MemberChanges::on_answer(std::uint64_t ticket, const service::Answer& answe
     case Outcome::member_is_needed: break;
     default: change.may_have_happened = true;
   }
-  try_again(change, why_not_changed(answer));
+  try_again(change, failure_reason(response));
 }
 
-void MemberChanges::try_again(Change& change, const std::string& why) {
-  change.is_paused = node_.surroundings().clock.now() + node_.options().core.heartbeat_interval < change.deadline;
+void MemberChanges::try_again(Change& change, const std::string& reason) {
+  change.is_paused = node_.context().clock.now() + node_.options().core.heartbeat_interval < change.deadline;
   if (!change.is_paused) {
     changes_.pass(change.ticket,
                   v1::Error{change.may_have_happened ? v1::ErrorCode::unknown : v1::ErrorCode::not_done,
-                            "the change of member '" + change.member.name + "' has not ended in time: " + why});
+                            "the change of member '" + change.member.name + "' has not ended in time: " + reason});
   }
 }
 
@@ -201,7 +201,7 @@ void MemberChanges::try_again(Change& change, const std::string& why) {
 void MemberChanges::on_sweep(std::uint64_t, Change& change, service::CallStatus status) {
   if (status == service::CallStatus::rejected) {
     changes_.pass(change.ticket,
-                  v1::Error{v1::ErrorCode::not_done, std::to_string(kMostAtOnce) + " changes of the members wait"});
+                  v1::Error{v1::ErrorCode::not_done, std::to_string(kMaxAtOnce) + " changes of the members wait"});
   } else if (status == service::CallStatus::stopped) {
     const bool is_done =
         is_removed_ && change.member.address.empty() && change.member.name == node_.options().published.name;

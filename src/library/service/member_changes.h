@@ -23,7 +23,7 @@ namespace quorate::library {
 
 class MemberChanges {
  public:
-  static constexpr std::size_t kMostAtOnce = 256;
+  static constexpr std::size_t kMaxAtOnce = 256;
 
   MemberChanges(node::Node& node, Duration timeout);
 
@@ -49,12 +49,12 @@ class MemberChanges {
 
   void begin(State state, Done<void> done);
   void attempt(Change& change);
-  void on_confirmed(std::uint64_t ticket, const service::Answer& answer);
+  void on_confirmed(std::uint64_t ticket, const service::Response& response);
   void try_to_add(Change& change);
   void try_to_remove(Change& change);
-  void ask_leader(Change& change, service::MemberChange wanted);
-  void on_answer(std::uint64_t ticket, const service::Answer& answer);
-  void try_again(Change& change, const std::string& why);
+  void send_to_leader(Change& change, service::MemberChange wanted);
+  void on_response(std::uint64_t ticket, const service::Response& response);
+  void try_again(Change& change, const std::string& reason);
   void on_sweep(std::uint64_t, Change& change, service::CallStatus status);
   /// The members as this node has executed them.
   [[nodiscard]] std::map<NodeId, v1::Member> committed_members() const;

@@ -18,8 +18,8 @@ MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
     : node_(node),
       config_(std::move(config)),
       hooks_(std::move(hooks)),
-      held_({.clock = node.surroundings().clock,
-             .loop = node.surroundings().loop,
+      held_({.clock = node.context().clock,
+             .loop = node.context().loop,
              .timeout = config_.timeout,
              .sweep_interval = node.options().core.heartbeat_interval},
             HeldCalls::OnSweep::to<&MemberGroups::release>(this)) {}
@@ -27,8 +27,8 @@ MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
 // ---- replicas -------------------------------------------------------------------------------------------
 
 Status MemberGroups::open() {
-  node_.member_group()->watch([this] { look_after(Duration()); });
-  tell_backlogs(0);
+  node_.member_group()->watch([this] { schedule_tick(Duration()); });
+  report_backlogs(0);
   return start_listed();
 }
 
@@ -43,9 +43,9 @@ Status MemberGroups::start_listed() {
     if (QUORATE_INJECTED_BUG(late_group_begins_with_founders)) {
       spec.first_members.reset();
     }
-    group.service = GroupService::make(node_.place_of(spec), config_,
+    group.service = GroupService::make(node_.group_context_of(spec), config_,
                                        {node_.environment().files, node_.environment().entropy,
-                                        hooks_.threads_of(number), [this, number] { on_changed(number); }});
+                                        hooks_.workers_of(number), [this, number] { on_changed(number); }});
     QUORATE_TRY(node_.start_following_group(*this, spec, *group.service));
     ++replicas_;
   }
@@ -62,38 +62,38 @@ std::optional<std::string> MemberGroups::needs(NodeId /*member*/) const {
   return std::nullopt;
 }
 
-void MemberGroups::look_after(Duration delay) {
+void MemberGroups::schedule_tick(Duration delay) {
   if (!is_stopped_) {
-    timer_.arm_no_later_than(node_.surroundings().clock.now() + delay);
+    timer_.arm_no_later_than(node_.context().clock.now() + delay);
   }
 }
 
-void MemberGroups::look(std::uint64_t) {
+void MemberGroups::on_tick(std::uint64_t) {
   if (const Status started = start_listed(); !started) {
     node_.stop_with(started.error());
     return;
   }
-  const Instant now = node_.surroundings().clock.now();
+  const Instant now = node_.context().clock.now();
   for (auto& [number, group] : groups_) {
     if (group.type && group.service != nullptr) {
-      open_machine(number, *std::exchange(group.type, std::nullopt), [](const v1::Result<void>&) {});
+      open_state_machine(number, *std::exchange(group.type, std::nullopt), [](const v1::Result<void>&) {});
     } else if (group.type && !std::exchange(group.is_being_listed, true)) {
-      node_.member_group()->list_group(group_of(number), now + node_.surroundings().election_timeout,
-                                       service::AnswerTo::to<&MemberGroups::on_listing_ended>(this, number));
+      node_.member_group()->list_group(group_of(number), now + node_.context().election_timeout,
+                                       service::ResponseCallback::to<&MemberGroups::on_listing_ended>(this, number));
     }
     if (group.type) {
-      look_after(node_.options().core.heartbeat_interval);
+      schedule_tick(node_.options().core.heartbeat_interval);
     }
   }
 }
 
-void MemberGroups::on_listing_ended(std::uint64_t number, const service::Answer& /*answer*/) {
+void MemberGroups::on_listing_ended(std::uint64_t number, const service::Response& /*response*/) {
   groups_.at(static_cast<v1::GroupNumber>(number)).is_being_listed = false;
 }
 
 // ---- machines -------------------------------------------------------------------------------------------
 
-void MemberGroups::open_group(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done) {
+void MemberGroups::open_group(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done) {
   if (const Status checked = check_group_number(number); is_stopped_ || !checked) {
     done(is_stopped_ ? stopped_member_error() : public_error(checked.error()));
     return;
@@ -104,38 +104,38 @@ void MemberGroups::open_group(v1::GroupNumber number, v1::detail::MachineType ty
         v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is open already"}));
   } else if (group.service == nullptr) {
     group.type = std::move(type);
-    look_after(Duration());
+    schedule_tick(Duration());
     done({});
   } else {
-    open_machine(number, std::move(type), std::move(done));
+    open_state_machine(number, std::move(type), std::move(done));
   }
 }
 
-void MemberGroups::open_machine(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done) {
-  auto on_any_lane = [this, number, &threads = hooks_.threads_of(number),
+void MemberGroups::open_state_machine(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done) {
+  auto on_any_worker = [this, number, &workers = hooks_.workers_of(number),
                       done = std::move(done)](v1::Result<void> opened) mutable {
-    threads.post(Lane::loop, [this, number, opened] { on_machine_opened(number, opened); });
+    workers.post(Worker::loop, [this, number, opened] { on_state_machine_opened(number, opened); });
     done(std::move(opened));
   };
-  groups_.at(number).service->open_machine(std::move(type), std::move(on_any_lane));
+  groups_.at(number).service->open_state_machine(std::move(type), std::move(on_any_worker));
 }
 
-void MemberGroups::on_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened) {
+void MemberGroups::on_state_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened) {
   Group& group = groups_.at(number);
   if (opened) {
-    group.has_machine = true;
+    group.has_state_machine = true;
     on_changed(number);
   } else {
     group.failure = {v1::ErrorCode::stopped, opened.error().text};
-    tell_stop(number);
+    report_stop(number);
   }
   held_.sweep();
 }
 
-void MemberGroups::tell_stop(v1::GroupNumber number) {
-  const std::optional<v1::Error> stopped = machine_status(number).stopped;
-  if (stopped && !is_stopped_ && !std::exchange(groups_.at(number).has_told_stop, true)) {
-    node_.surroundings().notify({node::Severity::error,
+void MemberGroups::report_stop(v1::GroupNumber number) {
+  const std::optional<v1::Error> stopped = state_machine_status(number).stopped;
+  if (stopped && !is_stopped_ && !std::exchange(groups_.at(number).has_reported_stop, true)) {
+    node_.context().notify({node::Severity::error,
                                  "a group has stopped on this member",
                                  {{"group", std::to_string(group_of(number).value())}, {"why", stopped->text}}});
   }
@@ -150,28 +150,28 @@ std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
 }
 
 /// The log keeps all entries that the machine has not applied, and nothing slows the other members down.
-void MemberGroups::tell_backlogs(std::uint64_t) {
+void MemberGroups::report_backlogs(std::uint64_t) {
   constexpr std::uint64_t kManyEntries = 10'000;
   constexpr int kElectionTimeoutsBetweenWarnings = 60;
-  const node::Surroundings& around = node_.surroundings();
+  const node::NodeContext& context = node_.context();
   for (const auto& [number, group] : groups_) {
-    const bool runs = group.has_machine && !machine_status(number).stopped;
+    const bool runs = group.has_state_machine && !state_machine_status(number).stopped;
     if (const std::uint64_t entries = backlog(number); entries >= (runs ? kManyEntries : 1)) {
-      around.notify({node::Severity::warning,
+      context.notify({node::Severity::warning,
                      runs              ? "the log grows, because a machine is slower than its group"
                      : group.is_opened ? "the log grows, because a machine does not run"
                                        : "the log grows, because a group was not opened on this member",
                      {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
     }
   }
-  backlog_timer_.arm(around.clock.now() + kElectionTimeoutsBetweenWarnings * around.election_timeout);
+  backlog_timer_.arm(context.clock.now() + kElectionTimeoutsBetweenWarnings * context.election_timeout);
 }
 
 void MemberGroups::on_changed(v1::GroupNumber number) {
   Group& group = groups_.at(number);
-  if (group.has_machine) {
-    tell_stop(number);
-    if (const NodeId leader = core_status(number).leader; leader != std::exchange(group.told_leader, leader)) {
+  if (group.has_state_machine) {
+    report_stop(number);
+    if (const NodeId leader = core_status(number).leader; leader != std::exchange(group.reported_leader, leader)) {
       hooks_.on_leader(number, leader);
     }
   }
@@ -183,7 +183,7 @@ void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<Gr
   Group& group = groups_.at(number);
   if (is_stopped_ || node_.is_stopping() || group.failure) {
     call(group.failure.value_or(stopped_member_error()));
-  } else if (group.has_machine) {
+  } else if (group.has_state_machine) {
     call(group.service.get());
   } else if (held_.bytes() > config_.max_waiting_bytes) {
     call(v1::Error{v1::ErrorCode::not_done, "too many calls wait for the start of a group"});
@@ -196,19 +196,19 @@ void MemberGroups::release(std::uint64_t, HeldCalls::Call& call, service::CallSt
   const Group& group = groups_.at(call.group);
   if (status == service::CallStatus::stopped || group.failure) {
     held_.pass(call.ticket, group.failure.value_or(stopped_member_error()));
-  } else if (group.has_machine) {
+  } else if (group.has_state_machine) {
     held_.pass(call.ticket, group.service.get());
   } else if (status == service::CallStatus::timed_out) {
-    const char* why = group.type ? "its first start needs a majority that accepts this member; see Options::on_log"
+    const char* reason = group.type ? "its first start needs a majority that accepts this member; see Options::on_log"
                                  : "its machine loads";
     held_.pass(call.ticket, v1::Error{v1::ErrorCode::not_done,
-                                      "group " + std::to_string(call.group) + " has not started in time: " + why});
+                                      "group " + std::to_string(call.group) + " has not started in time: " + reason});
   }
 }
 
-bool MemberGroups::is_answering() const {
+bool MemberGroups::has_pending_requests() const {
   return std::ranges::any_of(
-      groups_, [](const auto& one) { return one.second.has_machine && one.second.service->pending() > 0; });
+      groups_, [](const auto& one) { return one.second.has_state_machine && one.second.service->pending() > 0; });
 }
 
 void MemberGroups::shut_down() {
@@ -239,9 +239,9 @@ std::vector<v1::GroupNumber> MemberGroups::opened() const {
   return numbers;
 }
 
-MachineStatus MemberGroups::machine_status(v1::GroupNumber number) const {
+StateMachineStatus MemberGroups::state_machine_status(v1::GroupNumber number) const {
   const Group& group = groups_.at(number);
-  MachineStatus status = group.service == nullptr ? MachineStatus() : group.service->status();
+  StateMachineStatus status = group.service == nullptr ? StateMachineStatus() : group.service->status();
   status.stopped = status.stopped ? status.stopped : group.failure;
   return status;
 }
@@ -251,7 +251,7 @@ consensus::CoreStatus MemberGroups::core_status(v1::GroupNumber number) const {
 }
 
 health::ServiceReport MemberGroups::health() const {
-  return {.start_with = "the library", .way_back = "begin a new cluster from backups, with Node::restore"};
+  return {.start_hint = "the library", .recovery_advice = "begin a new cluster from backups, with Node::restore"};
 }
 
 }  // namespace quorate::library

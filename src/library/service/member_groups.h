@@ -31,20 +31,20 @@ namespace quorate::library {
 class MemberGroups final : public node::Service {
  public:
   struct Hooks {
-    std::function<Threads&(v1::GroupNumber)> threads_of;
+    std::function<Workers&(v1::GroupNumber)> workers_of;
     std::function<void(v1::GroupNumber, NodeId leader)> on_leader;  ///< only for opened groups
   };
 
   MemberGroups(node::Node& node, GroupConfig config, Hooks hooks);
 
   /// If the group is listed, `done` comes when the machine is open. If not, it comes at once: listing needs a majority.
-  void open_group(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done);
+  void open_group(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done);
   /// Gives `call` the service of an opened group; at once if its machine is open. `bytes`: the memory of `call`.
   void with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call);
 
   /// The groups of open_group(), ascending.
   [[nodiscard]] std::vector<v1::GroupNumber> opened() const;
-  [[nodiscard]] MachineStatus machine_status(v1::GroupNumber number) const;
+  [[nodiscard]] StateMachineStatus state_machine_status(v1::GroupNumber number) const;
   /// The committed log entries that wait for room in the machine's queue, or for a machine.
   [[nodiscard]] std::uint64_t backlog(v1::GroupNumber number) const;
   /// Empty while the group is not listed.
@@ -55,7 +55,7 @@ class MemberGroups final : public node::Service {
   [[nodiscard]] Status open() override;
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override;
   [[nodiscard]] health::ServiceReport health() const override;
-  [[nodiscard]] bool is_answering() const override;
+  [[nodiscard]] bool has_pending_requests() const override;
   void shut_down() override;
   void close() override;
 
@@ -66,25 +66,25 @@ class MemberGroups final : public node::Service {
   using HeldCalls = service::PendingCalls<HeldCall, v1::Result<GroupService*>, Done<GroupService*>>;
   struct Group {
     std::unique_ptr<GroupService> service;        ///< null: it is not listed yet
-    std::optional<v1::detail::MachineType> type;  ///< set while the machine waits for the listing
+    std::optional<v1::detail::StateMachineType> type;  ///< set while the machine waits for the listing
     bool is_opened = false;                       ///< by the user
-    bool has_machine = false;                     ///< the service's open_machine() has succeeded
+    bool has_state_machine = false;                     ///< the service's open_state_machine() has succeeded
     bool is_being_listed = false;
     std::optional<v1::Error> failure;  ///< why the machine could not be opened
-    bool has_told_stop = false;
-    NodeId told_leader;
+    bool has_reported_stop = false;
+    NodeId reported_leader;
   };
 
   [[nodiscard]] Status start_listed();
-  void look_after(Duration delay);
-  void look(std::uint64_t);
-  void on_listing_ended(std::uint64_t number, const service::Answer& answer);
-  void open_machine(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done);
-  void on_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened);
+  void schedule_tick(Duration delay);
+  void on_tick(std::uint64_t);
+  void on_listing_ended(std::uint64_t number, const service::Response& response);
+  void open_state_machine(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done);
+  void on_state_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened);
   void release(std::uint64_t, HeldCalls::Call& call, service::CallStatus status);
   void on_changed(v1::GroupNumber number);
-  void tell_backlogs(std::uint64_t);
-  void tell_stop(v1::GroupNumber number);
+  void report_backlogs(std::uint64_t);
+  void report_stop(v1::GroupNumber number);
 
   node::Node& node_;
   const GroupConfig config_;
@@ -92,8 +92,8 @@ class MemberGroups final : public node::Service {
   std::map<v1::GroupNumber, Group> groups_;
   std::size_t replicas_ = 0;
   HeldCalls held_;
-  env::Timer timer_{node_.surroundings().loop, Callback<>::to<&MemberGroups::look>(this)};
-  env::Timer backlog_timer_{node_.surroundings().loop, Callback<>::to<&MemberGroups::tell_backlogs>(this)};
+  env::Timer timer_{node_.context().loop, Callback<>::to<&MemberGroups::on_tick>(this)};
+  env::Timer backlog_timer_{node_.context().loop, Callback<>::to<&MemberGroups::report_backlogs>(this)};
   bool is_stopped_ = false;
 };
 

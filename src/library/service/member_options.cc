@@ -41,10 +41,10 @@ Status check_address(const std::string& address, const std::string& field, bool 
 }
 
 Status check_members(const v1::Options& options) {
-  const std::size_t least = options.join ? 2 : 1;
-  if (options.members.size() < least || options.members.size() > consensus::kMaxMembers) {
+  const std::size_t min = options.join ? 2 : 1;
+  if (options.members.size() < min || options.members.size() > consensus::kMaxMembers) {
     return wrong_option("the size of Options::members", std::to_string(options.members.size()),
-                        "from " + std::to_string(least) + " to " + std::to_string(consensus::kMaxMembers) +
+                        "from " + std::to_string(min) + " to " + std::to_string(consensus::kMaxMembers) +
                             (options.join ? " with Options::join" : ""));
   }
   std::set<std::string> names;
@@ -66,10 +66,10 @@ Status check_members(const v1::Options& options) {
 }
 
 template <class Number>
-Status check_between(const std::string& field, Number value, Number least, Number most, const std::string& unit) {
-  if (value < least || value > most) {
+Status check_between(const std::string& field, Number value, Number min, Number max, const std::string& unit) {
+  if (value < min || value > max) {
     return wrong_option("Options::" + field, std::to_string(value) + unit,
-                        "from " + std::to_string(least) + " to " + std::to_string(most) + unit);
+                        "from " + std::to_string(min) + " to " + std::to_string(max) + unit);
   }
   return {};
 }
@@ -177,18 +177,18 @@ const consensus::CoreFactory& cores_of(const v1::Options& options) {
       ->cores;
 }
 
-node::ClusterIdentity founder_identity(const v1::Options& options) {
-  std::vector<node::Founder> founders;
+node::ClusterIdentity initial_member_identity(const v1::Options& options) {
+  std::vector<node::BootstrapMember> initial_members;
   for (const v1::Member& member : options.members) {
-    founders.push_back({member.name, copies_of(split_items(urls_of(member)))});
+    initial_members.push_back({member.name, copies_of(split_items(urls_of(member)))});
   }
-  return node::founded_identity(founders, options.name, "", short_sha256);
+  return node::bootstrapped_identity(initial_members, options.name, "", short_sha256);
 }
 
 MemberConfig member_config(const v1::Options& options, node::ClusterIdentity identity, peer::ProcessInstance instance) {
   MemberConfig config{
       .node = {.identity = std::move(identity), .published = {options.name}, .cores = cores_of(options)},
-      .group = {.files = {.machines = options.directory},
+      .group = {.files = {.state_machine_root = options.directory},
                 .timeout = options.timeout,
                 .session_timeout = options.session_timeout,
                 .max_command_bytes = options.max_command_bytes,
@@ -196,7 +196,7 @@ MemberConfig member_config(const v1::Options& options, node::ClusterIdentity ide
                 .applies_on_loop = options.apply_on_loop}};
   node::NodeOptions& node = config.node;
   node.advice_after_removal = "empty the directory, call Node::add_member, and open it with Options::join";
-  node.core.campaigns_at_once = node.identity.founded && node.identity.members.front().id == node.identity.self;
+  node.core.campaigns_at_once = node.identity.bootstrapped && node.identity.members.front().id == node.identity.self;
   node.host.mesh.instance = instance;
   node.host.mesh.cluster_version = 1;  // no program with the library is older
   node.host.mesh.listen_addresses = {options.listen.empty() ? own_member(options).address : options.listen};

@@ -37,7 +37,7 @@ namespace quorate::library {
 [[nodiscard]] const v1::Member& own_member(const v1::Options& options);
 [[nodiscard]] const consensus::CoreFactory& cores_of(const v1::Options& options);
 /// The identity if this member is one of the first ones.
-[[nodiscard]] node::ClusterIdentity founder_identity(const v1::Options& options);
+[[nodiscard]] node::ClusterIdentity initial_member_identity(const v1::Options& options);
 
 struct MemberConfig {
   node::NodeOptions node;

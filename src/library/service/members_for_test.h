@@ -24,19 +24,19 @@ namespace quorate::library {
 
 class TestMembers : public testing::Test {
  protected:
-  struct Process final : MemberOwner, Threads {
-    Process(group::MemoryNetwork& all, std::uint64_t number, storage::TestDisk& disk, std::uint64_t seed)
+  struct Process final : MemberOwner, Workers {
+    Process(group::MemoryNetwork& all, std::uint64_t number, fakes::TestDisk& disk, std::uint64_t seed)
         : network(all, number), entropy(seed), files(disk) {}
-    Threads& threads_of(v1::GroupNumber) override { return *this; }
+    Workers& workers_of(v1::GroupNumber) override { return *this; }
     void on_log(v1::Severity, std::string) override {}
     void on_ended() override { ADD_FAILURE() << member->status().stopped->text; }
-    void post(Lane lane, Job job) override { lanes[lane].push_back(std::move(job)); }
+    void post(Worker worker, Job job) override { workers[worker].push_back(std::move(job)); }
 
     /// False if there was nothing to do.
     bool work() {
       bool any = files.complete_one();
-      for (auto& [lane, jobs] : lanes) {
-        for (; !jobs.empty() && !held.contains(lane); any = true) {
+      for (auto& [worker, jobs] : workers) {
+        for (; !jobs.empty() && !held.contains(worker); any = true) {
           Job job = std::move(jobs.front());
           jobs.pop_front();
           job();
@@ -46,13 +46,13 @@ class TestMembers : public testing::Test {
       return any;
     }
 
-    storage::TestLoop loop;
+    fakes::TestLoop loop;
     group::MemoryNetwork::Node network;
-    storage::TestEntropy entropy;
-    storage::TestFiles files;
+    fakes::TestEntropy entropy;
+    fakes::TestFiles files;
     std::unique_ptr<RecordFile> records;
-    std::map<Lane, std::deque<Job>> lanes;
-    std::set<Lane> held;
+    std::map<Worker, std::deque<Job>> workers;
+    std::set<Worker> held;
     std::unique_ptr<Member> member;
     GroupService* group = nullptr;
   };
@@ -80,7 +80,7 @@ class TestMembers : public testing::Test {
                               .timeout = std::chrono::seconds(2),
                               .election_timeout = std::chrono::milliseconds(100),
                               .save_after_bytes = 1000};
-    MemberConfig config = member_config(options, founder_identity(options), {Incarnation(++starts)});
+    MemberConfig config = member_config(options, initial_member_identity(options), {Incarnation(++starts)});
     config.group.files.syncs_real_files = false;
     config.group.files.block_bytes = 64;
     config.group.max_queued_bytes = 500;
@@ -96,7 +96,7 @@ class TestMembers : public testing::Test {
   }
 
   /// Kills the member, if it runs, and starts it with a machine of this type.
-  void start(std::uint64_t number, v1::detail::MachineType type) {
+  void start(std::uint64_t number, v1::detail::StateMachineType type) {
     kill(number);
     processes[number] = std::make_unique<Process>(network, number, disks[number], starts);
     Process& one = *processes[number];
@@ -110,7 +110,7 @@ class TestMembers : public testing::Test {
     one.member->groups().with_group(1, 0,
                                     [&one](v1::Result<GroupService*> group) { one.group = group ? *group : nullptr; });
   }
-  void start_all(const v1::detail::MachineType& type) {
+  void start_all(const v1::detail::StateMachineType& type) {
     for (const std::uint64_t number : kNumbers) {
       start(number, type);
     }
@@ -183,7 +183,7 @@ class TestMembers : public testing::Test {
                                      std::to_string(std::random_device()());
   group::MemoryNetwork network;
   group::FakeTraces traces;
-  std::array<storage::TestDisk, 4> disks;
+  std::array<fakes::TestDisk, 4> disks;
   std::array<std::unique_ptr<Process>, 4> processes;
   std::uint64_t starts = 0;
 };

@@ -54,7 +54,7 @@ class SnapshotPolicy {
   void on_save_finished() { is_saving_ = false; }
   /// A received snapshot has replaced the state.
   void on_state_replaced() { unsaved_bytes_ = 0; }
-  void on_machine_stopped() { commit_timer_.cancel(); }
+  void on_state_machine_stopped() { commit_timer_.cancel(); }
 
  private:
   void on_commit_timer(std::uint64_t) {

@@ -18,19 +18,19 @@ constexpr int kCopyElectionTimeouts = 10;
 
 }  // namespace
 
-Snapshots::Snapshots(const service::GroupContext& context, GroupFiles& files, Threads& threads, StateSource& source)
+Snapshots::Snapshots(const service::GroupContext& context, GroupFiles& files, Workers& workers, StateSource& source)
     : group_(context.group),
       clock_(context.clock),
       records_(context.records),
       copy_lifetime_(kCopyElectionTimeouts * context.config.election_timeout),
       files_(files),
-      threads_(threads),
+      workers_(workers),
       source_(source),
       copy_timer_(context.loop, Callback<>::to<&Snapshots::on_copy_timer>(this)) {}
 
 // ---- sending ------------------------------------------------------------------------------------------------
 
-class Snapshots::Outgoing final : public state::SnapshotFile {
+class Snapshots::Outgoing final : public group::SnapshotFile {
  public:
   Outgoing(Snapshots& all, const std::shared_ptr<const SavedState>& state)
       : all_(all), index_(state->name.index), reader_(std::make_shared<SnapshotReader>(all.files_, state)) {}
@@ -39,8 +39,8 @@ class Snapshots::Outgoing final : public state::SnapshotFile {
   [[nodiscard]] LogIndex index() const override { return index_; }
 
   void read_page(std::size_t max_bytes, Callback<Result<env::RecordPage>> done) override {
-    all_.threads_.post(Lane::transfer, [&all = all_, reader = reader_, max_bytes, done] {
-      all.threads_.post(Lane::loop, [&all, page = reader->read_page(max_bytes), done]() mutable {
+    all_.workers_.post(Worker::transfer, [&all = all_, reader = reader_, max_bytes, done] {
+      all.workers_.post(Worker::loop, [&all, page = reader->read_page(max_bytes), done]() mutable {
         all.is_last_unreadable_ |= !page;
         if (all.owner_ != nullptr) {
           done(std::move(page));
@@ -55,14 +55,14 @@ class Snapshots::Outgoing final : public state::SnapshotFile {
   const std::shared_ptr<SnapshotReader> reader_;  ///< used on the lane for transfers
 };
 
-void Snapshots::open(LogIndex at_least, Callback<std::shared_ptr<state::SnapshotFile>> opened) {
+void Snapshots::open(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened) {
   auto last = std::make_shared<const SavedState>(source_.last_saved());
   if (last->is_on_disk) {
     last = copies_.empty() ? nullptr : copies_.back();
   } else if (source_.is_last_saved_old()) {
     last = nullptr;
   }
-  if (last != nullptr && !is_last_unreadable_ && !last->name.index.is_none() && last->name.index >= at_least) {
+  if (last != nullptr && !is_last_unreadable_ && !last->name.index.is_none() && last->name.index >= min_index) {
     open_state(std::move(last), opened);
   } else {
     source_.save_soon(
@@ -71,11 +71,11 @@ void Snapshots::open(LogIndex at_least, Callback<std::shared_ptr<state::Snapshot
 }
 
 void Snapshots::open_state(std::shared_ptr<const SavedState> state,
-                           Callback<std::shared_ptr<state::SnapshotFile>> opened) {
-  threads_.post(Lane::transfer, [this, state = std::move(state), opened] {
+                           Callback<std::shared_ptr<group::SnapshotFile>> opened) {
+  workers_.post(Worker::transfer, [this, state = std::move(state), opened] {
     auto file = state == nullptr ? nullptr : std::make_shared<Outgoing>(*this, state);
     const bool has_failed = file != nullptr && !file->reader().open();
-    threads_.post(Lane::loop, [this, file = has_failed ? nullptr : std::move(file), has_failed, opened] {
+    workers_.post(Worker::loop, [this, file = has_failed ? nullptr : std::move(file), has_failed, opened] {
       is_last_unreadable_ |= has_failed;
       if (owner_ != nullptr) {
         opened(file);
@@ -100,7 +100,7 @@ void Snapshots::on_copy_timer(std::uint64_t) {
     if (state.use_count() > 1) {
       return false;
     }
-    threads_.post(Lane::saving, [copy = state->copy] { std::ignore = remove_real(copy); });
+    workers_.post(Worker::saving, [copy = state->copy] { std::ignore = remove_real(copy); });
     return true;
   });
   if (!copies_.empty()) {
@@ -122,11 +122,11 @@ void Snapshots::begin_backup(std::uint64_t number, v1::Path file) {
                                       "no backup: " + group_text(group_) + " has stopped on this member"});
       return;
     }
-    threads_.post(Lane::saving, [this, number, file, state = std::move(state)] {
+    workers_.post(Worker::saving, [this, number, file, state = std::move(state)] {
       SnapshotReader reader(files_, state);
       const Status opened = reader.open();
       const Status written = opened ? write_backup(reader, file, files_) : opened;
-      threads_.post(Lane::loop, [this, number, written, index = state->command_index] {
+      workers_.post(Worker::loop, [this, number, written, index = state->command_index] {
         finish_backup(number, written ? v1::Result<std::uint64_t>(index)
                                       : v1::Error{v1::ErrorCode::io, "no backup: " + written.error().text});
       });
@@ -140,9 +140,9 @@ void Snapshots::finish_backup(std::uint64_t number, v1::Result<std::uint64_t> re
   }
 }
 
-void Snapshots::shut_down(const v1::Error& why) {
+void Snapshots::shut_down(const v1::Error& reason) {
   while (!backups_.empty()) {
-    finish_backup(backups_.begin()->first, why);
+    finish_backup(backups_.begin()->first, reason);
   }
 }
 
@@ -154,7 +154,7 @@ struct Snapshots::Incoming {
   const Generation generation;
   // On the loop.
   Status known_status;
-  Mark mark;
+  Manifest manifest;
   // On the lane for transfers.
   SnapshotWriter writer;
   Status status;
@@ -162,17 +162,17 @@ struct Snapshots::Incoming {
 
 void Snapshots::begin_receiving(Generation generation) {
   abandon_receiving();
-  may_have_remains_ = false;
+  may_have_stale_snapshots_ = false;
   incoming_ = std::make_shared<Incoming>(files_, generation);
 }
 
 Status Snapshots::receive(ByteView key, ByteView value) {
   unwritten_bytes_ += key.size() + value.size();
-  threads_.post(Lane::transfer, [this, incoming = incoming_, key = std::string(key), value = std::string(value)] {
+  workers_.post(Worker::transfer, [this, incoming = incoming_, key = std::string(key), value = std::string(value)] {
     if (incoming->status) {
       incoming->status = incoming->writer.write(key, value);
     }
-    threads_.post(Lane::loop, [this, incoming, status = incoming->status, bytes = key.size() + value.size()] {
+    workers_.post(Worker::loop, [this, incoming, status = incoming->status, bytes = key.size() + value.size()] {
       incoming->known_status = status;
       const bool was_behind = is_receiving_behind();
       unwritten_bytes_ -= bytes;
@@ -187,13 +187,13 @@ Status Snapshots::receive(ByteView key, ByteView value) {
 bool Snapshots::is_receiving_behind() const { return unwritten_bytes_ > kMaxUnwrittenBytes; }
 
 void Snapshots::settle_receiving(LogIndex index, Callback<Status> done) {
-  threads_.post(Lane::transfer, [this, incoming = incoming_, index, done] {
+  workers_.post(Worker::transfer, [this, incoming = incoming_, index, done] {
     const Status status = incoming->status ? incoming->writer.finish(index) : incoming->status;
-    const Mark mark{.index = index, .is_on_disk = incoming->writer.is_on_disk()};
-    threads_.post(Lane::loop, [this, incoming, status, mark, done] {
+    const Manifest manifest{.index = index, .is_on_disk = incoming->writer.is_on_disk()};
+    workers_.post(Worker::loop, [this, incoming, status, manifest, done] {
       if (incoming == incoming_ && owner_ != nullptr) {
-        incoming->mark = mark;
-        done(status ? write_mark(records_, {group_, incoming->generation}, mark) : status);
+        incoming->manifest = manifest;
+        done(status ? write_manifest(records_, {group_, incoming->generation}, manifest) : status);
       }
     });
   });
@@ -201,21 +201,21 @@ void Snapshots::settle_receiving(LogIndex index, Callback<Status> done) {
 
 void Snapshots::abandon_receiving() {
   if (incoming_ != nullptr) {
-    threads_.post(Lane::transfer, [this, incoming = std::exchange(incoming_, nullptr)] {
+    workers_.post(Worker::transfer, [this, incoming = std::exchange(incoming_, nullptr)] {
       std::ignore = files_.remove_generations(incoming->generation, incoming->generation);
     });
   }
 }
 
-std::pair<Generation, Mark> Snapshots::take_received() {
+std::pair<Generation, Manifest> Snapshots::take_received() {
   const std::shared_ptr<Incoming> received = std::exchange(incoming_, nullptr);
-  return {received->generation, received->mark};
+  return {received->generation, received->manifest};
 }
 
 /// On the lane for transfers, so that it ends before a new snapshot arrives.
-void Snapshots::remove_remains(Generation present) {
-  if (std::exchange(may_have_remains_, false)) {
-    threads_.post(Lane::transfer, [this, present] {
+void Snapshots::remove_stale_snapshots(Generation present) {
+  if (std::exchange(may_have_stale_snapshots_, false)) {
+    workers_.post(Worker::transfer, [this, present] {
       std::ignore = files_.remove_generations(present.next(), Generation(std::numeric_limits<std::uint64_t>::max()));
     });
   }

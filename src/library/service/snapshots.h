@@ -18,9 +18,9 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "group/machine/file_machine.h"
+#include "group/state_machine/file_state_machine.h"
 #include "library/service/group_service.h"
-#include "library/state/mark.h"
+#include "library/state/manifest.h"
 #include "library/state/snapshot_records.h"
 
 namespace quorate::library {
@@ -28,7 +28,7 @@ namespace quorate::library {
 class StateSource {
  public:
   /// Gets a state that can be read; null: there is none.
-  using Wish = std::move_only_function<void(std::shared_ptr<const SavedState>)>;
+  using SaveCallback = std::move_only_function<void(std::shared_ptr<const SavedState>)>;
 
   virtual ~StateSource() = default;
   /// Only its name and its kind are set.
@@ -37,18 +37,18 @@ class StateSource {
   /// that begins so far behind.
   [[nodiscard]] virtual bool is_last_saved_old() const = 0;
   /// Saves a state with all entries that are in the machine's queue now.
-  virtual void save_soon(Wish wish) = 0;
+  virtual void save_soon(SaveCallback on_saved_state) = 0;
 };
 
 class Snapshots {
  public:
-  Snapshots(const service::GroupContext& context, GroupFiles& files, Threads& threads, StateSource& source);
+  Snapshots(const service::GroupContext& context, GroupFiles& files, Workers& workers, StateSource& source);
 
-  void set_owner(state::FileMachineOwner* owner) { owner_ = owner; }
+  void set_owner(group::FileStateMachineOwner* owner) { owner_ = owner; }
   void on_saved(std::shared_ptr<const SavedState> state);
   /// Removes the unfinished snapshots of earlier incarnations. Only the first call does anything.
-  void remove_remains(Generation present);
-  void shut_down(const v1::Error& why);
+  void remove_stale_snapshots(Generation present);
+  void shut_down(const v1::Error& reason);
 
   /// Returns the backup's number for the next two functions. It ends at the latest in shut_down().
   [[nodiscard]] std::uint64_t add_backup(Done<std::uint64_t> done);
@@ -56,20 +56,20 @@ class Snapshots {
   void finish_backup(std::uint64_t number, v1::Result<std::uint64_t> result);
   [[nodiscard]] std::size_t backups() const { return backups_.size(); }
 
-  // See state::FileMachine.
-  void open(LogIndex at_least, Callback<std::shared_ptr<state::SnapshotFile>> opened);
+  // See group::FileStateMachine.
+  void open(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened);
   void begin_receiving(Generation generation);
   [[nodiscard]] Status receive(ByteView key, ByteView value);
   [[nodiscard]] bool is_receiving_behind() const;
   void settle_receiving(LogIndex index, Callback<Status> done);
   void abandon_receiving();
-  [[nodiscard]] std::pair<Generation, Mark> take_received();
+  [[nodiscard]] std::pair<Generation, Manifest> take_received();
 
  private:
   class Outgoing;
   struct Incoming;
 
-  void open_state(std::shared_ptr<const SavedState> state, Callback<std::shared_ptr<state::SnapshotFile>> opened);
+  void open_state(std::shared_ptr<const SavedState> state, Callback<std::shared_ptr<group::SnapshotFile>> opened);
   void on_copy_timer(std::uint64_t);
 
   const GroupId group_;
@@ -77,9 +77,9 @@ class Snapshots {
   env::RecordStore& records_;
   const Duration copy_lifetime_;
   GroupFiles& files_;
-  Threads& threads_;
+  Workers& workers_;
   StateSource& source_;
-  state::FileMachineOwner* owner_ = nullptr;
+  group::FileStateMachineOwner* owner_ = nullptr;
 
   bool is_last_unreadable_ = false;                        ///< the next snapshot needs a new save
   std::vector<std::shared_ptr<const SavedState>> copies_;  ///< the newest is last; readers share them
@@ -88,7 +88,7 @@ class Snapshots {
   std::uint64_t last_backup_ = 0;
   std::shared_ptr<Incoming> incoming_;
   std::size_t unwritten_bytes_ = 0;
-  bool may_have_remains_ = true;
+  bool may_have_stale_snapshots_ = true;
 };
 
 }  // namespace quorate::library

@@ -10,7 +10,7 @@
 namespace quorate::library::simulated {
 namespace {
 
-constexpr std::size_t kMostOpenCalls = 32;
+constexpr std::size_t kMaxOpenCalls = 32;
 constexpr std::uint64_t kSessionsInUse = 3;
 constexpr int kTriesForACommand = 100;
 
@@ -27,7 +27,7 @@ std::string text_of(const v1::Error& error) { return std::string(name_of(error.c
 
 Clients::Clients(Cluster& cluster, const v1::Workload& workload, sim::Random random)
     : cluster_(cluster),
-      history_(cluster.examiner().history()),
+      history_(cluster.checker().history()),
       workload_(workload),
       random_(random),
       workload_random_(random_.next()),
@@ -42,8 +42,8 @@ Clients::Clients(Cluster& cluster, const v1::Workload& workload, sim::Random ran
 std::uint64_t Clients::begin_call(const Server& server, std::string what) {
   const std::uint64_t number = has_result_.size();
   has_result_.push_back(false);
-  if (cluster_.tells()) {
-    cluster_.tell("call " + std::to_string(number) + " at " + server.name() + ": " + what);
+  if (cluster_.is_verbose()) {
+    cluster_.log_event("call " + std::to_string(number) + " at " + server.name() + ": " + what);
   }
   calls_[number] = {server.id(), std::move(what)};
   return number;
@@ -54,8 +54,8 @@ bool Clients::end_call(std::uint64_t number, const v1::Error* error) {
     cluster_.fail("LB-6: call " + std::to_string(number) + " gets a second result");
   }
   has_result_[number] = true;
-  if (cluster_.tells()) {
-    cluster_.tell("call " + std::to_string(number) + ": " + (error == nullptr ? "done" : text_of(*error)));
+  if (cluster_.is_verbose()) {
+    cluster_.log_event("call " + std::to_string(number) + ": " + (error == nullptr ? "done" : text_of(*error)));
   }
   has_last_call_succeeded_ = error == nullptr;
   ++(error == nullptr ? cluster_.result().acknowledged : cluster_.result().unknown);
@@ -65,8 +65,8 @@ bool Clients::end_call(std::uint64_t number, const v1::Error* error) {
   return calls_.erase(number) == 1;
 }
 
-template <class T, class Ask>
-void Clients::call(Server& server, std::string what, Ask ask, std::function<void(const v1::Result<T>&)> done) {
+template <class T, class Invoke>
+void Clients::call(Server& server, std::string what, Invoke invoke, std::function<void(const v1::Result<T>&)> done) {
   const std::size_t bytes = what.size();
   Done<T> end = [this, number = begin_call(server, std::move(what)), done = std::move(done)](v1::Result<T> result) {
     if (end_call(number, result ? nullptr : &result.error())) {
@@ -74,8 +74,8 @@ void Clients::call(Server& server, std::string what, Ask ask, std::function<void
     }
   };
   server.member()->groups().with_group(
-      kGroup, bytes, [ask = std::move(ask), end = std::move(end)](v1::Result<GroupService*> service) mutable {
-        service ? ask(**service, std::move(end)) : end(service.error());
+      kGroup, bytes, [invoke = std::move(invoke), end = std::move(end)](v1::Result<GroupService*> service) mutable {
+        service ? invoke(**service, std::move(end)) : end(service.error());
       });
 }
 
@@ -97,7 +97,7 @@ void Clients::act(std::uint64_t) {
                     Callback<>::to<&Clients::act>(this));
   Server* const server = cluster_.any_server(random_);
   for (std::uint64_t left = random_.between(1, 4); left > 0; --left) {
-    if (server != nullptr && server->has_group() && calls_.size() < kMostOpenCalls) {
+    if (server != nullptr && server->has_group() && calls_.size() < kMaxOpenCalls) {
       make_call(*server);
     }
   }
@@ -135,7 +135,7 @@ std::optional<CommandId> Clients::new_command() {
   for (int i = 0; i < kTriesForACommand; ++i) {
     std::string command = workload_(workload_random_);
     refusal.clear();
-    for (const v1::detail::Subject& kind : cluster_.examiner().kinds()) {
+    for (const v1::detail::Subject& kind : cluster_.checker().kinds()) {
       refusal += kind.type.check == nullptr ? "" : kind.type.check(command);
     }
     if (refusal.empty()) {
@@ -181,7 +181,7 @@ void Clients::submit(Server& server, CommandId command, Session* session, std::u
       },
       [=, this](const v1::Result<std::string>& result) {
         if (result) {
-          seen_ = std::max(seen_, history_.on_answered(command, *result));
+          seen_ = std::max(seen_, history_.on_completed(command, *result));
           history_.count(was_applied ? "sim.reply_repeated" : "sim.reply");
         } else if (!is_too_late) {
           on_error(command, session, number, result.error());
@@ -243,11 +243,11 @@ class Clients::Read final : public v1::detail::Query {
   Read(Done<std::uint64_t> done, bool compares) : done_(std::move(done)), compares_(compares) {}
 
   void run(const void* object) override {
-    const auto& machine = *static_cast<const WatchedMachine*>(object);
+    const auto& state_machine = *static_cast<const InstrumentedStateMachine*>(object);
     if (compares_) {
-      machine.compare_state();
+      state_machine.compare_state();
     }
-    done_(machine.ordinal());
+    done_(state_machine.ordinal());
   }
   void fail(v1::Error error) override { done_(std::move(error)); }
 
@@ -262,14 +262,14 @@ void Clients::read(Server& server, bool is_linearizable, bool compares) {
       [=](GroupService& service, Done<std::uint64_t> end) {
         service.query(std::make_unique<Read>(std::move(end), compares), is_linearizable);
       },
-      [this, is_linearizable, least = seen_, who = server.name()](const v1::Result<std::uint64_t>& ordinal) {
+      [this, is_linearizable, min = seen_, who = server.name()](const v1::Result<std::uint64_t>& ordinal) {
         if (!ordinal && ordinal.error().code != v1::ErrorCode::not_done &&
             ordinal.error().code != v1::ErrorCode::stopped) {
           cluster_.fail("LB-6: a read fails with " + text_of(ordinal.error()));
         } else if (ordinal && is_linearizable) {
           seen_ = std::max(seen_, *ordinal);
-          if (*ordinal < least) {
-            history_.fail("LB-7", least, "a client knew of it, and a later read at " + who + " does not see it");
+          if (*ordinal < min) {
+            history_.fail("LB-7", min, "a client knew of it, and a later read at " + who + " does not see it");
           }
         }
       });
@@ -288,9 +288,9 @@ void Clients::take_backup(Server& server) {
   call<std::uint64_t>(
       server, "take a backup",
       [file](GroupService& service, Done<std::uint64_t> end) { service.backup(file, std::move(end)); },
-      [this, file, least = seen_](const v1::Result<std::uint64_t>& index) {
-        if (index && *index < history_.step_at(least).index) {
-          history_.fail("LB-7", least, "a client knew of it, and a later backup lacks it");
+      [this, file, min = seen_](const v1::Result<std::uint64_t>& index) {
+        if (index && *index < history_.step_at(min).index) {
+          history_.fail("LB-7", min, "a client knew of it, and a later backup lacks it");
         } else if (index) {
           last_backup_ = {file, *index};
           history_.count("sim.backup");

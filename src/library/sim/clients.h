@@ -67,9 +67,9 @@ class Clients {
   void close_session(Server& server, Session& session);
   void transfer_leadership(Server& server);
 
-  /// Makes a call. `ask` gets the service and the function for the result; `done` gets the result.
-  template <class T, class Ask>
-  void call(Server& server, std::string what, Ask ask, std::function<void(const v1::Result<T>&)> done);
+  /// Makes a call. `invoke` gets the service and the function for the result; `done` gets the result.
+  template <class T, class Invoke>
+  void call(Server& server, std::string what, Invoke invoke, std::function<void(const v1::Result<T>&)> done);
   [[nodiscard]] std::uint64_t begin_call(const Server& server, std::string what);
   /// False if the call has ended with its process.
   [[nodiscard]] bool end_call(std::uint64_t number, const v1::Error* error);

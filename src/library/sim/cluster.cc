@@ -8,17 +8,17 @@
 
 namespace quorate::library::simulated {
 
-Cluster::Cluster(const Plan& plan, Examiner& examiner, v1::Path directory, Print print, sim::Random random,
+Cluster::Cluster(const Plan& plan, StateMachineChecker& checker, v1::Path directory, Print print, sim::Random random,
                  sim::RunResult& result)
     : FleetOf(plan.election_timeout, std::move(print), random, result),
       plan_(plan),
-      examiner_(examiner),
+      checker_(checker),
       directory_(std::move(directory)),
       core_checks_(*this, cores_of({.name = {}, .directory = {}, .members = {}, .protocol = plan.protocol})),
       faults_(*this, random_.split("faults"), plan.kind == Plan::Kind::damaged_disks) {}
 
-Server& Cluster::add_server(std::span<const NodeId> members, bool is_founder) {
-  node::ClusterIdentity identity = next_identity(members, is_founder);
+Server& Cluster::add_server(std::span<const NodeId> members, bool is_initial_member) {
+  node::ClusterIdentity identity = next_identity(members, is_initial_member);
   for (node::MemberIdentity& member : identity.members) {
     member.peer_urls = copies_of(split_items(urls_of(member_of(member.id))));
   }
@@ -31,45 +31,45 @@ void Cluster::begin(Duration time) {
   for (Server* server : servers()) {
     start(*server);
   }
-  look(0);
+  on_tick(0);
 }
 
 void Cluster::take_down(Server& server, bool loses_power) {
-  tell(server.name() + (loses_power ? " loses power" : " is killed"));
+  log_event(server.name() + (loses_power ? " loses power" : " is killed"));
   faults_.take_down(server, loses_power, election_timeout() * static_cast<int>(random_.between(0, 20)) / 10);
 }
 
-void Cluster::look(std::uint64_t) {
-  schedule(election_timeout() / 4, Callback<>::to<&Cluster::look>(this));
+void Cluster::on_tick(std::uint64_t) {
+  schedule(election_timeout() / 4, Callback<>::to<&Cluster::on_tick>(this));
   for (Server* server : servers(&Server::member)) {
-    core_checks_.look_at(server->number(), server->node().host());
-    if (const std::optional<std::string> why = server->why_stopped(); why && random_.chance(1, 3)) {
-      handle_stop(*server, *why);
+    core_checks_.check_replicas(server->number(), server->node().host());
+    if (const std::optional<std::string> reason = server->stop_reason(); reason && random_.chance(1, 3)) {
+      handle_stop(*server, *reason);
     }
   }
 }
 
-void Cluster::handle_stop(Server& server, const std::string& why) {
-  const bool is_damaged = why.contains("is damaged") && plan_.kind == Plan::Kind::damaged_disks;
-  if (why.contains("was removed")) {
+void Cluster::handle_stop(Server& server, const std::string& reason) {
+  const bool is_damaged = reason.contains("is damaged") && plan_.kind == Plan::Kind::damaged_disks;
+  if (reason.contains("was removed")) {
     on_removed(server);
-  } else if (why.contains("simulated") || is_damaged) {  // the simulator's disk and exceptions say so
+  } else if (reason.contains("simulated") || is_damaged) {  // the simulator's disk and exceptions say so
     trace({is_damaged ? "sim.damaged_state" : "sim.stopped_by_fault"});
     take_down(server, false);
   } else {
-    fail("a node that stops itself: " + server.name() + ": " + why);
+    fail("a node that stops itself: " + server.name() + ": " + reason);
   }
 }
 
 /// A machine that is not open may have a damaged state, and one that waits for a snapshot has none.
 bool Cluster::has_spare_replicas() const {
-  const std::uint64_t index = examiner_.history().step_at(examiner_.history().size()).index;
+  const std::uint64_t index = checker_.history().step_at(checker_.history().size()).index;
   return servers([index](const Server& server) {
-           if (!server.has_group() || server.why_stopped()) {
+           if (!server.has_group() || server.stop_reason()) {
              return true;
            }
-           const MachineStatus machine = server.member()->groups().machine_status(kGroup);
-           return !machine.is_open || machine.applied + 20 < index;
+           const StateMachineStatus state_machine = server.member()->groups().state_machine_status(kGroup);
+           return !state_machine.is_open || state_machine.applied + 20 < index;
          })
       .empty();
 }
@@ -92,7 +92,7 @@ std::string Cluster::describe() const {
     }
     if (server->has_group()) {
       text += "; applied " + std::to_string(server->member()->status_of(kGroup).applied) + " " +
-              server->why_stopped().value_or("");
+              server->stop_reason().value_or("");
     }
   }
   return text;

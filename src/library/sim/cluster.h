@@ -11,7 +11,7 @@
 #include <string>
 
 #include "library/sim/core_checks.h"
-#include "library/sim/examiner.h"
+#include "library/sim/state_machine_checker.h"
 #include "library/sim/plan.h"
 #include "library/sim/server.h"
 #include "testing/world/fleet.h"
@@ -22,12 +22,12 @@ namespace quorate::library::simulated {
 class Cluster final : public sim::FleetOf<Server> {
  public:
   /// `directory` is real, and empty. The references outlive this.
-  Cluster(const Plan& plan, Examiner& examiner, v1::Path directory, Print print, sim::Random random,
+  Cluster(const Plan& plan, StateMachineChecker& checker, v1::Path directory, Print print, sim::Random random,
           sim::RunResult& result);
   ~Cluster() override { servers_.clear(); }  // they use the checks
 
   /// Adds a stopped server with the next id. It must be among `members`.
-  Server& add_server(std::span<const NodeId> members, bool is_founder);
+  Server& add_server(std::span<const NodeId> members, bool is_initial_member);
   /// Starts all servers. Faults happen for `time` from now.
   void begin(Duration time);
   [[nodiscard]] bool has_faults() const { return !faults_.have_ended(); }
@@ -40,7 +40,7 @@ class Cluster final : public sim::FleetOf<Server> {
   [[nodiscard]] std::string describe() const;
 
   [[nodiscard]] const Plan& plan() const { return plan_; }
-  [[nodiscard]] Examiner& examiner() const { return examiner_; }
+  [[nodiscard]] StateMachineChecker& checker() const { return checker_; }
   [[nodiscard]] CoreChecks& core_checks() { return core_checks_; }
   [[nodiscard]] const v1::Path& directory() const { return directory_; }
 
@@ -48,11 +48,11 @@ class Cluster final : public sim::FleetOf<Server> {
 
  private:
   void on_ended(sim::Server& server) override { core_checks_.on_process_ended(server.number()); }
-  void look(std::uint64_t);
-  void handle_stop(Server& server, const std::string& why);
+  void on_tick(std::uint64_t);
+  void handle_stop(Server& server, const std::string& reason);
 
   const Plan& plan_;
-  Examiner& examiner_;
+  StateMachineChecker& checker_;
   const v1::Path directory_;
   CoreChecks core_checks_;
   sim::FleetFaults faults_;

@@ -5,12 +5,12 @@
 
 #include "library/sim/plan.h"
 #include "node/member_group.h"
-#include "testing/world/invariants/of_cores.h"
+#include "testing/world/invariants/core_invariants.h"
 
 namespace quorate::library::simulated {
 
 CoreChecks::CoreChecks(sim::DataCenter& center, const consensus::CoreFactory& protocol)
-    : center_(center), protocol_(protocol), invariants_(sim::invariants_of_cores(protocol, {}, ledger_, memberships_)) {
+    : center_(center), protocol_(protocol), invariants_(sim::core_invariants(protocol, {}, logs_, memberships_)) {
   for (const auto& invariant : invariants_) {
     center_.result().invariants.insert(invariant->id());
   }
@@ -22,7 +22,7 @@ consensus::CoreFactory CoreChecks::cores_for(std::uint32_t server) {
                                                                consensus::PersistedState state) {
     const GroupId group = ++*made == 1 ? node::MemberGroup::kGroup : group_of(kGroup);
     first_members_ = config.initial_membership;
-    return sim::watched(protocol_, {server, group}, *this).make(config, std::move(state));
+    return sim::with_observer(protocol_, {server, group}, *this).make(config, std::move(state));
   };
   return cores;
 }
@@ -33,26 +33,26 @@ void CoreChecks::on_process_ended(std::uint32_t server) {
   }
 }
 
-void CoreChecks::on_core_start(const sim::ReplicaName& replica, const consensus::PersistedState& state) {
-  ledger_.start(replica, state);
+void CoreChecks::on_core_start(const sim::ReplicaId& replica, const consensus::PersistedState& state) {
+  logs_.start(replica, state);
   memberships_.start(replica, state, first_members_);
 }
 
-void CoreChecks::on_core_receive(const sim::ReplicaName& replica, const consensus::Receive& receive) {
+void CoreChecks::on_core_receive(const sim::ReplicaId& replica, const consensus::Receive& receive) {
   for (const auto& invariant : invariants_) {
     invariant->on_receive(replica, receive.from);
   }
 }
 
-void CoreChecks::on_core_effect(const sim::ReplicaName& replica, const consensus::Effect& effect,
+void CoreChecks::on_core_effect(const sim::ReplicaId& replica, const consensus::Effect& effect,
                                 const consensus::Core& core) {
   const auto* role = std::get_if<consensus::RoleChanged>(&effect);
   const bool is_elected = role != nullptr && role->to == consensus::Role::leader;
   center_.result().leader_changes += is_elected ? 1 : 0;
-  if (role != nullptr && center_.tells()) {
-    center_.tell("n" + std::to_string(replica.node) + " is " + std::string(consensus::name_of(role->to)) + " of " +
+  if (role != nullptr && center_.is_verbose()) {
+    center_.log_event("n" + std::to_string(replica.node) + " is " + std::string(consensus::name_of(role->to)) + " of " +
                  (replica.group == group_of(kGroup) ? "the group" : "the members") + " in term " +
-                 std::to_string(role->term.value()) + ": " + std::string(role->why));
+                 std::to_string(role->term.value()) + ": " + std::string(role->reason));
   }
   for (const auto& invariant : invariants_) {
     check(*invariant, invariant->on_effect(replica, effect, core));
@@ -61,12 +61,12 @@ void CoreChecks::on_core_effect(const sim::ReplicaName& replica, const consensus
     }
   }
   if (const auto* persist = std::get_if<consensus::Persist>(&effect)) {
-    ledger_.write(replica, *persist);
+    logs_.write(replica, *persist);
     memberships_.write(replica, *persist);
   }
 }
 
-void CoreChecks::look_at(std::uint32_t server, group::Host& host) {
+void CoreChecks::check_replicas(std::uint32_t server, group::Host& host) {
   for (const GroupId group : host.groups()) {
     const consensus::CoreStatus status = host.status(group);
     for (const auto& invariant : invariants_) {
@@ -75,8 +75,8 @@ void CoreChecks::look_at(std::uint32_t server, group::Host& host) {
   }
 }
 
-void CoreChecks::on_core_durable(const sim::ReplicaName& replica, WriteSeq write_seq) {
-  ledger_.confirm(replica, write_seq);
+void CoreChecks::on_core_durable(const sim::ReplicaId& replica, WriteSeq write_seq) {
+  logs_.confirm(replica, write_seq);
   for (const auto& invariant : invariants_) {
     invariant->on_durable(replica, write_seq);
   }

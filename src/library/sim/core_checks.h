@@ -9,8 +9,8 @@
 #include "group/host/host.h"
 #include "testing/world/data_center.h"
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
-#include "testing/world/membership_ledger.h"
+#include "testing/world/log_tracker.h"
+#include "testing/world/membership_tracker.h"
 
 namespace quorate::library::simulated {
 
@@ -21,21 +21,21 @@ class CoreChecks final : private sim::CoreObserver {
   /// The cores for one process. It makes that of the members' group first, and then that of the machine's group.
   [[nodiscard]] consensus::CoreFactory cores_for(std::uint32_t server);
   /// Checks the status of each replica.
-  void look_at(std::uint32_t server, group::Host& host);
+  void check_replicas(std::uint32_t server, group::Host& host);
   void on_process_ended(std::uint32_t server);
 
  private:
-  void on_core_start(const sim::ReplicaName& replica, const consensus::PersistedState& state) override;
-  void on_core_receive(const sim::ReplicaName& replica, const consensus::Receive& receive) override;
-  void on_core_effect(const sim::ReplicaName& replica, const consensus::Effect& effect,
+  void on_core_start(const sim::ReplicaId& replica, const consensus::PersistedState& state) override;
+  void on_core_receive(const sim::ReplicaId& replica, const consensus::Receive& receive) override;
+  void on_core_effect(const sim::ReplicaId& replica, const consensus::Effect& effect,
                       const consensus::Core& core) override;
-  void on_core_durable(const sim::ReplicaName& replica, WriteSeq write_seq) override;
+  void on_core_durable(const sim::ReplicaId& replica, WriteSeq write_seq) override;
   void check(const sim::Invariant& invariant, const std::string& wrong);
 
   sim::DataCenter& center_;
   const consensus::CoreFactory protocol_;
-  sim::Ledger ledger_;
-  sim::MembershipLedger memberships_{{}};
+  sim::LogTracker logs_;
+  sim::MembershipTracker memberships_{{}};
   consensus::Membership first_members_;  ///< of the core that is being made
   const std::vector<std::unique_ptr<sim::Invariant>> invariants_;
 };

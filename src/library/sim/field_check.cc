@@ -5,13 +5,13 @@
 namespace quorate::library::simulated {
 namespace {
 
-constexpr std::size_t kMostObjectBytes = 4096;
+constexpr std::size_t kMaxObjectBytes = 4096;
 constexpr std::uint32_t kChangesOfAField = 8;
 
 }  // namespace
 
 FieldCheck::FieldCheck(std::size_t object_bytes, bool has_padding)
-    : bytes_(std::min(object_bytes, kMostObjectBytes)),
+    : bytes_(std::min(object_bytes, kMaxObjectBytes)),
       unit_bytes_(has_padding ? 8 : 1),
       units_((bytes_ + unit_bytes_ - 1) / unit_bytes_) {}
 

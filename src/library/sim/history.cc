@@ -79,7 +79,7 @@ void History::on_ruled_out(CommandId id, const std::string& error) {
   }
 }
 
-std::uint64_t History::on_answered(CommandId id, const std::string& reply) {
+std::uint64_t History::on_completed(CommandId id, const std::string& reply) {
   const std::uint64_t ordinal = commands_[id - 1].ordinal;
   if (ordinal == 0) {
     fail("LB-3", size(), "after it, a client got a reply to " + shown(bytes_of(id)) + ", which nobody has applied");

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "quorate/machine.h"
+#include "quorate/state_machine.h"
 #include "testing/world/run_result.h"
 
 namespace quorate::library::simulated {
@@ -45,7 +45,7 @@ class History {
   /// That attempt has had no effect, and never will.
   void on_ruled_out(CommandId id, const std::string& error);
   /// Returns the command's ordinal.
-  std::uint64_t on_answered(CommandId id, const std::string& reply);
+  std::uint64_t on_completed(CommandId id, const std::string& reply);
   [[nodiscard]] bool is_applied(CommandId id) const { return commands_[id - 1].ordinal != 0; }
 
   // ---- replicas. `who` is for people; `ordinal` includes the command

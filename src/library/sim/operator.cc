@@ -10,13 +10,13 @@ namespace quorate::library::simulated {
 namespace {
 
 constexpr int kElectionTimeoutsForAChange = 300;  // longer than all faults of a run
-constexpr std::size_t kMostMembers = 5;
+constexpr std::size_t kMaxMembers = 5;
 
 }  // namespace
 
 void Operator::change_members() {
   const std::vector<Server*> servers = cluster_.servers();
-  const bool can_add = servers.size() < kMostMembers && cluster_.next_id().value() <= Cluster::kMostServers;
+  const bool can_add = servers.size() < kMaxMembers && cluster_.next_id().value() <= Cluster::kMaxServers;
   if (can_add && (servers.size() == 1 || random_.chance(servers.size() <= 3 ? 3 : 1, 4))) {
     add_member();
   } else if (servers.size() > 1) {
@@ -38,7 +38,7 @@ void Operator::add_member() {
   if (random_.chance(1, 2)) {
     cluster_.start(server);
   }
-  insist("add " + server.name(),
+  retry_until_success("add " + server.name(),
          [id](Member& member, Done<void> done) { member.changes().add(member_of(id), std::move(done), id); });
   cluster_.start(server);
   cluster_.trace({"sim.member_added"});
@@ -51,7 +51,7 @@ void Operator::remove_member(Server& leaving) {
     switch_off(leaving);
     cluster_.trace({"sim.member_lost"});
   }
-  insist("remove " + leaving.name(),
+  retry_until_success("remove " + leaving.name(),
          [&leaving](Member& member, Done<void> done) { member.changes().remove(leaving.name(), std::move(done)); });
   cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.chance(1, 2) ? 0 : random_.between(1, 3)));
   switch_off(leaving);
@@ -60,8 +60,8 @@ void Operator::remove_member(Server& leaving) {
 
 bool Operator::can_stop(const Server& leaving) {
   const auto is_allowed = std::make_shared<std::optional<bool>>();
-  if (Server* const asked = cluster_.any_server(random_); asked != nullptr && asked->member() != nullptr) {
-    asked->member()->changes().check_stop(
+  if (Server* const requested = cluster_.any_server(random_); requested != nullptr && requested->member() != nullptr) {
+    requested->member()->changes().check_stop(
         leaving.name(), [is_allowed](v1::Result<void> done) { *is_allowed = static_cast<bool>(done); });
     cluster_.run_until(4 * cluster_.election_timeout(), [&] { return is_allowed->has_value(); });
   }
@@ -70,24 +70,24 @@ bool Operator::can_stop(const Server& leaving) {
 
 void Operator::switch_off(Server& server) {
   if (!server.is_gone) {
-    cluster_.tell(server.name() + " is switched off for good");
+    cluster_.log_event(server.name() + " is switched off for good");
     cluster_.end(server, true);
     server.is_gone = true;
   }
 }
 
-void Operator::insist(const std::string& what, const std::function<void(Member&, Done<void>)>& ask) {
+void Operator::retry_until_success(const std::string& what, const std::function<void(Member&, Done<void>)>& invoke) {
   const Instant limit = cluster_.now() + kElectionTimeoutsForAChange * cluster_.election_timeout();
   while (!cluster_.has_failed()) {
     if (Server* const server = cluster_.any_server(random_); server != nullptr && server->member() != nullptr) {
-      cluster_.tell("the operator asks " + server->name() + " to " + what);
+      cluster_.log_event("the operator asks " + server->name() + " to " + what);
       const auto result = std::make_shared<std::optional<v1::Result<void>>>();
-      ask(*server->member(), [result](v1::Result<void> done) { *result = std::move(done); });
+      invoke(*server->member(), [result](v1::Result<void> done) { *result = std::move(done); });
       const std::uint32_t process = server->process().incarnation;
       cluster_.run_until(limit - cluster_.now(), [&] { return *result || server->process().incarnation != process; });
       if (*result) {
         const v1::Result<void>& done = **result;
-        cluster_.tell("the operator hears: " + (done ? "done" : done.error().text));
+        cluster_.log_event("the operator hears: " + (done ? "done" : done.error().text));
         if (done) {
           return;
         }
@@ -104,13 +104,13 @@ void Operator::insist(const std::string& what, const std::function<void(Member&,
 }
 
 bool Operator::upgrade_one() {
-  const std::size_t newest = cluster_.examiner().kinds().size() - 1;
+  const std::size_t newest = cluster_.checker().kinds().size() - 1;
   const std::vector<Server*> old = cluster_.servers([newest](const Server& server) { return server.kind < newest; });
   if (old.empty()) {
     return false;
   }
   Server& server = *old[random_.between(0, old.size() - 1)];
-  cluster_.tell("the operator upgrades " + server.name());
+  cluster_.log_event("the operator upgrades " + server.name());
   server.kind = newest;
   if (server.is_running()) {
     cluster_.take_down(server, false);

@@ -27,8 +27,8 @@ class Operator {
   /// Asks a random member once.
   [[nodiscard]] bool can_stop(const Server& leaving);
   void switch_off(Server& server);
-  /// Calls `ask` at random members until it succeeds.
-  void insist(const std::string& what, const std::function<void(Member&, Done<void>)>& ask);
+  /// Calls `invoke` at random members until it succeeds.
+  void retry_until_success(const std::string& what, const std::function<void(Member&, Done<void>)>& invoke);
 
   Cluster& cluster_;
   sim::Random random_;

@@ -14,7 +14,7 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol) {
             .protocol = protocol.value_or(static_cast<v1::Protocol>(seed % 3)),
             .election_timeout = std::chrono::milliseconds(10 * random.between(8, 15))};
   const bool may_be_alone = plan.kind == Plan::Kind::changing_members;
-  plan.founders = random.chance(1, 8) ? 5 : may_be_alone && random.chance(1, 5) ? 1 : 3;
+  plan.initial_members = random.chance(1, 8) ? 5 : may_be_alone && random.chance(1, 5) ? 1 : 3;
   plan.has_short_sessions = random.chance(1, 5);
   plan.session_timeout = plan.has_short_sessions ? 3 * plan.election_timeout : std::chrono::hours(1);
   plan.opens_late = random.chance(1, 3);
@@ -27,17 +27,17 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol) {
 
 MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::ClusterIdentity identity,
                          sim::Random random) {
-  const auto tenths = [&](std::uint64_t least, std::uint64_t most) {
-    return plan.election_timeout * static_cast<int>(random.between(least, most)) / 10;
+  const auto tenths = [&](std::uint64_t min, std::uint64_t max) {
+    return plan.election_timeout * static_cast<int>(random.between(min, max)) / 10;
   };
-  const auto bytes = [&](std::uint64_t least_bits, std::uint64_t most_bits) {
-    return std::size_t{1} << random.between(least_bits, most_bits);
+  const auto bytes = [&](std::uint64_t min_bits, std::uint64_t max_bits) {
+    return std::size_t{1} << random.between(min_bits, max_bits);
   };
   MemberConfig config = member_config(options, std::move(identity), {});
 
   GroupConfig& group = config.group;
   group.files.syncs_real_files = false;
-  group.files.block_bytes = bytes(plan.least_block_bits, 14);
+  group.files.block_bytes = bytes(plan.min_block_bits, 14);
   group.session_timeout = plan.session_timeout;
   group.max_entry_bytes = bytes(5, 14);
   group.max_waiting_bytes = bytes(11, 24);
@@ -60,8 +60,8 @@ MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::Clu
     node.host.away_after = {};
     node.host.log_catch_up_entries = random.between(0, 100);
   }
-  node.host.execution_slice_work = bytes(0, 11);
-  node.host.snapshots.chunk_bytes = bytes(plan.least_block_bits, 15);
+  node.host.apply_slice_work = bytes(0, 11);
+  node.host.snapshots.chunk_bytes = bytes(plan.min_block_bits, 15);
   node.host.snapshots.window_chunks = static_cast<std::uint32_t>(random.between(1, 6));
   node.host.snapshots.repeat_after = tenths(1, 5);
   node.host.snapshots.stall_timeout = tenths(10, 40);

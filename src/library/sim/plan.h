@@ -23,7 +23,7 @@ struct Plan {
 
   Kind kind = Kind::fixed_members;
   v1::Protocol protocol = v1::Protocol::raft;
-  std::uint32_t founders = 3;
+  std::uint32_t initial_members = 3;
   Duration election_timeout{};
   Duration session_timeout{};
   bool has_short_sessions = false;  ///< they may expire during the run
@@ -32,7 +32,7 @@ struct Plan {
   bool interrupts_jobs = false;        ///< a process may end between two calls of a job to the disk
   bool has_exceptions = false;         ///< a machine may throw once, as if it had no memory
   bool ends_with_restore = false;      ///< at the end the cluster is lost, and a new one begins with the last backup
-  std::uint32_t least_block_bits = 9;  ///< lower only for small states, or their snapshots take too long
+  std::uint32_t min_block_bits = 9;  ///< lower only for small states, or their snapshots take too long
 };
 
 /// `protocol`: none lets the seed choose.

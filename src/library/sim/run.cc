@@ -45,10 +45,10 @@ class Scratch {
 /// One cluster, from its founding to its last check.
 class ClusterRun {
  public:
-  ClusterRun(const Plan& plan, Examiner& examiner, const v1::Workload& workload, const v1::Simulation& options,
+  ClusterRun(const Plan& plan, StateMachineChecker& checker, const v1::Workload& workload, const v1::Simulation& options,
              sim::Random random, sim::RunResult& result)
       : random_(random),
-        cluster_(plan, examiner, scratch_.path, options.on_event, random_.split("cluster"), result),
+        cluster_(plan, checker, scratch_.path, options.on_event, random_.split("cluster"), result),
         clients_(cluster_, workload, random_.split("clients")),
         operator_(cluster_, random_.split("operator")) {}
 
@@ -63,7 +63,7 @@ class ClusterRun {
     found(backup);
     work(timeout() * (backup == nullptr ? kTimeWithFaults : kTimeWithFaultsAfterRestore));
     recover();
-    cluster_.sum_up_events();
+    cluster_.record_event_totals();
   }
   [[nodiscard]] const std::optional<Clients::Backup>& last_backup() const { return clients_.last_backup(); }
 
@@ -71,14 +71,14 @@ class ClusterRun {
   [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
 
   void found(const Clients::Backup* backup) {
-    std::vector<NodeId> founders;
-    while (founders.size() < cluster_.plan().founders) {
-      founders.emplace_back(founders.size() + 1);
+    std::vector<NodeId> initial_members;
+    while (initial_members.size() < cluster_.plan().initial_members) {
+      initial_members.emplace_back(initial_members.size() + 1);
     }
-    for (std::size_t i = 0; i < founders.size() && !cluster_.has_failed(); ++i) {
-      Server& server = cluster_.add_server(founders, true);
+    for (std::size_t i = 0; i < initial_members.size() && !cluster_.has_failed(); ++i) {
+      Server& server = cluster_.add_server(initial_members, true);
       if (backup != nullptr) {
-        server.kind = cluster_.examiner().kinds().size() - 1;
+        server.kind = cluster_.checker().kinds().size() - 1;
         server.restore(backup->file);
       }
     }
@@ -103,15 +103,15 @@ class ClusterRun {
   void recover() {
     limit_ = cluster_.now() + kTimeToRecover * timeout();
     await_results();
-    const History& history = cluster_.examiner().history();
-    const std::uint32_t version = cluster_.examiner().kinds().back().type.version;
+    const History& history = cluster_.checker().history();
+    const std::uint32_t version = cluster_.checker().kinds().back().type.version;
     for (Server* server : cluster_.servers()) {
-      insist(
+      retry_until_success(
           *server, "a command of version " + std::to_string(version), [&] { clients_.submit_new(*server); },
           [&] { return history.step_at(history.size()).version == version; });
     }
     for (Server* server : cluster_.servers()) {
-      insist(
+      retry_until_success(
           *server, "a read, and its vote", [&] { clients_.read(*server, true, /*compares=*/true); },
           [&] { return server->member()->status().is_ready; });
     }
@@ -124,7 +124,7 @@ class ClusterRun {
   }
 
   /// Repeats a call until it succeeds and `holds`.
-  void insist(const Server& server, const std::string& what, const std::function<void()>& call,
+  void retry_until_success(const Server& server, const std::string& what, const std::function<void()>& call,
               const std::function<bool()>& holds) {
     while (!cluster_.has_failed()) {
       if (cluster_.now() + 20 * timeout() > limit_) {
@@ -156,14 +156,14 @@ sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::d
   sim::RunResult result;
   History history(result);
   try {
-    Examiner examiner(kinds, options, history, random.split("machines"));
-    ClusterRun first(plan, examiner, workload, options, random.split("first"), result);
+    StateMachineChecker checker(kinds, options, history, random.split("machines"));
+    ClusterRun first(plan, checker, workload, options, random.split("first"), result);
     first.carry_out(nullptr);
     if (plan.ends_with_restore && first.last_backup() && !history.has_failed()) {
       history.go_back_to(first.last_backup()->index);
-      examiner.start_over();
+      checker.start_over();
       history.count("sim.restored");
-      ClusterRun(plan, examiner, workload, options, random.split("second"), result).carry_out(&*first.last_backup());
+      ClusterRun(plan, checker, workload, options, random.split("second"), result).carry_out(&*first.last_backup());
       result.was_restored = true;
     }
   } catch (const std::exception& thrown) {

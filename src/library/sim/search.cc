@@ -75,13 +75,13 @@ std::string draw_command(v1::Random& random) {
 
 }  // namespace
 
-sim::RunResult run_own_machine(std::uint64_t seed, std::string_view protocol,
+sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view protocol,
                                std::function<void(std::string_view)> print) {
   sim::Random random = sim::Random(seed).split("machine");
   Plan plan = draw_plan(seed, protocol == "raft"  ? v1::Protocol::raft
                               : protocol == "zab" ? v1::Protocol::zab
                                                   : v1::Protocol::multi_paxos);
-  plan.least_block_bits = 6;
+  plan.min_block_bits = 6;
   const auto kinds = random.chance(1, 2) ? draw_kinds<Journal, FrozenJournal>(random)
                                          : draw_kinds<JournalOnDisk<1>, JournalOnDisk<2>>(random);
   return run(seed, plan, kinds, draw_command, {.on_event = std::move(print)});

@@ -12,7 +12,7 @@
 namespace quorate::library::simulated {
 
 /// The seed chooses a machine in memory or on disk, and whether it is upgraded. `print` may be empty.
-[[nodiscard]] sim::RunResult run_own_machine(std::uint64_t seed, std::string_view protocol,
+[[nodiscard]] sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view protocol,
                                              std::function<void(std::string_view)> print);
 
 /// The hard cases that `runs` runs should have had, and have not. `count_of` gives the total of a trace point.

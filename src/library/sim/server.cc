@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "library/service/restoration.h"
+#include "library/service/backup_restorer.h"
 #include "library/sim/cluster.h"
 #include "library/state/group_files.h"
 
@@ -20,21 +20,21 @@ v1::Member member_of(NodeId server) {
 Server::Server(node::ClusterIdentity identity, Cluster& cluster, sim::Random random)
     : sim::Server(std::move(identity), cluster, random),
       cluster_(cluster),
-      machines_(cluster.directory() / name()),
-      known_identity_(identity_.founded ? std::optional(identity_) : std::nullopt),
-      lanes_(cluster.queue(), random_.split("lanes"), [this](Lane lane, Job job) { run_job(lane, std::move(job)); }) {
+      state_machine_root_(cluster.directory() / name()),
+      known_identity_(identity_.bootstrapped ? std::optional(identity_) : std::nullopt),
+      workers_(cluster.queue(), random_.split("lanes"), [this](Worker worker, Job job) { run_job(worker, std::move(job)); }) {
   directory_.disk->behaviour.writes_in_order = cluster.plan().kind != Plan::Kind::fixed_members;
 }
 
-Server::~Server() { lanes_.end(); }
+Server::~Server() { workers_.end(); }
 
 v1::Options Server::options() const {
   const Plan& plan = cluster_.plan();
   const auto election = std::chrono::duration_cast<std::chrono::milliseconds>(plan.election_timeout);
   v1::Options options{.name = name(),
-                      .directory = machines_,
+                      .directory = state_machine_root_,
                       .members = {},
-                      .join = !identity_.founded,
+                      .join = !identity_.bootstrapped,
                       .protocol = plan.protocol,
                       .timeout = election * (2 + number() % 5),
                       .election_timeout = election,
@@ -56,8 +56,8 @@ void Server::restore(const v1::Path& backup) {
   sim::NodeEnv& env = restore_env_.emplace(cluster_.queue(), sim::Owner(), random_.split("restore"), clock);
   const MemberConfig config = draw_config(cluster_.plan(), options(), identity_, random_.split("config"));
   {
-    Restoration restoration(config, *directory_.disk, env, env, env);
-    if (const auto begun = restoration.begin({{kGroup, backup}}, Callback<Status>::to<&Waiter::on_done>(&waiter));
+    BackupRestorer restorer(config, *directory_.disk, env, env, env);
+    if (const auto begun = restorer.begin({{kGroup, backup}}, Callback<Status>::to<&Waiter::on_done>(&waiter));
         !begun) {
       waiter.result = std::unexpected(begun.error());
     }
@@ -70,7 +70,7 @@ void Server::restore(const v1::Path& backup) {
 }
 
 Status Server::open() {
-  lanes_.begin(process());
+  workers_.begin(process());
   running_kind_ = kind;
   if (known_identity_) {
     return start_member();
@@ -80,23 +80,23 @@ Status Server::open() {
 }
 
 void Server::join(std::uint64_t) {
-  joining_.reset();
-  joining_ =
-      std::make_unique<Joining>(options(), *env_, *env_, *transport_, [this](v1::Result<node::ClusterIdentity> told) {
-        cluster_.tell(name() + (told ? " has joined" : " cannot join: " + told.error().text));
-        if (told) {
-          known_identity_ = std::move(*told);
-        } else if (told.error().code == v1::ErrorCode::refused) {
-          cluster_.fail("a new member: " + name() + " is refused: " + told.error().text);
+  joiner_.reset();
+  joiner_ =
+      std::make_unique<Joiner>(options(), *env_, *env_, *transport_, [this](v1::Result<node::ClusterIdentity> reported) {
+        cluster_.log_event(name() + (reported ? " has joined" : " cannot join: " + reported.error().text));
+        if (reported) {
+          known_identity_ = std::move(*reported);
+        } else if (reported.error().code == v1::ErrorCode::refused) {
+          cluster_.fail("a new member: " + name() + " is refused: " + reported.error().text);
         }
-        env_->arm(env_->now(), told ? Callback<>::to<&Server::on_joined>(this) : Callback<>::to<&Server::join>(this));
+        env_->arm(env_->now(), reported ? Callback<>::to<&Server::on_joined>(this) : Callback<>::to<&Server::join>(this));
       });
 }
 
 void Server::on_joined(std::uint64_t) {
-  joining_.reset();
+  joiner_.reset();
   if (const Status started = start_member(); !started) {
-    lanes_.end();
+    workers_.end();
     member_.reset();
     on_failed(started.error());
   }
@@ -107,7 +107,7 @@ Status Server::start_member() {
   QUORATE_TRY(records);
   records_ = std::move(*records);
   MemberConfig config = draw_config(cluster_.plan(), options(), *known_identity_, random_.split("config"));
-  config.node.host.mesh.instance = {directory_.incarnation, directory_.birth, random_.next()};
+  config.node.host.mesh.instance = {directory_.incarnation, directory_.data_dir_id, random_.next()};
   config.node.cores = cluster_.core_checks().cores_for(number());
   MemberOwner& owner = *this;
   member_ = std::make_unique<Member>(std::move(config), environment(*records_), owner);
@@ -123,7 +123,7 @@ void Server::open_group(std::uint64_t) {
   if (member_->status().stopped) {
     return;
   }
-  cluster_.tell(name() + " opens the group");
+  cluster_.log_event(name() + " opens the group");
   const auto throws = [this] {
     const bool does = cluster_.plan().has_exceptions && cluster_.has_faults() && random_.chance(1, 500);
     if (does) {
@@ -131,10 +131,10 @@ void Server::open_group(std::uint64_t) {
     }
     return does;
   };
-  auto host = std::make_shared<MachineHost>(
-      MachineHost{name(), running_kind_, Surroundings(number(), random_.split("surroundings")), throws});
-  // A failure shows in why_stopped().
-  member_->groups().open_group(kGroup, cluster_.examiner().type_for(std::move(host)), [](const v1::Result<void>&) {});
+  auto host = std::make_shared<ProcessState>(
+      ProcessState{name(), running_kind_, FakeProcessEnv(number(), random_.split("surroundings")), throws});
+  // A failure shows in stop_reason().
+  member_->groups().open_group(kGroup, cluster_.checker().type_for(std::move(host)), [](const v1::Result<void>&) {});
   has_group_ = true;
 }
 
@@ -142,14 +142,14 @@ void Server::open_group(std::uint64_t) {
 
 node::Node& Server::node() const { return const_cast<node::Node&>(member_->node()); }
 
-void Server::set_engine(const storage::MemoryStoreBehaviour& behaviour) {
-  lanes_.usual_delay = std::chrono::microseconds(200) + behaviour.lookup_delay / 2;
-  lanes_.rare_delay = behaviour.flush_delay;
+void Server::set_engine(const env::MemoryStoreBehaviour& behaviour) {
+  workers_.usual_delay = std::chrono::microseconds(200) + behaviour.lookup_delay / 2;
+  workers_.rare_delay = behaviour.flush_delay;
 }
 
-void Server::run_job(Lane lane, Job job) {
+void Server::run_job(Worker worker, Job job) {
   sim::Disk& disk = *directory_.disk;
-  if (lane != Lane::loop && cluster_.plan().interrupts_jobs && cluster_.has_faults() && random_.chance(1, 30)) {
+  if (worker != Worker::loop && cluster_.plan().interrupts_jobs && cluster_.has_faults() && random_.chance(1, 30)) {
     disk.changes_left = random_.between(0, 5);
   }
   std::exchange(job, nullptr)();
@@ -162,50 +162,50 @@ void Server::run_job(Lane lane, Job job) {
 
 void Server::on_log(v1::Severity severity, std::string line) {
   if (severity != v1::Severity::info || !line.contains("leader")) {
-    cluster_.tell(name() + " says: " + line);
+    cluster_.log_event(name() + " says: " + line);
   }
   if (line.contains("snapshot")) {
     cluster_.on_delicate_step(*this);
   }
 }
 
-void Server::on_ended() { cluster_.tell(name() + " has ended"); }
+void Server::on_ended() { cluster_.log_event(name() + " has ended"); }
 
-std::optional<std::string> Server::why_stopped() const {
+std::optional<std::string> Server::stop_reason() const {
   if (member_ == nullptr) {
     return std::nullopt;
   }
-  std::optional<v1::Error> why = member_->status().stopped;
-  why = why || !has_group_ ? why : member_->status_of(kGroup).stopped;
-  return !why || is_closed_ ? std::nullopt : std::optional(why->text);
+  std::optional<v1::Error> reason = member_->status().stopped;
+  reason = reason || !has_group_ ? reason : member_->status_of(kGroup).stopped;
+  return !reason || is_closed_ ? std::nullopt : std::optional(reason->text);
 }
 
 // ---- end ------------------------------------------------------------------------------------------------
 
 void Server::close() {
   namespace fs = std::filesystem;
-  const fs::path at_crash = machines_.string() + "-at-crash";
-  const bool has_files = member_ != nullptr && fs::exists(machines_);
+  const fs::path at_crash = state_machine_root_.string() + "-at-crash";
+  const bool has_files = member_ != nullptr && fs::exists(state_machine_root_);
   if (has_files) {
-    fs::copy(machines_, at_crash, fs::copy_options::recursive | fs::copy_options::copy_symlinks);
+    fs::copy(state_machine_root_, at_crash, fs::copy_options::recursive | fs::copy_options::copy_symlinks);
   }
   // A dead process runs no destructors. So they neither reach a client nor change a file.
   cluster_.on_process_ended(*this);
   directory_.disk->changes_left = 0;
-  lanes_.end();
+  workers_.end();
   member_.reset();
   records_.reset();
-  joining_.reset();
+  joiner_.reset();
   directory_.disk->changes_left.reset();
   directory_.disk->has_dropped_changes = has_group_ = is_closed_ = false;
   if (has_files) {
-    fs::remove_all(machines_);
-    fs::rename(at_crash, machines_);
+    fs::remove_all(state_machine_root_);
+    fs::rename(at_crash, state_machine_root_);
   }
 }
 
 void Server::lose_records() {
-  GroupFiles files(group_of(kGroup), {.machines = machines_}, *directory_.disk);
+  GroupFiles files(group_of(kGroup), {.state_machine_root = state_machine_root_}, *directory_.disk);
   const Status removed = files.remove_generations(Generation(), Generation(UINT32_MAX));
   QUORATE_ASSERT(removed && directory_.disk->sync_directory(""), "the simulator can remove files");
 }

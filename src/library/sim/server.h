@@ -10,10 +10,10 @@
 #include <optional>
 #include <string>
 
-#include "library/service/joining.h"
+#include "library/service/joiner.h"
 #include "library/service/member.h"
-#include "library/sim/lanes.h"
-#include "library/sim/watched_machine.h"
+#include "library/sim/simulated_workers.h"
+#include "library/sim/instrumented_state_machine.h"
 #include "library/state/record_file.h"
 #include "testing/world/server.h"
 
@@ -35,12 +35,12 @@ class Server final : public sim::Server, private MemberOwner {
 
   [[nodiscard]] node::Node& node() const override;
   [[nodiscard]] bool is_stopping() const override { return member_ == nullptr || member_->node().is_stopping(); }
-  void begin_to_stop() override {
+  void begin_graceful_stop() override {
     is_closed_ = true;
     member_->close();
   }
   void shut_down() override {}
-  void set_engine(const storage::MemoryStoreBehaviour& behaviour) override;
+  void set_engine(const env::MemoryStoreBehaviour& behaviour) override;
   void lose_records() override;
 
   /// Null while no process runs, or it is still joining.
@@ -48,7 +48,7 @@ class Server final : public sim::Server, private MemberOwner {
   /// True if this process has opened the group, so that it takes calls.
   [[nodiscard]] bool has_group() const { return member_ != nullptr && has_group_; }
   /// Why the process or its group has stopped, unless it was closed.
-  [[nodiscard]] std::optional<std::string> why_stopped() const;
+  [[nodiscard]] std::optional<std::string> stop_reason() const;
 
   std::size_t kind = 0;  ///< the class of machines for its next start
 
@@ -57,7 +57,7 @@ class Server final : public sim::Server, private MemberOwner {
   void close() override;
 
   // MemberOwner
-  [[nodiscard]] Threads& threads_of(v1::GroupNumber /*group*/) override { return lanes_; }
+  [[nodiscard]] Workers& workers_of(v1::GroupNumber /*group*/) override { return workers_; }
   void on_log(v1::Severity severity, std::string line) override;
   void on_ended() override;
 
@@ -66,14 +66,14 @@ class Server final : public sim::Server, private MemberOwner {
   void on_joined(std::uint64_t);
   [[nodiscard]] Status start_member();
   void open_group(std::uint64_t);
-  void run_job(Lane lane, Job job);
+  void run_job(Worker worker, Job job);
 
   Cluster& cluster_;
-  const v1::Path machines_;
+  const v1::Path state_machine_root_;
   std::optional<node::ClusterIdentity> known_identity_;  ///< none: it has not joined yet
   std::optional<sim::NodeEnv> restore_env_;              ///< the queue keeps its cancelled timers
-  Lanes lanes_;
-  std::unique_ptr<Joining> joining_;
+  SimulatedWorkers workers_;
+  std::unique_ptr<Joiner> joiner_;
   std::unique_ptr<RecordFile> records_;
   std::unique_ptr<Member> member_;
   std::size_t running_kind_ = 0;

@@ -10,7 +10,7 @@ namespace {
 
 thread_local const std::string* t_how_to_repeat = nullptr;
 
-void tell_how_to_repeat(std::string_view /*report*/) {
+void print_how_to_repeat(std::string_view /*report*/) {
   if (t_how_to_repeat != nullptr) {
     std::fprintf(stderr, "This is a bug of Quorate, not of your machine. %s", t_how_to_repeat->c_str());
   }
@@ -33,7 +33,7 @@ std::string detail::simulate(const std::vector<Subject>& versions, const Workloa
   if (versions.front().type.version > versions.back().type.version) {
     return "simulate_upgrade needs a new machine whose version is not below that of the old one";
   }
-  [[maybe_unused]] static const bool has_hook = (set_assert_hook(&tell_how_to_repeat), true);
+  [[maybe_unused]] static const bool has_hook = (set_assert_hook(&print_how_to_repeat), true);
   for (std::uint64_t seed = options.seed; seed != options.seed + options.runs; ++seed) {
     const std::string how_to_repeat = "To repeat it, set SimulateOptions::seed to " + std::to_string(seed) +
                                       ". SimulateOptions::on_event tells what happens in the run.\n";

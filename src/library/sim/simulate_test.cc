@@ -224,13 +224,13 @@ TEST(Simulate, TheLibraryPassesAndTheHardCasesHappen) {
   std::map<std::string_view, std::uint64_t> counts;
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     const char* const protocol = seed % 3 == 0 ? "raft" : seed % 3 == 1 ? "zab" : "multipaxos";
-    const sim::RunResult result = library::simulated::run_own_machine(seed, protocol, {});
+    const sim::RunResult result = library::simulated::run_builtin_state_machine(seed, protocol, {});
     ASSERT_EQ(result.violation, "") << "quorate sim --service library --protocol " << protocol << " --seed " << seed;
     for (const auto& [name, count] : result.trace_points) {
       counts[name] += count;
     }
     if (seed <= 3) {
-      EXPECT_EQ(library::simulated::run_own_machine(seed, protocol, {}).trace_hash, result.trace_hash);
+      EXPECT_EQ(library::simulated::run_builtin_state_machine(seed, protocol, {}).trace_hash, result.trace_hash);
     }
   }
   EXPECT_EQ(library::simulated::untested(kRuns, [&](std::string_view name) { return counts[name]; }),

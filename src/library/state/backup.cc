@@ -9,7 +9,7 @@
 #include "codec/writer.h"
 #include "group/host/restored_log.h"
 #include "library/state/block_file.h"
-#include "library/state/mark.h"
+#include "library/state/manifest.h"
 #include "library/state/real_files.h"
 #include "library/state/snapshot_records.h"
 
@@ -61,22 +61,22 @@ Status read_backup_records(BlockReader& in, const std::string& name, SnapshotWri
 
 Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backup, const GroupFiles& files) {
   const FileConfig& config = files.config();
-  std::error_code why;
-  if (std::filesystem::exists(backup, why)) {
+  std::error_code reason;
+  if (std::filesystem::exists(backup, reason)) {
     return file_error("create", backup, std::make_error_code(std::errc::file_exists));
   }
   const std::filesystem::path unfinished = backup.string() + ".part";
-  std::filesystem::remove(unfinished, why);
+  std::filesystem::remove(unfinished, reason);
   Result<std::unique_ptr<env::File>> file = open_real_file(unfinished, env::OpenMode::create_new, config);
   QUORATE_TRY(file);
   BlockWriter out(std::move(*file), config.block_bytes, files.is_cancelled());
   if (const Status written = write_backup_records(snapshot, out); !written) {
-    std::filesystem::remove(unfinished, why);
+    std::filesystem::remove(unfinished, reason);
     return written;
   }
-  std::filesystem::rename(unfinished, backup, why);
-  if (why) {
-    return file_error("create", backup, why);
+  std::filesystem::rename(unfinished, backup, reason);
+  if (reason) {
+    return file_error("create", backup, reason);
   }
   return sync_real_directory(backup.parent_path(), config);
 }
@@ -87,12 +87,12 @@ Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& 
   QUORATE_TRY(file);
   BlockReader in(std::move(*file), backup.string());
   GroupFiles group_files(group, config, files);
-  SnapshotWriter state(group_files, state::kFirstGeneration);
+  SnapshotWriter state(group_files, group::kFirstGeneration);
   QUORATE_TRY(read_backup_records(in, backup.string(), state));
   const LogIndex index = group::kRestoredEntry.index;
   QUORATE_TRY(state.finish(index));
   QUORATE_TRY(
-      write_mark(records, {group, state::kFirstGeneration}, {.index = index, .is_on_disk = state.is_on_disk()}));
+      write_manifest(records, {group, group::kFirstGeneration}, {.index = index, .is_on_disk = state.is_on_disk()}));
   return in.sum();
 }
 

@@ -22,9 +22,9 @@ class StateFiles : public testing::Test {
     ASSERT_TRUE(files.finish_state(**file, kName));
   }
 
-  storage::TestDisk disk;
-  storage::TestFiles file_system{disk};
-  GroupFiles files{group_of(7), {.machines = testing::TempDir() + "never_made", .block_bytes = 4}, file_system};
+  fakes::TestDisk disk;
+  fakes::TestFiles file_system{disk};
+  GroupFiles files{group_of(7), {.state_machine_root = testing::TempDir() + "never_made", .block_bytes = 4}, file_system};
 };
 
 TEST_F(StateFiles, AStreamIsReadAcrossBlocks) {

@@ -41,12 +41,12 @@ std::string GroupFiles::path_of(Generation generation, std::string_view ending) 
   return directory_ + "/state-" + std::to_string(generation.value()) + "-" + std::string(ending);
 }
 
-std::filesystem::path GroupFiles::machine_directory(Generation generation) const {
-  return config_.machines / directory_ / ("machine-" + std::to_string(generation.value()));
+std::filesystem::path GroupFiles::state_machine_directory(Generation generation) const {
+  return config_.state_machine_root / directory_ / ("machine-" + std::to_string(generation.value()));
 }
 
 std::filesystem::path GroupFiles::copy_directory(std::uint64_t number) const {
-  return config_.machines / directory_ / ("copy-" + std::to_string(number));
+  return config_.state_machine_root / directory_ / ("copy-" + std::to_string(number));
 }
 
 Result<std::unique_ptr<BlockWriter>> GroupFiles::begin_state(Generation generation) {
@@ -108,7 +108,7 @@ Status GroupFiles::check_state(StateName name, bool is_on_disk) {
     QUORATE_TRY(file);
     QUORATE_TRY((*file)->finish());
   }
-  if (std::error_code why; is_on_disk && !std::filesystem::exists(machine_directory(name.generation), why)) {
+  if (std::error_code reason; is_on_disk && !std::filesystem::exists(state_machine_directory(name.generation), reason)) {
     return fail(ErrorCode::corrupt, "the machine's directory is missing");
   }
   return {};
@@ -127,16 +127,16 @@ Status GroupFiles::remove_states(const Filter& is_removed) {
 
 Status GroupFiles::remove_directories(std::string_view prefix, const Filter& is_removed) const {
   std::vector<std::filesystem::path> paths;
-  std::error_code why;
-  for (std::filesystem::directory_iterator at(config_.machines / directory_, why), end; !why && at != end;
-       at.increment(why)) {
+  std::error_code reason;
+  for (std::filesystem::directory_iterator at(config_.state_machine_root / directory_, reason), end; !reason && at != end;
+       at.increment(reason)) {
     const Numbers numbers = numbers_in_name(at->path().filename().string(), prefix);
     if (!numbers.empty() && is_removed(numbers)) {
       paths.push_back(at->path());
     }
   }
-  if (why && why != std::errc::no_such_file_or_directory) {
-    return file_error("list", config_.machines / directory_, why);
+  if (reason && reason != std::errc::no_such_file_or_directory) {
+    return file_error("list", config_.state_machine_root / directory_, reason);
   }
   for (const std::filesystem::path& path : paths) {
     QUORATE_TRY(remove_real(path));

@@ -51,7 +51,7 @@ class GroupFiles {
   /// Reads all files of the library from which that state would be loaded.
   [[nodiscard]] Status check_state(StateName name, bool is_on_disk);
 
-  [[nodiscard]] std::filesystem::path machine_directory(Generation generation) const;
+  [[nodiscard]] std::filesystem::path state_machine_directory(Generation generation) const;
   [[nodiscard]] std::filesystem::path copy_directory(std::uint64_t number) const;
 
   [[nodiscard]] Status remove_states_before(StateName name);

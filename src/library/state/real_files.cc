@@ -81,8 +81,8 @@ class RealFile final : public env::File {
 
 }  // namespace
 
-std::unexpected<Error> file_error(std::string_view what, const std::filesystem::path& path, std::error_code why) {
-  return fail(ErrorCode::io, "cannot " + std::string(what) + " '" + path.string() + "': " + why.message());
+std::unexpected<Error> file_error(std::string_view what, const std::filesystem::path& path, std::error_code reason) {
+  return fail(ErrorCode::io, "cannot " + std::string(what) + " '" + path.string() + "': " + reason.message());
 }
 
 Result<std::unique_ptr<env::File>> open_real_file(const std::filesystem::path& path, env::OpenMode mode,
@@ -102,23 +102,23 @@ Status sync_real_directory(const std::filesystem::path& path, const FileConfig& 
 }
 
 Status make_real_directory(const std::filesystem::path& path, const FileConfig& config) {
-  std::error_code why;
-  if (path.empty() || std::filesystem::is_directory(path, why)) {
+  std::error_code reason;
+  if (path.empty() || std::filesystem::is_directory(path, reason)) {
     return {};
   }
   QUORATE_TRY(make_real_directory(path.parent_path(), config));
-  std::filesystem::create_directory(path, why);
-  if (why) {
-    return file_error("make the directory", path, why);
+  std::filesystem::create_directory(path, reason);
+  if (reason) {
+    return file_error("make the directory", path, reason);
   }
   return sync_real_directory(path.parent_path(), config);
 }
 
 Status remove_real(const std::filesystem::path& path) {
-  std::error_code why;
-  std::filesystem::remove_all(path, why);
-  if (why) {
-    return file_error("remove", path, why);
+  std::error_code reason;
+  std::filesystem::remove_all(path, reason);
+  if (reason) {
+    return file_error("remove", path, reason);
   }
   return {};
 }

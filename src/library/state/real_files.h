@@ -15,7 +15,7 @@
 namespace quorate::library {
 
 [[nodiscard]] std::unexpected<Error> file_error(std::string_view what, const std::filesystem::path& path,
-                                                std::error_code why);
+                                                std::error_code reason);
 
 /// An existing file is opened only for reading. The file has no asynchronous calls.
 [[nodiscard]] Result<std::unique_ptr<env::File>> open_real_file(const std::filesystem::path& path, env::OpenMode mode,

@@ -62,8 +62,8 @@ class RecordFile final : public env::RecordStore {
   void begin_flush();
   void on_written(std::uint64_t file, Status written);
 
-  storage::MemoryRecords records_;
-  storage::MemoryRecordStore memory_;  ///< serves the reads
+  env::MemoryRecords records_;
+  env::MemoryRecordStore memory_;  ///< serves the reads
   std::uint64_t flush_number_ = 0;     ///< of the last flush that began
   std::string after_last_key_;         ///< greater than every key
   std::string bytes_;                  ///< the content that is being written

@@ -9,7 +9,7 @@
 namespace quorate::library {
 namespace {
 
-struct RecordFileSubject final : storage::ConformanceSubject {
+struct RecordFileSubject final : fakes::ConformanceSubject {
   explicit RecordFileSubject(std::uint64_t seed) : entropy(seed) { EXPECT_TRUE(reopen()); }
 
   [[nodiscard]] env::RecordStore& store() override { return *records; }
@@ -24,8 +24,8 @@ struct RecordFileSubject final : storage::ConformanceSubject {
       let_run();
     }
     if (entropy.between(0, 1) == 0) {
-      disk.lose_power([this](const storage::TestDisk::Write& write) {
-        return storage::TestDisk::Ranges{{0, static_cast<std::size_t>(entropy.between(0, write.bytes.size()))}};
+      disk.lose_power([this](const fakes::TestDisk::Write& write) {
+        return fakes::TestDisk::Ranges{{0, static_cast<std::size_t>(entropy.between(0, write.bytes.size()))}};
       });
     }
     ASSERT_TRUE(reopen());
@@ -33,7 +33,7 @@ struct RecordFileSubject final : storage::ConformanceSubject {
   Status reopen() {
     records.reset();
     loop.crash();
-    files = std::make_unique<storage::TestFiles>(disk);
+    files = std::make_unique<fakes::TestFiles>(disk);
     auto opened = RecordFile::open(*files, loop, loop, entropy);
     QUORATE_TRY(opened);
     records = std::move(*opened);
@@ -41,10 +41,10 @@ struct RecordFileSubject final : storage::ConformanceSubject {
   }
   void on_flushed(std::uint64_t, Status) {}
 
-  storage::TestEntropy entropy;
-  storage::TestLoop loop;
-  storage::TestDisk disk;
-  std::unique_ptr<storage::TestFiles> files;
+  fakes::TestEntropy entropy;
+  fakes::TestLoop loop;
+  fakes::TestDisk disk;
+  std::unique_ptr<fakes::TestFiles> files;
   std::unique_ptr<RecordFile> records;
 };
 
@@ -52,7 +52,7 @@ TEST(RecordFile, ConformsThoughWritesAreTorn) {
   for (std::uint64_t seed = 1; seed <= 10 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     RecordFileSubject subject(seed);
-    storage::check_conformance(subject, seed, 600);
+    fakes::check_conformance(subject, seed, 600);
   }
 }
 

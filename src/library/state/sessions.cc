@@ -50,7 +50,7 @@ Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::u
     by_expiry_.insert(std::move(place));
   }
   if (const auto reply = session.replies.find(number); reply != session.replies.end()) {
-    return {Known::Kind::answered, &reply->second};
+    return {Known::Kind::completed, &reply->second};
   }
   const std::uint64_t highest = session.replies.empty() ? 0 : session.replies.rbegin()->first;
   return {number < highest && highest - number >= kWindow ? Known::Kind::forgotten : Known::Kind::is_new};

@@ -28,9 +28,9 @@ class Sessions {
   static constexpr std::uint64_t kLargeBytes = 1U << 20;      ///< of one session
 
   struct Known {
-    enum class Kind : std::uint8_t { is_new, answered, no_session, forgotten };
+    enum class Kind : std::uint8_t { is_new, completed, no_session, forgotten };
     Kind kind = Kind::is_new;
-    const std::string* reply = nullptr;  ///< for `answered`; valid until the next change
+    const std::string* reply = nullptr;  ///< for `completed`; valid until the next change
   };
 
   /// Returns the new session's id. It is random, so a cluster from a backup does not repeat the old cluster's ids.

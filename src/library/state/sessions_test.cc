@@ -48,7 +48,7 @@ TEST(Sessions, TooManyRepliesEndTheLargestSessionFirst) {
   sessions.remember(newer, 1, std::string(Sessions::kMaxReplyBytes - 10, 'x'));
   sessions = saved_and_loaded(sessions);
   sessions.remember(older, 1, "small");
-  EXPECT_EQ(sessions.look_up(older, 1, 1).kind, Kind::answered);
+  EXPECT_EQ(sessions.look_up(older, 1, 1).kind, Kind::completed);
   EXPECT_EQ(sessions.look_up(newer, 1, 1).kind, Kind::no_session);
 }
 

@@ -35,17 +35,17 @@ Status SnapshotReader::open() {
     return {};
   }
   keys_ = {std::string(1, kDirectoryKey)};
-  std::error_code why;
+  std::error_code reason;
   for (std::filesystem::recursive_directory_iterator
-           at(state_->copy, std::filesystem::directory_options::follow_directory_symlink, why),
+           at(state_->copy, std::filesystem::directory_options::follow_directory_symlink, reason),
        end;
-       !why && at != end; at.increment(why)) {
+       !reason && at != end; at.increment(reason)) {
     std::error_code ignored;  // then the attempt to open it fails
     keys_.push_back((at->is_directory(ignored) ? kDirectoryKey : kFileKey) +
                     at->path().lexically_relative(state_->copy).string());
   }
-  if (why) {
-    return file_error("list", state_->copy, why);
+  if (reason) {
+    return file_error("list", state_->copy, reason);
   }
   std::ranges::sort(keys_, std::greater());  // so directories come before their content
   return {};
@@ -129,7 +129,7 @@ Status SnapshotWriter::write_to_directory(ByteView key, ByteView value) {
   if ((!key.starts_with(kDirectoryKey) && !key.starts_with(kFileKey)) || !stays_inside(key.substr(1))) {
     return fail(ErrorCode::invalid, "a saved state has a record with the unknown key '" + std::string(key) + "'");
   }
-  const std::filesystem::path root = files_.machine_directory(generation_);
+  const std::filesystem::path root = files_.state_machine_directory(generation_);
   const std::filesystem::path path = key.size() == 1 ? root : root / key.substr(1);
   if (key.front() == kDirectoryKey) {
     directories_.push_back(path);

@@ -14,8 +14,8 @@ std::string Login::request() const {
   return std::string(out.view());
 }
 
-void Login::take(std::string_view answer) {
-  codec::FieldReader fields(answer);
+void Login::handle_response(std::string_view response) {
+  codec::FieldReader fields(response);
   std::string token;
   while (fields.next()) {
     if (fields.is_bytes(2)) {

@@ -33,8 +33,8 @@ class Login {
     const std::scoped_lock lock(mutex_);
     return token_;
   }
-  /// `answer`: an encoded etcdserverpb.AuthenticateResponse.
-  void take(std::string_view answer);
+  /// `response`: an encoded etcdserverpb.AuthenticateResponse.
+  void handle_response(std::string_view response);
 
  private:
   const std::string user_;

@@ -76,8 +76,8 @@ Status RpcClient::call(std::string_view path, std::string_view message, const On
 
 Status RpcClient::log_in() {
   const Status done =
-      call_with({}, "/etcdserverpb.Auth/Authenticate", login_->request(), [this](std::string_view answer) {
-        login_->take(answer);
+      call_with({}, "/etcdserverpb.Auth/Authenticate", login_->request(), [this](std::string_view response) {
+        login_->handle_response(response);
         return Status();
       });
   return done || text_ != kNotEnabled ? done : Status();
@@ -92,7 +92,7 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
   taken_ = {};
   status_.clear();
   text_.clear();
-  answered_ = false;
+  has_response_ = false;
   std::vector<nghttp2_nv> headers = {field(":method", "POST"),
                                      field(":scheme", scheme_),
                                      field(":path", path),
@@ -111,7 +111,7 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
   if (nghttp2_submit_request(session_, nullptr, headers.data(), headers.size(), &body, nullptr) < 0) {
     return fail(ErrorCode::io, authority_ + " takes no more requests on this connection");
   }
-  while (!answered_ && taken_) {
+  while (!has_response_ && taken_) {
     if (!send_pending() || !receive_some()) {
       return taken_ ? fail(ErrorCode::io, authority_ + " closed the connection or did not answer") : taken_;
     }
@@ -153,7 +153,7 @@ bool RpcClient::receive_some() {
 }
 
 /// Passes every complete message to on_message.
-Status RpcClient::take_messages() {
+Status RpcClient::deliver_messages() {
   std::string_view rest = received_;
   while (rest.size() >= kPrefixBytes) {
     std::size_t size = 0;
@@ -192,12 +192,12 @@ int RpcClient::on_data(nghttp2_session*, std::uint8_t, std::int32_t, const std::
                        void* self) {
   auto& client = *static_cast<RpcClient*>(self);
   client.received_.append(reinterpret_cast<const char*>(bytes), size);
-  client.taken_ = client.take_messages();
+  client.taken_ = client.deliver_messages();
   return client.taken_ ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
 }
 
 int RpcClient::on_closed(nghttp2_session*, std::int32_t, std::uint32_t, void* self) {
-  static_cast<RpcClient*>(self)->answered_ = true;
+  static_cast<RpcClient*>(self)->has_response_ = true;
   return 0;
 }
 
@@ -219,12 +219,12 @@ Result<std::string> call_node(const std::string& endpoint, std::string_view path
   QUORATE_TRY(where);
   Result<Socket> socket = connect_to(*where, timeout_ms);
   QUORATE_TRY(socket);
-  std::string answer;
-  const Status done = RpcClient(std::move(*socket), *where).call(path, message, [&answer](std::string_view one) {
-    answer = one;
+  std::string response;
+  const Status done = RpcClient(std::move(*socket), *where).call(path, message, [&response](std::string_view one) {
+    response = one;
     return Status();
   });
-  return done ? Result<std::string>(std::move(answer)) : std::unexpected(done.error());
+  return done ? Result<std::string>(std::move(response)) : std::unexpected(done.error());
 }
 
 }  // namespace quorate::client

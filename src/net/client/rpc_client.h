@@ -41,7 +41,7 @@ class RpcClient {
   [[nodiscard]] std::string explain_refusal(std::string_view path) const;
   [[nodiscard]] bool send_pending();
   [[nodiscard]] bool receive_some();
-  [[nodiscard]] Status take_messages();
+  [[nodiscard]] Status deliver_messages();
   static int on_header(nghttp2_session*, const nghttp2_frame*, const std::uint8_t* name, std::size_t name_size,
                        const std::uint8_t* value, std::size_t value_size, std::uint8_t, void* self);
   static int on_data(nghttp2_session*, std::uint8_t, std::int32_t, const std::uint8_t* bytes, std::size_t size,
@@ -62,7 +62,7 @@ class RpcClient {
   Status taken_;                           ///< the result of on_message
   std::string status_;                     ///< grpc-status of the answer
   std::string text_;                       ///< grpc-message of the answer
-  bool answered_ = false;                  ///< the stream has ended
+  bool has_response_ = false;                  ///< the stream has ended
 };
 
 /// Makes one call to a node, over a new connection. Returns the answer's last message. `endpoint` is host:port.

@@ -97,14 +97,14 @@ Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& secur
   if (SSL_connect(ssl.get()) != 1) {
     const long verdict = SSL_get_verify_result(ssl.get());
     const bool is_plaintext = ERR_GET_REASON(ERR_peek_error()) == SSL_R_WRONG_VERSION_NUMBER;
-    const std::string why = last_openssl_error();
+    const std::string reason = last_openssl_error();
     if (is_plaintext) {
       return fail(ErrorCode::io, "the port does not use TLS: leave out https://, --cacert and --cert");
     }
     if (verdict == X509_V_ERR_HOSTNAME_MISMATCH) {
       return fail(ErrorCode::io, "the server's certificate is not valid for " + host);
     }
-    return fail(ErrorCode::io, verdict == X509_V_OK ? why : tls::explain_verdict(verdict));
+    return fail(ErrorCode::io, verdict == X509_V_OK ? reason : tls::explain_verify_result(verdict));
   }
   return ssl;
 }

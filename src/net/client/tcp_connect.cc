@@ -162,7 +162,7 @@ Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms, std::string_
                 "cannot connect to " + endpoint.text() + ": the name does not resolve (" + ::gai_strerror(error) + ")");
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> addresses(found, &::freeaddrinfo);
-  std::string why = "no address";
+  std::string reason = "no address";
   // A host name such as localhost may have several addresses, and the server may listen on only one of them.
   for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
     Socket socket(::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
@@ -173,11 +173,11 @@ Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms, std::string_
       return with_tls(std::move(socket), endpoint, protocol);
     }
     // After the time-out, connect() reports EINPROGRESS.
-    why = errno == EINPROGRESS    ? "no answer within " + std::to_string(timeout_ms) + " ms"
+    reason = errno == EINPROGRESS    ? "no answer within " + std::to_string(timeout_ms) + " ms"
           : errno == ECONNREFUSED ? "nobody listens there; start the node, or name others with --endpoints"
                                   : std::strerror(errno);
   }
-  return fail(ErrorCode::io, "cannot connect to " + endpoint.text() + ": " + why);
+  return fail(ErrorCode::io, "cannot connect to " + endpoint.text() + ": " + reason);
 }
 
 }  // namespace quorate::client

@@ -130,21 +130,21 @@ Login::~Login() {
   key_->api_->delete_sec_context(&ignored, &context_, GSS_C_NO_BUFFER);
 }
 
-Result<std::optional<std::string>> Login::answer(ByteView token) {
+Result<std::optional<std::string>> Login::respond(ByteView token) {
   if (token.size() > kMaxTokenBytes) {
     return fail(ErrorCode::invalid, "a token of " + std::to_string(token.size()) + " bytes; the limit is " +
                                         std::to_string(kMaxTokenBytes));
   }
   switch (std::exchange(stage_, Stage::done)) {
-    case Stage::ticket: return take_ticket(token);
+    case Stage::ticket: return handle_ticket(token);
     case Stage::offer: return offer_layers();
-    case Stage::choice: QUORATE_TRY(take_choice(token)); return std::nullopt;
+    case Stage::choice: QUORATE_TRY(handle_choice(token)); return std::nullopt;
     case Stage::done: break;
   }
   return fail(ErrorCode::invalid, "a token after the end of the login");
 }
 
-Result<std::optional<std::string>> Login::take_ticket(ByteView token) {
+Result<std::optional<std::string>> Login::handle_ticket(ByteView token) {
   if (token.empty()) {
     return fail(ErrorCode::invalid, "the client does not use Kerberos");
   }
@@ -182,7 +182,7 @@ Result<std::optional<std::string>> Login::offer_layers() {
 
 /// The client's answer has the same form as the offer, followed by the name under which the client wants to act. That
 /// name is ignored, as in ZooKeeper: a client is always the principal of its ticket.
-Status Login::take_choice(ByteView token) {
+Status Login::handle_choice(ByteView token) {
   const Gssapi& api = *key_->api_;
   OM_uint32 minor = 0;
   gss_buffer_desc input = buffer_of(token);

@@ -54,9 +54,9 @@ class Login {
 
   /// The answer to the client's next token. None if the client has proved who it is, and needs no answer. After an
   /// error the login is over.
-  [[nodiscard]] Result<std::optional<std::string>> answer(ByteView token);
+  [[nodiscard]] Result<std::optional<std::string>> respond(ByteView token);
 
-  /// "alice@REALM", as soon as answer() has returned none; before: empty.
+  /// "alice@REALM", as soon as response() has returned none; before: empty.
   [[nodiscard]] const std::string& client() const { return client_; }
   /// The realm that ZooKeeper's rule DEFAULT refers to: the default realm of krb5.conf, else the service's realm. Empty
   /// while client() is empty.
@@ -65,9 +65,9 @@ class Login {
  private:
   enum class Stage : std::uint8_t { ticket, offer, choice, done };
 
-  [[nodiscard]] Result<std::optional<std::string>> take_ticket(ByteView token);
+  [[nodiscard]] Result<std::optional<std::string>> handle_ticket(ByteView token);
   [[nodiscard]] Result<std::optional<std::string>> offer_layers();
-  [[nodiscard]] Status take_choice(ByteView token);
+  [[nodiscard]] Status handle_choice(ByteView token);
   [[nodiscard]] Status read_names();
 
   const std::shared_ptr<const ServiceKey> key_;

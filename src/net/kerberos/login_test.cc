@@ -49,18 +49,18 @@ TEST(Login, BytesWithoutATicketAreRefused) {
     for (const std::string& token :
          {some, with_header(some), with_header("\1\0"s + some), with_header("\1\0\x6e\x70"s + some)}) {
       Login login(key);
-      EXPECT_FALSE(login.answer(token));
+      EXPECT_FALSE(login.respond(token));
       EXPECT_EQ(login.client(), "");
-      EXPECT_FALSE(login.answer("")) << "it is over";
+      EXPECT_FALSE(login.respond("")) << "it is over";
     }
   }
 }
 
-TEST(Login, RefusalsSayWhy) {
-  const auto why = [key = open_key()](const std::string& token) { return Login(key).answer(token).error().text; };
-  EXPECT_EQ(why(""), "the client does not use Kerberos");
-  EXPECT_EQ(why(std::string(70'000, 'x')), "a token of 70000 bytes; the limit is 65536");
-  EXPECT_NE(why("nonsense"), "");
+TEST(Login, RefusalsGiveAReason) {
+  const auto reason = [key = open_key()](const std::string& token) { return Login(key).respond(token).error().text; };
+  EXPECT_EQ(reason(""), "the client does not use Kerberos");
+  EXPECT_EQ(reason(std::string(70'000, 'x')), "a token of 70000 bytes; the limit is 65536");
+  EXPECT_NE(reason("nonsense"), "");
 }
 
 TEST(Login, AMissingKeyIsNamed) {

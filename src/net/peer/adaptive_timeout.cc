@@ -23,9 +23,9 @@ Duration AdaptiveTimeout::at(Instant now) const {
   if (now < measured_at_) {
     return silence_limit_;
   }
-  const Duration least = std::max(silence_limit_ / 4, 5 * heartbeat_interval_ / 2);
+  const Duration min = std::max(silence_limit_ / 4, 5 * heartbeat_interval_ / 2);
   const Duration delay = std::max(delays_.at(now), mistakes_.at(now));
-  return std::min(std::max(least, heartbeat_interval_ + kMargin * delay), silence_limit_);
+  return std::min(std::max(min, heartbeat_interval_ + kMargin * delay), silence_limit_);
 }
 
 }  // namespace quorate::peer

@@ -31,10 +31,10 @@ std::vector<std::string_view> addresses_in(std::string_view urls) {
   return addresses;
 }
 
-Refusal wrong_certificate(const env::MemberCertificate& certificate, const std::string& why) {
+Refusal wrong_certificate(const env::MemberCertificate& certificate, const std::string& reason) {
   std::string name = certificate.common_name.substr(0, kMaxShownName);
   std::ranges::replace_if(name, [](char c) { return c < 0x20 || c == 0x7F; }, '?');  // it is written to logs
-  return {RefusalCode::wrong_certificate, "wrong certificate: `" + name + "` " + why};
+  return {RefusalCode::wrong_certificate, "wrong certificate: `" + name + "` " + reason};
 }
 
 std::string or_exceptions(const env::MemberCertificate& certificate) {
@@ -43,15 +43,15 @@ std::string or_exceptions(const env::MemberCertificate& certificate) {
 
 /// `is_claimed` selects the entries of the member that the other side says it is.
 template <class IsClaimed>
-std::optional<Refusal> judge_entries(const env::MemberCertificate& certificate, std::span<const MemberNames> members,
+std::optional<Refusal> validate_entries(const env::MemberCertificate& certificate, std::span<const MemberNames> members,
                                      IsClaimed is_claimed) {
   // A single allowed name is shared by all members, even if one of them is called so.
-  const bool tells_name = certificate.allowed_names > 1 && !certificate.common_name.empty();
+  const bool identifies_member = certificate.allowed_names > 1 && !certificate.common_name.empty();
   const MemberNames* owner = nullptr;
   std::string address;
   for (const MemberNames& member : members) {
     const std::vector<std::string_view> addresses = addresses_in(member.urls);
-    const bool fits = (tells_name && member.name == certificate.common_name) ||
+    const bool fits = (identifies_member && member.name == certificate.common_name) ||
                       std::ranges::any_of(addresses, [&](auto one) { return certificate.is_valid_for(one); });
     if (!is_claimed(member)) {
       owner = fits && owner == nullptr ? &member : owner;
@@ -74,21 +74,21 @@ std::optional<Refusal> judge_entries(const env::MemberCertificate& certificate, 
 
 }  // namespace
 
-std::optional<Refusal> judge_certificate(const env::MemberCertificate& certificate) {
+std::optional<Refusal> validate_certificate(const env::MemberCertificate& certificate) {
   if (certificate.allowed_names > 0 || (certificate.has_hosts && !certificate.is_only_for_clients)) {
     return std::nullopt;
   }
-  const std::string why = certificate.has_hosts ? "is only for clients; a member needs serverAuth too"
+  const std::string reason = certificate.has_hosts ? "is only for clients; a member needs serverAuth too"
                                                 : "names no host; a member needs its host in subjectAltName";
-  return wrong_certificate(certificate, why + or_exceptions(certificate));
+  return wrong_certificate(certificate, reason + or_exceptions(certificate));
 }
 
-std::optional<Refusal> judge_claim(const env::MemberCertificate& certificate, NodeId claimed,
+std::optional<Refusal> validate_claimed_id(const env::MemberCertificate& certificate, NodeId claimed,
                                    std::span<const MemberNames> members) {
-  return judge_entries(certificate, members, [claimed](const MemberNames& member) { return member.node == claimed; });
+  return validate_entries(certificate, members, [claimed](const MemberNames& member) { return member.node == claimed; });
 }
 
-std::optional<Refusal> judge_joining(const env::MemberCertificate& certificate, std::string_view joining,
+std::optional<Refusal> validate_join_urls(const env::MemberCertificate& certificate, std::string_view joining,
                                      std::span<const MemberNames> members) {
   // Admission finds a server by any of these URLs, whatever its scheme. So each of them is a claim of its own.
   for (const std::string_view url : split_items(joining)) {
@@ -96,7 +96,7 @@ std::optional<Refusal> judge_joining(const env::MemberCertificate& certificate, 
       return std::ranges::count(addresses_in(member.urls), address) > 0;
     };
     if (std::ranges::any_of(members, is_claimed)) {
-      if (std::optional<Refusal> refusal = judge_entries(certificate, members, is_claimed)) {
+      if (std::optional<Refusal> refusal = validate_entries(certificate, members, is_claimed)) {
         return refusal;
       }
     }

@@ -20,14 +20,14 @@
 namespace quorate::peer {
 
 /// Refuses a certificate that cannot be that of any member. The text tells nothing about the cluster.
-[[nodiscard]] std::optional<Refusal> judge_certificate(const env::MemberCertificate& certificate);
+[[nodiscard]] std::optional<Refusal> validate_certificate(const env::MemberCertificate& certificate);
 
-/// Checks a hello from `claimed`. Call it after judge_certificate().
-[[nodiscard]] std::optional<Refusal> judge_claim(const env::MemberCertificate& certificate, NodeId claimed,
+/// Checks a hello from `claimed`. Call it after validate_certificate().
+[[nodiscard]] std::optional<Refusal> validate_claimed_id(const env::MemberCertificate& certificate, NodeId claimed,
                                                  std::span<const MemberNames> members);
 
 /// Checks a question with the URLs `joining`. If they are those of a known server, the asker claims to be that server.
-[[nodiscard]] std::optional<Refusal> judge_joining(const env::MemberCertificate& certificate, std::string_view joining,
+[[nodiscard]] std::optional<Refusal> validate_join_urls(const env::MemberCertificate& certificate, std::string_view joining,
                                                    std::span<const MemberNames> members);
 
 }  // namespace quorate::peer

@@ -9,13 +9,13 @@ namespace {
 /// With TLS 1.3 a stream is open before the other side has checked our certificate. That check may look up names.
 constexpr Duration kCertificateCheckLimit = std::chrono::seconds(30);
 
-constexpr std::string_view kAnswersHttp =
+constexpr std::string_view kSpeaksHttp =
     "answers with HTTP, so it is a member of etcd, or a port for clients. Quorate cannot join a cluster of etcd: to "
     "move, stop all its members and run `quorate import etcd` (docs/etcd/moving-from-etcd.md)";
 
 }  // namespace
 
-Duration Connection::answer_limit(Duration usual) const {
+Duration Connection::response_timeout(Duration usual) const {
   return stream_->is_encrypted() ? std::max(usual, kCertificateCheckLimit) : usual;
 }
 
@@ -46,10 +46,10 @@ void Connection::on_bytes(Buffer bytes) {
   }
   if (!std::exchange(has_heard_, true) && bytes.view().starts_with("HTTP/1.")) {
     closed_ = true;
-    owner_->on_lost(*this, Loss{.detail = kAnswersHttp, .is_foreign = true});
+    owner_->on_lost(*this, Loss{.detail = kSpeaksHttp, .is_foreign = true});
     return;
   }
-  owner_->on_heard(*this, bytes.size());
+  owner_->on_bytes_received(*this, bytes.size());
   reader_.add(std::move(bytes));
   Frame frame;
   while (!closed_) {

@@ -35,7 +35,7 @@ class ConnectionOwner {
   virtual ~ConnectionOwner() = default;
   virtual void on_connected(Connection& connection) = 0;
   /// Valid bytes arrived; frames follow once they are complete.
-  virtual void on_heard(Connection& connection, std::size_t bytes) = 0;
+  virtual void on_bytes_received(Connection& connection, std::size_t bytes) = 0;
   virtual void on_frame(Connection& connection, Frame& frame) = 0;
   /// The last event. The connection is closed.
   virtual void on_lost(Connection& connection, const Loss& loss) = 0;
@@ -67,7 +67,7 @@ class Connection final : public env::StreamEvents {
   /// True while a stream opens that has time limits of its own: the owner must wait for its outcome.
   [[nodiscard]] bool is_opening_within_limits() const { return !is_open_ && stream_->limits_opening(); }
   /// How long the other side may take to answer the first frame. `usual`: the limit without TLS.
-  [[nodiscard]] Duration answer_limit(Duration usual) const;
+  [[nodiscard]] Duration response_timeout(Duration usual) const;
 
   /// No event follows. The stream itself is closed when this object is destroyed.
   void close() { closed_ = true; }

@@ -25,9 +25,9 @@ enum class FrameType : std::uint8_t {
   hello = 1,             ///< identifies the sender: the first frame of either side
   refusal = 2,           ///< instead of a hello: why the other side is refused
   heartbeat = 3,         ///< sent by the side that connected
-  heartbeat_answer = 4,  ///< sent at once by the side that accepted
+  heartbeat_response = 4,  ///< sent at once by the side that accepted
   message = 5,           ///< names a channel and a group
-  question = 6,          ///< instead of a hello, from a node that wants to join: asks for the members
+  members_request = 6,          ///< instead of a hello, from a node that wants to join: asks for the members
   members = 7,           ///< the answer to it, and the last frame of its connection
 };
 

@@ -15,35 +15,35 @@ namespace {
 constexpr std::string_view kHelloMagic = "quorpeer";
 constexpr std::size_t kMaxRefusalText = 256;
 constexpr std::uint8_t kOffersLink = '\n';    // a line end, so that an HTTP server answers at once
-constexpr std::string_view kUntold = "raft";  // the only protocol of the versions that do not send this field
+constexpr std::string_view kDefaultProtocol = "raft";  // the only protocol of the versions that do not send this field
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {
   return oldest == newest ? std::to_string(newest) : std::to_string(oldest) + " to " + std::to_string(newest);
 }
 
 std::string_view consensus_of(const Hello& hello) {
-  return hello.consensus.empty() ? kUntold : std::string_view(hello.consensus);
+  return hello.consensus.empty() ? kDefaultProtocol : std::string_view(hello.consensus);
 }
 
 }  // namespace
 
 std::string encode_hello(const Hello& hello) {
   QUORATE_ASSERT(hello.consensus.size() <= kMaxConsensusName, "a protocol's name is short", hello.consensus);
-  const std::string_view told = consensus_of(hello) == kUntold ? std::string_view() : consensus_of(hello);
+  const std::string_view reported = consensus_of(hello) == kDefaultProtocol ? std::string_view() : consensus_of(hello);
   codec::Writer writer;
   writer.bytes(kHelloMagic);
   writer.u16(hello.version);
   writer.u16(hello.oldest_version);
-  writer.u32(static_cast<std::uint32_t>(told.size()));
+  writer.u32(static_cast<std::uint32_t>(reported.size()));
   writer.u64(hello.cluster.value());
   writer.u64(hello.from.value());
   writer.u64(hello.to.value());
   writer.u64(hello.instance.incarnation.value());
   writer.u64(hello.attempt);
-  writer.bytes(told);
+  writer.bytes(reported);
   writer.u32(hello.quorum_sizes.phase_1);
   writer.u32(hello.quorum_sizes.phase_2);
-  writer.u64(hello.instance.birth);
+  writer.u64(hello.instance.data_dir_id);
   writer.u64(hello.instance.start);
   writer.u32(hello.runs_as);
   if (hello.offers_link) {
@@ -58,19 +58,19 @@ Result<Hello> decode_hello(ByteView body) {
   Hello hello;
   hello.version = reader.u16();
   hello.oldest_version = reader.u16();
-  const std::uint32_t told_size = reader.u32();
+  const std::uint32_t declared_size = reader.u32();
   hello.cluster = ClusterId(reader.u64());
   hello.from = NodeId(reader.u64());
   hello.to = NodeId(reader.u64());
   hello.instance.incarnation = Incarnation(reader.u64());
   hello.attempt = reader.u64();
-  hello.consensus = std::string(reader.bytes(told_size));
+  hello.consensus = std::string(reader.bytes(declared_size));
   if (reader.ok() && reader.remaining() > 0) {
     hello.quorum_sizes.phase_1 = reader.u32();
     hello.quorum_sizes.phase_2 = reader.u32();
   }
   if (reader.ok() && reader.remaining() > 0) {
-    hello.instance.birth = reader.u64();
+    hello.instance.data_dir_id = reader.u64();
     hello.instance.start = reader.u64();
   }
   if (reader.ok() && reader.remaining() > 0) {
@@ -81,7 +81,7 @@ Result<Hello> decode_hello(ByteView body) {
   if (!reader.ok() || magic != kHelloMagic) {
     return fail(ErrorCode::invalid, "the first message is not a hello of Quorate");
   }
-  if (hello.from.is_none() || hello.instance.incarnation.is_none() || told_size > kMaxConsensusName ||
+  if (hello.from.is_none() || hello.instance.incarnation.is_none() || declared_size > kMaxConsensusName ||
       hello.oldest_version > hello.version) {
     return fail(ErrorCode::invalid, "a greeting without node, instance or version");
   }
@@ -110,7 +110,7 @@ Result<Refusal> decode_refusal(ByteView body) {
   return refusal;
 }
 
-std::string encode_question(std::string_view joining) {
+std::string encode_members_request(std::string_view joining) {
   codec::Writer writer;
   writer.bytes(kHelloMagic);
   writer.u16(kProtocolVersion);
@@ -120,7 +120,7 @@ std::string encode_question(std::string_view joining) {
   return writer.take();
 }
 
-bool is_question(ByteView body) {
+bool is_members_request(ByteView body) {
   return body.size() >= kHelloMagic.size() && body.substr(0, kHelloMagic.size()) == kHelloMagic;
 }
 
@@ -132,7 +132,7 @@ std::string_view joining_urls(ByteView question) {
   return reader.ok() ? urls : std::string_view();
 }
 
-std::optional<Refusal> judge_hello(const Hello& hello, const Hello& self, bool is_known) {
+std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, bool is_known) {
   if (hello.version < self.oldest_version || self.version < hello.oldest_version) {
     return Refusal{RefusalCode::version, "node " + hex(hello.from.value()) + " speaks peer protocol " +
                                              versions(hello.oldest_version, hello.version) + ", node " +
@@ -187,10 +187,10 @@ std::optional<Refusal> judge_hello(const Hello& hello, const Hello& self, bool i
   return std::nullopt;
 }
 
-std::optional<Refusal> judge_incarnation(const Hello& hello, const ProcessInstance& met, NodeId self) {
+std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known, NodeId self) {
   const std::string node = "node " + hex(hello.from.value());
-  if (met.birth != 0 && hello.instance.birth != met.birth && !QUORATE_INJECTED_BUG(accept_another_birth)) {
-    return Refusal{RefusalCode::another_birth,
+  if (known.data_dir_id != 0 && hello.instance.data_dir_id != known.data_dir_id && !QUORATE_INJECTED_BUG(accept_other_data_dir)) {
+    return Refusal{RefusalCode::other_data_dir,
                    "lost data: " + node + " was here before with another data directory than it has now, node " +
                        hex(self.value()) + " says; put the right one back, or remove the member and add a new one"};
   }
@@ -198,13 +198,13 @@ std::optional<Refusal> judge_incarnation(const Hello& hello, const ProcessInstan
     return std::nullopt;
   }
   const std::string number = std::to_string(hello.instance.incarnation.value());
-  if (hello.instance.incarnation < met.incarnation) {
+  if (hello.instance.incarnation < known.incarnation) {
     return Refusal{RefusalCode::older_incarnation, "same node id twice, or an old copy of its data: " + node +
                                                        " runs with incarnation " + number + ", node " +
                                                        hex(self.value()) + " already knows incarnation " +
-                                                       std::to_string(met.incarnation.value())};
+                                                       std::to_string(known.incarnation.value())};
   }
-  if (hello.instance.incarnation == met.incarnation && met.start != 0 && hello.instance.start != met.start) {
+  if (hello.instance.incarnation == known.incarnation && known.start != 0 && hello.instance.start != known.start) {
     return Refusal{RefusalCode::older_incarnation, "same node id twice, or an old copy of its data: " + node +
                                                        " runs with incarnation " + number + ", node " +
                                                        hex(self.value()) + " already knows another process with it"};
@@ -221,7 +221,7 @@ bool is_duplicate_refusal(std::string_view text, NodeId node, NodeId by) {
   return text == duplicate_refusal(node, by).text;
 }
 
-std::optional<Refusal> judge_version(const Hello& hello, Version cluster_version) {
+std::optional<Refusal> validate_version(const Hello& hello, Version cluster_version) {
   if (hello.runs_as >= cluster_version) {
     return std::nullopt;
   }
@@ -234,7 +234,7 @@ std::optional<Refusal> judge_version(const Hello& hello, Version cluster_version
 
 std::string_view trace_name(RefusalCode code) {
   switch (code) {
-    case RefusalCode::another_birth: return "peer.refused_another_birth";
+    case RefusalCode::other_data_dir: return "peer.refused_other_data_dir";
     case RefusalCode::duplicate: return "peer.refused_duplicate";
     case RefusalCode::older_incarnation: return "peer.refused_older_incarnation";
     case RefusalCode::old_program: return "peer.refused_old_program";

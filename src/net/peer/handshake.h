@@ -62,7 +62,7 @@ enum class RefusalCode : std::uint8_t {
   removed = 9,           ///< the other side was removed from the cluster for good
   wrong_consensus = 10,  ///< the other side's groups run another consensus protocol
   wrong_quorums = 11,    ///< the other side's groups have other quorum sizes
-  another_birth = 12,    ///< the same node was accepted before with another data directory
+  other_data_dir = 12,    ///< the same node was accepted before with another data directory
   old_program = 13,      ///< the other side runs as an older version than the cluster has
   duplicate = 14,        ///< another process of the same node has answered after this hello arrived
   /// The other side's certificate is not that of the member which it claims to be.
@@ -80,18 +80,18 @@ struct Refusal {
 [[nodiscard]] Result<Refusal> decode_refusal(ByteView body);
 
 /// The question of a node that is not a member yet. `joining`: its peer URLs, if it wants to be added; may be empty.
-[[nodiscard]] std::string encode_question(std::string_view joining);
-[[nodiscard]] bool is_question(ByteView body);
-/// Returns the `joining` that was given to encode_question().
+[[nodiscard]] std::string encode_members_request(std::string_view joining);
+[[nodiscard]] bool is_members_request(ByteView body);
+/// Returns the `joining` that was given to encode_members_request().
 [[nodiscard]] std::string_view joining_urls(ByteView question);
 
 /// Checks the hello of another node. `self` is this side's own hello; its `to` is the expected node, or none if any
 /// known node may connect. `is_known`: hello.from is a known node.
-[[nodiscard]] std::optional<Refusal> judge_hello(const Hello& hello, const Hello& self, bool is_known);
+[[nodiscard]] std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, bool is_known);
 
 /// Checks the hello of a node that this node (`self`) has accepted before, as the instance `met`. The sender must not
 /// be older than `met`.
-[[nodiscard]] std::optional<Refusal> judge_incarnation(const Hello& hello, const ProcessInstance& met, NodeId self);
+[[nodiscard]] std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known, NodeId self);
 
 /// The refusal of a process of `node` by `self`, whose link to another process of `node` works.
 [[nodiscard]] Refusal duplicate_refusal(NodeId node, NodeId self);
@@ -99,7 +99,7 @@ struct Refusal {
 [[nodiscard]] bool is_duplicate_refusal(std::string_view text, NodeId node, NodeId by);
 
 /// Checks the hello of a known node: it must not run as an older version than the cluster has.
-[[nodiscard]] std::optional<Refusal> judge_version(const Hello& hello, Version cluster_version);
+[[nodiscard]] std::optional<Refusal> validate_version(const Hello& hello, Version cluster_version);
 
 /// The name of the trace for such a refusal.
 [[nodiscard]] std::string_view trace_name(RefusalCode code);

@@ -77,83 +77,83 @@ TEST(HandshakeTest, ARefusalIsDecodedWithoutControlCharacters) {
 }
 
 TEST(HandshakeTest, AMemberOfTheSameClusterIsAccepted) {
-  EXPECT_FALSE(judge_hello(hello_from_1(), kSelf, true).has_value());
+  EXPECT_FALSE(validate_hello(hello_from_1(), kSelf, true).has_value());
   Hello anyone = kSelf;
   anyone.to = NodeId();
-  EXPECT_FALSE(judge_hello(hello_from_1(), anyone, true).has_value());
+  EXPECT_FALSE(validate_hello(hello_from_1(), anyone, true).has_value());
 }
 
 TEST(HandshakeTest, ARefusalNamesWhatDiffersOnBothSides) {
   Hello hello = hello_from_1();
   hello.cluster = ClusterId(0xdef);
-  EXPECT_EQ(judge_hello(hello, kSelf, true)->text,
+  EXPECT_EQ(validate_hello(hello, kSelf, true)->text,
             "wrong cluster: node 1 belongs to cluster def, node 2 to cluster abc");
 
   hello = hello_from_1();
   hello.consensus = "another";
-  EXPECT_EQ(judge_hello(hello, kSelf, true)->code, RefusalCode::wrong_consensus);
-  EXPECT_TRUE(judge_hello(hello, kSelf, true)
+  EXPECT_EQ(validate_hello(hello, kSelf, true)->code, RefusalCode::wrong_consensus);
+  EXPECT_TRUE(validate_hello(hello, kSelf, true)
                   ->text.starts_with("wrong consensus protocol: node 1 runs another, node 2 runs raft; "));
-  EXPECT_LE(judge_hello(hello, kSelf, true)->text.size(), 256U) << "a refusal's text is cut there";
+  EXPECT_LE(validate_hello(hello, kSelf, true)->text.size(), 256U) << "a refusal's text is cut there";
   Hello same = kSelf;
   same.consensus = "another";
-  EXPECT_FALSE(judge_hello(hello, same, true).has_value());
+  EXPECT_FALSE(validate_hello(hello, same, true).has_value());
 
   hello = hello_from_1();
   hello.from = NodeId(~1ULL);
   hello.quorum_sizes = {.phase_1 = 128, .phase_2 = 127};
-  EXPECT_EQ(judge_hello(hello, kSelf, true)->code, RefusalCode::wrong_quorums);
-  EXPECT_TRUE(judge_hello(hello, kSelf, true)
+  EXPECT_EQ(validate_hello(hello, kSelf, true)->code, RefusalCode::wrong_quorums);
+  EXPECT_TRUE(validate_hello(hello, kSelf, true)
                   ->text.starts_with("wrong quorum sizes: node 2 has a majority and a majority, node fffffffffffffffe "
                                      "has 128 and 127; "));
-  EXPECT_LE(judge_hello(hello, kSelf, true)->text.size(), 256U);
+  EXPECT_LE(validate_hello(hello, kSelf, true)->text.size(), 256U);
   same = kSelf;
   same.quorum_sizes = hello.quorum_sizes;
   same.to = hello.from;
-  EXPECT_FALSE(judge_hello(hello, same, true).has_value());
+  EXPECT_FALSE(validate_hello(hello, same, true).has_value());
 
   hello = hello_from_1();
   hello.to = NodeId(7);
-  EXPECT_EQ(judge_hello(hello, kSelf, true)->text, "wrong node: node 1 looked for node 7 where node 2 answers");
+  EXPECT_EQ(validate_hello(hello, kSelf, true)->text, "wrong node: node 1 looked for node 7 where node 2 answers");
 
   hello = hello_from_1();
   hello.from = NodeId(8);
-  EXPECT_EQ(judge_hello(hello, kSelf, true)->text, "wrong node: node 2 looked for node 1 where node 8 answers");
+  EXPECT_EQ(validate_hello(hello, kSelf, true)->text, "wrong node: node 2 looked for node 1 where node 8 answers");
 
-  EXPECT_EQ(judge_hello(hello_from_1(), kSelf, false)->code, RefusalCode::unknown_node);
+  EXPECT_EQ(validate_hello(hello_from_1(), kSelf, false)->code, RefusalCode::unknown_node);
 
   hello = hello_from_1();
   hello.from = NodeId(2);
-  EXPECT_EQ(judge_hello(hello, kSelf, true)->code, RefusalCode::same_node);
+  EXPECT_EQ(validate_hello(hello, kSelf, true)->code, RefusalCode::same_node);
 
   hello = hello_from_1();
   hello.version = 4;
   hello.oldest_version = 3;
-  EXPECT_EQ(judge_hello(hello, kSelf, true)->text, "node 1 speaks peer protocol 3 to 4, node 2 speaks 1");
+  EXPECT_EQ(validate_hello(hello, kSelf, true)->text, "node 1 speaks peer protocol 3 to 4, node 2 speaks 1");
   hello.oldest_version = 1;  // newer, but it still understands our version
-  EXPECT_FALSE(judge_hello(hello, kSelf, true).has_value());
+  EXPECT_FALSE(validate_hello(hello, kSelf, true).has_value());
 }
 
 // C-12, C-13
 TEST(HandshakeTest, AKnownMemberMustComeBackInALaterIncarnation) {
-  const ProcessInstance met{Incarnation(9), 0xB1, 0x57};
+  const ProcessInstance known{Incarnation(9), 0xB1, 0x57};
   const auto judge = [](ProcessInstance instance, const ProcessInstance& before) {
     Hello hello = hello_from_1();
     hello.instance = instance;
-    const std::optional<Refusal> refusal = judge_incarnation(hello, before, NodeId(2));
+    const std::optional<Refusal> refusal = validate_incarnation(hello, before, NodeId(2));
     if (refusal) {
       EXPECT_LE(refusal->text.size(), 256U) << "a refusal's text is cut there";
     }
     return refusal ? std::optional(refusal->code) : std::nullopt;
   };
-  EXPECT_EQ(judge(met, met), std::nullopt) << "another connection";
-  EXPECT_EQ(judge({Incarnation(10), 0xB1, 0x58}, met), std::nullopt);
-  EXPECT_EQ(judge({Incarnation(8), 0xB1, 0x56}, met), RefusalCode::older_incarnation);
-  EXPECT_EQ(judge({Incarnation(9), 0xB1, 0x58}, met), RefusalCode::older_incarnation)
+  EXPECT_EQ(judge(known, known), std::nullopt) << "another connection";
+  EXPECT_EQ(judge({Incarnation(10), 0xB1, 0x58}, known), std::nullopt);
+  EXPECT_EQ(judge({Incarnation(8), 0xB1, 0x56}, known), RefusalCode::older_incarnation);
+  EXPECT_EQ(judge({Incarnation(9), 0xB1, 0x58}, known), RefusalCode::older_incarnation)
       << "a copy of instance 8 was started";
-  EXPECT_EQ(judge({Incarnation(1), 0xB2, 0x58}, met), RefusalCode::another_birth);
-  EXPECT_EQ(judge({Incarnation(99), 0xB2, 0x58}, met), RefusalCode::another_birth) << "started often enough";
-  EXPECT_EQ(judge({Incarnation(10)}, met), RefusalCode::another_birth) << "an old program has another directory";
+  EXPECT_EQ(judge({Incarnation(1), 0xB2, 0x58}, known), RefusalCode::other_data_dir);
+  EXPECT_EQ(judge({Incarnation(99), 0xB2, 0x58}, known), RefusalCode::other_data_dir) << "started often enough";
+  EXPECT_EQ(judge({Incarnation(10)}, known), RefusalCode::other_data_dir) << "an old program has another directory";
   EXPECT_EQ(judge({Incarnation(10), 0xB1, 0x58}, {Incarnation(9)}), std::nullopt) << "it was brought up to date";
 }
 
@@ -166,9 +166,9 @@ TEST(HandshakeTest, AHelloWithoutAVersionIsOfVersion0) {
 TEST(HandshakeTest, AnOlderProgramThanTheClustersVersionIsRefused) {
   Hello hello = hello_from_1();
   hello.from = NodeId(0xfffffffffffffffe);
-  EXPECT_FALSE(judge_version(hello, 0).has_value());
-  EXPECT_FALSE(judge_version(hello, 1).has_value());
-  const std::optional<Refusal> refusal = judge_version(hello, 2);
+  EXPECT_FALSE(validate_version(hello, 0).has_value());
+  EXPECT_FALSE(validate_version(hello, 1).has_value());
+  const std::optional<Refusal> refusal = validate_version(hello, 2);
   ASSERT_TRUE(refusal.has_value());
   EXPECT_EQ(refusal->code, RefusalCode::old_program);
   EXPECT_EQ(refusal->text,
@@ -182,7 +182,7 @@ TEST(HandshakeTest, TheInjectedBugAcceptsAnotherCluster) {
   Hello hello = hello_from_1();
   hello.cluster = ClusterId(0xdef);
   activate_injected_bug("accept_wrong_cluster");
-  EXPECT_FALSE(judge_hello(hello, kSelf, true).has_value());
+  EXPECT_FALSE(validate_hello(hello, kSelf, true).has_value());
   activate_injected_bug("");
 }
 #endif

@@ -53,14 +53,14 @@ Result<std::unique_ptr<KnownIncarnations>> KnownIncarnations::open(env::FileSyst
 
 /// One copy may be incomplete or damaged: then it is written again from the other.
 Status KnownIncarnations::read() {
-  std::optional<Kept> newest;
+  std::optional<Contents> newest;
   bool is_damaged = false;
   bool is_unwritten = false;
   std::optional<std::uint64_t> sequences[2];
   for (std::uint64_t copy = 0; copy < 2; ++copy) {
     const Result<std::string> bytes = file_->read(copy * kCopyBytes, kCopyBytes);
     QUORATE_TRY(bytes);
-    Result<Kept> kept = decode(*bytes);
+    Result<Contents> kept = decode(*bytes);
     if (!kept && kept.error().code == ErrorCode::newer_format) {
       return std::unexpected(kept.error());
     }
@@ -79,13 +79,13 @@ Status KnownIncarnations::read() {
                 "remove the file and start again; if one was, replace this member by a new one");
   }
   if (newest) {
-    kept_ = std::move(*newest);
+    contents_ = std::move(*newest);
   }
   return sequences[0] && sequences[0] == sequences[1] ? Status{} : write_both_copies();
 }
 
 Status KnownIncarnations::write_both_copies() {
-  std::string bytes = encode(kept_);
+  std::string bytes = encode(contents_);
   bytes.resize(kCopyBytes, '\0');
   for (std::uint64_t copy = 0; copy < 2; ++copy) {
     QUORATE_TRY(file_->write(copy * kCopyBytes, bytes));
@@ -95,15 +95,15 @@ Status KnownIncarnations::write_both_copies() {
 }
 
 const ProcessInstance* KnownIncarnations::find(NodeId node) const {
-  const auto found = kept_.instances.find(node);
-  return found == kept_.instances.end() ? nullptr : &found->second;
+  const auto found = contents_.instances.find(node);
+  return found == contents_.instances.end() ? nullptr : &found->second;
 }
 
-bool KnownIncarnations::note(NodeId node, const ProcessInstance& instance) {
+bool KnownIncarnations::record(NodeId node, const ProcessInstance& instance) {
   const ProcessInstance* known = find(node);
   if (known == nullptr || *known != instance) {
-    QUORATE_ASSERT(known != nullptr || kept_.instances.size() < kMaxNodes, "a cluster has fewer members", node);
-    kept_.instances[node] = instance;
+    QUORATE_ASSERT(known != nullptr || contents_.instances.size() < kMaxNodes, "a cluster has fewer members", node);
+    contents_.instances[node] = instance;
     if (file_ != nullptr) {
       waiting_.push_back(node);
     }
@@ -115,12 +115,12 @@ bool KnownIncarnations::note(NodeId node, const ProcessInstance& instance) {
   return !waits;
 }
 
-void KnownIncarnations::forget(NodeId node) { kept_.instances.erase(node); }
+void KnownIncarnations::forget(NodeId node) { contents_.instances.erase(node); }
 
 void KnownIncarnations::write() {
   in_write_ = std::exchange(waiting_, {});
-  ++kept_.sequence;
-  written_ = encode(kept_);
+  ++contents_.sequence;
+  written_ = encode(contents_);
   written_view_ = written_;
   write_copy(0);
 }
@@ -139,16 +139,16 @@ void KnownIncarnations::on_written(std::uint64_t copy, Status status) {
     write_copy(1);
     return;
   }
-  const std::vector<NodeId> noted = std::exchange(in_write_, {});
+  const std::vector<NodeId> recorded = std::exchange(in_write_, {});
   if (!waiting_.empty()) {
     write();
   }
-  for (const NodeId node : noted) {
-    noted_(node);
+  for (const NodeId node : recorded) {
+    recorded_(node);
   }
 }
 
-std::string KnownIncarnations::encode(const Kept& kept) {
+std::string KnownIncarnations::encode(const Contents& kept) {
   codec::Writer writer;
   writer.bytes(kFileMagic);
   writer.u32(kVersion);
@@ -157,24 +157,24 @@ std::string KnownIncarnations::encode(const Kept& kept) {
   for (const auto& [node, instance] : kept.instances) {
     writer.u64(node.value());
     writer.u64(instance.incarnation.value());
-    writer.u64(instance.birth);
+    writer.u64(instance.data_dir_id);
     writer.u64(instance.start);
   }
   writer.u32(codec::crc32c(writer.view()));
   return writer.take();
 }
 
-Result<KnownIncarnations::Kept> KnownIncarnations::decode(ByteView copy) {
+Result<KnownIncarnations::Contents> KnownIncarnations::decode(ByteView copy) {
   codec::Reader reader(copy);
   const bool is_ours = reader.bytes(kFileMagic.size()) == kFileMagic;
   const std::uint32_t version = reader.u32();
   const std::uint32_t count = reader.u32();
-  Kept kept{.sequence = reader.u64(), .instances = {}};
+  Contents kept{.sequence = reader.u64(), .instances = {}};
   for (std::uint32_t i = 0; i < count && reader.ok(); ++i) {
     const NodeId node(reader.u64());
     ProcessInstance& instance = kept.instances[node];
     instance.incarnation = Incarnation(reader.u64());
-    instance.birth = reader.u64();
+    instance.data_dir_id = reader.u64();
     instance.start = reader.u64();
   }
   codec::Reader fields(version == kVersionWithAddedFields ? reader.sized_bytes() : ByteView());
@@ -185,7 +185,7 @@ Result<KnownIncarnations::Kept> KnownIncarnations::decode(ByteView copy) {
   }
   codec::UnknownField unknown;
   if (!codec::skip_added_fields(fields, &unknown)) {
-    return unknown.is_there() ? fail(ErrorCode::newer_format, "a newer program wrote it: there is " + unknown.text())
+    return unknown.is_present() ? fail(ErrorCode::newer_format, "a newer program wrote it: there is " + unknown.text())
                               : fail(ErrorCode::corrupt, "a copy has unreadable fields");
   }
   return kept;

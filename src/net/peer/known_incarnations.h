@@ -34,16 +34,16 @@ class KnownIncarnations {
   /// no_space: errors of the file system.
   [[nodiscard]] static Result<std::unique_ptr<KnownIncarnations>> open(env::FileSystem& files, std::string_view path);
 
-  /// `noted`: an instance is durable now; call note() again. `failed`: no instance can be recorded any more.
-  void set_events(Callback<NodeId> noted, Callback<const Error&> failed) {
-    noted_ = noted;
+  /// `noted`: an instance is durable now; call record() again. `failed`: no instance can be recorded any more.
+  void set_events(Callback<NodeId> recorded, Callback<const Error&> failed) {
+    recorded_ = recorded;
     failed_ = failed;
   }
 
   /// The last accepted instance, even if it is not durable yet; null: none.
   [[nodiscard]] const ProcessInstance* find(NodeId node) const;
   /// Records the instance. Returns true if it is durable already. Else `noted` is called when it is.
-  [[nodiscard]] bool note(NodeId node, const ProcessInstance& instance);
+  [[nodiscard]] bool record(NodeId node, const ProcessInstance& instance);
   /// The node will never connect again.
   void forget(NodeId node);
 
@@ -51,14 +51,14 @@ class KnownIncarnations {
   using Incarnations = std::map<NodeId, ProcessInstance>;
 
   /// The content of the file; empty if it was never written.
-  struct Kept {
+  struct Contents {
     std::uint64_t sequence = 0;
     Incarnations instances;
   };
 
-  [[nodiscard]] static std::string encode(const Kept& kept);
+  [[nodiscard]] static std::string encode(const Contents& kept);
   /// ErrorCode::newer_format: it has a critical field that this program does not know.
-  [[nodiscard]] static Result<Kept> decode(ByteView copy);
+  [[nodiscard]] static Result<Contents> decode(ByteView copy);
   [[nodiscard]] Status read();
   [[nodiscard]] Status write_both_copies();
   void write();
@@ -66,8 +66,8 @@ class KnownIncarnations {
   void on_written(std::uint64_t copy, Status status);
 
   std::unique_ptr<env::File> file_;  ///< null: nothing is stored on disk
-  Kept kept_;
-  Callback<NodeId> noted_;
+  Contents contents_;
+  Callback<NodeId> recorded_;
   Callback<const Error&> failed_;
   std::vector<NodeId> waiting_;   ///< the nodes that wait for the next write
   std::vector<NodeId> in_write_;  ///< the nodes that wait for the running write

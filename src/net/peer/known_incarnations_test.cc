@@ -25,8 +25,8 @@ class KnownIncarnationsTest : public testing::Test {
   KnownIncarnationsTest() {
     char name[] = "/tmp/quorate-instances-XXXXXX";
     root_ = ::mkdtemp(name);
-    loop_ = *env_posix::EventLoop::make();
-    files_ = *env_posix::PosixFiles::open(root_, *loop_);
+    loop_ = *posix::EventLoop::make();
+    files_ = *posix::PosixFiles::open(root_, *loop_);
   }
   ~KnownIncarnationsTest() override {
     files_.reset();
@@ -43,13 +43,13 @@ class KnownIncarnationsTest : public testing::Test {
     }
     return instances;
   }
-  void on_noted(std::uint64_t, NodeId node) { noted_.push_back(node); }
-  void on_failed(std::uint64_t, const Error& why) { ADD_FAILURE() << why.text; }
+  void on_noted(std::uint64_t, NodeId node) { recorded_.push_back(node); }
+  void on_failed(std::uint64_t, const Error& reason) { ADD_FAILURE() << reason.text; }
   void wait_for(std::size_t count) {
-    for (int iteration = 0; iteration < 1000 && noted_.size() < count; ++iteration) {
+    for (int iteration = 0; iteration < 1000 && recorded_.size() < count; ++iteration) {
       loop_->run_once(std::chrono::milliseconds(10));
     }
-    ASSERT_EQ(noted_.size(), count);
+    ASSERT_EQ(recorded_.size(), count);
   }
   [[nodiscard]] std::string path() const { return root_ + "/known_incarnations"; }
   [[nodiscard]] std::string bytes() const {
@@ -59,29 +59,29 @@ class KnownIncarnationsTest : public testing::Test {
   void put(const std::string& bytes) const { std::ofstream(path(), std::ios::binary) << bytes; }
 
   std::string root_;
-  std::unique_ptr<env_posix::EventLoop> loop_;
-  std::unique_ptr<env_posix::PosixFiles> files_;
-  std::vector<NodeId> noted_;
+  std::unique_ptr<posix::EventLoop> loop_;
+  std::unique_ptr<posix::PosixFiles> files_;
+  std::vector<NodeId> recorded_;
 };
 
 TEST_F(KnownIncarnationsTest, AreKeptOnceRecorded) {
   {
     const std::unique_ptr<KnownIncarnations> instances = std::move(*open());
     EXPECT_EQ(instances->find(NodeId(1)), nullptr);
-    EXPECT_FALSE(instances->note(NodeId(1), kIncarnation));
-    EXPECT_FALSE(instances->note(NodeId(2), {Incarnation(1)})) << "waits for the next write";
+    EXPECT_FALSE(instances->record(NodeId(1), kIncarnation));
+    EXPECT_FALSE(instances->record(NodeId(2), {Incarnation(1)})) << "waits for the next write";
     EXPECT_EQ(*instances->find(NodeId(1)), kIncarnation) << "no other instance is accepted in the meantime";
-    EXPECT_FALSE(instances->note(NodeId(1), kIncarnation)) << "not durable yet";
+    EXPECT_FALSE(instances->record(NodeId(1), kIncarnation)) << "not durable yet";
     wait_for(2);
-    EXPECT_TRUE(instances->note(NodeId(1), kIncarnation));
-    EXPECT_FALSE(instances->note(NodeId(2), {Incarnation(2)})) << "a later instance is news again";
+    EXPECT_TRUE(instances->record(NodeId(1), kIncarnation));
+    EXPECT_FALSE(instances->record(NodeId(2), {Incarnation(2)})) << "a later instance is news again";
     wait_for(3);
     instances->forget(NodeId(9));
   }
   const std::unique_ptr<KnownIncarnations> again = std::move(*open());
   EXPECT_EQ(*again->find(NodeId(1)), kIncarnation);
   EXPECT_EQ(again->find(NodeId(2))->incarnation, Incarnation(2));
-  EXPECT_TRUE(again->note(NodeId(1), kIncarnation));
+  EXPECT_TRUE(again->record(NodeId(1), kIncarnation));
   again->forget(NodeId(1));
   EXPECT_EQ(again->find(NodeId(1)), nullptr);
   EXPECT_EQ(bytes().size(), kFileBytes);
@@ -90,7 +90,7 @@ TEST_F(KnownIncarnationsTest, AreKeptOnceRecorded) {
 TEST_F(KnownIncarnationsTest, DamageInOneCopyIsRepairedFromTheOther) {
   {
     const std::unique_ptr<KnownIncarnations> instances = std::move(*open());
-    (void)instances->note(NodeId(1), kIncarnation);
+    (void)instances->record(NodeId(1), kIncarnation);
     wait_for(1);
   }
   const std::string whole = bytes();

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kSmallMessage = 4096;
 constexpr std::size_t kBulkPart = 4;
 constexpr int kSilenceLimitsOfABusyLoop = 10;
-constexpr std::int64_t kMostOffsetMs = 1'000'000'000'000;  // 31 years: a larger offset would overflow a Duration
+constexpr std::int64_t kMaxOffsetMs = 1'000'000'000'000;  // 31 years: a larger offset would overflow a Duration
 
 std::string milliseconds_text(Duration span) {
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(span).count()) + " ms";
@@ -54,7 +54,7 @@ Link::Link(MeshContext& context, Peer peer)
       timeout_(context.config.heartbeat_interval, context.config.silence_limit, context.wrong_suspicions) {
   status_.node = peer_.node;
   status_.last_error = "not connected yet";
-  back_off_ = least_back_off();
+  back_off_ = min_back_off();
   down_since_ = context_.clock.now();
 }
 
@@ -68,7 +68,7 @@ LinkStatus Link::status() const {
 }
 
 Duration Link::busy_for() const {
-  const Instant until = last_heard_ + kHeartbeatsOfAKeepalive * context_.config.heartbeat_interval;
+  const Instant until = last_heard_ + kHeartbeatsPerKeepalive * context_.config.heartbeat_interval;
   return is_up() && is_busy_ ? std::max(until - context_.clock.now(), Duration()) : Duration();
 }
 
@@ -81,7 +81,7 @@ void Link::start() {
 }
 
 /// The node with the greater id waits longer. So if the addresses work, the other node makes the link first.
-Duration Link::least_back_off() const {
+Duration Link::min_back_off() const {
   return connects_first() ? context_.config.reconnect_min : context_.config.reconnect_max / 2;
 }
 
@@ -115,12 +115,12 @@ void Link::connect(std::uint64_t /*token*/) {
 }
 
 void Link::on_connected(Connection& /*connection*/) {
-  state_ = State::greeting;
-  arm(context_.clock.now() + connection_->answer_limit(context_.config.silence_limit));
+  state_ = State::handshaking;
+  arm(context_.clock.now() + connection_->response_timeout(context_.config.silence_limit));
   connection_->send(FrameType::hello, context_.config.instance.incarnation, encode_hello(own_hello()));
 }
 
-void Link::handle_greeting(const Frame& frame) {
+void Link::handle_handshake(const Frame& frame) {
   if (frame.type == FrameType::refusal) {
     handle_refusal(frame);
     return;
@@ -134,9 +134,9 @@ void Link::handle_greeting(const Frame& frame) {
     damaged(hello.error().text);
     return;
   }
-  std::optional<Refusal> refusal = judge_hello(*hello, own_hello(), true);
+  std::optional<Refusal> refusal = validate_hello(*hello, own_hello(), true);
   if (!refusal) {
-    refusal = judge_met(*hello);
+    refusal = validate_known_peer(*hello);
   }
   if (refusal) {
     trace(trace_name(refusal->code), static_cast<std::uint64_t>(refusal->code));
@@ -145,7 +145,7 @@ void Link::handle_greeting(const Frame& frame) {
     go_down(refusal->text, true);
     return;
   }
-  meet(*hello);
+  record_instance(*hello);
 }
 
 void Link::handle_refusal(const Frame& frame) {
@@ -161,30 +161,30 @@ void Link::handle_refusal(const Frame& frame) {
     report_rejection(refusal->text);
   }
   const std::string waits = reported_rejection_.empty() ? "has not connected yet" : reported_rejection_;
-  const ProcessInstance* met = context_.met.find(peer_.node);
-  const bool is_known_process = is_wrong_side && met != nullptr && met->incarnation == frame.sender;
+  const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
+  const bool is_known_process = is_wrong_side && known != nullptr && known->incarnation == frame.sender;
   go_down(is_wrong_side ? waits : refusal->text, repairable);
   has_tried_address_ = !is_known_process;  // it runs, and its own connection is on the way
   if (refusal->code == RefusalCode::wrong_cluster) {
-    context_.events.on_link_news(peer_.node, LinkNews::other_cluster);
+    context_.events.on_link_event(peer_.node, LinkEvent::other_cluster);
   }
   if (refusal->code == RefusalCode::removed) {
     context_.events.on_removed(refusal->text);
   }
 }
 
-std::optional<Refusal> Link::judge_met(const Hello& hello) const {
-  const ProcessInstance* met = context_.met.find(peer_.node);
-  if (met != nullptr) {
-    if (std::optional<Refusal> refusal = judge_incarnation(hello, *met, context_.config.self)) {
+std::optional<Refusal> Link::validate_known_peer(const Hello& hello) const {
+  const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
+  if (known != nullptr) {
+    if (std::optional<Refusal> refusal = validate_incarnation(hello, *known, context_.config.self)) {
       return refusal;
     }
   }
-  return judge_version(hello, context_.cluster_version);
+  return validate_version(hello, context_.cluster_version);
 }
 
-std::optional<Refusal> Link::judge_again(const Hello& hello) const {
-  if (std::optional<Refusal> refusal = judge_met(hello)) {
+std::optional<Refusal> Link::validate_newer(const Hello& hello) const {
+  if (std::optional<Refusal> refusal = validate_known_peer(hello)) {
     return refusal;
   }
   if (hello.instance == peer_instance_ && hello.attempt <= peer_attempt_) {
@@ -195,11 +195,11 @@ std::optional<Refusal> Link::judge_again(const Hello& hello) const {
 
 /// If two hellos cross, only one may be accepted: otherwise each node would close its own connection. But this node's
 /// own hello may have gone to a stale address. So this node refuses only every second crossing hello.
-std::optional<Refusal> Link::judge_side(const Hello& hello) {
+std::optional<Refusal> Link::validate_direction(const Hello& hello) {
   if (!connects_first()) {
     return std::nullopt;
   }
-  refused_crossing_ = state_ == State::greeting && !refused_crossing_;
+  refused_crossing_ = state_ == State::handshaking && !refused_crossing_;
   if (hello.offers_link && !refused_crossing_) {
     return std::nullopt;
   }
@@ -207,19 +207,19 @@ std::optional<Refusal> Link::judge_side(const Hello& hello) {
                                               hex(context_.config.self.value()) + " to connect"};
 }
 
-/// A process with another directory is refused in any case (judge_incarnation()).
+/// A process with another directory is refused in any case (validate_incarnation()).
 bool Link::is_contested_by(const Hello& hello) const {
-  const bool has_process = state_ == State::noting || state_ == State::answered || state_ == State::up;
-  return has_process && hello.instance != peer_instance_ && hello.instance.birth == peer_instance_.birth &&
+  const bool has_process = state_ == State::recording || state_ == State::accepted || state_ == State::up;
+  return has_process && hello.instance != peer_instance_ && hello.instance.data_dir_id == peer_instance_.data_dir_id &&
          !QUORATE_INJECTED_BUG(newcomer_expels_member);
 }
 
 /// After a start, a copy of the peer may connect before the peer does. The node with the smaller id connects at once
-/// anyway, and its own hello wins (judge_side()).
+/// anyway, and its own hello wins (validate_direction()).
 bool Link::tries_address_before(const Hello& hello) {
-  const ProcessInstance* met = context_.met.find(peer_.node);
-  if (has_tried_address_ || connects_first() || met == nullptr || *met == hello.instance ||
-      (state_ != State::waiting && state_ != State::connecting && state_ != State::greeting)) {
+  const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
+  if (has_tried_address_ || connects_first() || known == nullptr || *known == hello.instance ||
+      (state_ != State::waiting && state_ != State::connecting && state_ != State::handshaking)) {
     return false;
   }
   challenged_at_ = context_.clock.now();
@@ -241,7 +241,7 @@ void Link::challenge() {
 
 void Link::end_challenge() {
   if (std::exchange(challenged_at_, std::nullopt)) {
-    context_.loop.defer(context_.judge_held);
+    context_.loop.defer(context_.revalidate_held);
   }
 }
 
@@ -254,26 +254,26 @@ void Link::adopt(std::unique_ptr<Connection> connection, const Hello& hello) {
   ++attempt_;
   accepted_ = true;
   arm(context_.clock.now() + context_.config.silence_limit);
-  meet(hello);
+  record_instance(hello);
 }
 
-void Link::meet(const Hello& hello) {
-  state_ = State::noting;
+void Link::record_instance(const Hello& hello) {
+  state_ = State::recording;
   peer_instance_ = hello.instance;
   peer_attempt_ = hello.attempt;
   peer_version_ = hello.runs_as;
-  if (context_.met.note(peer_.node, peer_instance_)) {
-    on_incarnation_noted();
+  if (context_.known_incarnations.record(peer_.node, peer_instance_)) {
+    on_incarnation_recorded();
   }
 }
 
-void Link::on_incarnation_noted() {
-  if (state_ != State::noting || !context_.met.note(peer_.node, peer_instance_)) {
+void Link::on_incarnation_recorded() {
+  if (state_ != State::recording || !context_.known_incarnations.record(peer_.node, peer_instance_)) {
     return;
   }
   connection_->allow_messages(context_.config.max_frame_bytes);
   if (accepted_) {
-    state_ = State::answered;
+    state_ = State::accepted;
     connection_->send(FrameType::hello, context_.config.instance.incarnation, encode_hello(own_hello()));
   } else {
     come_up();
@@ -281,7 +281,7 @@ void Link::on_incarnation_noted() {
 }
 
 /// The other side sends its first frame only after it has accepted our hello.
-void Link::handle_answered(Frame& frame) {
+void Link::handle_accepted(Frame& frame) {
   if (frame.type == FrameType::refusal) {
     handle_refusal(frame);
   } else if (frame.type != FrameType::hello && frame.sender == peer_instance_.incarnation) {
@@ -314,7 +314,7 @@ void Link::come_up() {
   timeout_.on_link_up(now);
   start_keepalive();
   echo_ = 0;
-  last_answered_ = Instant::min();
+  last_acknowledged_ = Instant::min();
   refused_crossing_ = false;
   if (!accepted_) {
     send_heartbeat(FrameType::heartbeat, now);
@@ -324,7 +324,7 @@ void Link::come_up() {
   }
   arm(std::min(next_heartbeat_, check_silence(now)));
   trace("peer.link_up", peer_instance_.incarnation.value());
-  context_.events.on_link_news(peer_.node, LinkNews::established);
+  context_.events.on_link_event(peer_.node, LinkEvent::established);
   context_.events.on_peer_up(peer_.node, peer_instance_.incarnation);
 }
 
@@ -339,17 +339,17 @@ void Link::start_keepalive() {
                               .limit = kSilenceLimitsOfABusyLoop * config.silence_limit});
 }
 
-void Link::go_down(std::string why, bool backs_off) {
+void Link::go_down(std::string reason, bool backs_off) {
   const bool was_up = state_ == State::up;
   context_.destroy_later(std::move(connection_));
   batch_.clear();
   state_ = State::waiting;
   has_tried_address_ = true;
   status_.up = false;
-  status_.last_error = why;
+  status_.last_error = reason;
   timer_.cancel();
   if (was_up && context_.clock.now() - up_since_ >= context_.config.reconnect_max) {
-    back_off_ = least_back_off();  // the link was stable, so the next attempt may come soon
+    back_off_ = min_back_off();  // the link was stable, so the next attempt may come soon
   }
   schedule_connect(backs_off);
   end_challenge();
@@ -357,7 +357,7 @@ void Link::go_down(std::string why, bool backs_off) {
     ++status_.losses;
     down_since_ = context_.clock.now();
     trace("peer.link_down", peer_instance_.incarnation.value());
-    context_.events.on_peer_down(peer_.node, peer_instance_.incarnation, why);
+    context_.events.on_peer_down(peer_.node, peer_instance_.incarnation, reason);
   }
 }
 
@@ -383,7 +383,7 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
   }
   if (loss.reason == env::CloseReason::refused) {
     // The host answers, so its process is starting or was just killed. Try often; it costs little.
-    back_off_ = std::min(back_off_, std::max(least_back_off(), context_.config.reconnect_max / 8));
+    back_off_ = std::min(back_off_, std::max(min_back_off(), context_.config.reconnect_max / 8));
   }
   go_down(words(loss), false);
 }
@@ -396,7 +396,7 @@ void Link::damaged(std::string_view what) {
 
 // Established.
 
-void Link::on_heard(Connection& /*connection*/, std::size_t bytes) {
+void Link::on_bytes_received(Connection& /*connection*/, std::size_t bytes) {
   status_.received_bytes += bytes;
   if (state_ != State::up) {
     return;
@@ -417,13 +417,13 @@ void Link::on_heard(Connection& /*connection*/, std::size_t bytes) {
 void Link::on_frame(Connection& /*connection*/, Frame& frame) {
   switch (state_) {
     case State::up: handle_established(frame); return;
-    case State::answered: handle_answered(frame); return;
+    case State::accepted: handle_accepted(frame); return;
     // While noting, even a refusal is ignored: the connection ends after it anyway.
-    case State::noting: trace("peer.early_frame"); return;
+    case State::recording: trace("peer.early_frame"); return;
     case State::waiting:
     case State::connecting:
-    case State::greeting:
-    case State::closed: handle_greeting(frame); return;
+    case State::handshaking:
+    case State::closed: handle_handshake(frame); return;
   }
 }
 
@@ -437,14 +437,14 @@ void Link::handle_established(Frame& frame) {
   switch (frame.type) {
     case FrameType::message: deliver(frame); return;
     case FrameType::heartbeat:
-    case FrameType::heartbeat_answer: handle_heartbeat(frame); return;
+    case FrameType::heartbeat_response: handle_heartbeat(frame); return;
     case FrameType::hello:  // a duplicate
       trace("peer.repeated_hello");
       return;
     case FrameType::refusal:  // the other side has accepted a newer connection
       go_down("closed by the other side", false);
       return;
-    case FrameType::question:
+    case FrameType::members_request:
     case FrameType::members: damaged("a question among members"); return;
   }
 }
@@ -468,8 +468,8 @@ void Link::handle_heartbeat(const Frame& frame) {
   is_busy_ = heartbeat->is_keepalive;
   const std::uint64_t elapsed = stamp(now) - heartbeat->echo;
   if (heartbeat->echo != 0 && heartbeat->echo <= stamp(now) && heartbeat->held <= elapsed) {
-    last_answered_ = std::max(last_answered_, now - Duration(static_cast<Duration::rep>(elapsed)));
-    if (challenged_at_ && has_answered_since(*challenged_at_)) {
+    last_acknowledged_ = std::max(last_acknowledged_, now - Duration(static_cast<Duration::rep>(elapsed)));
+    if (challenged_at_ && has_responded_since(*challenged_at_)) {
       end_challenge();
     }
     status_.round_trip = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
@@ -479,7 +479,7 @@ void Link::handle_heartbeat(const Frame& frame) {
       const auto ahead =
           static_cast<std::int64_t>(*heartbeat->wall_ms - static_cast<std::uint64_t>(context_.clock.wall().unix_ms));
       status_.clock_offset =
-          std::chrono::milliseconds(std::clamp(ahead, -kMostOffsetMs, kMostOffsetMs)) + status_.round_trip / 2;
+          std::chrono::milliseconds(std::clamp(ahead, -kMaxOffsetMs, kMaxOffsetMs)) + status_.round_trip / 2;
     }
   }
   echo_ = heartbeat->sent_at;
@@ -487,7 +487,7 @@ void Link::handle_heartbeat(const Frame& frame) {
   // A peer that sends heartbeats and reads nothing must not make the queue grow without limit.
   const bool is_full = batch_.bytes() + connection_->unsent_bytes() > context_.config.max_queue_bytes;
   if (frame.type == FrameType::heartbeat && !is_full) {
-    send_heartbeat(FrameType::heartbeat_answer, now);
+    send_heartbeat(FrameType::heartbeat_response, now);
   }
 }
 

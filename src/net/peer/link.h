@@ -50,14 +50,14 @@ struct MeshContext {
   const env::Clock& clock;
   env::Entropy& entropy;
   env::Transport& transport;
-  KnownIncarnations& met;
+  KnownIncarnations& known_incarnations;
   MeshEvents& events;
   TraceSink& traces;
   std::vector<std::unique_ptr<Connection>> ended;  ///< destroyed by the mesh at the end of the loop iteration
   Version cluster_version = 0;                     ///< peers that run as an older version are refused
   Instant last_heard{};                            ///< when any link last received bytes
   RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
-  Callback<> judge_held{};  ///< the mesh looks again at the hellos that wait for Link::challenge()
+  Callback<> revalidate_held{};  ///< the mesh looks again at the hellos that wait for Link::challenge()
 
   /// Keeps a closed connection, which may be inside its own event, until the end of the loop iteration.
   void destroy_later(std::unique_ptr<Connection> connection);
@@ -77,23 +77,23 @@ class Link final : public ConnectionOwner {
 
   /// The hello that this node sends to the peer.
   [[nodiscard]] Hello own_hello() const;
-  /// Checks a hello that judge_hello() accepted: it must be newer than the connection that this link has.
-  [[nodiscard]] std::optional<Refusal> judge_again(const Hello& hello) const;
-  /// Call it for a hello that judge_again() accepted. Refuses it if this node's own connection is to be the link.
-  [[nodiscard]] std::optional<Refusal> judge_side(const Hello& hello);
+  /// Checks a hello that validate_hello() accepted: it must be newer than the connection that this link has.
+  [[nodiscard]] std::optional<Refusal> validate_newer(const Hello& hello) const;
+  /// Call it for a hello that validate_newer() accepted. Refuses it if this node's own connection is to be the link.
+  [[nodiscard]] std::optional<Refusal> validate_direction(const Hello& hello);
   /// True if the hello is of another process than the one that has the connection, on the same directory or a copy.
   [[nodiscard]] bool is_contested_by(const Hello& hello) const;
   /// True if the hello must wait, because the peer's known process may still run: this node has yet to try its address.
-  /// Then this begins an attempt, and MeshContext::judge_held is called when that has a result.
+  /// Then this begins an attempt, and MeshContext::revalidate_held is called when that has a result.
   [[nodiscard]] bool tries_address_before(const Hello& hello);
-  /// Asks the connected process for an answer. MeshContext::judge_held is called when it answers or is gone.
+  /// Asks the connected process for an answer. MeshContext::revalidate_held is called when it answers or is gone.
   void challenge();
   /// True if the connected process has answered a heartbeat that was sent at `time` or later.
-  [[nodiscard]] bool has_answered_since(Instant time) const { return is_up() && last_answered_ >= time; }
+  [[nodiscard]] bool has_responded_since(Instant time) const { return is_up() && last_acknowledged_ >= time; }
   /// Takes over an accepted connection whose hello was accepted.
   void adopt(std::unique_ptr<Connection> connection, const Hello& hello);
   /// The peer's instance is durable here: the handshake continues.
-  void on_incarnation_noted();
+  void on_incarnation_recorded();
   /// Reports that this node and the peer are incompatible. Repeats it only after the text changed or the link was up.
   void report_rejection(std::string_view text);
 
@@ -105,24 +105,24 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] LinkStatus status() const;
 
  private:
-  enum class State : std::uint8_t { waiting, connecting, greeting, noting, answered, up, closed };
+  enum class State : std::uint8_t { waiting, connecting, handshaking, recording, accepted, up, closed };
 
   void on_connected(Connection& connection) override;
-  void on_heard(Connection& connection, std::size_t bytes) override;
+  void on_bytes_received(Connection& connection, std::size_t bytes) override;
   void on_frame(Connection& connection, Frame& frame) override;
   void on_lost(Connection& connection, const Loss& loss) override;
 
   [[nodiscard]] bool has_room(Channel channel, std::size_t bytes) const;
   [[nodiscard]] bool connects_first() const { return context_.config.self < peer_.node; }
-  [[nodiscard]] Duration least_back_off() const;
+  [[nodiscard]] Duration min_back_off() const;
   void connect(std::uint64_t token);
-  void handle_greeting(const Frame& frame);
+  void handle_handshake(const Frame& frame);
   void handle_refusal(const Frame& frame);
   /// Refuses a peer that is older than the instance recorded here, or runs as an older version than the cluster has.
-  [[nodiscard]] std::optional<Refusal> judge_met(const Hello& hello) const;
-  void handle_answered(Frame& frame);
+  [[nodiscard]] std::optional<Refusal> validate_known_peer(const Hello& hello) const;
+  void handle_accepted(Frame& frame);
   /// Records the peer's instance, and continues only when it is durable.
-  void meet(const Hello& hello);
+  void record_instance(const Hello& hello);
   void handle_established(Frame& frame);
   void deliver(Frame& frame);
   void handle_heartbeat(const Frame& frame);
@@ -131,7 +131,7 @@ class Link final : public ConnectionOwner {
   void start_keepalive();
   void end_challenge();
   /// Closes the connection. `backs_off`: wait long before the next attempt, because an early one cannot succeed.
-  void go_down(std::string why, bool backs_off);
+  void go_down(std::string reason, bool backs_off);
   void damaged(std::string_view what);
   void schedule_connect(bool backs_off);
   void arm(Instant deadline);
@@ -158,7 +158,7 @@ class Link final : public ConnectionOwner {
   bool refused_crossing_ = false;   ///< the peer's last connection was refused because both sides connected at once
   std::string reported_rejection_;
   std::optional<Instant> challenged_at_;
-  Instant last_answered_ = Instant::min();  ///< when the newest heartbeat was sent that the peer has answered
+  Instant last_acknowledged_ = Instant::min();  ///< when the newest heartbeat was sent that the peer has answered
 
   /// Armed only while the link waits, and `timer_` only while it has a connection.
   env::Timer connect_timer_{context_.loop, Callback<>::to<&Link::connect>(this)};

@@ -33,13 +33,13 @@ Status check_config(const MeshConfig& config) {
 class NodeMesh final : public Mesh, private env::AcceptEvents, private ConnectionOwner {
  public:
   NodeMesh(MeshConfig config, env::Loop& loop, const env::Clock& clock, env::Entropy& entropy,
-           env::Transport& transport, KnownIncarnations& met, MeshEvents& events, TraceSink& traces)
-      : context_{std::move(config), loop, clock, entropy, transport, met, events, traces, {}, {}},
+           env::Transport& transport, KnownIncarnations& known_incarnations, MeshEvents& events, TraceSink& traces)
+      : context_{std::move(config), loop, clock, entropy, transport, known_incarnations, events, traces, {}, {}},
         removed_(context_.config.removed) {
     context_.cluster_version = context_.config.cluster_version;
-    context_.judge_held = Callback<>::to<&NodeMesh::judge_held>(this);
+    context_.revalidate_held = Callback<>::to<&NodeMesh::revalidate_held>(this);
     for (const NodeId node : removed_) {
-      met.forget(node);
+      known_incarnations.forget(node);
     }
     for (const Peer& peer : context_.config.peers) {
       links_.push_back(std::make_unique<Link>(context_, peer));
@@ -69,9 +69,9 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   void set_peer(Peer peer) override;
   void retire(NodeId node) override;
   void set_cluster_version(Version version) override { context_.cluster_version = version; }
-  void on_incarnation_noted(NodeId node) override {
+  void on_incarnation_recorded(NodeId node) override {
     if (Link* link = find(node); link != nullptr) {
-      link->on_incarnation_noted();
+      link->on_incarnation_recorded();
     }
   }
   bool send(NodeId to, Channel channel, GroupId group, std::span<const Buffer> parts) override {
@@ -117,15 +117,15 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
 
   env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
   void on_connected(Connection& /*connection*/) override {}
-  void on_heard(Connection& /*connection*/, std::size_t /*bytes*/) override {}
+  void on_bytes_received(Connection& /*connection*/, std::size_t /*bytes*/) override {}
   void on_frame(Connection& connection, Frame& frame) override;
   void on_lost(Connection& connection, const Loss& loss) override;
 
   /// Accepts the hello, refuses it, or holds it. This may remove `arrival`.
   void handle_hello(Arrival& arrival, const Hello& hello);
-  void judge_held(std::uint64_t token);
+  void revalidate_held(std::uint64_t token);
   [[nodiscard]] std::optional<Refusal> judge(const Hello& hello);
-  void answer_question(Arrival& arrival, std::string_view joining);
+  void respond_to_inquiry(Arrival& arrival, std::string_view joining);
   /// True if the sender of this first frame was refused for its certificate.
   [[nodiscard]] bool refuses_certificate(Arrival& arrival, const Frame& frame);
   void close_links(Instant now);
@@ -184,8 +184,8 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
   if (arrival == arrivals_.end() || arrival->refused || refuses_certificate(*arrival, frame)) {
     return;
   }
-  if (frame.type == FrameType::question && is_question(frame.body.view())) {
-    answer_question(*arrival, joining_urls(frame.body.view()));
+  if (frame.type == FrameType::members_request && is_members_request(frame.body.view())) {
+    respond_to_inquiry(*arrival, joining_urls(frame.body.view()));
     return;
   }
   if (frame.type != FrameType::hello) {
@@ -208,7 +208,7 @@ void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
   Link* const link = find(hello.from);
   const bool was_held = std::exchange(arrival.held, std::nullopt).has_value();
   if (link != nullptr && hello.cluster == context_.config.cluster && link->is_contested_by(hello)) {
-    if (was_held && link->has_answered_since(arrival.held_since)) {
+    if (was_held && link->has_responded_since(arrival.held_since)) {
       refuse(arrival, hello, duplicate_refusal(hello.from, context_.config.self));
       return;
     }
@@ -226,7 +226,7 @@ void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
 }
 
 /// Newest first: if a member has restarted twice, only its last process is left.
-void NodeMesh::judge_held(std::uint64_t /*token*/) {
+void NodeMesh::revalidate_held(std::uint64_t /*token*/) {
   for (std::size_t i = arrivals_.size(); i-- > 0;) {
     if (const std::optional<Hello> hello = arrivals_[i].held) {
       handle_hello(arrivals_[i], *hello);
@@ -245,16 +245,16 @@ std::optional<Refusal> NodeMesh::judge(const Hello& hello) {
     return Refusal{RefusalCode::removed, "node " + hex(hello.from.value()) + " was removed from cluster " +
                                              hex(self.cluster.value()) + ": it cannot come back under this id"};
   }
-  if (std::optional<Refusal> refusal = judge_hello(hello, self, link != nullptr)) {
+  if (std::optional<Refusal> refusal = validate_hello(hello, self, link != nullptr)) {
     return refusal;
   }
   if (link == nullptr) {  // happens only with an injected bug
     return Refusal{RefusalCode::unknown_node, "unknown node"};
   }
-  if (std::optional<Refusal> refusal = link->judge_again(hello)) {
+  if (std::optional<Refusal> refusal = link->validate_newer(hello)) {
     return refusal;
   }
-  return link->judge_side(hello);
+  return link->validate_direction(hello);
 }
 
 void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refusal) {
@@ -269,7 +269,7 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   }
   Link* link = find(hello.from);
   if (link != nullptr && refusal.code == RefusalCode::wrong_node) {
-    context_.events.on_link_news(hello.from, LinkNews::taken_for_another);
+    context_.events.on_link_event(hello.from, LinkEvent::id_mismatch);
   }
   if (link != nullptr && link->is_up() &&
       (refusal.code == RefusalCode::wrong_cluster || refusal.code == RefusalCode::duplicate)) {
@@ -283,7 +283,7 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
 }
 
 /// The answer contains names and addresses of the members, which any member would tell, but no stored data.
-void NodeMesh::answer_question(Arrival& arrival, std::string_view joining) {
+void NodeMesh::respond_to_inquiry(Arrival& arrival, std::string_view joining) {
   context_.traces.trace({.name = "peer.members_told"});
   arrival.refused = true;
   arrival.deadline = context_.clock.now() + kRefusedLimit;
@@ -300,13 +300,13 @@ bool NodeMesh::refuses_certificate(Arrival& arrival, const Frame& frame) {
   }
   const Hello hello = frame.type == FrameType::hello ? decode_hello(frame.body.view()).value_or(Hello()) : Hello();
   const Link* const link = hello.cluster == context_.config.cluster ? find(hello.from) : nullptr;
-  std::optional<Refusal> refusal = judge_certificate(*certificate);
+  std::optional<Refusal> refusal = validate_certificate(*certificate);
   if (!refusal && link != nullptr) {
     std::vector<MemberNames> members = context_.events.member_names();
     members.push_back({hello.from, "", link->peer().address});
-    refusal = judge_claim(*certificate, hello.from, members);
-  } else if (!refusal && frame.type == FrameType::question) {
-    refusal = judge_joining(*certificate, joining_urls(frame.body.view()), context_.events.member_names());
+    refusal = validate_claimed_id(*certificate, hello.from, members);
+  } else if (!refusal && frame.type == FrameType::members_request) {
+    refusal = validate_join_urls(*certificate, joining_urls(frame.body.view()), context_.events.member_names());
   }
   if (refusal) {
     // A stranger must not change the status of a link that works.
@@ -332,7 +332,7 @@ void NodeMesh::retire(NodeId node) {
     return;
   }
   removed_.push_back(node);
-  context_.met.forget(node);
+  context_.known_incarnations.forget(node);
   leaving_.push_back({node, context_.clock.now() + context_.config.silence_limit});
   arm_timer();
 }
@@ -421,10 +421,10 @@ Version lowest_version(Version own, std::span<const LinkStatus> links) {
 }
 
 Result<std::unique_ptr<Mesh>> Mesh::start(MeshConfig config, env::Loop& loop, const env::Clock& clock,
-                                          env::Entropy& entropy, env::Transport& transport, KnownIncarnations& met,
+                                          env::Entropy& entropy, env::Transport& transport, KnownIncarnations& known_incarnations,
                                           MeshEvents& events, TraceSink& traces) {
   QUORATE_TRY(check_config(config));
-  auto mesh = std::make_unique<NodeMesh>(std::move(config), loop, clock, entropy, transport, met, events, traces);
+  auto mesh = std::make_unique<NodeMesh>(std::move(config), loop, clock, entropy, transport, known_incarnations, events, traces);
   QUORATE_TRY(mesh->start());
   return std::unique_ptr<Mesh>(std::move(mesh));
 }

@@ -35,7 +35,7 @@
 namespace quorate::peer {
 
 /// For so many heartbeat intervals after its last keepalive a peer counts as busy.
-inline constexpr int kHeartbeatsOfAKeepalive = 3;
+inline constexpr int kHeartbeatsPerKeepalive = 3;
 
 /// The receiver of a message within the other node.
 enum class Channel : std::uint8_t {
@@ -108,9 +108,9 @@ struct LinkStatus {
 [[nodiscard]] Version lowest_version(Version own, std::span<const LinkStatus> links);
 
 /// Outcomes of a handshake that tell a node whether it is the member that the others expect.
-enum class LinkNews : std::uint8_t {
+enum class LinkEvent : std::uint8_t {
   established,
-  taken_for_another,  ///< a peer has connected, and expected another member at this address
+  id_mismatch,  ///< a peer has connected, and expected another member at this address
   other_cluster,      ///< this node has connected, and another cluster answers at the peer's address
 };
 
@@ -120,16 +120,16 @@ class MeshEvents {
   /// One message. The receiver may slice and keep it, which also keeps the block that it arrived in.
   virtual void on_message(NodeId from, Channel channel, GroupId group, Buffer message) = 0;
   virtual void on_peer_up(NodeId node, Incarnation incarnation) = 0;
-  virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) = 0;
+  virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) = 0;
   /// See MeshConfig::suspects_early. Called once for each silence.
   virtual void on_peer_suspected(NodeId /*node*/) {}
   /// One side refused the other for a reason that an operator must repair (wrong cluster, same id twice).
-  virtual void on_peer_rejected(NodeId node, std::string_view why) = 0;
+  virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
   /// For the log. Repeated with each handshake.
-  virtual void on_link_news(NodeId /*node*/, LinkNews /*news*/) {}
+  virtual void on_link_event(NodeId /*node*/, LinkEvent /*event*/) {}
   /// A peer says that this node was removed from the cluster.
-  virtual void on_removed(std::string_view why) = 0;
-  /// The answer to a node that wants to join: the members, in the host's own format. `joining`: see encode_question().
+  virtual void on_removed(std::string_view reason) = 0;
+  /// The answer to a node that wants to join: the members, in the host's own format. `joining`: see encode_members_request().
   [[nodiscard]] virtual Buffer describe_members(std::string_view joining) = 0;
   /// All members, with this node. Called for each hello and question that comes with a certificate.
   [[nodiscard]] virtual std::vector<MemberNames> member_names() { return {}; }
@@ -139,7 +139,7 @@ class Mesh {
  public:
   [[nodiscard]] static Result<std::unique_ptr<Mesh>> start(MeshConfig config, env::Loop& loop, const env::Clock& clock,
                                                            env::Entropy& entropy, env::Transport& transport,
-                                                           KnownIncarnations& met, MeshEvents& events,
+                                                           KnownIncarnations& known_incarnations, MeshEvents& events,
                                                            TraceSink& traces);
   virtual ~Mesh() = default;
 
@@ -157,7 +157,7 @@ class Mesh {
   virtual void set_cluster_version(Version version) = 0;
 
   /// The event `noted` of KnownIncarnations: a link that waited for it continues.
-  virtual void on_incarnation_noted(NodeId node) = 0;
+  virtual void on_incarnation_recorded(NodeId node) = 0;
 
   [[nodiscard]] virtual bool is_up(NodeId node) const = 0;
   /// When the link came up; none: it is down.

@@ -19,33 +19,33 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 struct LiveNode : MeshEvents, TraceSink {
-  explicit LiveNode(env_posix::EventLoop& loop) : transport(loop) {}
+  explicit LiveNode(posix::EventLoop& loop) : transport(loop) {}
 
   void on_message(NodeId from, Channel, GroupId group, Buffer message) override {
     ++received;
     last = std::move(message);
-    if (answer) {
-      answer(from, group);
+    if (on_receive) {
+      on_receive(from, group);
     }
   }
   void on_peer_up(NodeId node, Incarnation) override { up[node] = true; }
-  void on_peer_down(NodeId node, Incarnation, std::string_view why) override {
+  void on_peer_down(NodeId node, Incarnation, std::string_view reason) override {
     up[node] = false;
-    down_why[node] = why;
+    down_reason[node] = reason;
   }
-  void on_peer_rejected(NodeId, std::string_view why) override { ADD_FAILURE() << why; }
-  void on_removed(std::string_view why) override { ADD_FAILURE() << why; }
+  void on_peer_rejected(NodeId, std::string_view reason) override { ADD_FAILURE() << reason; }
+  void on_removed(std::string_view reason) override { ADD_FAILURE() << reason; }
   Buffer describe_members(std::string_view /*joining*/) override { return {}; }
   void trace(const TraceEvent&) override {}
 
-  env_posix::TcpTransport transport;
-  env_posix::SystemEntropy entropy;
-  KnownIncarnations met;
+  posix::TcpTransport transport;
+  posix::SystemEntropy entropy;
+  KnownIncarnations known_incarnations;
   std::map<NodeId, bool> up;
-  std::map<NodeId, std::string> down_why;
+  std::map<NodeId, std::string> down_reason;
   std::size_t received = 0;
   Buffer last;
-  std::function<void(NodeId, GroupId)> answer;
+  std::function<void(NodeId, GroupId)> on_receive;
   std::unique_ptr<Mesh> mesh;
 };
 
@@ -58,7 +58,7 @@ class MeshLoopbackTest : public testing::Test {
     struct Nobody : env::AcceptEvents {
       env::StreamEvents& on_accepted(std::unique_ptr<env::Stream>, std::string_view) override { std::abort(); }
     } nobody;
-    env_posix::TcpTransport probe(*loop);
+    posix::TcpTransport probe(*loop);
     for (std::size_t i = 0; i < kNodes; ++i) {
       ASSERT_TRUE(probe.listen("127.0.0.1:0", nobody));
       addresses.push_back("127.0.0.1:" + std::to_string(probe.last_port()));
@@ -79,7 +79,7 @@ class MeshLoopbackTest : public testing::Test {
     nodes[index] = std::make_unique<LiveNode>(*loop);
     LiveNode& node = *nodes[index];
     Result<std::unique_ptr<Mesh>> mesh =
-        Mesh::start(config, *loop, *loop, node.entropy, node.transport, node.met, node, node);
+        Mesh::start(config, *loop, *loop, node.entropy, node.transport, node.known_incarnations, node, node);
     ASSERT_TRUE(mesh) << mesh.error().text;
     node.mesh = std::move(*mesh);
   }
@@ -101,7 +101,7 @@ class MeshLoopbackTest : public testing::Test {
     return true;
   }
 
-  std::unique_ptr<env_posix::EventLoop> loop = env_posix::EventLoop::make().value();
+  std::unique_ptr<posix::EventLoop> loop = posix::EventLoop::make().value();
   std::vector<std::string> addresses;
   std::unique_ptr<LiveNode> nodes[kNodes];
 };
@@ -125,8 +125,8 @@ TEST_F(MeshLoopbackTest, ThreeNodesConnectLoseOneAndAcceptItAgain) {
   nodes[1].reset();  // closes its sockets, as the death of its process would
   ASSERT_TRUE(run_until([&] { return !nodes[0]->up[NodeId(2)] && !nodes[2]->up[NodeId(2)]; }));
   // TCP says "reset" if the dead process had not read everything, for example a heartbeat.
-  const std::string& why = nodes[0]->down_why[NodeId(2)];
-  EXPECT_TRUE(why == "closed by the other side" || why == "reset by the other side") << why;
+  const std::string& reason = nodes[0]->down_reason[NodeId(2)];
+  EXPECT_TRUE(reason == "closed by the other side" || reason == "reset by the other side") << reason;
 
   start(1, 2);
   ASSERT_TRUE(run_until([&] { return all_up(); }));
@@ -147,10 +147,10 @@ TEST_F(MeshLoopbackTest, MessagesStreamInBatches) {
       ASSERT_TRUE(nodes[0]->mesh->send(NodeId(2), Channel::consensus, GroupId(1), {&body, 1}));
     }
   };
-  nodes[1]->answer = [&](NodeId from, GroupId group) {
+  nodes[1]->on_receive = [&](NodeId from, GroupId group) {
     ASSERT_TRUE(nodes[1]->mesh->send(from, Channel::consensus, group, {&body, 1}));
   };
-  nodes[0]->answer = [&](NodeId, GroupId) { send_next(); };
+  nodes[0]->on_receive = [&](NodeId, GroupId) { send_next(); };
   for (int i = 0; i < 100; ++i) {
     send_next();
   }
@@ -170,7 +170,7 @@ TEST_F(MeshLoopbackTest, ATakenPortIsAnErrorThatNamesIt) {
   config.self = NodeId(9);
   config.instance.incarnation = Incarnation(1);
   config.listen_addresses = {addresses[0]};
-  const auto mesh = Mesh::start(config, *loop, *loop, second.entropy, second.transport, second.met, second, second);
+  const auto mesh = Mesh::start(config, *loop, *loop, second.entropy, second.transport, second.known_incarnations, second, second);
   ASSERT_FALSE(mesh);
   EXPECT_EQ(mesh.error().code, ErrorCode::busy);
   EXPECT_NE(mesh.error().text.find("is in use by"), std::string::npos) << mesh.error().text;

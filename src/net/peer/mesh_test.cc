@@ -12,7 +12,7 @@
 #include "net/peer/fake_network_for_test.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
-#include "net/peer/inquiry.h"
+#include "net/peer/members_query.h"
 #include "net/peer/meshes_for_test.h"
 
 namespace quorate::peer::test {
@@ -35,10 +35,10 @@ struct Stranger : env::StreamEvents {
   [[nodiscard]] Refusal refusal() const {
     FrameReader reader(kMaxHandshakeBytes);
     reader.add(Buffer::copy_of(got));
-    Frame answer;
-    EXPECT_EQ(reader.next(answer), FrameReader::Found::frame);
-    EXPECT_EQ(answer.type, FrameType::refusal);
-    return decode_refusal(answer.body.view()).value_or(Refusal{});
+    Frame response;
+    EXPECT_EQ(reader.next(response), FrameReader::Found::frame);
+    EXPECT_EQ(response.type, FrameType::refusal);
+    return decode_refusal(response.body.view()).value_or(Refusal{});
   }
 
   std::unique_ptr<env::Stream> stream;
@@ -68,7 +68,7 @@ TEST_F(MeshTest, HeartbeatsMeasureTheOffsetOfThePeersClock) {
   one = start(config(NodeId(1), 11, {NodeId(2)}));
   two = std::make_unique<Node>(loop, network);
   two->mesh =
-      Mesh::start(config(NodeId(2), 22, {NodeId(1)}), loop, clock, two->entropy, network, two->met, *two, *two).value();
+      Mesh::start(config(NodeId(2), 22, {NodeId(1)}), loop, clock, two->entropy, network, two->known_incarnations, *two, *two).value();
   network.run(seconds(1));
   EXPECT_EQ(one->mesh->links()[0].clock_offset, seconds(5));
   EXPECT_EQ(two->mesh->links()[0].clock_offset, -seconds(5));
@@ -144,7 +144,7 @@ TEST_F(MeshTest, AnUnknownNodeIsRefused) {
   EXPECT_EQ(one->log, std::vector<std::string>{"rejected 2: unknown node: 1 is not a member that node 2 knows"});
 }
 
-TEST_F(MeshTest, ANewcomerIsRefusedAndNotRecordedWhileTheMemberAnswers) {
+TEST_F(MeshTest, ANewcomerIsRefusedAndNotRecordedWhileTheMemberResponds) {
   start_pair();
   for (const std::uint64_t incarnation : {10U, 12U}) {
     MeshConfig with = config(NodeId(1), incarnation, {NodeId(2)});
@@ -152,10 +152,10 @@ TEST_F(MeshTest, ANewcomerIsRefusedAndNotRecordedWhileTheMemberAnswers) {
     const auto copy = start(with);
     network.run(seconds(3));
     EXPECT_TRUE(one->log.empty());
-    EXPECT_EQ(two->met.find(NodeId(1))->incarnation, Incarnation(11));
-    const std::string why = duplicate_refusal(NodeId(1), NodeId(2)).text;
-    EXPECT_EQ(copy->log, std::vector<std::string>{"rejected 2: " + why});
-    EXPECT_EQ(two->log, std::vector<std::string>{"rejected 1: " + why});
+    EXPECT_EQ(two->known_incarnations.find(NodeId(1))->incarnation, Incarnation(11));
+    const std::string reason = duplicate_refusal(NodeId(1), NodeId(2)).text;
+    EXPECT_EQ(copy->log, std::vector<std::string>{"rejected 2: " + reason});
+    EXPECT_EQ(two->log, std::vector<std::string>{"rejected 1: " + reason});
   }
 }
 
@@ -164,13 +164,13 @@ TEST_F(MeshTest, AStartingNodeTriesTheAddressOfAMemberBeforeItAcceptsANewcomer) 
   network.run(seconds(3));
   const MeshConfig with = config(NodeId(2), 22, {NodeId(1)});
   two = start(with);
-  (void)two->met.note(NodeId(1), config(NodeId(1), 11, {}).instance);
+  (void)two->known_incarnations.record(NodeId(1), config(NodeId(1), 11, {}).instance);
   Stranger copy;
   copy.stream = network.connect(address_of(NodeId(2)), copy);
   network.deliver();
   copy.say(hello_bytes({.cluster = kCluster, .from = NodeId(1), .to = NodeId(2), .instance = {Incarnation(12)}}));
   network.run(seconds(3));
-  EXPECT_EQ(two->met.find(NodeId(1))->incarnation, Incarnation(11));
+  EXPECT_EQ(two->known_incarnations.find(NodeId(1))->incarnation, Incarnation(11));
   EXPECT_TRUE(one->mesh->is_up(NodeId(2)));
   EXPECT_EQ(copy.refusal().code, RefusalCode::duplicate);
 }
@@ -201,11 +201,11 @@ TEST_F(MeshTest, AnOlderIncarnationIsRefused) {
   network.run(seconds(2));
   one = start(config(NodeId(1), 10, {NodeId(2)}));
   network.run(seconds(1));
-  const std::string why =
+  const std::string reason =
       "same node id twice, or an old copy of its data: node 1 runs with incarnation 10, node 2 already knows "
       "incarnation 11";
-  EXPECT_EQ(one->log, std::vector<std::string>{"rejected 2: " + why});
-  EXPECT_EQ(two->log.back(), "rejected 1: " + why);
+  EXPECT_EQ(one->log, std::vector<std::string>{"rejected 2: " + reason});
+  EXPECT_EQ(two->log.back(), "rejected 1: " + reason);
 }
 
 // C-12: the refused node learns why, whichever id it has.
@@ -213,20 +213,20 @@ TEST_F(MeshTest, AKnownNodeWithAnotherDataDirectoryIsRefused) {
   for (const NodeId lost : {NodeId(1), NodeId(2)}) {
     const NodeId whole = lost == NodeId(1) ? NodeId(2) : NodeId(1);
     const auto judge = std::make_unique<Node>(loop, network);
-    ASSERT_TRUE(judge->met.note(lost, {Incarnation(22), 7, 1}));
+    ASSERT_TRUE(judge->known_incarnations.record(lost, {Incarnation(22), 7, 1}));
     judge->mesh =
-        Mesh::start(config(whole, 12, {lost}), loop, loop, judge->entropy, network, judge->met, *judge, *judge).value();
+        Mesh::start(config(whole, 12, {lost}), loop, loop, judge->entropy, network, judge->known_incarnations, *judge, *judge).value();
     MeshConfig with = config(lost, 99, {whole});
-    with.instance.birth = 8;
+    with.instance.data_dir_id = 8;
     const std::unique_ptr<Node> refused = start(with);
     network.run(seconds(5));
     EXPECT_FALSE(judge->mesh->is_up(lost));
     EXPECT_FALSE(refused->mesh->is_up(whole));
     ASSERT_EQ(refused->log.size(), 1U) << "its groups never saw a link";
     ASSERT_EQ(judge->log.size(), 1U);
-    const std::string why = "lost data: node " + std::to_string(lost.value()) + " was here before";
-    EXPECT_TRUE(refused->log[0].starts_with("rejected " + std::to_string(whole.value()) + ": " + why));
-    EXPECT_TRUE(judge->log[0].starts_with("rejected " + std::to_string(lost.value()) + ": " + why));
+    const std::string reason = "lost data: node " + std::to_string(lost.value()) + " was here before";
+    EXPECT_TRUE(refused->log[0].starts_with("rejected " + std::to_string(whole.value()) + ": " + reason));
+    EXPECT_TRUE(judge->log[0].starts_with("rejected " + std::to_string(lost.value()) + ": " + reason));
   }
 }
 
@@ -375,9 +375,9 @@ TEST_F(MeshTest, TheGreaterIdIsCheckedWhenItConnects) {
   MeshConfig with = config(NodeId(1), 11, {});
   with.peers = {{NodeId(2), "nobody:2380"}};
   one = start(with);
-  ASSERT_TRUE(one->met.note(NodeId(2), {Incarnation(22), 7, 1}));
+  ASSERT_TRUE(one->known_incarnations.record(NodeId(2), {Incarnation(22), 7, 1}));
   with = config(NodeId(2), 99, {NodeId(1)});
-  with.instance.birth = 8;
+  with.instance.data_dir_id = 8;
   two = start(with);
   network.run(seconds(10));
   ASSERT_EQ(two->log.size(), 1U);
@@ -401,8 +401,8 @@ TEST_F(MeshTest, TwoHellosThatCrossLeaveOneLink) {
 TEST_F(MeshTest, AStreamWithLimitsOfItsOwnMayTakeLongToOpen) {
   network.black_hole = true;
   one = start(config(NodeId(1), 11, {NodeId(2)}));
-  Inquiry inquiry(loop, loop, network, [] {});
-  inquiry.ask({"slow:2380"}, seconds(1));
+  MembersQuery members_query(loop, loop, network, [] {});
+  members_query.send_query({"slow:2380"}, seconds(1));
   const std::vector<FakeStream*> opening = network.streams;
   for (FakeStream* stream : opening) {
     stream->has_limits = stream->has_tls = true;
@@ -414,10 +414,10 @@ TEST_F(MeshTest, AStreamWithLimitsOfItsOwnMayTakeLongToOpen) {
   }
   network.run(seconds(20));  // the other side checks the certificate
   EXPECT_EQ(network.connects[address_of(NodeId(2))], 1);
-  EXPECT_TRUE(inquiry.outcomes().empty());
+  EXPECT_TRUE(members_query.outcomes().empty());
   network.run(seconds(11));
   EXPECT_GT(network.connects[address_of(NodeId(2))], 1);
-  EXPECT_EQ(inquiry.outcomes().size(), 1U);
+  EXPECT_EQ(members_query.outcomes().size(), 1U);
 }
 
 TEST_F(MeshTest, MessagesBeforeTheHandshakeAreIgnored) {
@@ -526,7 +526,7 @@ TEST_F(MeshTest, AResetIsPeerDownAtOnceAndTheNextConnectionFollowsSoon) {
   EXPECT_EQ(one->log.back(), "up 2 instance 22");
 }
 
-TEST_F(MeshTest, BackOffGrowsWithJitterAndIsShortWhileTheHostAnswers) {
+TEST_F(MeshTest, BackOffGrowsWithJitterAndIsShortWhileTheHostResponds) {
   one = start(config(NodeId(1), 11, {NodeId(2)}));
   network.run(seconds(10));
   EXPECT_EQ(one->link(NodeId(2)).last_error, "refused");
@@ -737,36 +737,36 @@ TEST_F(MeshTest, ANodeRemovedBeforeTheStartIsRefused) {
   EXPECT_TRUE(one->log.back().starts_with("removed: ")) << one->log.back();
 }
 
-TEST_F(MeshTest, AnswersAJoiningNodeWithTheMembers) {
+TEST_F(MeshTest, RespondsToAJoiningNodeWithTheMembers) {
   one = start(config(NodeId(1), 11, {}));
   bool done = false;
-  Inquiry inquiry(loop, loop, network, [&done] { done = true; });
-  inquiry.ask({address_of(NodeId(1)), "nobody:2380"}, seconds(3));
+  MembersQuery members_query(loop, loop, network, [&done] { done = true; });
+  members_query.send_query({address_of(NodeId(1)), "nobody:2380"}, seconds(3));
   network.run(seconds(4));
   ASSERT_TRUE(done);
-  ASSERT_EQ(inquiry.outcomes().size(), 2U);
-  for (const Inquiry::Outcome& outcome : inquiry.outcomes()) {
-    EXPECT_EQ(outcome.answer.has_value(), outcome.address == address_of(NodeId(1))) << outcome.address;
-    if (outcome.answer) {
-      EXPECT_EQ(outcome.answer->view(), "the members");
+  ASSERT_EQ(members_query.outcomes().size(), 2U);
+  for (const MembersQuery::Outcome& outcome : members_query.outcomes()) {
+    EXPECT_EQ(outcome.response.has_value(), outcome.address == address_of(NodeId(1))) << outcome.address;
+    if (outcome.response) {
+      EXPECT_EQ(outcome.response->view(), "the members");
     }
   }
 }
 
 TEST_F(MeshTest, AQuestionMayAskToBeAdded) {
   one = start(config(NodeId(1), 11, {}));
-  Inquiry inquiry(loop, loop, network, [] {});
-  inquiry.join_as("http://new:2888");
-  inquiry.ask({address_of(NodeId(1))}, seconds(3));
+  MembersQuery members_query(loop, loop, network, [] {});
+  members_query.join_as("http://new:2888");
+  members_query.send_query({address_of(NodeId(1))}, seconds(3));
   network.run(seconds(4));
-  ASSERT_EQ(inquiry.outcomes().size(), 1U);
-  EXPECT_EQ(inquiry.outcomes().front().answer.value().view(), "the members for http://new:2888");
+  ASSERT_EQ(members_query.outcomes().size(), 1U);
+  EXPECT_EQ(members_query.outcomes().front().response.value().view(), "the members for http://new:2888");
 }
 
 TEST_F(MeshTest, AnImpossibleConfigurationIsRefused) {
   Node node(loop, network);
   const auto try_start = [&](MeshConfig with) {
-    return Mesh::start(std::move(with), loop, loop, node.entropy, network, node.met, node, node);
+    return Mesh::start(std::move(with), loop, loop, node.entropy, network, node.known_incarnations, node, node);
   };
   EXPECT_EQ(try_start(config(NodeId(1), 1, {NodeId(2), NodeId(2)})).error().text,
             "node id 2 appears twice in the cluster");
@@ -774,7 +774,7 @@ TEST_F(MeshTest, AnImpossibleConfigurationIsRefused) {
   EXPECT_FALSE(try_start(config(NodeId(1), 0, {NodeId(2)})));
 }
 
-TEST_F(MeshTest, HeartbeatsOfAPeerThatReadsNothingAreNotAnswered) {
+TEST_F(MeshTest, HeartbeatsOfAPeerThatReadsNothingGetNoResponse) {
   start_pair();
   const std::uint64_t sent = two->link(NodeId(1)).sent_bytes;
   for (FakeStream* stream : network.streams) {

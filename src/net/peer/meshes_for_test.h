@@ -34,16 +34,16 @@ struct Node : MeshEvents, TraceSink {
   void on_peer_up(NodeId node, Incarnation incarnation) override {
     log.push_back("up " + std::to_string(node.value()) + " instance " + std::to_string(incarnation.value()));
   }
-  void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) override {
+  void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) override {
     EXPECT_FALSE(mesh->is_up(node));
     log.push_back("down " + std::to_string(node.value()) + " instance " + std::to_string(incarnation.value()) + ": " +
-                  std::string(why));
+                  std::string(reason));
   }
   void on_peer_suspected(NodeId node) override { log.push_back("suspected " + std::to_string(node.value())); }
-  void on_peer_rejected(NodeId node, std::string_view why) override {
-    log.push_back("rejected " + std::to_string(node.value()) + ": " + std::string(why));
+  void on_peer_rejected(NodeId node, std::string_view reason) override {
+    log.push_back("rejected " + std::to_string(node.value()) + ": " + std::string(reason));
   }
-  void on_removed(std::string_view why) override { log.push_back("removed: " + std::string(why)); }
+  void on_removed(std::string_view reason) override { log.push_back("removed: " + std::string(reason)); }
   Buffer describe_members(std::string_view joining) override {
     return Buffer::copy_of("the members" + (joining.empty() ? "" : " for " + std::string(joining)));
   }
@@ -65,7 +65,7 @@ struct Node : MeshEvents, TraceSink {
   FakeLoop& loop;
   FakeNetwork& network;
   CountingEntropy entropy;
-  KnownIncarnations met;
+  KnownIncarnations known_incarnations;
   std::vector<std::string> messages;
   std::vector<std::string> log;
   std::map<std::string, int> traces;
@@ -87,7 +87,7 @@ class MeshTest : public testing::Test {
   }
   std::unique_ptr<Node> start(MeshConfig with) {
     auto node = std::make_unique<Node>(loop, network);
-    node->mesh = Mesh::start(std::move(with), loop, loop, node->entropy, network, node->met, *node, *node).value();
+    node->mesh = Mesh::start(std::move(with), loop, loop, node->entropy, network, node->known_incarnations, *node, *node).value();
     return node;
   }
   void start_pair() {

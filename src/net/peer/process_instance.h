@@ -15,7 +15,7 @@ namespace quorate::peer {
 
 struct ProcessInstance {
   Incarnation incarnation;
-  std::uint64_t birth = 0;  ///< drawn at random when the node's data directory was created; 0: unknown
+  std::uint64_t data_dir_id = 0;  ///< drawn at random when the node's data directory was created; 0: unknown
   std::uint64_t start = 0;  ///< drawn at random when this instance started; 0: unknown
 
   friend bool operator==(const ProcessInstance&, const ProcessInstance&) = default;

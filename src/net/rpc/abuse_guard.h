@@ -37,7 +37,7 @@ class AbuseGuard {
     is_ping_excused_ = true;
     control_frames_.earn();
   }
-  void on_call_answered() { resets_.earn(); }
+  void on_call_completed() { resets_.earn(); }
 
   /// The server read nothing for the time `away`. Meanwhile, clients with a time-out of kFreeCancelAfter may have
   /// cancelled all their calls several times.

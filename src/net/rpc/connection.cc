@@ -51,11 +51,11 @@ class SniffingConnection final : public Connection {
     if (http1_ != nullptr) {
       return http1_->check_timeouts(now) || ended("http1_timeout");
     }
-    if (!born_.has_value()) {
-      born_ = now;
+    if (!created_at_.has_value()) {
+      created_at_ = now;
     }
     const Duration limit = first_bytes_.empty() ? limits_.first_byte_timeout : limits_.header_timeout;
-    return now - *born_ <= limit || ended(first_bytes_.empty() ? "first_byte_timeout" : "preface_timeout");
+    return now - *created_at_ <= limit || ended(first_bytes_.empty() ? "first_byte_timeout" : "preface_timeout");
   }
 
   void shut_down() override {
@@ -89,8 +89,8 @@ class SniffingConnection final : public Connection {
 
   /// HTTP/2 with prior knowledge begins with its preface. Everything else is HTTP/1.1 or invalid.
   bool sniff(ByteView bytes, Instant now) {
-    if (!born_.has_value()) {
-      born_ = now;
+    if (!created_at_.has_value()) {
+      created_at_ = now;
     }
     first_bytes_.append(bytes);
     const std::size_t compared = std::min(first_bytes_.size(), kHttp2Preface.size());
@@ -113,7 +113,7 @@ class SniffingConnection final : public Connection {
   std::string first_bytes_;  ///< kept until the protocol is known; less than the preface and one read
   std::unique_ptr<Http1Session> http1_;
   std::unique_ptr<Http2Session> http2_;
-  std::optional<Instant> born_;
+  std::optional<Instant> created_at_;
   bool is_shut_down_ = false;
 };
 

@@ -6,7 +6,7 @@ namespace quorate::rpc {
 namespace {
 
 // Work counted for each compressed byte, in addition to the output. Such bytes can make zlib rebuild its tables often.
-constexpr std::size_t kWorkOfPackedByte = 8;
+constexpr std::size_t kWorkPerCompressedByte = 8;
 constexpr std::size_t kWorkOfStep = 512;
 
 std::uint32_t read_length(const char* bytes) {
@@ -58,27 +58,27 @@ MessageReader::Event MessageReader::next(ByteView& input, std::size_t max_bytes,
   return Event::message;
 }
 
-MessageReader::Event MessageReader::unpack(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget,
+MessageReader::Event MessageReader::decompress(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget,
                                            Buffer& message) {
-  if (unpacker_ == nullptr) {
-    unpacker_ = std::make_unique<Unpacker>();
+  if (decompressor_ == nullptr) {
+    decompressor_ = std::make_unique<Decompressor>();
   }
-  ByteView packed = input.substr(0, length_ - packed_bytes_);
+  ByteView packed = input.substr(0, length_ - compressed_bytes_);
   const std::size_t offered = packed.size();
   const std::size_t had = partial_.size();
-  const bool is_gzip = unpacker_->step(packed, partial_);
+  const bool is_gzip = decompressor_->step(packed, partial_);
   const std::size_t taken = offered - packed.size();
   input.remove_prefix(taken);
-  packed_bytes_ += taken;
-  budget -= static_cast<std::ptrdiff_t>(partial_.size() - had + taken * kWorkOfPackedByte + kWorkOfStep);
+  compressed_bytes_ += taken;
+  budget -= static_cast<std::ptrdiff_t>(partial_.size() - had + taken * kWorkPerCompressedByte + kWorkOfStep);
   if (partial_.size() > max_bytes) {
-    return Event::unpacks_too_large;
+    return Event::decompressed_too_large;
   }
   // The checksum comes last. So when all bytes are consumed, zlib holds nothing back.
-  if (!is_gzip || (packed_bytes_ == length_ && !unpacker_->is_complete())) {
+  if (!is_gzip || (compressed_bytes_ == length_ && !decompressor_->is_complete())) {
     return Event::bad_gzip;
   }
-  if (packed_bytes_ < length_) {
+  if (compressed_bytes_ < length_) {
     return Event::needs_more;
   }
   message = Buffer::adopt(std::move(partial_));
@@ -87,8 +87,8 @@ MessageReader::Event MessageReader::unpack(ByteView& input, std::size_t max_byte
 }
 
 void MessageReader::reset() {
-  unpacker_ = nullptr;
-  packed_bytes_ = 0;
+  decompressor_ = nullptr;
+  compressed_bytes_ = 0;
   prefix_filled_ = 0;
   length_ = 0;
   std::string().swap(partial_);  // an assignment would keep the memory

@@ -25,21 +25,21 @@ inline constexpr std::size_t kMessagePrefixBytes = 5;
 
 class MessageReader {
  public:
-  enum class Event : std::uint8_t { needs_more, message, too_large, compressed, bad_flag, bad_gzip, unpacks_too_large };
+  enum class Event : std::uint8_t { needs_more, message, too_large, compressed, bad_flag, bad_gzip, decompressed_too_large };
 
   /// Consumes bytes from the front of `input` until a message is complete (then in `message`), the input is used up, or
   /// the message is refused. After a refusal, call reset() before reading more.
   [[nodiscard]] Event next(ByteView& input, std::size_t max_bytes, Buffer& message);
   /// Call this instead of next() after Event::compressed, until that message is complete. It does one short step, and
   /// subtracts its work from `budget`. One unit of work is one unpacked byte.
-  [[nodiscard]] Event unpack(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget, Buffer& message);
+  [[nodiscard]] Event decompress(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget, Buffer& message);
   [[nodiscard]] bool is_in_compressed() const { return prefix_[0] != 0 && prefix_filled_ == kMessagePrefixBytes; }
 
   /// True if no part of an incomplete message has arrived.
   [[nodiscard]] bool at_boundary() const { return prefix_filled_ == 0; }
   /// Bytes of an incomplete message.
   [[nodiscard]] std::size_t held_bytes() const {
-    return partial_.size() + (unpacker_ != nullptr ? Unpacker::kOwnBytes : 0);
+    return partial_.size() + (decompressor_ != nullptr ? Decompressor::kOwnBytes : 0);
   }
   /// Length of the message being read or refused.
   [[nodiscard]] std::uint32_t length() const { return length_; }
@@ -51,8 +51,8 @@ class MessageReader {
   std::uint8_t prefix_filled_ = 0;
   std::uint32_t length_ = 0;
   std::string partial_;
-  std::unique_ptr<Unpacker> unpacker_;
-  std::size_t packed_bytes_ = 0;  ///< the bytes that the unpacker has consumed
+  std::unique_ptr<Decompressor> decompressor_;
+  std::size_t compressed_bytes_ = 0;  ///< the bytes that the unpacker has consumed
 };
 
 /// The five bytes before a message of `size` bytes.

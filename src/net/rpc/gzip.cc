@@ -22,20 +22,20 @@ constexpr std::size_t kStepOutputBytes = 16U << 10;
 bool accepts_gzip(const HttpRequest& request) {
   return std::ranges::any_of(split_items(request.header("accept-encoding"), ','), [](std::string_view coding) {
     const std::vector<std::string_view> parts = split_items(coding, ';');
-    return !parts.empty() && is_same_word(parts[0], "gzip") &&
+    return !parts.empty() && equals_ignore_case(parts[0], "gzip") &&
            (parts.size() == 1 || parts[1].find_first_of("123456789") != std::string_view::npos);
   });
 }
 
 }  // namespace
 
-Unpacker::Unpacker() : stream_(std::make_unique<z_stream>()) {
+Decompressor::Decompressor() : stream_(std::make_unique<z_stream>()) {
   QUORATE_ASSERT(inflateInit2(stream_.get(), kGzipFormat) == Z_OK, "there is memory for zlib");
 }
 
-Unpacker::~Unpacker() { inflateEnd(stream_.get()); }
+Decompressor::~Decompressor() { inflateEnd(stream_.get()); }
 
-bool Unpacker::step(ByteView& input, std::string& output) {
+bool Decompressor::step(ByteView& input, std::string& output) {
   if (is_complete_) {  // another gzip member follows; Go accepts that too
     inflateReset(stream_.get());
   }
@@ -68,7 +68,7 @@ std::string gzip(ByteView bytes) {
   return packed;
 }
 
-HttpResponse packed_for(const HttpRequest& request, HttpResponse response) {
+HttpResponse gzip_if_accepted(const HttpRequest& request, HttpResponse response) {
   if (accepts_gzip(request)) {
     response.body = gzip(response.body);
     response.headers.emplace_back("Content-Encoding", "gzip");

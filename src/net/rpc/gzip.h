@@ -14,14 +14,14 @@ struct z_stream_s;
 namespace quorate::rpc {
 
 /// Unpacks in short steps, because the output can be a thousand times larger than the input.
-class Unpacker {
+class Decompressor {
  public:
   static constexpr std::size_t kOwnBytes = 48U << 10;  ///< zlib's window and tables
 
-  Unpacker();
-  ~Unpacker();
-  Unpacker(const Unpacker&) = delete;
-  Unpacker& operator=(const Unpacker&) = delete;
+  Decompressor();
+  ~Decompressor();
+  Decompressor(const Decompressor&) = delete;
+  Decompressor& operator=(const Decompressor&) = delete;
 
   /// Consumes at most 1 KiB from the front of `input`, and appends at most 16 KiB to `output`. False if the bytes are
   /// not gzip.
@@ -37,6 +37,6 @@ class Unpacker {
 [[nodiscard]] std::string gzip(ByteView bytes);
 
 /// `response`, packed if the Accept-Encoding of `request` allows gzip.
-[[nodiscard]] HttpResponse packed_for(const HttpRequest& request, HttpResponse response);
+[[nodiscard]] HttpResponse gzip_if_accepted(const HttpRequest& request, HttpResponse response);
 
 }  // namespace quorate::rpc

@@ -27,7 +27,7 @@ class GzipTest : public ::testing::Test {
     wire.client.half_close(stream);
     return stream;
   }
-  const testing::Response& answer(std::int32_t stream) {
+  const testing::Response& response(std::int32_t stream) {
     wire.run();
     return wire.client.response(stream);
   }
@@ -46,13 +46,13 @@ TEST_F(GzipTest, AStreamMayMixPackedAndPlainMessagesInAnyPieces) {
     wire.run();
   }
   wire.client.half_close(chat);
-  EXPECT_EQ(answer(chat).status(), "0");
+  EXPECT_EQ(response(chat).status(), "0");
   EXPECT_EQ(handler.messages, (std::vector<std::string>{"one", "two", "", "ab"}));
 }
 
 TEST_F(GzipTest, TheLimitIsThatOfTheUnpackedMessage) {
-  EXPECT_EQ(answer(call("Echo", bomb)).messages.at(0), std::string(kLimit, 'x'));
-  const testing::Response& above = answer(call("Echo", bomb + gzip("x")));
+  EXPECT_EQ(response(call("Echo", bomb)).messages.at(0), std::string(kLimit, 'x'));
+  const testing::Response& above = response(call("Echo", bomb + gzip("x")));
   EXPECT_EQ(above.status(), "8");
   EXPECT_EQ(above.text(), "grpc: received message after decompression larger than max 1048576");
 }
@@ -62,7 +62,7 @@ TEST_F(GzipTest, DamagedMessagesAreRefused) {
   std::string wrong_checksum = good;
   wrong_checksum[good.size() - 8] ^= 1;
   for (const std::string& packed : {std::string(), good.substr(0, good.size() - 1), wrong_checksum, good + "zz"}) {
-    EXPECT_EQ(answer(call("Echo", packed)).status(), "13");
+    EXPECT_EQ(response(call("Echo", packed)).status(), "13");
   }
   EXPECT_TRUE(handler.messages.empty());
 }
@@ -103,14 +103,14 @@ TEST_F(GzipTest, AStreamCannotPileUpBombs) {
   for (int i = 0; i < 9; ++i) {
     wire.client.send_raw(chat, flagged(bomb));
   }
-  EXPECT_EQ(answer(chat).status(), "8");
+  EXPECT_EQ(response(chat).status(), "8");
   EXPECT_LT(handler.messages.size(), 9U);
-  EXPECT_EQ(answer(call("Echo", bomb)).status(), "0");
+  EXPECT_EQ(response(call("Echo", bomb)).status(), "0");
 }
 
 TEST(Gzip, PagesArePackedOnlyForClientsThatAsk) {
   const auto body_for = [](const char* codings) {
-    return packed_for({.headers = {{"accept-encoding", codings}}}, {.body = "page"}).body;
+    return gzip_if_accepted({.headers = {{"accept-encoding", codings}}}, {.body = "page"}).body;
   };
   for (const char* codings : {"gzip", "deflate, GZIP", "zstd;q=1.0, gzip ; q=0.5"}) {
     EXPECT_EQ(body_for(codings), gzip("page")) << codings;

@@ -380,7 +380,7 @@ TEST_F(LimitsTest, APortMayAllowPingsWithoutACall) {
   EXPECT_TRUE(wire->is_open);
 }
 
-TEST_F(LimitsTest, PingsAfterAnswersAreAllowed) {
+TEST_F(LimitsTest, PingsAfterResponsesAreAllowed) {
   connect({.keepalive_min_time = std::chrono::seconds(5)});
   for (int i = 0; i < 50; ++i) {  // bandwidth probes of a busy client
     client().unary("/test.Service/Echo", "x");
@@ -391,7 +391,7 @@ TEST_F(LimitsTest, PingsAfterAnswersAreAllowed) {
   EXPECT_TRUE(wire->is_open);
 }
 
-TEST_F(LimitsTest, AnswersForgiveStrikes) {
+TEST_F(LimitsTest, ResponsesForgiveStrikes) {
   connect({.keepalive_min_time = std::chrono::seconds(5)});
   client().unary("/test.Service/Hold", "x");
   wire->run();
@@ -406,7 +406,7 @@ TEST_F(LimitsTest, AnswersForgiveStrikes) {
   EXPECT_TRUE(wire->is_open);
 }
 
-TEST_F(LimitsTest, PingsThatOurAnswersProvokeAreNotAFlood) {
+TEST_F(LimitsTest, PingsThatOurResponsesProvokeAreNotAFlood) {
   connect({.control_frames_per_second = 50});
   for (int i = 0; i < 1000; ++i) {  // all at the same time
     client().unary("/test.Service/Echo", "x");
@@ -456,7 +456,7 @@ TEST_F(LimitsTest, AClientMayCancelAllItsCallsAtOnce) {
   EXPECT_TRUE(wire->is_open);
 }
 
-TEST_F(LimitsTest, EachAnswerAllowsOneReset) {
+TEST_F(LimitsTest, EachResponseAllowsOneReset) {
   connect({.reset_burst = 20, .resets_per_second = 0});
   for (int i = 0; i < 500; ++i) {
     const auto given_up = client().unary("/test.Service/Hold", "x");
@@ -600,7 +600,7 @@ TEST_F(LimitsTest, AClientThatDoesNotRead) {
   EXPECT_FALSE(response(waiting).is_closed);
 }
 
-TEST_F(LimitsTest, ACallBeginsWhenTheAnswersBeforeItAreRead) {
+TEST_F(LimitsTest, ACallBeginsWhenTheResponsesBeforeItAreRead) {
   connect({.max_unsent_bytes = 100'000});
   client().unary("/test.Service/Hold", "1");
   wire->run();
@@ -623,7 +623,7 @@ TEST_F(LimitsTest, ACallBeginsWhenTheAnswersBeforeItAreRead) {
 }
 
 // Each message of 6 bytes has an answer of 10 bytes.
-TEST_F(LimitsTest, AStreamWhoseAnswersAreNotReadIsHeldBack) {
+TEST_F(LimitsTest, AStreamWhoseResponsesAreNotReadIsHeldBack) {
   connect();
   const auto chat = client().open("/test.Service/Chat");
   wire->run();
@@ -712,7 +712,7 @@ TEST_F(FullConnectionTest, WaitingCallsCostNothingUntilThereIsRoom) {
   EXPECT_GE(wire->output.later_flushes, 3);  // not all in one loop iteration
 }
 
-TEST_F(FullConnectionTest, OnlyAnswersThatEndMayPass) {
+TEST_F(FullConnectionTest, OnlyResponsesThatEndMayPass) {
   open_streams(2, 100'000);
   client().unary("/test.Service/Hold", "x");
   client().unary("/test.Service/Lock", "x");
@@ -738,14 +738,14 @@ TEST_F(FullConnectionTest, OnlyAnswersThatEndMayPass) {
 }
 
 // As the renewals of leases, which all go over one stream.
-TEST_F(FullConnectionTest, AStreamGoesOnWhenItsOwnAnswersAreRead) {
+TEST_F(FullConnectionTest, AStreamGoesOnWhenItsOwnResponsesAreRead) {
   open_streams(2, 100'000);
   stop_reading();
   const Buffer large = Buffer::copy_of(std::string(300'000, 'c'));
   handler.streams[0]->send({&large, 1});
   wire->run();
-  const Buffer answer = Buffer::copy_of("renewed");
-  handler.streams[1]->send({&answer, 1});
+  const Buffer renewal = Buffer::copy_of("renewed");
+  handler.streams[1]->send({&renewal, 1});
   wire->run();
   const std::size_t before = handler.messages.size();
   client().send(3, "renewal");
@@ -787,7 +787,7 @@ TEST_F(FullConnectionTest, EveryCallThatWaitsContinues) {
   wire.reset();
 }
 
-TEST_F(LimitsTest, AnAnswerThatIsNotReadIsAbandoned) {
+TEST_F(LimitsTest, AResponseThatIsNotReadIsAbandoned) {
   connect();
   client().reads_data = false;
   const auto stream = client().unary("/test.Service/Echo", std::string(100'000, 'e'));
@@ -813,7 +813,7 @@ TEST_F(LimitsTest, ASilentClientIsPingedAndThenDisconnected) {
   EXPECT_FALSE(wire->is_open);
 }
 
-TEST_F(LimitsTest, AnIdleClientThatAnswersPingsStays) {
+TEST_F(LimitsTest, AnIdleClientThatRespondsToPingsStays) {
   connect();
   for (int i = 0; i < 5; ++i) {
     wire->pass(std::chrono::hours(3));

@@ -56,7 +56,7 @@ struct Method {
   bool server_streams = false;
   std::uint32_t id = 0;  ///< an id that the handler chose
   /// True if a call may last as long as its client wants, such as a wait for a lock. Streaming calls always may.
-  bool may_last = false;
+  bool is_long_lived = false;
 };
 
 /// Receives the calls. Implemented by the layer above, called on the loop.
@@ -174,12 +174,12 @@ class HttpResponder {
   virtual void set_producer(HttpProducer* producer) = 0;
   /// Sends the head of an answer of unknown length. `head.body` is its first piece.
   virtual void begin(HttpResponse head) = 0;
-  virtual void add(std::string piece) = 0;
+  virtual void add(std::string chunk) = 0;
   virtual void end() = 0;
   /// Ends an answer that cannot be completed, so that the client sees that a part is missing.
   virtual void abort() = 0;
   /// The answer may take as long as the client wants. So it does not count for ServerLimits::max_served_calls.
-  virtual void let_last() {}
+  virtual void set_long_lived() {}
   /// Bytes of the answer that the client has not taken yet. The producer must stop above its own limit.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
 };

@@ -60,12 +60,12 @@ void ServerCall::clear() {
   fields_ = {};
   reader_.reset();
   is_post_ = is_grpc_ = has_bad_timeout_ = has_message_ = is_dispatched_ = is_half_closed_ = false;
-  is_paused_ = must_read_first_ = waits_for_place_ = waits_to_unpack_ = is_resumed_ = is_counted_ = false;
+  is_paused_ = must_read_first_ = waits_for_slot_ = waits_to_decompress_ = is_resumed_ = is_counted_ = false;
   held_ = {};
-  lent_bytes_ = kept_bytes_ = passed_bytes_ = unpacked_bytes_ = 0;
+  lent_bytes_ = kept_bytes_ = passed_bytes_ = decompressed_bytes_ = 0;
   queue_.clear();
   queue_head_ = head_offset_ = queued_bytes_ = missing_bytes_ = 0;
-  has_place_ = goes_first_ = false;
+  has_priority_ = goes_first_ = false;
   is_submitted_ = is_deferred_ = is_finished_ = false;
   congestion_ = 0;
   code_ = Code::ok;
@@ -85,7 +85,7 @@ std::string_view ServerCall::metadata(std::string_view key) const {
   return {};
 }
 
-void ServerCall::take_header(std::string_view name, std::string_view value, const Handler& handler, Instant now) {
+void ServerCall::handle_header(std::string_view name, std::string_view value, const Handler& handler, Instant now) {
   if (name.starts_with(':')) {
     if (name == ":path") {
       method_ = handler.find(value);

@@ -57,13 +57,13 @@ class ServerCall final : public Call {
   };
 
   [[nodiscard]] bool holds_messages() const {
-    return is_paused_ || must_read_first_ || waits_for_place_ || waits_to_unpack_ || is_resumed_;
+    return is_paused_ || must_read_first_ || waits_for_slot_ || waits_to_decompress_ || is_resumed_;
   }
   /// False if the call may last as long as its client wants.
-  [[nodiscard]] bool ends_by_itself() const {
-    return http_ != nullptr || !(method_->client_streams || method_->may_last);
+  [[nodiscard]] bool is_short_lived() const {
+    return http_ != nullptr || !(method_->client_streams || method_->is_long_lived);
   }
-  void take_header(std::string_view name, std::string_view value, const Handler& handler, Instant now);
+  void handle_header(std::string_view name, std::string_view value, const Handler& handler, Instant now);
   void add_metadata(std::string_view name, std::string_view value);
   /// Moves `size` of the queued bytes to `output`.
   void write_queued(std::size_t size, OutputBlocks& output);
@@ -99,8 +99,8 @@ class ServerCall final : public Call {
   bool is_half_closed_ = false;   ///< the client sends no more
   bool is_paused_ = false;        ///< the handler accepts no messages now
   bool must_read_first_ = false;  ///< the client must read answers before the handler gets more of its messages
-  bool waits_for_place_ = false;  ///< the call begins later; see Http2Session::may_begin()
-  bool waits_to_unpack_ = false;  ///< see Http2Session::may_unpack()
+  bool waits_for_slot_ = false;  ///< the call begins later; see Http2Session::may_begin()
+  bool waits_to_decompress_ = false;  ///< see Http2Session::may_decompress()
   bool is_resumed_ = false;       ///< the next flush delivers the held messages
   bool is_counted_ = false;       ///< Http2Session::served_calls_ includes this call
   std::string held_;              ///< bytes that the handler gets later; they reduce the client's window
@@ -109,7 +109,7 @@ class ServerCall final : public Call {
   std::size_t kept_bytes_ = 0;
   std::size_t passed_bytes_ =
       0;  ///< the size of the only request, once the handler has it; unless it is in kept_bytes_
-  std::size_t unpacked_bytes_ = 0;  ///< the unpacked size of a compressed request, if the call ends by itself
+  std::size_t decompressed_bytes_ = 0;  ///< the unpacked size of a compressed request, if the call ends by itself
 
   // ---- response
   std::vector<Piece> queue_;
@@ -117,7 +117,7 @@ class ServerCall final : public Call {
   std::size_t head_offset_ = 0;  ///< bytes of the first queued piece (with its prefix) that are written already
   std::size_t queued_bytes_ = 0;
   std::size_t missing_bytes_ = 0;  ///< missing bytes of the message that begin_message() began
-  bool has_place_ = false;         ///< the answer has its position among the connection's answers
+  bool has_priority_ = false;         ///< the answer has its position among the connection's answers
   bool goes_first_ = false;
   bool is_submitted_ = false;
   bool is_deferred_ = false;

@@ -30,7 +30,7 @@ class ServerTest : public ::testing::Test {
   std::unique_ptr<Wire> wire;
 };
 
-TEST_F(ServerTest, AnswersAUnaryCallInOneWrite) {
+TEST_F(ServerTest, RespondsToAUnaryCallInOneWrite) {
   connect();
   wire->run();
   wire->output.writes = 0;
@@ -53,14 +53,14 @@ TEST_F(ServerTest, ACallHasTheNameInItsClientsCertificate) {
   EXPECT_EQ(handler.seen_common_name, "root");
 }
 
-TEST_F(ServerTest, AnswersLaterAndOutOfOrder) {
+TEST_F(ServerTest, RespondsLaterAndOutOfOrder) {
   connect();
   const auto first = client().unary("/test.Service/Hold", "1");
   const auto second = client().unary("/test.Service/Hold", "2");
   wire->run();
   ASSERT_EQ(handler.held.size(), 2U);
-  const Buffer answer = Buffer::copy_of("b");
-  handler.held[1]->send({&answer, 1});
+  const Buffer payload = Buffer::copy_of("b");
+  handler.held[1]->send({&payload, 1});
   handler.held[1]->finish(Code::ok);
   EXPECT_TRUE(wire->output.flush_requested);
   wire->run();
@@ -104,7 +104,7 @@ TEST_F(ServerTest, SendsErrorsAsTrailersOnlyWithAnEncodedText) {
   EXPECT_TRUE(response(stream).is_closed);
 }
 
-TEST_F(ServerTest, AnswersAllCallsOfALoopIterationInOneWrite) {
+TEST_F(ServerTest, RespondsToAllCallsOfALoopIterationInOneWrite) {
   connect();
   wire->run();
   std::vector<std::int32_t> streams;
@@ -122,7 +122,7 @@ TEST_F(ServerTest, AnswersAllCallsOfALoopIterationInOneWrite) {
 }
 
 // The socket accepts a few bytes at a time. While a large answer is being sent, small answers and an event are added.
-TEST_F(ServerTest, SmallAnswersDoNotWaitForALargeOne) {
+TEST_F(ServerTest, SmallResponsesDoNotWaitForALargeOne) {
   connect();
   const auto chat = client().open("/test.Service/Chat");
   client().unary("/test.Service/Hold", "x");
@@ -379,7 +379,7 @@ TEST_F(ServerTest, DrainsAfterShutDown) {
   EXPECT_FALSE(wire->is_open) << "it did not";
 }
 
-TEST_F(ServerTest, AnswersCallsThatTheClientSentBeforeItReadGoaway) {
+TEST_F(ServerTest, RespondsToCallsThatTheClientSentBeforeItReadGoaway) {
   connect();
   client().unary("/test.Service/Echo", "first");
   wire->run();

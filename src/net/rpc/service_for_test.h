@@ -89,24 +89,24 @@ class TestHandler : public Handler {
 /// Keeps the answer to one request.
 class TestResponder : public HttpResponder {
  public:
-  void respond(HttpResponse answer) override {
-    ++answers;
-    response = std::move(answer);
+  void respond(HttpResponse given) override {
+    ++response_count;
+    response = std::move(given);
     producer = nullptr;
   }
   void set_producer(HttpProducer* new_producer) override { producer = new_producer; }
   void begin(HttpResponse head) override { response = std::move(head); }
   void add(std::string piece) override { response.body += piece; }
-  void end() override { ++answers; }
+  void end() override { ++response_count; }
   void abort() override { is_aborted = true; }
-  void let_last() override { may_last = true; }
+  void set_long_lived() override { is_long_lived = true; }
   std::size_t unsent_bytes() const override { return unsent; }
 
   HttpResponse response;
   HttpProducer* producer = nullptr;
-  int answers = 0;  ///< complete ones
+  int response_count = 0;  ///< complete ones
   bool is_aborted = false;
-  bool may_last = false;
+  bool is_long_lived = false;
   std::size_t unsent = 0;
 };
 

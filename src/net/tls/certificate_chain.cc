@@ -104,7 +104,7 @@ class ChainSearch {
     if (const int kind = X509_check_ca(&issuer); kind != kAuthority && !(is_root && kind == kRootOfVersion1)) {
       return X509_V_ERR_INVALID_CA;
     }
-    if (const long most = X509_get_pathlen(&issuer); most >= 0 && std::ssize(path_) - 1 > most) {
+    if (const long max = X509_get_pathlen(&issuer); max >= 0 && std::ssize(path_) - 1 > max) {
       return X509_V_ERR_PATH_LENGTH_EXCEEDED;
     }
     if (int bits = 0;
@@ -116,7 +116,7 @@ class ChainSearch {
   }
 
   [[nodiscard]] int check_names_below(const X509& issuer) const {
-    const std::unique_ptr<NAME_CONSTRAINTS, Freed<&NAME_CONSTRAINTS_free>> constraints(
+    const std::unique_ptr<NAME_CONSTRAINTS, Deleter<&NAME_CONSTRAINTS_free>> constraints(
         static_cast<NAME_CONSTRAINTS*>(X509_get_ext_d2i(&issuer, NID_name_constraints, nullptr, nullptr)));
     if (constraints == nullptr) {
       return X509_V_OK;
@@ -212,7 +212,7 @@ bool verify_chain(X509_STORE_CTX& chain, bool common_name_is_host) {
   return verdict == X509_V_OK;
 }
 
-std::string explain_verdict(long verdict) {
+std::string explain_verify_result(long verdict) {
   const std::string reason = X509_verify_cert_error_string(verdict);
   const std::string_view remedy = remedy_for(verdict);
   return remedy.empty() ? reason : reason + ": " + std::string(remedy);

@@ -21,6 +21,6 @@ namespace quorate::tls {
 [[nodiscard]] bool verify_chain(X509_STORE_CTX& chain, bool common_name_is_host);
 
 /// The reason for a result of SSL_get_verify_result(), and what to do if that is not obvious.
-[[nodiscard]] std::string explain_verdict(long verdict);
+[[nodiscard]] std::string explain_verify_result(long verdict);
 
 }  // namespace quorate::tls

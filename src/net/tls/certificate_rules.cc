@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 #include "env/posix/address.h"
-#include "net/tls/reverse_names.h"
+#include "net/tls/reverse_dns.h"
 
 namespace quorate::tls {
 namespace {
@@ -22,7 +22,7 @@ struct SubjectNames {
 };
 
 SubjectNames subject_names_of(const X509& certificate, bool common_name_is_host) {
-  using Names = std::unique_ptr<GENERAL_NAMES, Freed<&GENERAL_NAMES_free>>;
+  using Names = std::unique_ptr<GENERAL_NAMES, Deleter<&GENERAL_NAMES_free>>;
   const Names names(
       static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
   SubjectNames found;
@@ -64,8 +64,8 @@ bool matches_host(std::string_view name, const std::string& host) {
 
 /// First a reverse DNS look-up of the address, which wildcard names need. Then a look-up of each name.
 bool is_host_named(const std::string& remote_host, const std::vector<std::string>& names) {
-  using env_posix::Lookup;
-  const auto remote = env_posix::look_up({remote_host, 0}, Lookup::numeric_only);
+  using posix::Lookup;
+  const auto remote = posix::look_up({remote_host, 0}, Lookup::numeric_only);
   if (!remote) {
     return false;
   }
@@ -75,9 +75,9 @@ bool is_host_named(const std::string& remote_host, const std::vector<std::string
     });
   };
   return std::ranges::any_of(names, fits) || std::ranges::any_of(names, [&](const std::string& name) {
-           const auto addresses = name.starts_with("*.") ? Result<std::vector<env_posix::SocketAddress>>()
-                                                         : env_posix::look_up({name, 0}, Lookup::full);
-           return addresses && std::ranges::find(*addresses, remote->front().text(), &env_posix::SocketAddress::text) !=
+           const auto addresses = name.starts_with("*.") ? Result<std::vector<posix::SocketAddress>>()
+                                                         : posix::look_up({name, 0}, Lookup::full);
+           return addresses && std::ranges::find(*addresses, remote->front().text(), &posix::SocketAddress::text) !=
                                    addresses->end();
          });
 }
@@ -88,7 +88,7 @@ class ShownCertificate final : public env::MemberCertificate {
       : certificate_(certificate), common_name_is_host_(common_name_is_host) {}
 
   [[nodiscard]] bool is_valid_for(std::string_view address) const override {
-    return tls::is_valid_for(certificate_, env_posix::host_of(address), common_name_is_host_);
+    return tls::is_valid_for(certificate_, posix::host_of(address), common_name_is_host_);
   }
 
  private:
@@ -192,9 +192,9 @@ Result<std::vector<RevocationList>> read_revocation_lists(const std::string& pat
     lists.push_back(std::move(next));
   }
   const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-  const std::string why = take_openssl_error();
+  const std::string reason = take_openssl_error();
   return is_at_end && !lists.empty() ? Result<std::vector<RevocationList>>(std::move(lists))
-                                     : fail(ErrorCode::invalid, what + why);
+                                     : fail(ErrorCode::invalid, what + reason);
 }
 
 bool is_revoked(const X509& certificate, const std::vector<RevocationList>& lists) {

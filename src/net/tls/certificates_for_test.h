@@ -10,7 +10,7 @@
 #include <openssl/pem.h>
 
 #include "base/assert.h"
-#include "net/tls/certificate_maker.h"
+#include "net/tls/certificate_generator.h"
 #include "net/tls/settings.h"
 
 namespace quorate::tls {
@@ -31,7 +31,7 @@ class CertificateFolder {
   CertificateFolder& operator=(const CertificateFolder&) = delete;
 
   [[nodiscard]] static KeyAndCertificate make_authority(const std::string& name) {
-    return *make_certificate({.common_name = name, .is_authority = true});
+    return *make_certificate({.common_name = name, .is_ca = true});
   }
   /// Writes NAME.pem and NAME-key.pem.
   void issue(const std::string& name, const CertificateRequest& request) const {
@@ -47,10 +47,10 @@ class CertificateFolder {
   void revoke(const std::string& name, long serial) const {
     const RevocationList list(X509_CRL_new());
     X509_CRL_set_issuer_name(list.get(), X509_get_subject_name(authority.certificate.get()));
-    const std::unique_ptr<ASN1_TIME, Freed<&ASN1_TIME_free>> now(X509_gmtime_adj(nullptr, 0));
+    const std::unique_ptr<ASN1_TIME, Deleter<&ASN1_TIME_free>> now(X509_gmtime_adj(nullptr, 0));
     X509_CRL_set1_lastUpdate(list.get(), now.get());
     X509_REVOKED* const entry = X509_REVOKED_new();
-    const std::unique_ptr<ASN1_INTEGER, Freed<&ASN1_INTEGER_free>> number(ASN1_INTEGER_new());
+    const std::unique_ptr<ASN1_INTEGER, Deleter<&ASN1_INTEGER_free>> number(ASN1_INTEGER_new());
     ASN1_INTEGER_set(number.get(), serial);
     X509_REVOKED_set_serialNumber(entry, number.get());
     X509_REVOKED_set_revocationDate(entry, now.get());

@@ -69,7 +69,7 @@ Certificate take_certificate(Reader& in, std::uint32_t version) {
 /// Null if the password is wrong, or the key is malformed.
 PrivateKey decrypt(std::string_view der, const std::string& password) {
   const auto* at = reinterpret_cast<const unsigned char*>(der.data());
-  const std::unique_ptr<X509_SIG, Freed<&X509_SIG_free>> wrapped(
+  const std::unique_ptr<X509_SIG, Deleter<&X509_SIG_free>> wrapped(
       d2i_X509_SIG(nullptr, &at, static_cast<long>(der.size())));
   if (wrapped == nullptr) {
     return nullptr;

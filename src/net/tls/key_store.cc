@@ -14,7 +14,7 @@ namespace {
 constexpr int kFirstByteOfDer = 0x30;
 constexpr int kFirstByteOfJks = 0xFE;
 
-using Store = std::unique_ptr<PKCS12, Freed<&PKCS12_free>>;
+using Store = std::unique_ptr<PKCS12, Deleter<&PKCS12_free>>;
 
 void free_certificates(STACK_OF(X509) * certificates) { sk_X509_pop_free(certificates, X509_free); }
 
@@ -49,7 +49,7 @@ Result<KeyStore> read_key_store(const std::string& path, const std::string& pass
     return fail(ErrorCode::invalid, "'" + path + "' cannot be opened with its password: " + take_openssl_error());
   }
   KeyStore read{.key = PrivateKey(key), .certificate = Certificate(certificate), .others = {}, .authorities = {}};
-  const std::unique_ptr<STACK_OF(X509), Freed<&free_certificates>> owner(others);
+  const std::unique_ptr<STACK_OF(X509), Deleter<&free_certificates>> owner(others);
   while (others != nullptr && sk_X509_num(others) > 0) {
     read.others.emplace_back(sk_X509_shift(others));
   }

@@ -21,9 +21,9 @@ std::string take_openssl_error() {
   }
   if (ERR_GET_LIB(code) == ERR_LIB_SSL) {  // these errors are about our own certificate
     switch (ERR_GET_REASON(code)) {
-      case SSL_R_EE_KEY_TOO_SMALL: return explain_verdict(X509_V_ERR_EE_KEY_TOO_SMALL);
-      case SSL_R_CA_KEY_TOO_SMALL: return explain_verdict(X509_V_ERR_CA_KEY_TOO_SMALL);
-      case SSL_R_CA_MD_TOO_WEAK: return explain_verdict(X509_V_ERR_CA_MD_TOO_WEAK);
+      case SSL_R_EE_KEY_TOO_SMALL: return explain_verify_result(X509_V_ERR_EE_KEY_TOO_SMALL);
+      case SSL_R_CA_KEY_TOO_SMALL: return explain_verify_result(X509_V_ERR_CA_KEY_TOO_SMALL);
+      case SSL_R_CA_MD_TOO_WEAK: return explain_verify_result(X509_V_ERR_CA_MD_TOO_WEAK);
       default: break;
     }
   }

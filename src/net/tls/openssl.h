@@ -10,19 +10,19 @@
 namespace quorate::tls {
 
 template <auto Free>
-struct Freed {
+struct Deleter {
   template <class Object>
   void operator()(Object* object) const {
     Free(object);
   }
 };
 
-using SslContext = std::unique_ptr<SSL_CTX, Freed<&SSL_CTX_free>>;
-using Ssl = std::unique_ptr<SSL, Freed<&SSL_free>>;
-using Certificate = std::unique_ptr<X509, Freed<&X509_free>>;
-using RevocationList = std::unique_ptr<X509_CRL, Freed<&X509_CRL_free>>;
-using PrivateKey = std::unique_ptr<EVP_PKEY, Freed<&EVP_PKEY_free>>;
-using BioOwner = std::unique_ptr<BIO, Freed<&BIO_free>>;
+using SslContext = std::unique_ptr<SSL_CTX, Deleter<&SSL_CTX_free>>;
+using Ssl = std::unique_ptr<SSL, Deleter<&SSL_free>>;
+using Certificate = std::unique_ptr<X509, Deleter<&X509_free>>;
+using RevocationList = std::unique_ptr<X509_CRL, Deleter<&X509_CRL_free>>;
+using PrivateKey = std::unique_ptr<EVP_PKEY, Deleter<&EVP_PKEY_free>>;
+using BioOwner = std::unique_ptr<BIO, Deleter<&BIO_free>>;
 
 /// The reason of the last failure on this thread; forgets it.
 [[nodiscard]] std::string take_openssl_error();

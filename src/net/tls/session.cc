@@ -16,7 +16,7 @@ namespace quorate::tls {
 namespace {
 
 constexpr std::size_t kRecordOverhead = 64;  // the most that header, nonce, tag and content type take
-constexpr std::size_t kMostInputBytes = 1U << 30;
+constexpr std::size_t kMaxInputBytes = 1U << 30;
 
 bool is_address(const std::string& host) {
   std::array<unsigned char, sizeof(in6_addr)> address{};
@@ -69,7 +69,7 @@ struct Session::Calls {
     if (!verify_chain(*chain, session.files_->settings.common_name_is_host)) {
       return 0;
     }
-    const Status checked = session.check_other_side(*chain);
+    const Status checked = session.verify_peer(*chain);
     if (!checked) {
       session.failure_ = checked.error().text;
       X509_STORE_CTX_set_error(chain, X509_V_ERR_APPLICATION_VERIFICATION);
@@ -120,8 +120,8 @@ std::unique_ptr<Session> Session::for_client(std::shared_ptr<const LoadedFiles> 
   return std::unique_ptr<Session>(new Session(std::move(files), context, std::move(server_name), false));
 }
 
-Session::Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std::string other_host, bool is_server)
-    : files_(std::move(files)), other_host_(std::move(other_host)), is_server_(is_server), ssl_(SSL_new(&context)) {
+Session::Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std::string peer_host, bool is_server)
+    : files_(std::move(files)), peer_host_(std::move(peer_host)), is_server_(is_server), ssl_(SSL_new(&context)) {
   BIO* const bio = BIO_new(Calls::method());
   QUORATE_ASSERT(ssl_ != nullptr && bio != nullptr, "memory for a TLS connection");
   BIO_set_data(bio, this);
@@ -132,8 +132,8 @@ Session::Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std
     SSL_set_accept_state(ssl_.get());
   } else {
     SSL_set_connect_state(ssl_.get());
-    if (!is_address(other_host_)) {
-      std::string name = other_host_;  // OpenSSL copies it, although its parameter has no const
+    if (!is_address(peer_host_)) {
+      std::string name = peer_host_;  // OpenSSL copies it, although its parameter has no const
       SSL_ctrl(ssl_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
     }
   }
@@ -153,7 +153,7 @@ Session::Progress Session::handshake(ByteView bytes) {
       return Progress::needs_bytes;
     }
     const long verdict = SSL_get_verify_result(ssl_.get());
-    fail_with(verdict == X509_V_OK ? take_openssl_error() : explain_verdict(verdict));
+    fail_with(verdict == X509_V_OK ? take_openssl_error() : explain_verify_result(verdict));
     return Progress::failed;
   }
   rest_ = std::string(std::exchange(input_, {}));
@@ -172,7 +172,7 @@ Session::Progress Session::handshake(ByteView bytes) {
   return Progress::done;
 }
 
-Status Session::check_other_side(X509_STORE_CTX& chain) const {
+Status Session::verify_peer(X509_STORE_CTX& chain) const {
   X509& certificate = *X509_STORE_CTX_get0_cert(&chain);
   const STACK_OF(X509)* const shown = X509_STORE_CTX_get0_untrusted(&chain);
   for (int i = 0; i < sk_X509_num(shown); ++i) {
@@ -182,12 +182,12 @@ Status Session::check_other_side(X509_STORE_CTX& chain) const {
   }
   QUORATE_TRY(check_allowed(certificate, files_->settings));
   if (is_server_) {
-    return files_->settings.check_client_address ? check_address(certificate, other_host_, files_->settings) : Status();
+    return files_->settings.check_client_address ? check_address(certificate, peer_host_, files_->settings) : Status();
   }
   return !files_->settings.verify_server_name ||
-                 is_valid_for(certificate, other_host_, files_->settings.common_name_is_host)
+                 is_valid_for(certificate, peer_host_, files_->settings.common_name_is_host)
              ? Status()
-             : fail(ErrorCode::invalid, "the server's certificate is not valid for " + other_host_);
+             : fail(ErrorCode::invalid, "the server's certificate is not valid for " + peer_host_);
 }
 
 /// A resumed session skips the certificate check, except for the validity period. Nothing else can have changed,
@@ -199,9 +199,9 @@ Status Session::check_resumed() const {
   return has_expired ? fail(ErrorCode::invalid, "certificate has expired") : Status();
 }
 
-void Session::fail_with(std::string why) {
+void Session::fail_with(std::string reason) {
   if (failure_.empty()) {
-    failure_ = std::move(why);
+    failure_ = std::move(reason);
   }
   ERR_clear_error();
 }
@@ -244,7 +244,7 @@ void Session::write(ByteView content) {
   while (!content.empty() && failure_.empty()) {
     ERR_clear_error();
     std::size_t taken = 0;
-    if (SSL_write_ex(ssl_.get(), content.data(), std::min(content.size(), kMostInputBytes), &taken) != 1) {
+    if (SSL_write_ex(ssl_.get(), content.data(), std::min(content.size(), kMaxInputBytes), &taken) != 1) {
       fail_with(take_openssl_error());
     }
     content.remove_prefix(taken);

@@ -67,14 +67,14 @@ class Session {
  private:
   struct Calls;  ///< OpenSSL's callbacks
 
-  Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std::string other_host, bool is_server);
-  [[nodiscard]] Status check_other_side(X509_STORE_CTX& chain) const;
+  Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std::string peer_host, bool is_server);
+  [[nodiscard]] Status verify_peer(X509_STORE_CTX& chain) const;
   [[nodiscard]] Status check_resumed() const;
   void write(ByteView content);
-  void fail_with(std::string why);
+  void fail_with(std::string reason);
 
   const std::shared_ptr<const LoadedFiles> files_;
-  const std::string other_host_;
+  const std::string peer_host_;
   const bool is_server_;
   Ssl ssl_;
   ByteView input_;

@@ -25,9 +25,9 @@ class SessionPair : public ::testing::Test {
   void begin(const Settings& server_settings, const Settings& client_settings, const std::string& name = "127.0.0.1") {
     server_files = *Credentials::load(server_settings);
     client_files = *Credentials::load(client_settings);
-    begin_again(name);
+    restart_bootstrap(name);
   }
-  void begin_again(const std::string& name = "127.0.0.1") {
+  void restart_bootstrap(const std::string& name = "127.0.0.1") {
     server = Session::for_server(server_files->for_server(), "127.0.0.1");
     client = Session::for_client(*client_files->for_client(), name);
   }
@@ -263,7 +263,7 @@ TEST_F(SessionPair, ChangedFilesAreUsedAndBrokenOnesAreNot) {
   ASSERT_FALSE(broken);
   EXPECT_NE(broken.error().text.find("server.pem"), std::string::npos) << broken.error().text;
   EXPECT_TRUE(server_files->refresh());  // reported once
-  begin_again();
+  restart_bootstrap();
   EXPECT_TRUE(shake_hands());
 
   files.authority = CertificateFolder::make_authority("second");
@@ -271,11 +271,11 @@ TEST_F(SessionPair, ChangedFilesAreUsedAndBrokenOnesAreNot) {
   files.write("ca.pem", old_authority + files.authority.certificate_pem());
   ASSERT_TRUE(server_files->refresh());
   ASSERT_TRUE(client_files->refresh());
-  begin_again();
+  restart_bootstrap();
   EXPECT_TRUE(shake_hands()) << client->failure() << server->failure();  // the client's certificate is the old one
   files.write("ca.pem", files.authority.certificate_pem());
   ASSERT_TRUE(server_files->refresh());
-  begin_again();
+  restart_bootstrap();
   EXPECT_FALSE(shake_hands());
 }
 
@@ -293,7 +293,7 @@ struct Chain {
     leaf = *make_certificate({.common_name = name, .hosts = {"127.0.0.1", "a.example"}, .serial = 77}, &issuer());
   }
   void add_middle(const std::string& name) {
-    middle = *make_certificate({.common_name = name, .serial = 78, .is_authority = true}, &root);
+    middle = *make_certificate({.common_name = name, .serial = 78, .is_ca = true}, &root);
   }
   /// Replaces an extension, and signs again.
   static void set(KeyAndCertificate& of, const KeyAndCertificate& signer, const char* name, const char* value) {

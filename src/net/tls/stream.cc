@@ -9,8 +9,8 @@ namespace {
 
 constexpr char kHandshakeRecord = 0x16;  // the first byte of TLS; no request in plaintext begins with it
 // A client may send a whole request after the last bytes of its handshake, while this side still works on them.
-constexpr std::size_t kMostEarlyBytes = 4U << 20;        // the limit for one client
-constexpr std::size_t kMostEarlyBytesOfAll = 64U << 20;  // the limit for all clients of a port
+constexpr std::size_t kMaxEarlyBytes = 4U << 20;        // the limit for one client
+constexpr std::size_t kMaxEarlyBytesOfAll = 64U << 20;  // the limit for all clients of a port
 
 }  // namespace
 
@@ -20,14 +20,14 @@ TlsStream::TlsStream(const StreamContext& context, AcceptingOwner& owner, std::u
       accepting_(&owner),
       remote_(std::move(remote)),
       state_(accepts_plaintext ? State::first_byte : State::handshaking),
-      below_(std::move(below)) {
-  await_answer();
+      inner_(std::move(below)) {
+  await_response();
 }
 
 TlsStream::TlsStream(const StreamContext& context, env::StreamEvents& events, env::Transport& transport,
                      std::string_view address)
     : context_(context), events_(&events), remote_(address), state_(State::connecting) {
-  below_ = transport.connect(address, *this);
+  inner_ = transport.connect(address, *this);
 }
 
 TlsStream::~TlsStream() {
@@ -39,9 +39,9 @@ TlsStream::~TlsStream() {
   if (handshake_ != nullptr) {
     handshake_->abandon();
   }
-  if (state_ == State::open && below_ != nullptr) {
+  if (state_ == State::open && inner_ != nullptr) {
     session_->close();
-    send_below(session_->take_output());
+    send_to_inner(session_->take_output());
   }
 }
 
@@ -49,17 +49,17 @@ TlsStream::~TlsStream() {
 
 void TlsStream::on_opened() {
   state_ = State::handshaking;
-  await_answer();
+  await_response();
   begin_handshake(false);
   context_.handshakes.run(handshake_, {});
 }
 
 void TlsStream::begin_handshake(bool is_server) {
-  handshake_ = std::make_shared<Handshake>(static_cast<HandshakeOwner&>(*this), env_posix::host_of(remote_), is_server);
+  handshake_ = std::make_shared<Handshake>(static_cast<HandshakeOwner&>(*this), posix::host_of(remote_), is_server);
 }
 
 void TlsStream::take_step() {
-  if (received_.size() > kMostEarlyBytes || context_.early_bytes > kMostEarlyBytesOfAll) {
+  if (received_.size() > kMaxEarlyBytes || context_.early_bytes > kMaxEarlyBytesOfAll) {
     end(env::CloseReason::local, "too many bytes before the end of the handshake");
   } else if (!received_.empty() && !handshake_->is_running()) {
     context_.handshakes.run(handshake_, take_received());
@@ -71,12 +71,12 @@ std::string TlsStream::take_received() {
   return std::exchange(received_, {});
 }
 
-void TlsStream::await_answer() { timer_.arm(context_.clock.now() + kAnswerTime); }
+void TlsStream::await_response() { timer_.arm(context_.clock.now() + kResponseTimeout); }
 
 void TlsStream::on_step(Session::Progress progress, std::string output) {
   if (!output.empty()) {  // no output: the other side's message is incomplete, so its timer is not restarted
-    await_answer();
-    send_below(std::move(output));
+    await_response();
+    send_to_inner(std::move(output));
   }
   switch (progress) {
     case Session::Progress::needs_bytes: take_step(); break;
@@ -115,7 +115,7 @@ bool TlsStream::become_open(State state) {
 void TlsStream::on_timer(std::uint64_t /*token*/) {
   keepalive_.reset();
   if (state_ == State::handshaking && !waits_for_client()) {
-    await_answer();
+    await_response();
     return;
   }
   const bool was_quiet = handshake_ == nullptr && accepting_ != nullptr;
@@ -174,7 +174,7 @@ void TlsStream::receive(ByteView bytes) {
     }
   }
   destroyed_ = nullptr;
-  send_below(session_->take_output());
+  send_to_inner(session_->take_output());
   std::string failure = session_->failure();
   lock.unlock();
   if (!failure.empty()) {
@@ -186,14 +186,14 @@ void TlsStream::receive(ByteView bytes) {
 
 void TlsStream::send(std::span<const Buffer> chunks) {
   if (state_ == State::plain) {
-    below_->send(chunks);
+    inner_->send(chunks);
   } else if (state_ == State::connecting || state_ == State::handshaking) {
     waiting_.insert(waiting_.end(), chunks.begin(), chunks.end());
   } else if (state_ == State::open) {
     const std::lock_guard lock(session_mutex_);
     const Buffer records = session_->encrypt(chunks);
     if (!records.empty()) {
-      below_->send({&records, 1});
+      inner_->send({&records, 1});
     } else if (!session_->failure().empty() && !timer_.is_armed()) {  // on_closed must not run inside this call
       timer_.arm(context_.clock.now());
     }
@@ -202,7 +202,7 @@ void TlsStream::send(std::span<const Buffer> chunks) {
 
 void TlsStream::set_keepalive(const env::Keepalive& keepalive) {
   if (state_ == State::plain) {
-    below_->set_keepalive(keepalive);
+    inner_->set_keepalive(keepalive);
   } else if (state_ == State::open) {
     keepalive_ = context_.watchdog.add(*this, keepalive);
   }
@@ -210,18 +210,18 @@ void TlsStream::set_keepalive(const env::Keepalive& keepalive) {
 
 void TlsStream::send_now(const Buffer& chunk) {
   const std::lock_guard lock(session_mutex_);
-  below_->send_now(session_->encrypt({&chunk, 1}));
+  inner_->send_now(session_->encrypt({&chunk, 1}));
 }
 
-void TlsStream::send_below(std::string bytes) {
+void TlsStream::send_to_inner(std::string bytes) {
   if (!bytes.empty()) {
     const Buffer chunk = Buffer::adopt(std::move(bytes));
-    below_->send({&chunk, 1});
+    inner_->send({&chunk, 1});
   }
 }
 
 std::size_t TlsStream::unsent_bytes() const {
-  std::size_t waiting = below_ == nullptr ? 0 : below_->unsent_bytes();
+  std::size_t waiting = inner_ == nullptr ? 0 : inner_->unsent_bytes();
   for (const Buffer& chunk : waiting_) {
     waiting += chunk.size();
   }
@@ -229,8 +229,8 @@ std::size_t TlsStream::unsent_bytes() const {
 }
 
 void TlsStream::set_reading(bool reads) {
-  if (below_ != nullptr) {
-    below_->set_reading(reads);
+  if (inner_ != nullptr) {
+    inner_->set_reading(reads);
   }
 }
 
@@ -253,18 +253,18 @@ void TlsStream::on_closed(env::CloseReason reason, std::string_view detail) {
                                     : "closed by the client during the handshake");
 }
 
-void TlsStream::end(env::CloseReason reason, std::string why) {
+void TlsStream::end(env::CloseReason reason, std::string description) {
   keepalive_.reset();
   state_ = State::closed;
   timer_.cancel();
   if (handshake_ != nullptr) {
     std::exchange(handshake_, nullptr)->abandon();
   }
-  const std::unique_ptr<env::Stream> below = std::move(below_);  // the destructor of `below` sends any pending alert
+  const std::unique_ptr<env::Stream> below = std::move(inner_);  // the destructor of `below` sends any pending alert
   if (accepting_ != nullptr) {
-    accepting_->on_failed(*this, why);
+    accepting_->on_failed(*this, description);
   } else {
-    events_->on_closed(reason, why.starts_with(remote_) ? why : remote_ + ": " + why);
+    events_->on_closed(reason, description.starts_with(remote_) ? description : remote_ + ": " + description);
   }
 }
 

@@ -24,7 +24,7 @@
 #include "env/posix/watchdog.h"
 #include "env/timer.h"
 #include "env/transport.h"
-#include "net/tls/handshakes.h"
+#include "net/tls/handshake_worker.h"
 
 namespace quorate::tls {
 
@@ -32,9 +32,9 @@ namespace quorate::tls {
 struct StreamContext {
   env::Loop& loop;
   const env::Clock& clock;
-  Handshakes& handshakes;
-  env_posix::ReceiveBlocks& blocks;
-  env_posix::Watchdog& watchdog;
+  HandshakeWorker& handshakes;
+  posix::ReceiveBlocks& blocks;
+  posix::Watchdog& watchdog;
   std::size_t& early_bytes;  ///< the bytes that wait for the end of a handshake
 };
 
@@ -45,8 +45,8 @@ class AcceptingOwner {
  public:
   /// Takes the stream and returns its events, or null if the stream was destroyed.
   virtual env::StreamEvents* on_ready(TlsStream& stream) = 0;
-  /// Must destroy the stream. `why` is empty if the client only checked that the port is open.
-  virtual void on_failed(TlsStream& stream, std::string_view why) = 0;
+  /// Must destroy the stream. `reason` is empty if the client only checked that the port is open.
+  virtual void on_failed(TlsStream& stream, std::string_view description) = 0;
 
  protected:
   ~AcceptingOwner() = default;
@@ -56,7 +56,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
  public:
   /// The other side must answer each message of the handshake in this time. The time that this side needs does not
   /// count.
-  static constexpr Duration kAnswerTime = std::chrono::seconds(10);
+  static constexpr Duration kResponseTimeout = std::chrono::seconds(10);
 
   /// An accepted stream. `remote`: the client's address. `accepts_plaintext`: the first byte decides.
   TlsStream(const StreamContext& context, AcceptingOwner& owner, std::unique_ptr<env::Stream> below, std::string remote,
@@ -75,7 +75,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   [[nodiscard]] const env::MemberCertificate* member_certificate() const override {
     return session_ == nullptr ? nullptr : session_->member_certificate();
   }
-  [[nodiscard]] bool limits_opening() const override { return below_ != nullptr && below_->limits_opening(); }
+  [[nodiscard]] bool limits_opening() const override { return inner_ != nullptr && inner_->limits_opening(); }
   [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
 
   [[nodiscard]] const std::string& remote() const { return remote_; }
@@ -94,15 +94,15 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   void begin_handshake(bool is_server);
   void take_step();
   [[nodiscard]] std::string take_received();
-  /// Gives the other side kAnswerTime from now on.
-  void await_answer();
+  /// Gives the other side kResponseTimeout from now on.
+  void await_response();
   /// False if the stream was destroyed.
   [[nodiscard]] bool become_open(State state);
   void receive(ByteView bytes);
-  void send_below(std::string bytes);
+  void send_to_inner(std::string bytes);
   void on_timer(std::uint64_t token);
   /// Closes the stream below, and tells the owner.
-  void end(env::CloseReason reason, std::string why);
+  void end(env::CloseReason reason, std::string description);
 
   const StreamContext context_;
   AcceptingOwner* accepting_ = nullptr;  ///< set until an accepted stream is open
@@ -111,14 +111,14 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   State state_;
   std::shared_ptr<Handshake> handshake_;
   std::string received_;  ///< during the handshake
-  env_posix::Watchdog::Registration keepalive_;
+  posix::Watchdog::Registration keepalive_;
   /// Guards an open session against send_now(), until its records are queued below. Never held during an event.
   std::mutex session_mutex_;
   std::unique_ptr<Session> session_;
   std::vector<Buffer> waiting_;  ///< sent before the stream was open
   env::Timer timer_{context_.loop, Callback<>::to<&TlsStream::on_timer>(this)};
   bool* destroyed_ = nullptr;  ///< set by the destructor, for a function that calls events
-  std::unique_ptr<env::Stream> below_;
+  std::unique_ptr<env::Stream> inner_;
 };
 
 }  // namespace quorate::tls

@@ -66,8 +66,8 @@ class SentBytes final : public env::Stream {
 class TlsStreamTest : public ::testing::Test, public AcceptingOwner {
  protected:
   env::StreamEvents* on_ready(TlsStream& /*stream*/) override { return nullptr; }
-  void on_failed(TlsStream& /*stream*/, std::string_view why) override {
-    failure = why;
+  void on_failed(TlsStream& /*stream*/, std::string_view reason) override {
+    failure = reason;
     stream.reset();
   }
 
@@ -77,7 +77,7 @@ class TlsStreamTest : public ::testing::Test, public AcceptingOwner {
     ASSERT_EQ(client->handshake({}), Session::Progress::needs_bytes);
     static_cast<env::StreamEvents&>(*stream).on_bytes(Buffer::adopt(client->take_output()));
   }
-  void run_until_answered() {
+  void run_until_response() {
     const Instant limit = loop->now() + std::chrono::seconds(60);
     while (sent.empty() && loop->now() < limit) {
       loop->run_once(std::chrono::milliseconds(20));
@@ -86,12 +86,12 @@ class TlsStreamTest : public ::testing::Test, public AcceptingOwner {
   }
 
   CertificateFolder files;
-  std::unique_ptr<env_posix::EventLoop> loop = env_posix::EventLoop::make().value();
-  Handshakes handshakes{
-      *Credentials::load(files.server()), loop->shared_poster(),
+  std::unique_ptr<posix::EventLoop> loop = posix::EventLoop::make().value();
+  HandshakeWorker handshakes{
+      *Credentials::load(files.server()), loop->shared_task_runner(),
       Reports{.rejected = [](std::string_view, std::string_view) {}, .bad_files = [](std::string_view) {}}};
   ManualTimers timers;
-  env_posix::ReceiveBlocks blocks;
+  posix::ReceiveBlocks blocks;
   std::size_t early_bytes = 0;
   std::string sent;
   std::string failure;
@@ -102,18 +102,18 @@ class TlsStreamTest : public ::testing::Test, public AcceptingOwner {
 
 TEST_F(TlsStreamTest, AClientDoesNotPayForABusyServer) {
   say_hello();  // the server's thread works on it, and the loop has not seen the result yet
-  timers.advance(3 * TlsStream::kAnswerTime);
+  timers.advance(3 * TlsStream::kResponseTimeout);
   ASSERT_NE(stream, nullptr) << failure;
-  run_until_answered();
-  timers.advance(TlsStream::kAnswerTime / 2);
+  run_until_response();
+  timers.advance(TlsStream::kResponseTimeout / 2);
   EXPECT_NE(stream, nullptr) << failure;
-  timers.advance(TlsStream::kAnswerTime / 2);
+  timers.advance(TlsStream::kResponseTimeout / 2);
   EXPECT_EQ(stream, nullptr);
   EXPECT_EQ(failure, "no TLS handshake in time");
 }
 
 TEST_F(TlsStreamTest, ASilentClientIsClosed) {
-  timers.advance(TlsStream::kAnswerTime);
+  timers.advance(TlsStream::kResponseTimeout);
   EXPECT_EQ(stream, nullptr);
   EXPECT_EQ(failure, "");  // it only looked whether somebody listens
 }

@@ -25,7 +25,7 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
       : context_(context), events_(events), accepts_plaintext_(accepts_plaintext) {}
 
   env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override {
-    if (streams_.size() >= kMostHandshakes && !drop_oldest()) {
+    if (streams_.size() >= kMaxHandshakes && !drop_oldest()) {
       stream.reset();
       return nobody_;
     }
@@ -42,11 +42,11 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
     return &events_.on_accepted(take(stream), remote);
   }
 
-  void on_failed(TlsStream& stream, std::string_view why) override {
+  void on_failed(TlsStream& stream, std::string_view reason) override {
     const std::unique_ptr<TlsStream> ended = take(stream);
-    if (!why.empty()) {
+    if (!reason.empty()) {
       const std::string_view remote = ended->remote();
-      context_.handshakes.reports().rejected(remote.substr(0, remote.rfind(':')), why);
+      context_.handshakes.reports().rejected(remote.substr(0, remote.rfind(':')), reason);
     }
   }
 
@@ -76,10 +76,10 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
   std::vector<std::unique_ptr<TlsStream>> streams_;  ///< the oldest first
 };
 
-TlsTransport::TlsTransport(env_posix::EventLoop& loop, env::Transport& below, std::unique_ptr<Credentials> credentials,
+TlsTransport::TlsTransport(posix::EventLoop& loop, env::Transport& below, std::unique_ptr<Credentials> credentials,
                            Reports reports)
-    : below_(below),
-      handshakes_(std::move(credentials), loop.shared_poster(), std::move(reports)),
+    : inner_(below),
+      handshakes_(std::move(credentials), loop.shared_task_runner(), std::move(reports)),
       context_{loop, loop, handshakes_, blocks_, loop.watchdog(), early_bytes_} {}
 
 TlsTransport::~TlsTransport() = default;
@@ -88,26 +88,26 @@ std::unique_ptr<env::Stream> TlsTransport::connect(std::string_view address, env
   if (address.starts_with(env::kTlsPrefix)) {
     address.remove_prefix(env::kTlsPrefix.size());
   } else if (!plain_addresses_.connects_with_tls) {
-    return below_.connect(address, events);
+    return inner_.connect(address, events);
   }
-  return std::make_unique<TlsStream>(context_, events, below_, address);
+  return std::make_unique<TlsStream>(context_, events, inner_, address);
 }
 
 Status TlsTransport::listen(std::string_view address, env::AcceptEvents& events) {
   const bool is_plain = !address.starts_with(env::kTlsPrefix);
   if (is_plain && !plain_addresses_.accepts_tls) {
-    return below_.listen(address, events);
+    return inner_.listen(address, events);
   }
   if (is_plain && plain_addresses_.accepts_plaintext) {
     return listen_for_both(address, events);
   }
   listeners_.push_back(std::make_unique<Listener>(context_, events, false));
-  return below_.listen(address.substr(is_plain ? 0 : env::kTlsPrefix.size()), *listeners_.back());
+  return inner_.listen(address.substr(is_plain ? 0 : env::kTlsPrefix.size()), *listeners_.back());
 }
 
 Status TlsTransport::listen_for_both(std::string_view address, env::AcceptEvents& events) {
   listeners_.push_back(std::make_unique<Listener>(context_, events, true));
-  return below_.listen(address, *listeners_.back());
+  return inner_.listen(address, *listeners_.back());
 }
 
 void TlsTransport::stop_accepting() { listeners_.clear(); }

@@ -4,7 +4,7 @@
 //
 // Invariants:
 //   1. A listener passes a connection on only after its handshake. So users never see a client that failed the checks.
-//   2. At most kMostHandshakes clients are in their handshake. A further one replaces the oldest handshake that is
+//   2. At most kMaxHandshakes clients are in their handshake. A further one replaces the oldest handshake that is
 //      waiting for its client.
 // Owned by `server`, on the loop; the transport below outlives it, and all streams end before it.
 
@@ -22,9 +22,9 @@ namespace quorate::tls {
 
 class TlsTransport final : public env::Transport {
  public:
-  static constexpr std::size_t kMostHandshakes = 512;
+  static constexpr std::size_t kMaxHandshakes = 512;
 
-  TlsTransport(env_posix::EventLoop& loop, env::Transport& below, std::unique_ptr<Credentials> credentials,
+  TlsTransport(posix::EventLoop& loop, env::Transport& below, std::unique_ptr<Credentials> credentials,
                Reports reports);
   ~TlsTransport() override;
   TlsTransport(const TlsTransport&) = delete;
@@ -47,10 +47,10 @@ class TlsTransport final : public env::Transport {
  private:
   class Listener;
 
-  env::Transport& below_;
+  env::Transport& inner_;
   PlainAddresses plain_addresses_;
-  env_posix::ReceiveBlocks blocks_;
-  Handshakes handshakes_;
+  posix::ReceiveBlocks blocks_;
+  HandshakeWorker handshakes_;
   std::size_t early_bytes_ = 0;
   const StreamContext context_;
   std::vector<std::unique_ptr<Listener>> listeners_;

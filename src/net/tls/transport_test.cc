@@ -25,8 +25,8 @@ struct StreamEnd : env::StreamEvents {
     }
   }
   void on_drained() override { ++drained; }
-  void on_closed(env::CloseReason why, std::string_view text) override {
-    closed = why;
+  void on_closed(env::CloseReason reason, std::string_view text) override {
+    closed = reason;
     detail = text;
     stream.reset();
   }
@@ -62,7 +62,7 @@ class TlsTransportTest : public ::testing::Test {
   std::unique_ptr<TlsTransport> make(const Settings& settings) {
     return std::make_unique<TlsTransport>(
         *loop, tcp, *Credentials::load(settings),
-        Reports{.rejected = [this](std::string_view, std::string_view why) { rejected += std::string(why) + "\n"; },
+        Reports{.rejected = [this](std::string_view, std::string_view reason) { rejected += std::string(reason) + "\n"; },
                 .bad_files = [](std::string_view) {}});
   }
   bool run_until(const std::function<bool()>& done) {
@@ -75,9 +75,9 @@ class TlsTransportTest : public ::testing::Test {
   [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(tcp.last_port()); }
 
   CertificateFolder files;
-  std::unique_ptr<env_posix::EventLoop> loop = env_posix::EventLoop::make().value();
+  std::unique_ptr<posix::EventLoop> loop = posix::EventLoop::make().value();
   std::string rejected;
-  env_posix::TcpTransport tcp{*loop};
+  posix::TcpTransport tcp{*loop};
   std::unique_ptr<TlsTransport> server = make(files.strict_server());
   std::unique_ptr<TlsTransport> client = make(files.client());
   EchoServer echo;
@@ -188,7 +188,7 @@ TEST_F(TlsTransportTest, AWaitingClientMakesRoomForTheNext) {
   ::getrlimit(RLIMIT_NOFILE, &descriptors);
   descriptors.rlim_cur = descriptors.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &descriptors);
-  std::deque<StreamEnd> idle(TlsTransport::kMostHandshakes);
+  std::deque<StreamEnd> idle(TlsTransport::kMaxHandshakes);
   for (StreamEnd& one : idle) {
     one.stream = client->connect(address(), one);
   }

@@ -10,7 +10,7 @@ namespace quorate::health {
 namespace {
 
 /// False if a finding is missing only because the node no longer knows enough.
-bool can_tell(const NodeReport& report, const Finding& finding) {
+bool can_decide(const NodeReport& report, const Finding& finding) {
   if (finding.member.is_none() || finding.member == report.self) {
     return true;
   }
@@ -38,21 +38,21 @@ Duration Conditions::grace_period_of(const Finding& finding, const NodeReport& r
 }
 
 std::vector<ConditionEvent> Conditions::observe(Instant now, const NodeReport& report) {
-  const std::vector<Finding> findings = judge(Survey({report}));
+  const std::vector<Finding> findings = evaluate(ClusterSummary({report}));
   std::vector<ConditionEvent> events;
-  for (auto& [over, state] : states_) {
-    if (std::ranges::find(findings, over, &Finding::over) == findings.end()) {
-      if (std::exchange(state.is_reported, false) && can_tell(report, state.finding)) {
+  for (auto& [resolved_message, state] : states_) {
+    if (std::ranges::find(findings, resolved_message, &Finding::resolved_message) == findings.end()) {
+      if (std::exchange(state.is_reported, false) && can_decide(report, state.finding)) {
         events.push_back({.finding = state.finding, .is_over = true, .since = *state.since});
       }
       state.since.reset();
     }
   }
   for (const Finding& finding : findings) {
-    if (finding.over.empty()) {
+    if (finding.resolved_message.empty()) {
       continue;
     }
-    State& state = states_[finding.over];
+    State& state = states_[finding.resolved_message];
     state.finding = finding;
     state.since = state.since.value_or(now - age_at_first_sight(finding));
     const bool is_repeated = state.reported && now - *state.reported < kRepeatInterval;
@@ -71,7 +71,7 @@ std::vector<ConditionEvent> Conditions::observe(Instant now, const NodeReport& r
 
 std::vector<Finding> Conditions::present() const {
   std::vector<Finding> findings;
-  for (const auto& [over, state] : states_) {
+  for (const auto& [resolved_message, state] : states_) {
     if (state.is_reported) {
       findings.push_back(state.finding);
     }

@@ -49,7 +49,7 @@ class Conditions {
   [[nodiscard]] Duration grace_period_of(const Finding& finding, const NodeReport& report) const;
 
   const Duration election_timeout_;
-  std::map<std::string, State> states_;  ///< by Finding::over
+  std::map<std::string, State> states_;  ///< by Finding::resolved_message
 };
 
 }  // namespace quorate::health

@@ -133,9 +133,9 @@ TEST_F(ConditionsTest, a_removed_member_is_forgotten) {
 }
 
 TEST_F(ConditionsTest, alarms_are_reported_at_once) {
-  tree_.alarms = {{.kind = "full", .headline = "full", .over = "not full"}};
+  tree_.alarms = {{.kind = "full", .headline = "full", .resolved_message = "not full"}};
   EXPECT_EQ(run_until(5), "0: full since 0");
-  tree_.alarms = {{.kind = "corrupt", .headline = "corrupt", .over = "not corrupt"}};
+  tree_.alarms = {{.kind = "corrupt", .headline = "corrupt", .resolved_message = "not corrupt"}};
   EXPECT_EQ(run_until(10), "6: full over since 0; 6: corrupt since 6");
 }
 

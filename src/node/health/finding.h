@@ -20,11 +20,11 @@ struct Finding {
   Urgency urgency = Urgency::soon;
   std::string kind{};      ///< for programs: "disk_slow"
   std::string headline{};  ///< one line, with the names of the members
-  std::string means{};
+  std::string impact{};
   std::string advice{};
   /// The log line for the end of the problem. It has no figures, so it also identifies the problem while it lasts.
   /// Empty: the problem is not logged.
-  std::string over{};
+  std::string resolved_message{};
   std::string service{};  ///< empty: it concerns no single service
   NodeId member{};        ///< none: it concerns no single member
 

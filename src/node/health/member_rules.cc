@@ -28,12 +28,12 @@ std::string cause_of(const PeerReport* peer) {
 }
 
 /// The service that suffers most without the member. Null if it votes for none.
-const ServiceState* weakest_service(const Survey& survey, NodeId member) {
-  const auto strength = [](const ServiceState& service) {
+const ServiceSummary* weakest_service(const ClusterSummary& summary, NodeId member) {
+  const auto strength = [](const ServiceSummary& service) {
     return std::pair(service.has_quorum, service.survives_failure);
   };
-  const ServiceState* weakest = nullptr;
-  for (const ServiceState& service : survey.services()) {
+  const ServiceSummary* weakest = nullptr;
+  for (const ServiceSummary& service : summary.services()) {
     if (service.report->membership.is_voter(member) && (weakest == nullptr || strength(service) < strength(*weakest))) {
       weakest = &service;
     }
@@ -41,27 +41,27 @@ const ServiceState* weakest_service(const Survey& survey, NodeId member) {
   return weakest;
 }
 
-Finding explain_absence(const Survey& survey, NodeId member) {
-  const std::string name = survey.name_of(member);
-  const ServiceState* service = weakest_service(survey, member);
-  const ServiceState& first = survey.services().front();
-  const PeerReport* peer = survey.peer_of(member);
+Finding explain_absence(const ClusterSummary& summary, NodeId member) {
+  const std::string name = summary.name_of(member);
+  const ServiceSummary* service = weakest_service(summary, member);
+  const ServiceSummary& first = summary.services().front();
+  const PeerReport* peer = summary.peer_of(member);
   Finding finding{.kind = "member_silent",
                   .headline = "member " + name + " does not answer" + cause_of(peer),
-                  .means = service == nullptr  ? "it does not count for a majority"
-                           : service == &first ? describe_reserve(first)
-                                               : service->report->name + ": " + describe_reserve(*service),
+                  .impact = service == nullptr  ? "it does not count for a majority"
+                           : service == &first ? describe_fault_tolerance(first)
+                                               : service->report->name + ": " + describe_fault_tolerance(*service),
                   .advice =
                       "start it, or repair the network to it; if its disk is lost, replace it: "
                       "docs/operating/membership.md#lost-disk",
-                  .over = "member " + name + " answers again",
+                  .resolved_message = "member " + name + " answers again",
                   .member = member};
-  if (const RefusalCause* cause = survey.refusal_of(member)) {
+  if (const RefusalCause* cause = summary.refusal_of(member)) {
     finding.kind = cause->kind;
     finding.headline = "member " + name + " " + std::string(cause->headline);
     finding.advice = cause->advice;
-    if (const NodeReport* own = survey.report_of(member); own != nullptr && !own->services.front().leader.is_none()) {
-      finding.means += ". It has a leader of its own, and answers clients from the wrong data";
+    if (const NodeReport* own = summary.report_of(member); own != nullptr && !own->services.front().leader.is_none()) {
+      finding.impact += ". It has a leader of its own, and answers clients from the wrong data";
       finding.advice = "stop it now. Then " + finding.advice;
     }
     finding.urgency = Urgency::now;  // the problem does not end by itself, and the member's clients are refused
@@ -78,11 +78,11 @@ Finding explain_absence(const Survey& survey, NodeId member) {
 }
 
 /// Pairs of members that are both up, and have no link. Only one of the two may have noticed it.
-std::set<std::pair<NodeId, NodeId>> find_cut_links(const Survey& survey) {
+std::set<std::pair<NodeId, NodeId>> find_cut_links(const ClusterSummary& summary) {
   std::set<std::pair<NodeId, NodeId>> pairs;
-  for (const NodeReport& node : survey.reports()) {
+  for (const NodeReport& node : summary.reports()) {
     for (const PeerReport& peer : node.peers) {
-      if (!peer.is_linked && survey.is_up(node.self) && survey.is_up(peer.node)) {
+      if (!peer.is_linked && summary.is_up(node.self) && summary.is_up(peer.node)) {
         pairs.insert(std::minmax(node.self, peer.node));
       }
     }
@@ -91,10 +91,10 @@ std::set<std::pair<NodeId, NodeId>> find_cut_links(const Survey& survey) {
 }
 
 /// The first informative error of a link from or to the member.
-std::string cause_of_cut(const Survey& survey, NodeId member) {
-  for (const NodeReport& node : survey.reports()) {
+std::string cause_of_cut(const ClusterSummary& summary, NodeId member) {
+  for (const NodeReport& node : summary.reports()) {
     for (const PeerReport& peer : node.peers) {
-      if ((node.self == member || peer.node == member) && survey.is_up(peer.node) && !cause_of(&peer).empty()) {
+      if ((node.self == member || peer.node == member) && summary.is_up(peer.node) && !cause_of(&peer).empty()) {
         return cause_of(&peer);
       }
     }
@@ -103,8 +103,8 @@ std::string cause_of_cut(const Survey& survey, NodeId member) {
 }
 
 /// Names the member with the most missing links first: it is probably the cause.
-void judge_links(const Survey& survey, std::vector<Finding>& findings) {
-  std::set<std::pair<NodeId, NodeId>> pairs = find_cut_links(survey);
+void evaluate_links(const ClusterSummary& summary, std::vector<Finding>& findings) {
+  std::set<std::pair<NodeId, NodeId>> pairs = find_cut_links(summary);
   while (!pairs.empty()) {
     std::map<NodeId, std::vector<NodeId>> missing;
     for (const auto& [one, other] : pairs) {
@@ -113,11 +113,11 @@ void judge_links(const Survey& survey, std::vector<Finding>& findings) {
     }
     const auto worst = std::ranges::max_element(missing, {}, [](const auto& entry) { return entry.second.size(); });
     const NodeId member = worst->first;
-    const PeerReport* peer = survey.peer_of(member);
+    const PeerReport* peer = summary.peer_of(member);
     findings.push_back({.kind = "link_missing",
-                        .headline = "member " + survey.name_of(member) + " has no connection to " +
-                                    survey.names_of(worst->second) + cause_of_cut(survey, member),
-                        .means = "it runs, but cannot exchange log entries and votes with these members",
+                        .headline = "member " + summary.name_of(member) + " has no connection to " +
+                                    summary.names_of(worst->second) + cause_of_cut(summary, member),
+                        .impact = "it runs, but cannot exchange log entries and votes with these members",
                         .advice = "its log names the reason. Check that the members reach each other's peer URLs (" +
                                   (peer == nullptr ? "" : peer->urls) +
                                   "): --initial-advertise-peer-urls, firewalls, certificates",
@@ -127,13 +127,13 @@ void judge_links(const Survey& survey, std::vector<Finding>& findings) {
 }
 
 /// If one clock is wrong, its member sees an offset to all others. So the member with the fewest offsets is right.
-void judge_clocks(const Survey& survey, std::vector<Finding>& findings) {
+void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findings) {
   const auto offsets = [](const NodeReport& node) {
     const auto count =
         std::ranges::count_if(node.peers, [](const auto& peer) { return peer.clock_offset.has_value(); });
     return std::pair(count == 0, count);
   };
-  const NodeReport& node = *std::ranges::min_element(survey.reports(), {}, offsets);
+  const NodeReport& node = *std::ranges::min_element(summary.reports(), {}, offsets);
   for (const PeerReport& peer : node.peers) {
     if (peer.clock_offset) {
       const double seconds = std::chrono::duration<double>(std::chrono::abs(*peer.clock_offset)).count();
@@ -143,52 +143,52 @@ void judge_clocks(const Survey& survey, std::vector<Finding>& findings) {
                           .headline = clock + " is " + decimal_text(seconds) + " s " +
                                       (*peer.clock_offset < Duration() ? "behind" : "ahead of") + " that of " +
                                       node.name,
-                          .means = "times in the members' logs cannot be compared; the data is not affected",
+                          .impact = "times in the members' logs cannot be compared; the data is not affected",
                           .advice = "synchronise the clocks (NTP) of both machines",
-                          .over = clock + " agrees again",
+                          .resolved_message = clock + " agrees again",
                           .member = peer.node});
     }
   }
 }
 
 /// The finding has no `over`: it is only for `doctor`, and must not keep a rollout waiting.
-void judge_restarts(const Survey& survey, NodeId member, std::vector<Finding>& findings) {
+void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::vector<Finding>& findings) {
   constexpr std::uint64_t kManyRestarts = 5;  // a rolling change of certificates needs three
   std::uint64_t restarts = 0;
-  for (const NodeReport& node : survey.reports()) {
+  for (const NodeReport& node : summary.reports()) {
     const PeerReport* peer = node.find_peer(member);
     restarts = std::max(restarts, peer == nullptr ? 0 : peer->restarts);
   }
   if (restarts >= kManyRestarts) {
     findings.push_back({.kind = "member_restarts",
-                        .headline = "member " + survey.name_of(member) + " has restarted " + std::to_string(restarts) +
+                        .headline = "member " + summary.name_of(member) + " has restarted " + std::to_string(restarts) +
                                     " times in the last " +
                                     std::to_string(Trends::kRestartMemory / std::chrono::minutes(1)) + " min",
-                        .means = "each time its clients lose their connections, and it is missing for the majority",
+                        .impact = "each time its clients lose their connections, and it is missing for the majority",
                         .advice = "nothing if that was intended. Else read its log before each line \"starting\", and "
                                   "check its memory limit and its liveness probe",
                         .member = member});
   }
 }
 
-void judge_node(const Survey& survey, const NodeReport& node, std::vector<Finding>& findings) {
+void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::vector<Finding>& findings) {
   const std::string member = "member " + node.name;
   const bool is_explained = std::ranges::any_of(findings, [&node](const Finding& finding) {
     return finding.member == node.self && (finding.kind == "link_missing" || finding.kind == "log_in_repair");
   });
-  if (!node.not_ready.empty() && survey.is_up(node.self) && !is_explained) {
+  if (!node.not_ready.empty() && summary.is_up(node.self) && !is_explained) {
     findings.push_back({.kind = "not_ready",
                         .headline = member + " is not ready: " + node.not_ready,
-                        .means = "it does not serve clients",
+                        .impact = "it does not serve clients",
                         .advice = "nothing if it has just started; else look at its log",
                         .member = node.self});
   }
   if (node.disk.is_slow) {
     findings.push_back({.kind = "disk_slow",
                         .headline = member + ": the disk is slow",
-                        .means = "each write waits for the disks of a majority; a leader with a slow disk is replaced",
+                        .impact = "each write waits for the disks of a majority; a leader with a slow disk is replaced",
                         .advice = "find what else uses the disk, or give the data directory a faster one",
-                        .over = member + ": the disk is fast again",
+                        .resolved_message = member + ": the disk is fast again",
                         .member = node.self});
   }
   if (node.disk.is_nearly_full) {
@@ -203,23 +203,23 @@ Finding full_disk_finding(const std::string& where, const DiskReport& disk) {
   return {.kind = "disk_nearly_full",
           .headline = where + ": the disk is nearly full: " + gib_text(disk.free_bytes) + " of " +
                       gib_text(disk.total_bytes) + " free",
-          .means = "a member whose disk is full stops; nothing that it acknowledged is lost",
+          .impact = "a member whose disk is full stops; nothing that it acknowledged is lost",
           .advice = "free disk space, or move the data directory to a larger disk",
-          .over = where + ": the disk has room again"};
+          .resolved_message = where + ": the disk has room again"};
 }
 
-void judge_members(const Survey& survey, std::vector<Finding>& findings) {
-  for (const NodeId member : survey.members()) {
-    if (!survey.is_up(member)) {
-      findings.push_back(explain_absence(survey, member));
+void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings) {
+  for (const NodeId member : summary.members()) {
+    if (!summary.is_up(member)) {
+      findings.push_back(explain_absence(summary, member));
     }
-    judge_restarts(survey, member, findings);
+    evaluate_restarts(summary, member, findings);
   }
-  judge_links(survey, findings);
-  for (const NodeReport& node : survey.reports()) {
-    judge_node(survey, node, findings);
+  evaluate_links(summary, findings);
+  for (const NodeReport& node : summary.reports()) {
+    evaluate_node(summary, node, findings);
   }
-  judge_clocks(survey, findings);
+  evaluate_clocks(summary, findings);
 }
 
 }  // namespace quorate::health

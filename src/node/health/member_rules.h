@@ -4,10 +4,10 @@
 
 #include <vector>
 
-#include "node/health/survey.h"
+#include "node/health/cluster_summary.h"
 
 namespace quorate::health {
 
-void judge_members(const Survey& survey, std::vector<Finding>& findings);
+void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings);
 
 }  // namespace quorate::health

@@ -43,9 +43,9 @@ void each_field(Finding& finding, const auto& visit) {
   visit(1, finding.urgency);
   visit(2, finding.kind);
   visit(3, finding.headline);
-  visit(4, finding.means);
+  visit(4, finding.impact);
   visit(5, finding.advice);
-  visit(6, finding.over);
+  visit(6, finding.resolved_message);
 }
 
 void each_field(quorum::VoterWeight& weight, const auto& visit) {
@@ -56,13 +56,13 @@ void each_field(quorum::VoterWeight& weight, const auto& visit) {
 
 void each_field(ServiceReport& service, const auto& visit) {
   visit(1, service.name);
-  visit(2, service.start_with);
+  visit(2, service.start_hint);
   visit(3, service.setup);
   visit(4, service.needs_leader);
   visit(5, service.limits);
   visit(6, service.alarms);
   visit(7, service.revision);
-  visit(8, service.way_back);
+  visit(8, service.recovery_advice);
   visit(9, service.first_group);
   visit(10, service.is_hosted);
   visit(11, service.is_in_repair);

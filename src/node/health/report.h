@@ -56,7 +56,7 @@ struct ReachedLimit {
 struct ServiceReport {
   // The service fills in these fields.
   std::string name{};
-  std::string start_with{};  ///< completes "start it with ...", for a member that does not run the service
+  std::string start_hint{};  ///< completes "start it with ...", for a member that does not run the service
   std::string setup{};       ///< settings in which all members must agree, in words
   std::string policy{};      ///< settings in which they should agree; a difference does not harm the data
   bool needs_leader = true;
@@ -65,7 +65,7 @@ struct ServiceReport {
   std::vector<Finding> alarms{};  ///< problems that only this service has; all its members may report the same
   std::uint64_t revision = 0;     ///< the revision of the service's data on this node; 0: the service has no revisions
   /// Advice for a majority that is lost for good. The word ENDPOINT stands for the survivor with the newest data.
-  std::string way_back = "see docs/operating/disaster-recovery.md#quorum-loss-in-one-service";
+  std::string recovery_advice = "see docs/operating/disaster-recovery.md#quorum-loss-in-one-service";
   std::string
       not_ready{};  ///< why this node fails the service's check in /readyz, even with a leader; empty: it passes
 

@@ -26,7 +26,7 @@ inline std::vector<NodeReport> healthy_reports() {
     for (const std::string name : {"keys", "tree"}) {
       ServiceReport& service = report.services.emplace_back();
       service.name = name;
-      service.start_with = "--" + name;
+      service.start_hint = "--" + name;
       service.first_group = GroupId(report.services.size());
       service.leader = all.front();
       service.term = Term(2);

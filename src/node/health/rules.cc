@@ -7,23 +7,23 @@
 
 namespace quorate::health {
 
-std::vector<Finding> judge(const Survey& survey) {
+std::vector<Finding> evaluate(const ClusterSummary& summary) {
   std::vector<Finding> findings;
-  for (const ServiceState& service : survey.services()) {
-    judge_service(survey, service, findings);
+  for (const ServiceSummary& service : summary.services()) {
+    evaluate_service(summary, service, findings);
   }
-  judge_members(survey, findings);
+  evaluate_members(summary, findings);
   sort_by_urgency(findings);
   return findings;
 }
 
 std::vector<ServiceCheck> check_services(const NodeReport& report) {
-  const Survey survey({report});
+  const ClusterSummary summary({report});
   std::vector<ServiceCheck> checks;
-  for (const ServiceState& service : survey.services()) {
+  for (const ServiceSummary& service : summary.services()) {
     if (service.report->is_hosted) {
       checks.push_back({service.report->name,
-                        service.is_available() ? service.report->not_ready : explain_outage(survey, service).headline});
+                        service.is_available() ? service.report->not_ready : explain_outage(summary, service).headline});
     }
   }
   return checks;

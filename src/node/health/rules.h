@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "node/health/finding.h"
-#include "node/health/survey.h"
+#include "node/health/cluster_summary.h"
 
 namespace quorate::health {
 
 /// The most urgent first.
-[[nodiscard]] std::vector<Finding> judge(const Survey& survey);
+[[nodiscard]] std::vector<Finding> evaluate(const ClusterSummary& summary);
 
 /// For a disk that is nearly full. `where`: "member n1", or a path.
 [[nodiscard]] Finding full_disk_finding(const std::string& where, const DiskReport& disk);

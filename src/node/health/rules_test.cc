@@ -15,15 +15,15 @@ class RulesTest : public ::testing::Test {
   NodeReport& node(std::uint64_t id) { return *std::ranges::find(reports_, NodeId(id), &NodeReport::self); }
   ServiceReport& tree(std::uint64_t id) { return node(id).services[1]; }
   /// Ends the link as `from` sees it.
-  void unlink(std::uint64_t from, std::uint64_t to, const std::string& why) {
+  void unlink(std::uint64_t from, std::uint64_t to, const std::string& reason) {
     PeerReport& peer = *std::ranges::find(node(from).peers, NodeId(to), &PeerReport::node);
     peer.is_linked = false;
-    peer.link_error = why;
+    peer.link_error = reason;
   }
-  void cut_off_third(const std::string& why) {
+  void cut_off_third(const std::string& reason) {
     for (const std::uint64_t other : {1U, 2U}) {
-      unlink(other, 3, why);
-      unlink(3, other, why);
+      unlink(other, 3, reason);
+      unlink(3, other, reason);
     }
     node(3).services[0].leader = tree(3).leader = NodeId();
   }
@@ -32,7 +32,7 @@ class RulesTest : public ::testing::Test {
     reports_.pop_back();
   }
   void stop_tree(std::uint64_t id) {
-    tree(id) = {.name = "tree", .start_with = "--tree", .first_group = GroupId(2), .is_hosted = false};
+    tree(id) = {.name = "tree", .start_hint = "--tree", .first_group = GroupId(2), .is_hosted = false};
   }
   static peer::Hello hello_of(std::uint64_t from, std::uint64_t to) {
     peer::Hello hello;
@@ -40,34 +40,34 @@ class RulesTest : public ::testing::Test {
     hello.from = NodeId(from);
     hello.to = NodeId(to);
     hello.instance.incarnation = Incarnation(5);
-    hello.instance.birth = 1;
+    hello.instance.data_dir_id = 1;
     return hello;
   }
 
   /// "kind, kind": all findings, the most urgent first.
   std::string kinds() {
     std::string kinds;
-    for (const Finding& finding : judge(Survey(reports_))) {
+    for (const Finding& finding : evaluate(ClusterSummary(reports_))) {
       kinds += (kinds.empty() ? "" : ", ") + finding.kind;
-      EXPECT_FALSE(finding.headline.empty() || finding.means.empty() || finding.advice.empty()) << finding.kind;
+      EXPECT_FALSE(finding.headline.empty() || finding.impact.empty() || finding.advice.empty()) << finding.kind;
     }
     return kinds;
   }
-  Finding first() { return judge(Survey(reports_)).at(0); }
+  Finding first() { return evaluate(ClusterSummary(reports_)).at(0); }
 
   std::vector<NodeReport> reports_ = healthy_reports();
 };
 
 TEST_F(RulesTest, a_healthy_cluster_has_no_findings_and_the_survey_names_what_it_saw) {
   EXPECT_EQ(kinds(), "");
-  EXPECT_EQ(Survey(reports_).scope(), "keys and tree on n1, n2 and n3");
-  EXPECT_TRUE(Survey(reports_).gaps().empty());
+  EXPECT_EQ(ClusterSummary(reports_).scope(), "keys and tree on n1, n2 and n3");
+  EXPECT_TRUE(ClusterSummary(reports_).gaps().empty());
   node(3).names_all_services = false;
-  EXPECT_EQ(Survey(reports_).scope(), "keys and tree on n1 and n2, and keys on n3");
+  EXPECT_EQ(ClusterSummary(reports_).scope(), "keys and tree on n1 and n2, and keys on n3");
   reports_.resize(1);
   EXPECT_EQ(kinds(), "");
-  EXPECT_EQ(Survey(reports_).scope(), "keys and tree on n1");
-  EXPECT_TRUE(Survey(reports_).gaps().at(0).contains("n2 and n3"));
+  EXPECT_EQ(ClusterSummary(reports_).scope(), "keys and tree on n1");
+  EXPECT_TRUE(ClusterSummary(reports_).gaps().at(0).contains("n2 and n3"));
 }
 
 TEST_F(RulesTest, two_members_that_do_not_run_a_service_take_its_majority) {
@@ -85,7 +85,7 @@ TEST_F(RulesTest, one_member_that_does_not_run_a_service_leaves_no_reserve) {
   stop_tree(3);
   tree(1).progress = {{.node = NodeId(3), .is_behind = true}};
   ASSERT_EQ(kinds(), "service_not_running");
-  EXPECT_TRUE(first().means.contains("if one more fails"));
+  EXPECT_TRUE(first().impact.contains("if one more fails"));
 }
 
 TEST_F(RulesTest, data_of_a_service_that_nobody_runs) {
@@ -130,13 +130,13 @@ TEST_F(RulesTest, a_reached_limit_names_who_hits_it_and_leaves_the_node_ready) {
 
 TEST_F(RulesTest, a_wiped_member_is_one_finding_whoever_reports) {
   peer::ProcessInstance known = hello_of(3, 1).instance;
-  known.birth = 2;
-  cut_off_third(peer::judge_incarnation(hello_of(3, 1), known, NodeId(1))->text);
+  known.data_dir_id = 2;
+  cut_off_third(peer::validate_incarnation(hello_of(3, 1), known, NodeId(1))->text);
   node(3).not_ready = "it waits";
   ASSERT_EQ(kinds(), "member_lost_data");
   EXPECT_TRUE(first().headline.starts_with("member n3 has lost its data"));
   EXPECT_TRUE(first().advice.contains("remove the member and add a new one"));
-  EXPECT_TRUE(first().means.contains("if one more fails"));
+  EXPECT_TRUE(first().impact.contains("if one more fails"));
   reports_.erase(reports_.begin(), reports_.begin() + 2);
   EXPECT_EQ(kinds(), "member_lost_data");
 }
@@ -144,13 +144,13 @@ TEST_F(RulesTest, a_wiped_member_is_one_finding_whoever_reports) {
 TEST_F(RulesTest, a_leader_that_two_wiped_members_have_elected_does_not_count) {
   node(1).services[0].leader = tree(1).leader = NodeId();
   for (const std::uint64_t id : {2U, 3U}) {
-    const std::string why = "lost data: node " + std::to_string(id) + " was here before";
-    unlink(1, id, why);
-    unlink(id, 1, why);
+    const std::string reason = "lost data: node " + std::to_string(id) + " was here before";
+    unlink(1, id, reason);
+    unlink(id, 1, reason);
     node(id).services[0].leader = tree(id).leader = NodeId(2);
   }
   ASSERT_EQ(kinds(), "no_majority, no_majority, member_lost_data, member_lost_data");
-  EXPECT_TRUE(judge(Survey(reports_)).back().advice.starts_with("stop it now"));
+  EXPECT_TRUE(evaluate(ClusterSummary(reports_)).back().advice.starts_with("stop it now"));
 }
 
 TEST_F(RulesTest, a_new_member_that_all_others_refuse_blames_itself) {
@@ -171,7 +171,7 @@ TEST_F(RulesTest, each_refusal_of_a_link_has_its_own_finding) {
   const auto with = [](auto change) {
     peer::Hello hello = hello_of(3, 1);
     change(hello);
-    return peer::judge_hello(hello, hello_of(1, 3), true);
+    return peer::validate_hello(hello, hello_of(1, 3), true);
   };
   EXPECT_EQ(kinds_after(with([](peer::Hello& hello) { hello.cluster = ClusterId(8); })), "member_of_other_cluster");
   EXPECT_TRUE(first().headline.contains("--initial-cluster-token"));
@@ -180,8 +180,8 @@ TEST_F(RulesTest, each_refusal_of_a_link_has_its_own_finding) {
   EXPECT_EQ(kinds_after(with([](peer::Hello& hello) { hello.to = NodeId(2); })), "member_wrong_address");
   peer::ProcessInstance known = hello_of(3, 1).instance;
   known.incarnation = Incarnation(6);
-  EXPECT_EQ(kinds_after(peer::judge_incarnation(hello_of(3, 1), known, NodeId(1))), "member_old_copy");
-  EXPECT_EQ(kinds_after(peer::judge_version(hello_of(3, 1), 99)), "member_old_program");
+  EXPECT_EQ(kinds_after(peer::validate_incarnation(hello_of(3, 1), known, NodeId(1))), "member_old_copy");
+  EXPECT_EQ(kinds_after(peer::validate_version(hello_of(3, 1), 99)), "member_old_program");
 }
 
 TEST_F(RulesTest, a_member_without_links_is_named_with_the_reason_and_not_its_peers) {
@@ -196,7 +196,7 @@ TEST_F(RulesTest, a_voter_that_never_started_leaves_no_reserve) {
   node(1).peers[1].has_started = false;
   ASSERT_EQ(kinds(), "never_started");
   EXPECT_EQ(first().urgency, Urgency::soon);
-  EXPECT_TRUE(first().means.contains("if one more fails"));
+  EXPECT_TRUE(first().impact.contains("if one more fails"));
 }
 
 TEST_F(RulesTest, a_learner_that_is_down_does_not_count) {
@@ -204,7 +204,7 @@ TEST_F(RulesTest, a_learner_that_is_down_does_not_count) {
   for (ServiceReport& service : node(1).services) {
     service.membership = {.voters = {NodeId(1), NodeId(2)}, .outgoing_voters = {}, .learners = {NodeId(3)}};
   }
-  EXPECT_EQ(first().means, "it does not count for a majority");
+  EXPECT_EQ(first().impact, "it does not count for a majority");
 }
 
 TEST_F(RulesTest, weights_decide_about_the_majority) {

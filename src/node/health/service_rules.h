@@ -5,15 +5,15 @@
 #include <string>
 #include <vector>
 
-#include "node/health/survey.h"
+#include "node/health/cluster_summary.h"
 
 namespace quorate::health {
 
-void judge_service(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings);
+void evaluate_service(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings);
 
 /// For a service that some member runs, and that is not available.
-[[nodiscard]] Finding explain_outage(const Survey& survey, const ServiceState& service);
+[[nodiscard]] Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& service);
 /// Says what the failure of one more member would cause.
-[[nodiscard]] std::string describe_reserve(const ServiceState& service);
+[[nodiscard]] std::string describe_fault_tolerance(const ServiceSummary& service);
 
 }  // namespace quorate::health

@@ -27,29 +27,29 @@ void NodeHistory::add(Event event) {
     events_.pop_back();
   }
   events_.push_back(std::move(event));
-  if (events_.size() > kMostEvents) {
+  if (events_.size() > kMaxEvents) {
     events_.pop_front();
   }
 }
 
 void NodeHistory::on_role_changed(const consensus::RoleChanged& change, std::string_view leader) {
   const std::string in_term = " in term " + std::to_string(change.term.value());
-  const std::string why(change.why);
+  const std::string reason(change.reason);
   const bool is_campaign = change.to == Role::pre_candidate || change.to == Role::candidate;
   const bool was_campaign = change.from == Role::pre_candidate || change.from == Role::candidate;
   if (is_campaign && !was_campaign) {
     // The protocol only reports a timeout. If the link to the leader has just ended, that is the real cause.
     const bool was_unlinked = leader_unlinked_ && clock_.now() - *leader_unlinked_ < kSampleInterval;
-    cause_ = was_unlinked ? "the connection to the leader ended" : change.why;
+    cause_ = was_unlinked ? "the connection to the leader ended" : change.reason;
     add(EventKind::election, "asks for votes: " + std::string(cause_));
   }
   if (change.from == Role::leader && change.to != Role::leader) {
-    add(EventKind::leader, "no longer leads: " + why);
+    add(EventKind::leader, "no longer leads: " + reason);
   }
   const bool is_new = change.leader != leadership_.leader || change.term != term_;
   if (change.to == Role::leader) {
     add({.kind = EventKind::leader,
-         .text = "leads" + in_term + ": " + std::string(cause_.empty() ? change.why : cause_),
+         .text = "leads" + in_term + ": " + std::string(cause_.empty() ? change.reason : cause_),
          .leader = change.leader,
          .term = change.term});
   } else if (!change.leader.is_none() && is_new) {
@@ -101,7 +101,7 @@ void NodeHistory::observe(Reading reading) {
       syncs == 0 ? Duration() : (reading.sync_time - first_.sync_time) / static_cast<Duration::rep>(syncs);
   current_.committed = reading.commit.value() - std::min(first_.commit, reading.commit).value();
   samples_.push_back(std::exchange(current_, {}));
-  if (samples_.size() > kMostSamples) {
+  if (samples_.size() > kMaxSamples) {
     samples_.pop_front();
   }
   first_ = std::move(reading);

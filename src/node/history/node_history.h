@@ -3,7 +3,7 @@
 // its disk and of the network.
 //
 // Invariants:
-//   1. Memory is bounded: at most kMostEvents events and kMostSamples samples. The oldest are dropped first.
+//   1. Memory is bounded: at most kMaxEvents events and kMaxSamples samples. The oldest are dropped first.
 //   2. An event that repeats at once is one event with a count. So a node that asks for votes for hours keeps its other
 //      events.
 // Nothing is written to disk: after a restart the history is empty. Owned by the node, on its loop.
@@ -68,8 +68,8 @@ struct Leadership {
 
 class NodeHistory {
  public:
-  static constexpr std::size_t kMostEvents = 256;
-  static constexpr std::size_t kMostSamples = 360;
+  static constexpr std::size_t kMaxEvents = 256;
+  static constexpr std::size_t kMaxSamples = 360;
   static constexpr Duration kSampleInterval = std::chrono::seconds(10);
 
   explicit NodeHistory(const env::Clock& clock) : clock_(clock) {}

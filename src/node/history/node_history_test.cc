@@ -87,8 +87,8 @@ TEST_F(NodeHistoryTest, memory_is_bounded) {
     history_.observe({.syncs = 1});
     history_.add(EventKind::condition, std::to_string(second_));
   }
-  EXPECT_EQ(history_.samples().size(), NodeHistory::kMostSamples);
-  EXPECT_EQ(history_.events().size(), NodeHistory::kMostEvents);
+  EXPECT_EQ(history_.samples().size(), NodeHistory::kMaxSamples);
+  EXPECT_EQ(history_.events().size(), NodeHistory::kMaxEvents);
   EXPECT_EQ(history_.events().back().text, "4999");
 }
 

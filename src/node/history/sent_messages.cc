@@ -12,9 +12,9 @@ namespace {
 using consensus::Core;
 
 /// Passes everything on unchanged.
-class WatchedCore final : public Core {
+class RecordingCore final : public Core {
  public:
-  WatchedCore(std::unique_ptr<Core> core, SentMessages& messages) : core_(std::move(core)), messages_(messages) {}
+  RecordingCore(std::unique_ptr<Core> core, SentMessages& messages) : core_(std::move(core)), messages_(messages) {}
 
   void step(Instant now, const consensus::Input& input) override { core_->step(now, input); }
   void take_effects(std::vector<consensus::Effect>& out) override {
@@ -29,7 +29,7 @@ class WatchedCore final : public Core {
   [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return core_->progress(); }
   [[nodiscard]] std::unique_ptr<Core> clone() const override {
-    return std::make_unique<WatchedCore>(core_->clone(), messages_);
+    return std::make_unique<RecordingCore>(core_->clone(), messages_);
   }
   void hash_into(Hasher& hasher) const override { core_->hash_into(hasher); }
 
@@ -42,14 +42,14 @@ class WatchedCore final : public Core {
 
 SentReport SentMessages::watch(std::uint64_t after) {
   is_watched_ = true;
-  asked_ = clock_.now();
+  requested_ = clock_.now();
   const auto first = std::ranges::upper_bound(messages_, after, {}, &SentMessage::number);
   return {.count = count_, .unix_ms = clock_.wall().unix_ms, .messages = {first, messages_.end()}};
 }
 
 void SentMessages::keep(const consensus::Send& message) {
   const Instant now = clock_.now();
-  if (now - asked_ > kTimeout) {
+  if (now - requested_ > kTimeout) {
     is_watched_ = false;
     messages_.clear();
     kept_.clear();
@@ -61,12 +61,12 @@ void SentMessages::keep(const consensus::Send& message) {
     return;
   }
   last->second = now;
-  std::string text = words_(message.message.view());
+  std::string text = describe_(message.message.view());
   if (message.attach) {  // as in the simulator's texts, but without the content of the entries
     text +=
         ": " + std::to_string(message.attach->last.value()) + "@" + std::to_string(message.attach->last_term.value());
   }
-  if (messages_.size() == kMostMessages) {
+  if (messages_.size() == kMaxMessages) {
     messages_.pop_front();
   }
   messages_.push_back({.number = count_, .unix_ms = clock_.wall().unix_ms, .to = message.to, .text = std::move(text)});
@@ -75,7 +75,7 @@ void SentMessages::keep(const consensus::Send& message) {
 consensus::CoreFactory watched(const consensus::CoreFactory& factory, SentMessages& messages) {
   consensus::CoreFactory result = factory;
   result.make = [make = factory.make, &messages](const consensus::CoreConfig& config, consensus::PersistedState state) {
-    return std::make_unique<WatchedCore>(make(config, std::move(state)), messages);
+    return std::make_unique<RecordingCore>(make(config, std::move(state)), messages);
   };
   return result;
 }

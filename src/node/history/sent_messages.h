@@ -4,7 +4,7 @@
 // Invariants:
 //   1. While nobody watches, nothing is kept, and a message costs one comparison.
 //   2. If many messages go to a member at once, only some are kept, but all are counted.
-//   3. Memory is bounded: at most kMostMessages. The oldest are dropped first.
+//   3. Memory is bounded: at most kMaxMessages. The oldest are dropped first.
 // Owned by the node, on its loop.
 
 #include <cstddef>
@@ -38,14 +38,14 @@ struct SentReport {
 
 class SentMessages {
  public:
-  using Words = std::string (*)(ByteView message);
-  static constexpr std::size_t kMostMessages = 1000;
+  using Describe = std::string (*)(ByteView message);
+  static constexpr std::size_t kMaxMessages = 1000;
   /// At most one message to each member is kept in this interval.
   static constexpr Duration kInterval = std::chrono::milliseconds(20);
   /// Watching ends after this time without a call of watch().
   static constexpr Duration kTimeout = std::chrono::seconds(5);
 
-  SentMessages(const env::Clock& clock, Words words) : clock_(clock), words_(words) {}
+  SentMessages(const env::Clock& clock, Describe describe) : clock_(clock), describe_(describe) {}
 
   /// Starts or continues watching. Returns the kept messages whose numbers are greater than `after`.
   [[nodiscard]] SentReport watch(std::uint64_t after);
@@ -60,9 +60,9 @@ class SentMessages {
   void keep(const consensus::Send& message);
 
   const env::Clock& clock_;
-  const Words words_;
+  const Describe describe_;
   bool is_watched_ = false;
-  Instant asked_;  ///< when somebody asked last
+  Instant requested_;  ///< when somebody asked last
   std::uint64_t count_ = 0;
   std::map<NodeId, Instant> kept_;  ///< when the last message to each member was kept
   std::deque<SentMessage> messages_;

@@ -29,7 +29,7 @@ PeerProbes::PeerProbes(env::Transport& transport) : transport_(transport) {}
 
 PeerProbes::~PeerProbes() = default;
 
-void PeerProbes::ask(const consensus::MemberUrls& member) {
+void PeerProbes::start_probe(const consensus::MemberUrls& member) {
   std::unique_ptr<Probe>& probe = probes_[member.node];
   probe = std::make_unique<Probe>();
   probe->begin(transport_, group::address_of(member));

@@ -2,7 +2,7 @@
 // Checks whether missing peers answer at their addresses, for an operator who waits during the start.
 //
 // A probe opens a connection and sends nothing. Its result appears only in a notice. At most one probe for each peer is
-// open at a time, until the next ask() or end(). Owned by the publisher, on the loop; the transport must outlive it.
+// open at a time, until the next start_probe() or end(). Owned by the publisher, on the loop; the transport must outlive it.
 
 #include <map>
 #include <memory>
@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "env/transport.h"
-#include "group/host/member_url_book.h"
+#include "group/host/member_url_table.h"
 
 namespace quorate::node {
 
@@ -22,7 +22,7 @@ class PeerProbes {
   PeerProbes& operator=(const PeerProbes&) = delete;
 
   /// Begins to probe `member` and forgets the result of an earlier probe.
-  void ask(const consensus::MemberUrls& member);
+  void start_probe(const consensus::MemberUrls& member);
   /// "refused", "does not resolve", "answers, but has not connected yet"; "timed out" if there is no answer yet.
   [[nodiscard]] std::string_view found(NodeId node) const;
   /// Ends all probes.

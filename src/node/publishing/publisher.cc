@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "node/damage_report.h"
-#include "node/health/survey.h"
+#include "node/health/cluster_summary.h"
 #include "node/node.h"
 
 namespace quorate::node {
@@ -22,46 +22,46 @@ constexpr Duration kProbeTimeout = std::chrono::milliseconds(500);
 Publisher::Publisher(const Node& node, GroupId group, std::function<void()> published)
     : node_(node),
       group_(group),
-      around_(node.surroundings()),
-      members_(node.roster().members()),
+      context_(node.context()),
+      members_(node.member_sync().members()),
       published_(std::move(published)),
       probes_(node.environment().transport) {
-  probe_timer_.arm(around_.clock.now() + kExplainAfter);
+  probe_timer_.arm(context_.clock.now() + kExplainAfter);
   publish(0);
 }
 
 void Publisher::publish(std::uint64_t) {
-  members_.publish(node_.options().published, around_.clock.now() + kPublishTimeout,
-                   service::AnswerTo::to<&Publisher::on_answer>(this));
+  members_.publish(node_.options().published, context_.clock.now() + kPublishTimeout,
+                   service::ResponseCallback::to<&Publisher::on_response>(this));
 }
 
-void Publisher::on_answer(std::uint64_t, const service::Answer& answer) {
-  if (answer.outcome == service::Outcome::ok) {
+void Publisher::on_response(std::uint64_t, const service::Response& response) {
+  if (response.outcome == service::Outcome::ok) {
     probe_timer_.cancel();
     explain_timer_.cancel();
     probes_.end();
     published_();
-  } else if (answer.outcome != service::Outcome::stopped) {
+  } else if (response.outcome != service::Outcome::stopped) {
     // Publishing twice changes nothing, so it is tried again after an unknown outcome.
-    retry_timer_.arm(around_.clock.now() + kPublishRetryPause);
+    retry_timer_.arm(context_.clock.now() + kPublishRetryPause);
   }
 }
 
 void Publisher::probe_absent_peers(std::uint64_t) {
-  explain_timer_.arm(around_.clock.now() + kProbeTimeout);
+  explain_timer_.arm(context_.clock.now() + kProbeTimeout);
   const std::vector<peer::LinkStatus> links = node_.host().links();
   for (const consensus::MemberUrls& member : node_.host().member_urls()) {
     if (const auto link = std::ranges::find(links, member.node, &peer::LinkStatus::node);
         link != links.end() && !link->up) {
-      probes_.ask(member);
+      probes_.start_probe(member);
     }
   }
 }
 
 void Publisher::explain(std::uint64_t) {
-  probe_timer_.arm(around_.clock.now() + kExplainAfter);
-  around_.notify({Severity::warning, "waiting for a majority", {{"reachable", missing_majority()}}});
-  report_loss(group_, members_.status(), around_.notify);
+  probe_timer_.arm(context_.clock.now() + kExplainAfter);
+  context_.notify({Severity::warning, "waiting for a majority", {{"reachable", missing_majority()}}});
+  report_loss(group_, members_.status(), context_.notify);
 }
 
 std::string Publisher::missing_majority() const {
@@ -75,9 +75,9 @@ std::string Publisher::missing_majority() const {
     if (counts(link.node) && link.up) {
       ++reachable;
     } else if (counts(link.node)) {
-      const bool says_why = !link.last_error.empty() && !link.last_error.ends_with("not connected yet");
+      const bool has_reason = !link.last_error.empty() && !link.last_error.ends_with("not connected yet");
       absent.push_back(node_.name_of(link.node) + " " +
-                       (says_why ? link.last_error : std::string(probes_.found(link.node))));
+                       (has_reason ? link.last_error : std::string(probes_.found(link.node))));
     }
   }
   std::ranges::sort(absent);

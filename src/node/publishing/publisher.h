@@ -10,7 +10,7 @@
 
 #include "env/timer.h"
 #include "node/publishing/peer_probes.h"
-#include "node/surroundings.h"
+#include "node/node_context.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
@@ -24,21 +24,21 @@ class Publisher {
 
  private:
   void publish(std::uint64_t);
-  void on_answer(std::uint64_t, const service::Answer& answer);
+  void on_response(std::uint64_t, const service::Response& response);
   void probe_absent_peers(std::uint64_t);
   void explain(std::uint64_t);
   [[nodiscard]] std::string missing_majority() const;
 
   const Node& node_;
   const GroupId group_;
-  const Surroundings& around_;
+  const NodeContext& context_;
   service::ClusterMembers& members_;
   const std::function<void()> published_;
   PeerProbes probes_;
-  env::Timer retry_timer_{around_.loop, Callback<>::to<&Publisher::publish>(this)};
+  env::Timer retry_timer_{context_.loop, Callback<>::to<&Publisher::publish>(this)};
   /// This timer and the next one arm each other.
-  env::Timer probe_timer_{around_.loop, Callback<>::to<&Publisher::probe_absent_peers>(this)};
-  env::Timer explain_timer_{around_.loop, Callback<>::to<&Publisher::explain>(this)};
+  env::Timer probe_timer_{context_.loop, Callback<>::to<&Publisher::probe_absent_peers>(this)};
+  env::Timer explain_timer_{context_.loop, Callback<>::to<&Publisher::explain>(this)};
 };
 
 }  // namespace quorate::node

@@ -11,13 +11,13 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr std::size_t kMostListedRanges = 2000;
-constexpr std::size_t kMostListedKeyBytes = 1U << 20;
-constexpr std::size_t kMostUploadBytes = kMaxWriteBytes + kMaxCallBytes;
+constexpr std::size_t kMaxListedRanges = 2000;
+constexpr std::size_t kMaxListedKeyBytes = 1U << 20;
+constexpr std::size_t kMaxUploadBytes = kMaxWriteBytes + kMaxCallBytes;
 
 /// Turns the user's keys into bounds.
-Status encode_split_keys(KeySpaceKind kind, SplitOrder& order) {
-  for (std::string& key : order.keys) {
+Status encode_split_keys(KeySpaceKind kind, SplitCommand& command) {
+  for (std::string& key : command.keys) {
     if (key.size() > max_user_key_bytes(kind)) {
       return fail(ErrorCode::invalid, "a key to split at has " + std::to_string(key.size()) + " bytes; the limit is " +
                                           std::to_string(max_user_key_bytes(kind)));
@@ -45,7 +45,7 @@ void AdminCalls::add_to(service::OperatorCalls& calls) {
   add(kNodesCall, false, &AdminCalls::serve_nodes);
   add(kListCall, false, &AdminCalls::serve_list);
   add(kMapCall, false, &AdminCalls::serve_map);
-  add(kOrderCall, true, &AdminCalls::serve_order);
+  add(kAdminCommandCall, true, &AdminCalls::serve_admin_command);
   add(kPlanCall, true, &AdminCalls::serve_plan);
   add(kLoadCall, true, &AdminCalls::serve_load);
   if (transactions_ == nullptr) {
@@ -54,16 +54,16 @@ void AdminCalls::add_to(service::OperatorCalls& calls) {
   }
   add(kReportCall, false, &AdminCalls::serve_report);
   add(kTimestampCall, true, &AdminCalls::serve_timestamp);
-  add(kHoldCall, true, &AdminCalls::serve_hold);
-  add(kPageCall, true, &AdminCalls::serve_page);
+  add(kServiceSafePointCall, true, &AdminCalls::serve_service_safe_point);
+  add(kPageCall, true, &AdminCalls::serve_play_ui);
 }
 
 std::unexpected<Error> AdminCalls::malformed() { return fail(ErrorCode::invalid, "the request is malformed"); }
 
 std::unexpected<Error> AdminCalls::refusal_of(const Reply& reply) {
-  return fail(reply.verdict == Verdict::invalid ? ErrorCode::invalid : ErrorCode::busy,
-              !reply.why.empty()               ? reply.why
-              : reply.verdict == Verdict::busy ? "the range is busy"
+  return fail(reply.code == ReplyCode::invalid ? ErrorCode::invalid : ErrorCode::busy,
+              !reply.reason.empty()               ? reply.reason
+              : reply.code == ReplyCode::busy ? "the range is busy"
                                                : "the range or its leader has changed");
 }
 
@@ -77,21 +77,21 @@ Result<const Descriptor*> AdminCalls::locate(ByteView key) const {
 }
 
 NodeList AdminCalls::list_nodes() {
-  const Census& census = census_.present();
-  return {.nodes = census.nodes, .replicas = replicas(), .ranges = census.ranges};
+  const RangeStatistics& statistics = statistics_.current();
+  return {.nodes = statistics.nodes, .replicas = replicas(), .ranges = statistics.ranges};
 }
 
 Result<RangeList> AdminCalls::list_ranges(const ListQuery& query) const {
-  const Directory& directory = space_.directory();
+  const RangeTable& range_table = space_.range_table();
   const RangeEntry* first =
-      query.range.is_none() ? directory.find(bound_of(kind(), query.from)) : directory.find(query.range);
+      query.range.is_none() ? range_table.find(bound_of(kind(), query.from)) : range_table.find(query.range);
   if (first == nullptr && query.range.is_none()) {
     return fail(ErrorCode::busy,
                 "there is no range yet: ranges begin when all members run with " + std::string(listen_flag(kind())));
   }
   if (first == nullptr) {
     return fail(ErrorCode::not_found, "there is no range " + std::to_string(query.range.value()) +
-                                          (directory.gone.contains(query.range) ? " any more" : "") +
+                                          (range_table.gone.contains(query.range) ? " any more" : "") +
                                           "; `quorate range list` shows all");
   }
   const std::vector<NodeView> nodes = space_.nodes();
@@ -102,16 +102,16 @@ Result<RangeList> AdminCalls::list_ranges(const ListQuery& query) const {
   }
   RangeList list;
   std::size_t key_bytes = 0;
-  for (auto at = directory.ranges.find(first->descriptor.start); at != directory.ranges.end(); ++at) {
-    if (list.ranges.size() >= std::clamp<std::uint64_t>(query.limit, 1, kMostListedRanges) ||
-        key_bytes > kMostListedKeyBytes) {
+  for (auto at = range_table.ranges.find(first->descriptor.start); at != range_table.ranges.end(); ++at) {
+    if (list.ranges.size() >= std::clamp<std::uint64_t>(query.limit, 1, kMaxListedRanges) ||
+        key_bytes > kMaxListedKeyBytes) {
       list.next = user_key_of(kind(), at->first);
       break;
     }
     const RangeView view = space_.view_of(at->second);
     const auto step = steps.find(view.descriptor->id);
     list.ranges.push_back({.descriptor = with_user_keys(*view.descriptor),
-                           .left = at == directory.ranges.begin() ? RangeId() : std::prev(at)->second.descriptor.id,
+                           .left = at == range_table.ranges.begin() ? RangeId() : std::prev(at)->second.descriptor.id,
                            .leader = view.leader,
                            .size_bytes = view.size_bytes,
                            .load = view.load,
@@ -138,30 +138,30 @@ void AdminCalls::serve_map(const Buffer& request, Done done) {
 
 // ---- calls that wait for the key space ------------------------------------------------------------------
 
-void AdminCalls::serve_order(const Buffer& request, Done done) {
-  std::optional<Order> order = decode_order_call(request.view());
-  if (!order) {
+void AdminCalls::serve_admin_command(const Buffer& request, Done done) {
+  std::optional<AdminCommand> command = decode_admin_command(request.view());
+  if (!command) {
     done(malformed());
     return;
   }
-  if (auto* split = std::get_if<SplitOrder>(&*order)) {
+  if (auto* split = std::get_if<SplitCommand>(&*command)) {
     if (const Status encoded = encode_split_keys(kind(), *split); !encoded) {
       done(std::unexpected(encoded.error()));
       return;
     }
   }
   Waiting& call = wait(std::move(done));
-  call.tickets.push_back(space_.order(std::move(*order), call.deadline,
-                                      Callback<const Status&>::to<&AdminCalls::on_ordered>(this, call.ticket)));
+  call.tickets.push_back(space_.run_admin_command(std::move(*command), call.deadline,
+                                      Callback<const Status&>::to<&AdminCalls::on_command_done>(this, call.ticket)));
 }
 
-void AdminCalls::on_ordered(std::uint64_t number, const Status& status) {
+void AdminCalls::on_command_done(std::uint64_t number, const Status& status) {
   waiting_.pass(number, status ? Result<std::string>() : std::unexpected(status.error()));
 }
 
 void AdminCalls::serve_plan(const Buffer& request, Done done) {
-  std::optional<Order> order = decode_order_call(request.view());
-  auto* recover = order ? std::get_if<RecoverOrder>(&*order) : nullptr;
+  std::optional<AdminCommand> command = decode_admin_command(request.view());
+  auto* recover = command ? std::get_if<RecoverCommand>(&*command) : nullptr;
   if (recover == nullptr) {
     done(malformed());
     return;
@@ -203,17 +203,17 @@ void AdminCalls::serve_dump(const Buffer& request, Done done) {
   }
   Waiting& call = wait(std::move(done));
   call.tickets.push_back(
-      space_.route(std::move(*wanted), call.deadline, ReplyTo::to<&AdminCalls::on_dumped>(this, call.ticket)));
+      space_.route(std::move(*wanted), call.deadline, ReplyCallback::to<&AdminCalls::on_dumped>(this, call.ticket)));
 }
 
 void AdminCalls::on_dumped(std::uint64_t number, const Reply& reply) {
   waiting_.pass(number,
-                reply.verdict == Verdict::done ? Result<std::string>(encode_reply(reply).view()) : refusal_of(reply));
+                reply.code == ReplyCode::done ? Result<std::string>(encode_reply(reply).view()) : refusal_of(reply));
 }
 
 void AdminCalls::serve_load(const Buffer& request, Done done) {
   const std::optional<LoadPiece> piece = decode_load_piece(request.view());
-  if (!piece || piece->offset > kMostUploadBytes) {
+  if (!piece || piece->offset > kMaxUploadBytes) {
     done(malformed());
     return;
   }
@@ -259,13 +259,13 @@ void AdminCalls::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done do
     return;
   }
   Waiting& call = wait(std::move(done));
-  call.unanswered = puts.size();
+  call.outstanding = puts.size();
   for (Request& put : puts) {
     if (transactions_ != nullptr) {
       put.operation = mvcc::Operation(as_transaction(std::get<Put>(put.operation), start_ts));
     }
     call.tickets.push_back(
-        space_.route(std::move(put), call.deadline, ReplyTo::to<&AdminCalls::on_loaded>(this, call.ticket)));
+        space_.route(std::move(put), call.deadline, ReplyCallback::to<&AdminCalls::on_loaded>(this, call.ticket)));
   }
 }
 
@@ -273,13 +273,13 @@ void AdminCalls::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done do
 /// begins.
 void AdminCalls::on_loaded(std::uint64_t number, const Reply& reply) {
   Waiting& call = waiting_.at(number);
-  if (reply.verdict != Verdict::done) {
-    call.answer = refusal_of(reply);
+  if (reply.code != ReplyCode::done) {
+    call.response = refusal_of(reply);
     take_errors(call, reply.transactional());
   } else if (transactions_ != nullptr && reply.transactional().commit_ts == 0) {
-    call.answer = fail(ErrorCode::busy, "a range has only locked the keys");  // the next attempt rolls that back
+    call.response = fail(ErrorCode::busy, "a range has only locked the keys");  // the next attempt rolls that back
   }
-  if (--call.unanswered == 0) {
+  if (--call.outstanding == 0) {
     resolve_and_finish(number);
   }
 }

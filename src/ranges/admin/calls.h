@@ -24,11 +24,11 @@ namespace quorate::ranges {
 class AdminCalls {
  public:
   /// The arguments outlive it. `transactions`: null for a raw key space.
-  AdminCalls(KeySpace& space, Transactions* transactions, CensusTaker& census, const env::Clock& clock, env::Loop& loop,
+  AdminCalls(KeySpace& space, Transactions* transactions, StatisticsCache& statistics, const env::Clock& clock, env::Loop& loop,
              NodeId self)
       : space_(space),
         transactions_(transactions),
-        census_(census),
+        statistics_(statistics),
         self_(self),
         waiting_({.clock = clock, .loop = loop, .timeout = kTimeout}, {}) {}
   ~AdminCalls();
@@ -42,8 +42,8 @@ class AdminCalls {
 
   struct State {
     std::vector<Ticket> tickets{};
-    std::size_t unanswered = 0;  ///< only for a load
-    Result<std::string> answer{};
+    std::size_t outstanding = 0;  ///< only for a load
+    Result<std::string> response{};
     Descriptor range{};               ///< of a page, with the user's keys
     std::vector<mvcc::Lock> locks{};  ///< those that were in the way
   };
@@ -63,7 +63,7 @@ class AdminCalls {
   void serve_nodes(const Buffer& request, Done done);
   void serve_list(const Buffer& request, Done done);
   void serve_map(const Buffer& request, Done done);
-  void serve_order(const Buffer& request, Done done);
+  void serve_admin_command(const Buffer& request, Done done);
   void serve_plan(const Buffer& request, Done done);
   void serve_dump(const Buffer& request, Done done);
   void serve_load(const Buffer& request, Done done);
@@ -72,7 +72,7 @@ class AdminCalls {
   [[nodiscard]] Waiting& wait(Done done) {
     return waiting_.at(waiting_.add({}, Instant::max(), std::move(done)).ticket);
   }
-  void on_ordered(std::uint64_t number, const Status& status);
+  void on_command_done(std::uint64_t number, const Status& status);
   void on_planned(std::uint64_t number, const Result<RecoveryPlan>& plan);
   void on_dumped(std::uint64_t number, const Reply& reply);
   void on_loaded(std::uint64_t number, const Reply& reply);
@@ -80,20 +80,20 @@ class AdminCalls {
   // transaction_calls.cc
   void serve_report(const Buffer& request, Done done);
   void serve_timestamp(const Buffer& request, Done done);
-  void serve_hold(const Buffer& request, Done done);
-  void serve_page(const Buffer& request, Done done);
+  void serve_service_safe_point(const Buffer& request, Done done);
+  void serve_play_ui(const Buffer& request, Done done);
   [[nodiscard]] static mvcc::Prewrite as_transaction(const Put& put, mvcc::Timestamp start_ts);
   void on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp>& ts);
   void on_page(std::uint64_t number, const Reply& reply);
   /// Collects the locks among the errors, and sets the answer if there are errors.
   static void take_errors(Waiting& call, const mvcc::Reply& reply);
-  /// Ends the call with its `answer`, after an attempt to resolve its `locks`.
+  /// Ends the call with its `response`, after an attempt to resolve its `locks`.
   void resolve_and_finish(std::uint64_t number);
   void on_resolved(std::uint64_t number, const Result<bool>& are_gone);
 
   KeySpace& space_;
   Transactions* const transactions_;
-  CensusTaker& census_;
+  StatisticsCache& statistics_;
   const NodeId self_;
   Table waiting_;
   std::uint64_t upload_ = 0;  ///< LoadPiece::upload of `uploaded_`

@@ -13,7 +13,7 @@ namespace {
 using health::Finding;
 using health::Urgency;
 
-constexpr std::uint64_t kLeastOverdueMs = 5000;  ///< one round of the safe point may take so long
+constexpr std::uint64_t kMinOverdueMs = 5000;  ///< one round of the safe point may take so long
 
 /// "range 7 has", or "12 ranges (7, 9, 11, ...) have".
 std::string ranges_have(const std::vector<RangeId>& ranges) {
@@ -29,10 +29,10 @@ std::string show_first(const std::vector<RangeId>& ranges) {
   return "`quorate range show " + std::to_string(ranges.front().value()) + "`";
 }
 
-void judge_availability(const Census& census, std::vector<Finding>& findings) {
-  if (!census.no_majority.empty()) {
+void diagnose_availability(const RangeStatistics& statistics, std::vector<Finding>& findings) {
+  if (!statistics.no_majority.empty()) {
     std::vector<std::string> names;
-    for (const NodeTotals& one : census.nodes) {
+    for (const NodeTotals& one : statistics.nodes) {
       if (one.node.health != NodeView::Health::up && one.replicas > 0) {
         names.push_back(one.node.name);
       }
@@ -42,67 +42,67 @@ void judge_availability(const Census& census, std::vector<Finding>& findings) {
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "ranges_no_majority",
-         .headline = ranges_have(census.no_majority) + " no majority",
-         .means = "these keys can be neither read nor written; all other ranges work. A range that has a leader waits "
+         .headline = ranges_have(statistics.no_majority) + " no majority",
+         .impact = "these keys can be neither read nor written; all other ranges work. A range that has a leader waits "
                   "for a snapshot, and recovers by itself",
          .advice = silent.empty() ? "the missing nodes were removed: `quorate range recover` says what may be lost"
                                   : "start " + silent + ", or repair the network. Only if they are lost for good: " +
                                         "`quorate range recover --lost " + silent + "` says what may be lost",
-         .over = "all ranges have a majority again"});
+         .resolved_message = "all ranges have a majority again"});
   }
-  if (!census.no_leader.empty()) {
+  if (!statistics.no_leader.empty()) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "ranges_no_leader",
-                        .headline = ranges_have(census.no_leader) + " no leader",
-                        .means = "requests for these keys wait, and fail at their deadline",
-                        .advice = "nothing if a node has just failed. Else " + show_first(census.no_leader) +
+                        .headline = ranges_have(statistics.no_leader) + " no leader",
+                        .impact = "requests for these keys wait, and fail at their deadline",
+                        .advice = "nothing if a node has just failed. Else " + show_first(statistics.no_leader) +
                                   " names the voters: can they reach each other, and do their disks work?",
-                        .over = "no range waits for a leader any more"});
+                        .resolved_message = "no range waits for a leader any more"});
   }
-  if (!census.lost_child.empty()) {
+  if (!statistics.lost_child.empty()) {
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "ranges_lost_child",
-         .headline = ranges_have(census.lost_child) + " split, but no node has reported the new range",
-         .means = "its keys can be neither read nor written; all other ranges work",
+         .headline = ranges_have(statistics.lost_child) + " split, but no node has reported the new range",
+         .impact = "its keys can be neither read nor written; all other ranges work",
          .advice = "start the nodes that are down. Only if they are lost for good: `quorate range recover`",
-         .over = "all keys have a range again"});
+         .resolved_message = "all keys have a range again"});
   }
 }
 
-void judge_layout(const Census& census, const PlacementOptions& options, bool has_room,
+void diagnose_layout(const RangeStatistics& statistics, const PlacementOptions& options, bool has_room,
                   std::vector<Finding>& findings) {
-  if (!census.few_replicas.empty()) {
+  if (!statistics.under_replicated.empty()) {
     findings.push_back({.kind = "ranges_few_replicas",
-                        .headline = ranges_have(census.few_replicas) + " too few replicas with data",
-                        .means = "one more failure may stop these keys; do not stop or replace a node now",
+                        .headline = ranges_have(statistics.under_replicated) + " too few replicas with data",
+                        .impact = "one more failure may stop these keys; do not stop or replace a node now",
                         .advice = has_room ? "nothing while their number falls: they are being repaired"
                                            : "fewer than " + std::to_string(options.replicas) +
                                                  " nodes can take replicas: start the missing node, or add one with "
                                                  "`quorate serve --join`",
-                        .over = "all ranges have their replicas again"});
+                        .resolved_message = "all ranges have their replicas again"});
   }
-  if (!census.not_apart.empty()) {
+  if (!statistics.not_isolated.empty()) {
     findings.push_back({.urgency = Urgency::later,
                         .kind = "ranges_not_apart",
-                        .headline = ranges_have(census.not_apart) + " two replicas in one zone or on one host",
-                        .means = "the failure of that zone or host may stop these keys",
+                        .headline = ranges_have(statistics.not_isolated) + " two replicas in one zone or on one host",
+                        .impact = "the failure of that zone or host may stop these keys",
                         .advice = "nothing while their number falls. Else start the nodes that are down, and check the "
                                   "labels: `quorate range nodes`",
-                        .over = "the replicas of all ranges are apart again"});
+                        .resolved_message = "the replicas of all ranges are apart again"});
   }
-  if (!census.too_large.empty()) {
+  if (!statistics.too_large.empty()) {
     findings.push_back({.urgency = Urgency::later,
                         .kind = "ranges_too_large",
-                        .headline = ranges_have(census.too_large) + " more than four times --range-max-bytes",
-                        .means = "moves and repairs take longer",
+                        .headline = ranges_have(statistics.too_large) + " more than four times --range-max-bytes",
+                        .impact = "moves and repairs take longer",
                         .advice = "a range does not split while it moves or merges, or if it has only one key: " +
-                                  show_first(census.too_large),
-                        .over = "no range is far too large any more"});
+                                  show_first(statistics.too_large),
+                        .resolved_message = "no range is far too large any more"});
   }
 }
 
-void judge_node(const NodeTotals& totals, bool has_room, std::vector<Finding>& findings) {
+void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>& findings) {
   const std::string& name = totals.node.name;
   const std::string remove = "`quorate range drain " + name + " --remove`";
   const bool is_stuck = totals.replicas > 0 && !has_room;
@@ -112,27 +112,27 @@ void judge_node(const NodeTotals& totals, bool has_room, std::vector<Finding>& f
   if (totals.node.health == NodeView::Health::dead) {
     findings.push_back({.kind = "node_dead",
                         .headline = "node " + name + " has been silent for so long that it counts as dead",
-                        .means = replicas,
+                        .impact = replicas,
                         .advice = "start it. If it is lost for good: " +
                                   std::string(is_stuck ? "add a node with `quorate serve --join`, then " : "") + remove,
-                        .over = "node " + name + " no longer counts as dead"});
+                        .resolved_message = "node " + name + " no longer counts as dead"});
   } else if (totals.node.is_draining) {
     findings.push_back({.urgency = Urgency::later,
                         .kind = "node_draining",
                         .headline = "node " + name + (totals.replicas == 0 ? " is drained" : " is being drained"),
-                        .means = replicas,
+                        .impact = replicas,
                         .advice = (is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove) +
                                   ", or use it again: `quorate range drain " + name + " --undo`",
-                        .over = "node " + name + " is no longer being drained"});
+                        .resolved_message = "node " + name + " is no longer being drained"});
   }
 }
 
-std::string advice_for(Standstill standstill) {
-  switch (standstill) {
-    case Standstill::hold:
+std::string advice_for(GcBlocker gc_blocker) {
+  switch (gc_blocker) {
+    case GcBlocker::service_safe_point:
       return "let the backup or client that has the hold finish, or stop it. If it is gone: `quorate range "
              "transactions --release NAME`";
-    case Standstill::range:
+    case GcBlocker::range:
       return "`quorate range list --key-space txn` shows which ranges are not well, and `quorate range transactions` "
              "the old locks";
     default:
@@ -143,44 +143,44 @@ std::string advice_for(Standstill standstill) {
 
 }  // namespace
 
-std::vector<Finding> judge_ranges(const Census& census, const PlacementOptions& options, KeySpaceKind kind) {
+std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const PlacementOptions& options, KeySpaceKind kind) {
   const bool has_room =
-      static_cast<std::size_t>(std::ranges::count_if(census.nodes, &NodeTotals::is_usable)) >= options.replicas;
+      static_cast<std::size_t>(std::ranges::count_if(statistics.nodes, &NodeTotals::is_usable)) >= options.replicas;
   std::vector<Finding> findings;
-  judge_availability(census, findings);
-  judge_layout(census, options, has_room, findings);
-  for (const NodeTotals& totals : census.nodes) {
-    judge_node(totals, has_room, findings);
+  diagnose_availability(statistics, findings);
+  diagnose_layout(statistics, options, has_room, findings);
+  for (const NodeTotals& totals : statistics.nodes) {
+    diagnose_node(totals, has_room, findings);
   }
   // Findings with the same texts count as one. That is right only for a dead node.
   for (Finding& finding : findings) {
     if (kind == KeySpaceKind::transactional && finding.kind != "node_dead") {
       finding.headline += " in the transactional key space";
-      finding.over += " in the transactional key space";
+      finding.resolved_message += " in the transactional key space";
     }
   }
   return findings;
 }
 
-std::vector<Finding> judge_transactions(const TransactionsReport& report) {
+std::vector<Finding> diagnose_transactions(const TransactionsReport& report) {
   std::vector<Finding> findings;
   // A backup may take a while, so the old versions of one more retention are accepted.
-  if (report.overdue_ms > std::max(report.retention_ms, kLeastOverdueMs)) {
+  if (report.overdue_ms > std::max(report.retention_ms, kMinOverdueMs)) {
     findings.push_back({.kind = "safe_point_stands_still",
-                        .headline = "the safe point of transactions stands still: " + report.why,
-                        .means = "old versions are not removed, so the disks fill up",
-                        .advice = advice_for(report.standstill),
-                        .over = "the safe point of transactions moves again"});
+                        .headline = "the safe point of transactions stands still: " + report.reason,
+                        .impact = "old versions are not removed, so the disks fill up",
+                        .advice = advice_for(report.gc_blocker),
+                        .resolved_message = "the safe point of transactions moves again"});
   }
   if (constexpr std::uint64_t kHarmlessLeadMs = 60'000; report.lead_ms > kHarmlessLeadMs) {
     findings.push_back(
         {.kind = "timestamps_ahead",
          .headline = "the timestamps of transactions are " + age_text(report.lead_ms) + " ahead of the nodes' clocks",
-         .means = "clocks were wrong, or a backup had such timestamps. Transactions are correct, but a "
+         .impact = "clocks were wrong, or a backup had such timestamps. Transactions are correct, but a "
                   "client that takes a timestamp for a date is misled",
          .advice =
              "check the clocks of all nodes. Timestamps never go back: they run 3 % slow until the clocks catch up",
-         .over = "the timestamps of transactions agree with the nodes' clocks again"});
+         .resolved_message = "the timestamps of transactions agree with the nodes' clocks again"});
   }
   if (!report.old_locks.empty()) {
     const OldLock& oldest = report.old_locks.front();
@@ -188,11 +188,11 @@ std::vector<Finding> judge_transactions(const TransactionsReport& report) {
                         .kind = "old_locks",
                         .headline = "range " + std::to_string(oldest.range.value()) + " has a lock that is " +
                                     age_text(report.age_ms_of(oldest.lock.start_ts)) + " old",
-                        .means =
+                        .impact =
                             "if its transaction still runs, others wait for these keys. If its client is dead, the "
                             "next reader or the safe point removes the lock",
                         .advice = "`quorate range transactions` shows the keys; end the client if it hangs",
-                        .over = "no old lock is left in the ranges that this member leads"});
+                        .resolved_message = "no old lock is left in the ranges that this member leads"});
   }
   return findings;
 }

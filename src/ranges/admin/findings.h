@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "node/health/finding.h"
-#include "ranges/admin/census.h"
+#include "ranges/admin/statistics.h"
 #include "ranges/admin/transaction_messages.h"
 
 namespace quorate::ranges {
 
-[[nodiscard]] std::vector<health::Finding> judge_ranges(const Census& census, const PlacementOptions& options,
+[[nodiscard]] std::vector<health::Finding> diagnose_ranges(const RangeStatistics& statistics, const PlacementOptions& options,
                                                         KeySpaceKind kind);
-[[nodiscard]] std::vector<health::Finding> judge_transactions(const TransactionsReport& report);
+[[nodiscard]] std::vector<health::Finding> diagnose_transactions(const TransactionsReport& report);
 
 }  // namespace quorate::ranges

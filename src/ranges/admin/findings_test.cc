@@ -13,7 +13,7 @@
 namespace quorate::ranges {
 namespace {
 
-class RangeFindings : public testing::Test {
+class RangeFindings : public ::testing::Test {
  protected:
   RangeFindings() {
     for (std::uint64_t id = 1; id <= 4; ++id) {
@@ -28,8 +28,8 @@ class RangeFindings : public testing::Test {
     }
     return ranges.emplace_back(RangeView{.descriptor = &descriptor, .leader = NodeId(leader)});
   }
-  [[nodiscard]] Census census() const { return take_census(nodes, ranges, {}); }
-  [[nodiscard]] std::vector<health::Finding> findings() const { return judge_ranges(census(), {}, KeySpaceKind::raw); }
+  [[nodiscard]] RangeStatistics statistics() const { return compute_statistics(nodes, ranges, {}); }
+  [[nodiscard]] std::vector<health::Finding> findings() const { return diagnose_ranges(statistics(), {}, KeySpaceKind::raw); }
   [[nodiscard]] std::string kinds() const { return join(findings(), " ", &health::Finding::kind); }
 
   std::vector<NodeView> nodes;
@@ -47,7 +47,7 @@ TEST_F(RangeFindings, TroubleGrowsWithEachLostNode) {
   EXPECT_EQ(kinds(), "") << "the platform tells of a silent member";
   nodes[0].health = NodeView::Health::dead;
   EXPECT_EQ(kinds(), "ranges_few_replicas node_dead");
-  EXPECT_EQ(findings()[1].means, "its replicas (1) move to other nodes");
+  EXPECT_EQ(findings()[1].impact, "its replicas (1) move to other nodes");
   nodes[2].health = NodeView::Health::down;
   EXPECT_EQ(findings()[0].headline, "range 1 has no majority");
   EXPECT_TRUE(findings()[0].advice.contains("`quorate range recover --lost n1,n3`"));
@@ -58,14 +58,14 @@ TEST_F(RangeFindings, AVoterWithoutDataOrOutsideTheClusterIsReportedAtOnce) {
   add_range({1, 2, 3}, 1).pending = pending;
   nodes.pop_back();
   add_range({1, 2, 9}, 1);
-  EXPECT_EQ(LastingTrouble(std::chrono::seconds(3)).filter(census(), Instant()).few_replicas.size(), 2U);
+  EXPECT_EQ(GracePeriodFilter(std::chrono::seconds(3)).filter(statistics(), Instant()).under_replicated.size(), 2U);
 }
 
 TEST_F(RangeFindings, VotersWithoutDataMakeNoMajority) {
   const std::vector pending{NodeId(2), NodeId(3)};
   add_range({1, 2, 3}, 1).pending = pending;
-  EXPECT_EQ(census().no_majority.size(), 1U);
-  EXPECT_EQ(census().few_replicas.size(), 1U);
+  EXPECT_EQ(statistics().no_majority.size(), 1U);
+  EXPECT_EQ(statistics().under_replicated.size(), 1U);
 }
 
 TEST_F(RangeFindings, KeysWithoutARangeAreNamed) {
@@ -82,7 +82,7 @@ TEST_F(RangeFindings, ADrainWithoutRoomSaysSo) {
   add_range({1, 2, 3}, 1).size_bytes = 1U << 30;
   nodes[0].is_draining = nodes[3].is_draining = true;
   EXPECT_EQ(kinds(), "ranges_too_large node_draining node_draining");
-  EXPECT_EQ(findings()[1].means, "its replicas (2) have nowhere to go");
+  EXPECT_EQ(findings()[1].impact, "its replicas (2) have nowhere to go");
   EXPECT_EQ(findings()[2].headline, "node n4 is drained");
 }
 
@@ -97,39 +97,39 @@ TEST_F(RangeFindings, ReplicasAreNotApartOnlyIfTheyCouldBe) {
 
 TEST_F(RangeFindings, ShortTroubleOfOneRangeAfterAnotherIsNone) {
   using std::chrono::seconds;
-  LastingTrouble trouble(seconds(3));
-  const auto lasting = [&](int second) { return trouble.filter(census(), Instant() + seconds(second)).no_leader; };
+  GracePeriodFilter trouble(seconds(3));
+  const auto persistent = [&](int second) { return trouble.filter(statistics(), Instant() + seconds(second)).no_leader; };
   add_range({1, 2, 3}, 0);
-  EXPECT_TRUE(lasting(1).empty());
+  EXPECT_TRUE(persistent(1).empty());
   ranges[0].leader = NodeId(1);
   add_range({1, 2, 3}, 0);
-  EXPECT_TRUE(lasting(4).empty());
+  EXPECT_TRUE(persistent(4).empty());
   EXPECT_TRUE(trouble.is_waiting());
-  EXPECT_EQ(lasting(7), std::vector<RangeId>{RangeId(2)});
+  EXPECT_EQ(persistent(7), std::vector<RangeId>{RangeId(2)});
   EXPECT_FALSE(trouble.is_waiting());
 }
 
 TEST(TransactionFindings, OnlyASafePointThatIsLongOverdueIsReported) {
   constexpr std::uint64_t kHourMs = 3'600'000;
   TransactionsReport report{.now = mvcc::timestamp_at(100 * kHourMs),
-                            .standstill = Standstill::hold,
+                            .gc_blocker = GcBlocker::service_safe_point,
                             .overdue_ms = kHourMs,
                             .safe_point = mvcc::timestamp_at(70 * kHourMs),
                             .retention_ms = kHourMs};
   const auto kinds = [&report] {
-    return join(judge_transactions(*decode_transactions_report(encode_call(report))), " ", &health::Finding::kind);
+    return join(diagnose_transactions(*decode_transactions_report(encode_call(report))), " ", &health::Finding::kind);
   };
   EXPECT_EQ(kinds(), "") << "a backup may take a while";
   ++report.overdue_ms;
   EXPECT_EQ(kinds(), "safe_point_stands_still");
   report.old_locks = {{.range = RangeId(7), .lock = {.start_ts = mvcc::timestamp_at(99 * kHourMs)}}};
   EXPECT_EQ(kinds(), "safe_point_stands_still old_locks");
-  EXPECT_EQ(judge_transactions(report).back().headline, "range 7 has a lock that is 60 min old");
+  EXPECT_EQ(diagnose_transactions(report).back().headline, "range 7 has a lock that is 60 min old");
 }
 
 TEST(TransactionFindings, TimestampsFarAheadOfTheClocksAreReported) {
-  EXPECT_TRUE(judge_transactions({.lead_ms = 11'000}).empty());
-  EXPECT_EQ(judge_transactions({.lead_ms = 3 * 3'600'000}).at(0).headline,
+  EXPECT_TRUE(diagnose_transactions({.lead_ms = 11'000}).empty());
+  EXPECT_EQ(diagnose_transactions({.lead_ms = 3 * 3'600'000}).at(0).headline,
             "the timestamps of transactions are 3 h ahead of the nodes' clocks");
 }
 

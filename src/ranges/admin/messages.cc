@@ -17,7 +17,7 @@ void sort_unique(std::vector<NodeId>& nodes) {
 
 /// Nodes send each other steps in another layout (service/messages.cc).
 constexpr auto kOperatorStepFields = [](auto& field, auto& step) {
-  field.in_order(step.kind, step.range, step.voters, step.leader, step.source, step.why);
+  field.in_order(step.kind, step.range, step.voters, step.leader, step.source, step.reason);
 };
 
 std::string encode_operator_step(const Step& step) { return codec::encode_message(step, kOperatorStepFields); }
@@ -62,9 +62,9 @@ constexpr auto kRangeListFields = [](auto& field, auto& list) {
 constexpr auto kMapQueryFields = [](auto& field, auto& query) {
   field.in_order(query.first, query.count, query.columns);
 };
-constexpr auto kSplitOrderFields = [](auto& field, auto& split) { field.in_order(split.keys, split.is_by_hand); };
-constexpr auto kDrainOrderFields = [](auto& field, auto& drain) { field.in_order(drain.node, drain.is_draining); };
-constexpr auto kRecoverOrderFields = [](auto& field, auto& recover) {
+constexpr auto kSplitCommandFields = [](auto& field, auto& split) { field.in_order(split.keys, split.is_manual); };
+constexpr auto kDrainCommandFields = [](auto& field, auto& drain) { field.in_order(drain.node, drain.is_draining); };
+constexpr auto kRecoverCommandFields = [](auto& field, auto& recover) {
   field(1, recover.range);
   field(3, recover.lost);
 };
@@ -115,39 +115,39 @@ std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes) {
 }
 
 /// An order is one field, whose number is its position in Order, from 1.
-std::string encode_call(const Order& order) {
+std::string encode_call(const AdminCommand& command) {
   const std::string nested =
-      std::visit(Match{[](const SplitOrder& one) { return codec::encode_message(one, kSplitOrderFields); },
-                       [](const StepOrder& one) { return encode_operator_step(one.step); },
-                       [](const DrainOrder& one) { return codec::encode_message(one, kDrainOrderFields); },
-                       [](const RecoverOrder& one) { return codec::encode_message(one, kRecoverOrderFields); }},
-                 order);
-  return codec::FieldWriter().bytes(static_cast<std::uint32_t>(order.index() + 1), nested).take();
+      std::visit(Match{[](const SplitCommand& one) { return codec::encode_message(one, kSplitCommandFields); },
+                       [](const StepCommand& one) { return encode_operator_step(one.step); },
+                       [](const DrainCommand& one) { return codec::encode_message(one, kDrainCommandFields); },
+                       [](const RecoverCommand& one) { return codec::encode_message(one, kRecoverCommandFields); }},
+                 command);
+  return codec::FieldWriter().bytes(static_cast<std::uint32_t>(command.index() + 1), nested).take();
 }
 
-std::optional<Order> decode_order_call(ByteView bytes) {
+std::optional<AdminCommand> decode_admin_command(ByteView bytes) {
   codec::FieldReader field(bytes);
   if (!field.next() || field.type() != codec::WireType::bytes) {
     return std::nullopt;
   }
   switch (field.number()) {
-    case 1: return codec::decode_message<SplitOrder>(field.bytes(), kSplitOrderFields);
+    case 1: return codec::decode_message<SplitCommand>(field.bytes(), kSplitCommandFields);
     case 2: {
       std::optional<Step> step = decode_operator_step(field.bytes());
-      return step ? std::optional<Order>(StepOrder{std::move(*step)}) : std::nullopt;
+      return step ? std::optional<AdminCommand>(StepCommand{std::move(*step)}) : std::nullopt;
     }
     case 3: {
-      DrainOrder drain{.is_draining = false};  // the value of a missing field
-      const bool is_valid = codec::ListDecoder::decode(field.bytes(), nullptr, drain, kDrainOrderFields);
-      return is_valid ? std::optional<Order>(drain) : std::nullopt;
+      DrainCommand drain{.is_draining = false};  // the value of a missing field
+      const bool is_valid = codec::ListDecoder::decode(field.bytes(), nullptr, drain, kDrainCommandFields);
+      return is_valid ? std::optional<AdminCommand>(drain) : std::nullopt;
     }
     case 4: {
-      std::optional<RecoverOrder> recover = codec::decode_message<RecoverOrder>(field.bytes(), kRecoverOrderFields);
+      std::optional<RecoverCommand> recover = codec::decode_message<RecoverCommand>(field.bytes(), kRecoverCommandFields);
       if (!recover) {
         return std::nullopt;
       }
       sort_unique(recover->lost);
-      return Order(std::move(*recover));
+      return AdminCommand(std::move(*recover));
     }
     default: return std::nullopt;
   }

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "ranges/admin/census.h"
+#include "ranges/admin/statistics.h"
 #include "ranges/admin/key_spaces.h"
 #include "ranges/service/key_space.h"
 
@@ -23,8 +23,8 @@ inline constexpr std::string_view kNodesCall = "nodes";  ///< answer: NodeList
 inline constexpr std::string_view kListCall = "list";    ///< ListQuery; answer: RangeList
 inline constexpr std::string_view kMapCall = "map";      ///< MapQuery; answer: JSON
 // These need root. After ErrorCode::busy they may be repeated.
-inline constexpr std::string_view kOrderCall = "order";  ///< Order
-inline constexpr std::string_view kPlanCall = "plan";    ///< a RecoverOrder; answer: RecoveryPlan
+inline constexpr std::string_view kAdminCommandCall = "order";  ///< Order
+inline constexpr std::string_view kPlanCall = "plan";    ///< a RecoverCommand; answer: RecoveryPlan
 inline constexpr std::string_view kDumpCall = "dump";    ///< raw: a Request with a Dump; answer: Reply
 inline constexpr std::string_view kLoadCall = "load";    ///< LoadPiece
 
@@ -84,14 +84,14 @@ struct LoadPiece {
 [[nodiscard]] std::string encode_call(const ListQuery& query);
 [[nodiscard]] std::string encode_call(const RangeList& list);
 [[nodiscard]] std::string encode_call(const MapQuery& query);
-[[nodiscard]] std::string encode_call(const Order& order);
+[[nodiscard]] std::string encode_call(const AdminCommand& command);
 [[nodiscard]] std::string encode_call(const LoadPiece& piece);
 [[nodiscard]] std::string encode_call(const RecoveryPlan& plan);
 [[nodiscard]] std::optional<NodeList> decode_node_list(ByteView bytes);
 [[nodiscard]] std::optional<ListQuery> decode_list_query(ByteView bytes);
 [[nodiscard]] std::optional<RangeList> decode_range_list(ByteView bytes);
 [[nodiscard]] std::optional<MapQuery> decode_map_query(ByteView bytes);
-[[nodiscard]] std::optional<Order> decode_order_call(ByteView bytes);
+[[nodiscard]] std::optional<AdminCommand> decode_admin_command(ByteView bytes);
 [[nodiscard]] std::optional<RecoveryPlan> decode_recovery_plan(ByteView bytes);
 /// The result points into `bytes`.
 [[nodiscard]] std::optional<LoadPiece> decode_load_piece(ByteView bytes);

@@ -10,19 +10,19 @@ namespace quorate::ranges {
 namespace {
 
 TEST(OperatorMessages, AStepHasTheDocumentedFields) {
-  const Step step{.range = RangeId(7), .voters = {NodeId(1), NodeId(2)}, .why = "w"};
+  const Step step{.range = RangeId(7), .voters = {NodeId(1), NodeId(2)}, .reason = "w"};
   codec::FieldWriter fields;
   fields.number(1, 1).number(2, 7).number(3, 1).number(3, 2).number(4, 0).number(5, 0).bytes(6, "w");
   const std::string bytes = codec::FieldWriter().bytes(2, fields.take()).take();
-  EXPECT_EQ(encode_call(Order(StepOrder{step})), bytes);
-  const std::optional<Order> decoded = decode_order_call(bytes);
+  EXPECT_EQ(encode_call(AdminCommand(StepCommand{step})), bytes);
+  const std::optional<AdminCommand> decoded = decode_admin_command(bytes);
   ASSERT_TRUE(decoded);
-  EXPECT_TRUE(std::get<StepOrder>(*decoded).step == step);
+  EXPECT_TRUE(std::get<StepCommand>(*decoded).step == step);
 }
 
 TEST(OperatorMessages, AStepOfAnUnknownKindIsRefused) {
   for (const unsigned kind : {0U, 4U, 257U}) {
-    EXPECT_FALSE(decode_order_call(codec::FieldWriter().bytes(2, codec::FieldWriter().number(1, kind).take()).take()));
+    EXPECT_FALSE(decode_admin_command(codec::FieldWriter().bytes(2, codec::FieldWriter().number(1, kind).take()).take()));
   }
 }
 

@@ -11,8 +11,8 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr std::uint64_t kMostColumns = 400;
-constexpr std::size_t kMostListedSteps = 12;
+constexpr std::uint64_t kMaxColumns = 400;
+constexpr std::size_t kMaxListedSteps = 12;
 constexpr std::size_t kShownKeyBytes = 48;
 
 /// The replicas of one node in one column.
@@ -108,7 +108,7 @@ std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<con
   const std::uint64_t total = ranges.size();
   const std::uint64_t count = query.count == 0 ? total : std::min(query.count, total);
   const std::uint64_t first = std::min(query.first, total - count);
-  const std::uint64_t width = std::min(count, std::clamp<std::uint64_t>(query.columns, 1, kMostColumns));
+  const std::uint64_t width = std::min(count, std::clamp<std::uint64_t>(query.columns, 1, kMaxColumns));
   const auto begin_of = [&](std::uint64_t column) { return static_cast<std::size_t>(first + column * count / width); };
   std::vector<std::string> columns;
   for (std::uint64_t i = 0; i < width; ++i) {
@@ -117,7 +117,7 @@ std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<con
   }
   const auto step_json = [&nodes](const Step& step) {
     return json::text("Range " + std::to_string(step.range.value()) + " " + step_text(step, nodes.nodes) + ": " +
-                      step.why);
+                      step.reason);
   };
   return json::Object()
       .number("total", total)
@@ -126,7 +126,7 @@ std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<con
       .add("nodes", json::list(nodes.nodes, [](const NodeTotals& one) { return node_json(one).done(); }))
       .add("columns", json::list(columns))
       .number("step_count", steps.size())
-      .add("steps", json::list(steps.first(std::min(steps.size(), kMostListedSteps)), step_json))
+      .add("steps", json::list(steps.first(std::min(steps.size(), kMaxListedSteps)), step_json))
       .done();
 }
 

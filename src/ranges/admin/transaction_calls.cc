@@ -14,9 +14,9 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr std::uint64_t kLongestOperatorHoldMs = 3'600'000;
+constexpr std::uint64_t kMaxOperatorSafePointTtlMs = 3'600'000;
 constexpr std::uint64_t kRestoreLockTtlMs = 1000;
-constexpr std::size_t kMostLocksOfCall = 1024;  ///< the next attempt meets the others
+constexpr std::size_t kMaxLocksOfCall = 1024;  ///< the next attempt meets the others
 
 }  // namespace
 
@@ -36,15 +36,15 @@ void AdminCalls::serve_timestamp(const Buffer& request, Done done) {
                                      : transactions_->timestamp_above(*floor, call.deadline, to));
 }
 
-void AdminCalls::serve_hold(const Buffer& request, Done done) {
-  std::optional<HoldOrder> order = decode_hold_order(request.view());
-  if (!order || order->ttl_ms > kLongestOperatorHoldMs) {
+void AdminCalls::serve_service_safe_point(const Buffer& request, Done done) {
+  std::optional<ServiceSafePointCommand> command = decode_service_safe_point_command(request.view());
+  if (!command || command->ttl_ms > kMaxOperatorSafePointTtlMs) {
     done(malformed());
     return;
   }
   Waiting& call = wait(std::move(done));
-  const std::chrono::milliseconds ttl(static_cast<std::int64_t>(order->ttl_ms));
-  call.tickets.push_back(transactions_->hold(std::move(order->name), order->at, ttl, call.deadline,
+  const std::chrono::milliseconds ttl(static_cast<std::int64_t>(command->ttl_ms));
+  call.tickets.push_back(transactions_->set_service_safe_point(std::move(command->name), command->at, ttl, call.deadline,
                                              TimestampTo::to<&AdminCalls::on_timestamp>(this, call.ticket)));
 }
 
@@ -52,7 +52,7 @@ void AdminCalls::on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp
   waiting_.pass(number, ts ? Result<std::string>(encode_timestamp_call(*ts)) : std::unexpected(ts.error()));
 }
 
-void AdminCalls::serve_page(const Buffer& request, Done done) {
+void AdminCalls::serve_play_ui(const Buffer& request, Done done) {
   const std::optional<PageQuery> query = decode_page_query(request.view());
   const Result<const Descriptor*> range = query ? locate(query->from) : malformed();
   if (!range) {
@@ -65,14 +65,14 @@ void AdminCalls::serve_page(const Buffer& request, Done done) {
       .from = Buffer::copy_of(query->from), .snapshot = {.ts = query->at}, .limit = UINT32_MAX, .is_paged = true};
   call.tickets.push_back(
       space_.route({.range = call.range.id, .version = call.range.version, .operation = mvcc::Operation(scan)},
-                   call.deadline, ReplyTo::to<&AdminCalls::on_page>(this, call.ticket)));
+                   call.deadline, ReplyCallback::to<&AdminCalls::on_page>(this, call.ticket)));
 }
 
 void AdminCalls::on_page(std::uint64_t number, const Reply& reply) {
   Waiting& call = waiting_.at(number);
   const mvcc::Reply& read = reply.transactional();
-  if (reply.verdict != Verdict::done || !read.errors.empty()) {
-    call.answer = refusal_of(reply);
+  if (reply.code != ReplyCode::done || !read.errors.empty()) {
+    call.response = refusal_of(reply);
     take_errors(call, read);
     resolve_and_finish(number);
     return;
@@ -103,8 +103,8 @@ void AdminCalls::take_errors(Waiting& call, const mvcc::Reply& reply) {
   for (const mvcc::KeyError& error : reply.errors) {
     const auto* locked = std::get_if<mvcc::Locked>(&error);
     if (locked == nullptr) {
-      call.answer = fail(ErrorCode::busy, mvcc::text_of(error));
-    } else if (call.locks.size() < kMostLocksOfCall) {
+      call.response = fail(ErrorCode::busy, mvcc::text_of(error));
+    } else if (call.locks.size() < kMaxLocksOfCall) {
       call.locks.push_back(locked->lock);
     }
   }
@@ -113,18 +113,18 @@ void AdminCalls::take_errors(Waiting& call, const mvcc::Reply& reply) {
 void AdminCalls::resolve_and_finish(std::uint64_t number) {
   Waiting& call = waiting_.at(number);
   if (call.locks.empty()) {
-    waiting_.pass(number, call.answer);
+    waiting_.pass(number, call.response);
     return;
   }
   const mvcc::Lock& first = call.locks.front();
-  call.answer = fail(ErrorCode::busy, "the transaction " + std::to_string(first.start_ts) + " has locked the key `" +
+  call.response = fail(ErrorCode::busy, "the transaction " + std::to_string(first.start_ts) + " has locked the key `" +
                                           key_text(first.key.view()) + "`");
   call.tickets.push_back(transactions_->resolve(
       std::move(call.locks), call.deadline, Callback<const Result<bool>&>::to<&AdminCalls::on_resolved>(this, number)));
 }
 
 void AdminCalls::on_resolved(std::uint64_t number, const Result<bool>& are_gone) {
-  const std::string& locked = waiting_.at(number).answer.error().text;
+  const std::string& locked = waiting_.at(number).response.error().text;
   waiting_.pass(number, fail(ErrorCode::busy, locked + (!are_gone   ? "; " + are_gone.error().text
                                                         : *are_gone ? "; the lock is resolved now"
                                                                     : ", and it or another one still runs")));

@@ -10,21 +10,21 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr std::size_t kMostReportedLocks = 10;
+constexpr std::size_t kMaxReportedLocks = 10;
 
 constexpr auto kTimestampFields = [](auto& field, auto& ts) { field(1, ts); };
-constexpr auto kHoldOrderFields = [](auto& field, auto& order) { field.in_order(order.name, order.at, order.ttl_ms); };
+constexpr auto kServiceSafePointCommandFields = [](auto& field, auto& command) { field.in_order(command.name, command.at, command.ttl_ms); };
 constexpr auto kPageQueryFields = [](auto& field, auto& query) { field.in_order(query.from, query.at); };
-constexpr auto kReportedHoldFields = [](auto& field, auto& hold) {
-  field.in_order(hold.name, hold.at, hold.expires_ms);
+constexpr auto kReportedServiceSafePointFields = [](auto& field, auto& service_safe_point) {
+  field.in_order(service_safe_point.name, service_safe_point.at, service_safe_point.expires_ms);
 };
 constexpr auto kOldLockFields = [](auto& field, auto& old) {
   field.in_order(old.range, old.lock.key, old.lock.primary, old.lock.start_ts);
 };
 constexpr auto kTransactionsReportFields = [](auto& field, auto& report) {
-  field.in_order(report.node, report.now, report.standstill, report.overdue_ms, report.why, report.safe_point,
+  field.in_order(report.node, report.now, report.gc_blocker, report.overdue_ms, report.reason, report.safe_point,
                  report.retention_ms, report.ranges_with_old_locks);
-  field(9, report.holds, kReportedHoldFields);
+  field(9, report.service_safe_points, kReportedServiceSafePointFields);
   field(10, report.old_locks, kOldLockFields);
 };
 
@@ -35,23 +35,23 @@ TransactionsReport report_on(const Transactions& transactions, NodeId self) {
   SafePointStatus status = transactions.status();
   TransactionsReport report{.node = self,
                             .now = status.now,
-                            .standstill = status.standstill,
+                            .gc_blocker = status.gc_blocker,
                             .overdue_ms = in_ms(status.overdue),
-                            .why = std::move(status.why),
+                            .reason = std::move(status.reason),
                             .safe_point = transactions.state().safe_point,
                             .retention_ms = in_ms(transactions.options().retention),
-                            .holds = transactions.state().holds,
+                            .service_safe_points = transactions.state().service_safe_points,
                             .old_locks = transactions.old_locks(),
                             .lead_ms = in_ms(transactions.timestamp_lead())};
-  std::erase_if(report.holds, [&](const Hold& hold) { return hold.expires_ms <= mvcc::physical_ms_of(report.now); });
+  std::erase_if(report.service_safe_points, [&](const ServiceSafePoint& service_safe_point) { return service_safe_point.expires_ms <= mvcc::physical_ms_of(report.now); });
   report.ranges_with_old_locks = report.old_locks.size();
   std::ranges::sort(report.old_locks, {}, [](const OldLock& old) { return std::pair(old.lock.start_ts, old.range); });
-  report.old_locks.resize(std::min(report.old_locks.size(), kMostReportedLocks));
+  report.old_locks.resize(std::min(report.old_locks.size(), kMaxReportedLocks));
   return report;
 }
 
 std::string encode_timestamp_call(mvcc::Timestamp ts) { return codec::encode_message(ts, kTimestampFields); }
-std::string encode_call(const HoldOrder& order) { return codec::encode_message(order, kHoldOrderFields); }
+std::string encode_call(const ServiceSafePointCommand& command) { return codec::encode_message(command, kServiceSafePointCommandFields); }
 std::string encode_call(const PageQuery& query) { return codec::encode_message(query, kPageQueryFields); }
 std::string encode_call(const TransactionsReport& report) {
   return codec::encode_message(report, kTransactionsReportFields);
@@ -60,8 +60,8 @@ std::string encode_call(const TransactionsReport& report) {
 std::optional<mvcc::Timestamp> decode_timestamp_call(ByteView bytes) {
   return codec::decode_message<mvcc::Timestamp>(bytes, kTimestampFields);
 }
-std::optional<HoldOrder> decode_hold_order(ByteView bytes) {
-  return codec::decode_message<HoldOrder>(bytes, kHoldOrderFields);
+std::optional<ServiceSafePointCommand> decode_service_safe_point_command(ByteView bytes) {
+  return codec::decode_message<ServiceSafePointCommand>(bytes, kServiceSafePointCommandFields);
 }
 std::optional<PageQuery> decode_page_query(ByteView bytes) {
   return codec::decode_message<PageQuery>(bytes, kPageQueryFields);

@@ -17,10 +17,10 @@ namespace quorate::ranges {
 inline constexpr std::string_view kReportCall = "report";
 // These need root. After ErrorCode::busy they may be repeated.
 inline constexpr std::string_view kTimestampCall = "timestamp";  ///< a timestamp; answer: a new one above it
-inline constexpr std::string_view kHoldCall = "hold";            ///< HoldOrder; answer: see Transactions::hold()
+inline constexpr std::string_view kServiceSafePointCall = "hold";            ///< ServiceSafePointCommand; answer: see Transactions::set_service_safe_point()
 inline constexpr std::string_view kPageCall = "page";            ///< PageQuery; answer: Reply
 
-struct HoldOrder {
+struct ServiceSafePointCommand {
   std::string name{};
   mvcc::Timestamp at = 0;
   std::uint64_t ttl_ms = 0;  ///< 0 releases the hold
@@ -37,12 +37,12 @@ struct PageQuery {
 struct TransactionsReport {
   NodeId node{};
   mvcc::Timestamp now = 0;  ///< this and the next three: see SafePointStatus
-  Standstill standstill = Standstill::none;
+  GcBlocker gc_blocker = GcBlocker::none;
   std::uint64_t overdue_ms = 0;
-  std::string why{};
+  std::string reason{};
   mvcc::Timestamp safe_point = 0;
   std::uint64_t retention_ms = 0;
-  std::vector<Hold> holds{};                ///< without those that have expired
+  std::vector<ServiceSafePoint> service_safe_points{};                ///< without those that have expired
   std::uint64_t ranges_with_old_locks = 0;  ///< of those that the node leads
   std::vector<OldLock> old_locks{};         ///< one each of a few of these ranges, the oldest first
   std::uint64_t lead_ms = 0;  ///< see Transactions::timestamp_lead(); only for the findings, so it is not sent
@@ -56,11 +56,11 @@ struct TransactionsReport {
 [[nodiscard]] TransactionsReport report_on(const Transactions& transactions, NodeId self);
 
 [[nodiscard]] std::string encode_timestamp_call(mvcc::Timestamp ts);
-[[nodiscard]] std::string encode_call(const HoldOrder& order);
+[[nodiscard]] std::string encode_call(const ServiceSafePointCommand& command);
 [[nodiscard]] std::string encode_call(const PageQuery& query);
 [[nodiscard]] std::string encode_call(const TransactionsReport& report);
 [[nodiscard]] std::optional<mvcc::Timestamp> decode_timestamp_call(ByteView bytes);
-[[nodiscard]] std::optional<HoldOrder> decode_hold_order(ByteView bytes);
+[[nodiscard]] std::optional<ServiceSafePointCommand> decode_service_safe_point_command(ByteView bytes);
 [[nodiscard]] std::optional<PageQuery> decode_page_query(ByteView bytes);
 [[nodiscard]] std::optional<TransactionsReport> decode_transactions_report(ByteView bytes);
 

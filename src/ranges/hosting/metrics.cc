@@ -9,15 +9,15 @@
 #include "ranges/admin/key_spaces.h"
 #include "ranges/admin/transaction_messages.h"
 
-namespace quorate::server {
+namespace quorate::ranges {
 namespace {
 
 /// Adds whole numbers to `metrics`, all with the labels `common`.
 struct RangeSeries {
-  Metrics& metrics;
-  Metrics::Labels common{};
+  server::Metrics& metrics;
+  server::Metrics::Labels common{};
 
-  void gauge(std::string_view name, std::string_view help, std::uint64_t value, Metrics::Labels labels = {}) const {
+  void gauge(std::string_view name, std::string_view help, std::uint64_t value, server::Metrics::Labels labels = {}) const {
     labels.insert(labels.end(), common.begin(), common.end());
     metrics.gauge(name, help, static_cast<double>(value), std::move(labels));
   }
@@ -27,31 +27,31 @@ struct RangeSeries {
 };
 
 /// Each node reports the same, so a dashboard takes the maximum.
-void add_key_space_metrics(const RangeSeries& series, const ranges::KeySpace& space, const ranges::Census& census) {
-  series.gauge("quorate_ranges", "Ranges in the key space.", census.ranges);
-  series.gauge("quorate_ranges_size_bytes", "Keys and values of all ranges, each counted once.", census.size_bytes);
+void add_key_space_metrics(const RangeSeries& series, const KeySpace& space, const RangeStatistics& statistics) {
+  series.gauge("quorate_ranges", "Ranges in the key space.", statistics.ranges);
+  series.gauge("quorate_ranges_size_bytes", "Keys and values of all ranges, each counted once.", statistics.size_bytes);
   series.gauge("quorate_ranges_steps", "Moves, merges and transfers of leadership under way.", space.steps().size());
-  const auto add_unwell = [&series](const char* problem, const std::vector<ranges::RangeId>& which) {
+  const auto add_unhealthy = [&series](const char* problem, const std::vector<RangeId>& which) {
     series.gauge("quorate_ranges_unwell", "Ranges of the key space that have this problem.", which.size(),
                  {{"problem", problem}});
   };
-  add_unwell("no_majority", census.no_majority);
-  add_unwell("no_leader", census.no_leader);
-  add_unwell("lost_child", census.lost_child);
-  add_unwell("few_replicas", census.few_replicas);
-  add_unwell("not_apart", census.not_apart);
-  add_unwell("too_large", census.too_large);
+  add_unhealthy("no_majority", statistics.no_majority);
+  add_unhealthy("no_leader", statistics.no_leader);
+  add_unhealthy("lost_child", statistics.lost_child);
+  add_unhealthy("few_replicas", statistics.under_replicated);
+  add_unhealthy("not_apart", statistics.not_isolated);
+  add_unhealthy("too_large", statistics.too_large);
   for (const std::string_view state : {"up", "down", "dead", "draining"}) {
-    const auto has_state = [state](const ranges::NodeTotals& one) {
-      return state == "draining" ? one.node.is_draining : state == ranges::name_of(one.node.health);
+    const auto has_state = [state](const NodeTotals& one) {
+      return state == "draining" ? one.node.is_draining : state == name_of(one.node.health);
     };
     series.gauge("quorate_ranges_nodes", "Nodes that serve ranges. A draining node is also up, down or dead.",
-                 static_cast<std::uint64_t>(std::ranges::count_if(census.nodes, has_state)),
+                 static_cast<std::uint64_t>(std::ranges::count_if(statistics.nodes, has_state)),
                  {{"state", std::string(state)}});
   }
 }
 
-void add_transaction_counts(const RangeSeries& series, const ranges::TransactionCounts& counts) {
+void add_transaction_counts(const RangeSeries& series, const TransactionCounts& counts) {
   series.counter("quorate_txn_timestamps_total", "Timestamps that this node has handed out.", counts.timestamps);
   series.counter("quorate_txn_timestamp_rounds_total", "Read rounds for batches of timestamps.",
                  counts.timestamp_rounds);
@@ -75,14 +75,14 @@ void add_transaction_counts(const RangeSeries& series, const ranges::Transaction
 
 }  // namespace
 
-void add_range_metrics(Metrics& metrics, const ranges::KeySpace& space, const ranges::Census& census, NodeId self) {
-  const RangeSeries series{metrics, {{"key_space", std::string(ranges::label_of(space.options().kind))}}};
-  add_key_space_metrics(series, space, census);
-  const ranges::KeySpaceCounts counts = space.counts();
-  const auto own = std::ranges::find(census.nodes, self, [](const ranges::NodeTotals& one) { return one.node.id; });
+void add_range_metrics(server::Metrics& metrics, const KeySpace& space, const RangeStatistics& statistics, NodeId self) {
+  const RangeSeries series{metrics, {{"key_space", std::string(label_of(space.options().kind))}}};
+  add_key_space_metrics(series, space, statistics);
+  const KeySpaceCounts counts = space.counts();
+  const auto own = std::ranges::find(statistics.nodes, self, [](const NodeTotals& one) { return one.node.id; });
   series.gauge("quorate_ranges_replicas", "Replicas of ranges on this node.", counts.replicas);
   series.gauge("quorate_ranges_replicas_size_bytes", "Keys and values of the replicas on this node.",
-               own == census.nodes.end() ? 0 : own->size_bytes);
+               own == statistics.nodes.end() ? 0 : own->size_bytes);
   series.gauge("quorate_ranges_replicas_without_leader", "Replicas on this node that know no leader.",
                counts.without_leader);
   series.gauge("quorate_ranges_leaders", "Ranges that this node leads.", counts.leaders);
@@ -96,17 +96,17 @@ void add_range_metrics(Metrics& metrics, const ranges::KeySpace& space, const ra
   series.counter("quorate_ranges_elections_total", "Elections that replicas on this node have won.", counts.elections);
 }
 
-void add_transaction_metrics(Metrics& metrics, const ranges::Transactions& transactions, NodeId self) {
+void add_transaction_metrics(server::Metrics& metrics, const Transactions& transactions, NodeId self) {
   const RangeSeries series{metrics};
-  const ranges::TransactionsReport report = ranges::report_on(transactions, self);
+  const TransactionsReport report = report_on(transactions, self);
   series.gauge("quorate_txn_safe_point_age_seconds", "Age of the safe point; 0 before the first one.",
                report.safe_point == 0 ? 0 : report.age_ms_of(report.safe_point) / 1000);
   series.gauge("quorate_txn_safe_point_overdue_seconds", "By so much the safe point is older than it should be.",
                report.overdue_ms / 1000);
-  series.gauge("quorate_txn_safe_point_holds", "Holds of backups and clients on the safe point.", report.holds.size());
+  series.gauge("quorate_txn_safe_point_holds", "Holds of backups and clients on the safe point.", report.service_safe_points.size());
   series.gauge("quorate_txn_ranges_with_old_locks",
                "Ranges that this node leads, and that have a lock of a minute or more.", report.ranges_with_old_locks);
   add_transaction_counts(series, transactions.counts());
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::ranges

@@ -7,21 +7,21 @@
 #include "ranges/hosting/service.h"
 #include "ranges/hosting/settings.h"
 
-namespace quorate::server {
+namespace quorate::ranges {
 namespace {
 
-class RangesProduct final : public Product {
+class RangesProduct final : public server::Product {
  public:
-  RangesProduct(ranges::KeySpaceKind kind, std::shared_ptr<KeySpacesSettings> both)
+  RangesProduct(KeySpaceKind kind, std::shared_ptr<KeySpacesSettings> both)
       : kind_(kind), both_(std::move(both)) {}
 
-  [[nodiscard]] Flags flags(ServerOptions& /*server*/) override { return is_raw() ? ranges_flags(*both_) : Flags(); }
+  [[nodiscard]] server::Flags flags(server::ServerOptions& /*server*/) override { return is_raw() ? ranges_flags(*both_) : server::Flags(); }
 
-  [[nodiscard]] Status complete(ServerOptions& server, EventLog& /*log*/) override {
+  [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& /*log*/) override {
     return is_raw() ? complete_ranges_settings(*both_, server) : Status();
   }
 
-  [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override {
+  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(const server::ServiceContext& context) override {
     if (is_wanted() && !context.protocol.keeps_log()) {
       return fail(ErrorCode::invalid, std::string(listen_flag(kind_)) + " needs a protocol with a log; " +
                                           std::string(context.protocol.name()) + " has none");
@@ -32,19 +32,19 @@ class RangesProduct final : public Product {
   [[nodiscard]] bool is_wanted() const override { return settings().listen.has_value(); }
 
   [[nodiscard]] std::optional<health::ServiceReport> describe(GroupId group) const override {
-    const ranges::RangeId range = ranges::range_of(group);
-    if (range.is_none() ? group != ranges::directory_group(kind_) : ranges::kind_of(range) != kind_) {
+    const RangeId range = range_of(group);
+    if (range.is_none() ? group != range_table_group(kind_) : kind_of(range) != kind_) {
       return std::nullopt;
     }
     return health::ServiceReport{.name = std::string(service_name(kind_)),
-                                 .start_with = std::string(listen_flag(kind_))};
+                                 .start_hint = std::string(listen_flag(kind_))};
   }
 
  private:
-  [[nodiscard]] bool is_raw() const { return kind_ == ranges::KeySpaceKind::raw; }
+  [[nodiscard]] bool is_raw() const { return kind_ == KeySpaceKind::raw; }
   [[nodiscard]] const RangesSettings& settings() const { return is_raw() ? both_->raw : both_->transactional; }
 
-  const ranges::KeySpaceKind kind_;
+  const KeySpaceKind kind_;
   const std::shared_ptr<KeySpacesSettings> both_;
 };
 
@@ -52,8 +52,8 @@ class RangesProduct final : public Product {
 
 RangesProducts make_ranges_products() {
   const auto both = std::make_shared<KeySpacesSettings>();
-  return {std::make_unique<RangesProduct>(ranges::KeySpaceKind::raw, both),
-          std::make_unique<RangesProduct>(ranges::KeySpaceKind::transactional, both)};
+  return {std::make_unique<RangesProduct>(KeySpaceKind::raw, both),
+          std::make_unique<RangesProduct>(KeySpaceKind::transactional, both)};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::ranges

@@ -6,14 +6,14 @@
 
 #include "server/product.h"
 
-namespace quorate::server {
+namespace quorate::ranges {
 
 /// The raw one has the flags of both, so a program needs both, in this order.
 struct RangesProducts {
-  std::unique_ptr<Product> raw;
-  std::unique_ptr<Product> transactional;
+  std::unique_ptr<server::Product> raw;
+  std::unique_ptr<server::Product> transactional;
 };
 
 [[nodiscard]] RangesProducts make_ranges_products();
 
-}  // namespace quorate::server
+}  // namespace quorate::ranges

@@ -15,14 +15,14 @@
 #include "ranges/transactions/transactions.h"
 #include "server/hosted_service.h"
 
-namespace quorate::server {
+namespace quorate::ranges {
 
 class TikvPort;
 
-class RangesService final : public HostedService {
+class RangesService final : public server::HostedService {
  public:
   /// `settings` outlive the service.
-  RangesService(const ServiceContext& context, const RangesSettings& settings);
+  RangesService(const server::ServiceContext& context, const RangesSettings& settings);
   ~RangesService() override;
   RangesService(const RangesService&) = delete;
   RangesService& operator=(const RangesService&) = delete;
@@ -32,27 +32,27 @@ class RangesService final : public HostedService {
   void start(const std::function<void()>& ready) override { key_space_.start(ready); }
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override { return key_space_.needs(member); }
   [[nodiscard]] health::ServiceReport health() const override;
-  [[nodiscard]] bool is_answering() const override;
+  [[nodiscard]] bool has_pending_requests() const override;
   void shut_down() override { key_space_.shut_down(); }
   void close() override;
 
   [[nodiscard]] Status listen() override;
-  void begin_to_stop() override;
+  void begin_graceful_stop() override;
   [[nodiscard]] bool has_clients() const override;
-  void add_metrics(Metrics& metrics) const override;
-  void add_load(std::vector<ServiceLoad>& services) const override;
+  void add_metrics(server::Metrics& metrics) const override;
+  void add_load(std::vector<server::ServiceLoad>& services) const override;
   void add_operator_calls(service::OperatorCalls& calls) override;
 
  private:
-  [[nodiscard]] ranges::KeySpaceKind kind() const { return settings_.key_space.kind; }
+  [[nodiscard]] KeySpaceKind kind() const { return settings_.key_space.kind; }
 
-  const ServiceContext context_;
+  const server::ServiceContext context_;
   const RangesSettings& settings_;
-  ranges::KeySpace key_space_;
-  std::unique_ptr<ranges::Transactions> transactions_;  ///< null in the raw key space
-  mutable ranges::CensusTaker census_;
-  std::unique_ptr<ranges::AdminCalls> admin_;  ///< until close()
+  KeySpace key_space_;
+  std::unique_ptr<Transactions> transactions_;  ///< null in the raw key space
+  mutable StatisticsCache statistics_;
+  std::unique_ptr<AdminCalls> admin_;  ///< until close()
   std::unique_ptr<TikvPort> port_;             ///< from listen() until close()
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::ranges

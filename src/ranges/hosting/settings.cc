@@ -9,17 +9,17 @@
 
 #include "consensus/protocols/protocols.h"
 
-namespace quorate::server {
+namespace quorate::ranges {
 namespace {
 
 constexpr std::uint64_t kSmallestRangeLimit = 1024;
-constexpr std::size_t kMostReplicas = 9;
+constexpr std::size_t kMaxReplicas = 9;
 
-Flag::Setter set_host_and_port(std::optional<Url>& address) {
+server::Flag::Setter set_host_and_port(std::optional<server::Url>& address) {
   return [&address](std::string_view flag, std::string_view value) -> Status {
-    const Result<Url> url = parse_url(flag, "http://" + std::string(value));
+    const Result<server::Url> url = server::parse_url(flag, "http://" + std::string(value));
     if (!url || url->port == 0) {
-      return bad_value(flag, value, "must be HOST:PORT, as in 127.0.0.1:20160");
+      return server::bad_value(flag, value, "must be HOST:PORT, as in 127.0.0.1:20160");
     }
     address = *url;
     return {};
@@ -50,15 +50,15 @@ std::string authorities_in(const std::string& file) {
 
 /// How the client URLs admit somebody whom the ports for TiKV's clients refuse; empty: they do not. etcd's users do not
 /// count: while there are none, anybody can become root. File permissions guard a unix socket.
-std::string weakness_of(const ClientOptions& clients, const tls::Settings& tikv) {
+std::string weakness_of(const server::ClientOptions& clients, const tls::Settings& tikv) {
   const tls::Settings& own = clients.tls.settings;
-  std::vector<Url> urls = clients.listen_urls;
+  std::vector<server::Url> urls = clients.listen_urls;
   urls.insert(urls.end(), clients.http_urls.begin(), clients.http_urls.end());
-  std::erase_if(urls, [](const Url& url) { return url.is_unix(); });
+  std::erase_if(urls, [](const server::Url& url) { return url.is_unix(); });
   if (!tikv.needs_client_certificate() || (urls.empty() && !clients.listen_urls.empty())) {
     return {};
   }
-  if (urls.empty() || !std::ranges::all_of(urls, &Url::is_secure)) {
+  if (urls.empty() || !std::ranges::all_of(urls, &server::Url::is_secure)) {
     return "a client URL has no TLS";
   }
   if (own.trusted_ca_file.empty() || authorities_in(own.trusted_ca_file) != authorities_in(tikv.trusted_ca_file)) {
@@ -72,41 +72,41 @@ std::string weakness_of(const ClientOptions& clients, const tls::Settings& tikv)
 
 /// Several nodes may share a machine, so etcd's fixed default ports will not do. A node's peer URL is enough: it
 /// listens there, and has its client port one below, as etcd has 2379 below 2380. No default leaves loopback.
-void complete_ports(ServerOptions& server) {
-  std::vector<Url>& advertised = server.member.advertise_peer_urls;
-  const std::vector<InitialMember>& members = server.member.initial_cluster;
-  const auto self = std::ranges::find(members, server.member.name, &InitialMember::name);
+void complete_ports(server::ServerOptions& server) {
+  std::vector<server::Url>& advertised = server.member.advertise_peer_urls;
+  const std::vector<server::InitialMember>& members = server.member.initial_cluster;
+  const auto self = std::ranges::find(members, server.member.name, &server::InitialMember::name);
   if (advertised.empty() && self != members.end()) {
     advertised = self->peer_urls;
-  } else if (advertised.empty() && std::ranges::none_of(server.peers.listen_urls, [](const Url& url) {
+  } else if (advertised.empty() && std::ranges::none_of(server.peers.listen_urls, [](const server::Url& url) {
                return url.is_wildcard() || url.port == 0;
              })) {
     advertised = server.peers.listen_urls;
   }
-  if (server.peers.listen_urls.empty() && std::ranges::all_of(advertised, &Url::is_loopback)) {
+  if (server.peers.listen_urls.empty() && std::ranges::all_of(advertised, &server::Url::is_loopback)) {
     server.peers.listen_urls = advertised;
   }
-  ClientOptions& clients = server.clients;
+  server::ClientOptions& clients = server.clients;
   if (clients.listen_urls.empty() && clients.advertise_urls.empty() && !advertised.empty() &&
       advertised.front().port > 1) {
-    const Url& peer = advertised.front();
+    const server::Url& peer = advertised.front();
     clients.listen_urls = {
-        Url{"http", peer.is_loopback() ? peer.host : "localhost", static_cast<std::uint16_t>(peer.port - 1)}};
+        server::Url{"http", peer.is_loopback() ? peer.host : "localhost", static_cast<std::uint16_t>(peer.port - 1)}};
   }
-  if (clients.advertise_urls.empty() && std::ranges::none_of(clients.listen_urls, &Url::is_wildcard)) {
+  if (clients.advertise_urls.empty() && std::ranges::none_of(clients.listen_urls, &server::Url::is_wildcard)) {
     clients.advertise_urls = clients.listen_urls;
   }
 }
 
-Status complete_key_space(RangesSettings& settings, ServerOptions& server) {
+Status complete_key_space(RangesSettings& settings, server::ServerOptions& server) {
   if (!settings.listen) {
     return {};
   }
-  ranges::KeySpaceOptions& options = settings.key_space;
-  const Url advertised = settings.advertise.value_or(*settings.listen);
+  KeySpaceOptions& options = settings.key_space;
+  const server::Url advertised = settings.advertise.value_or(*settings.listen);
   if (advertised.is_wildcard()) {
     const std::string flag =
-        options.kind == ranges::KeySpaceKind::raw ? "--tikv-raw-advertise" : "--tikv-txn-advertise";
+        options.kind == KeySpaceKind::raw ? "--tikv-raw-advertise" : "--tikv-txn-advertise";
     return fail(ErrorCode::invalid, "clients cannot connect to " + advertised.address() + ": add " + flag +
                                         "=HOST:" + std::to_string(advertised.port) +
                                         ", with this machine's name or address as HOST");
@@ -117,7 +117,7 @@ Status complete_key_space(RangesSettings& settings, ServerOptions& server) {
   options.address = advertised.address();
   options.cores = protocols::find("raft")->cores;
   // In proportion, but never above the default: the range's keys wait while a merge copies them.
-  const ranges::PlacementOptions usual;
+  const PlacementOptions usual;
   options.placement.merge_max_bytes = std::min(
       usual.merge_max_bytes, options.placement.range_max_bytes / (usual.range_max_bytes / usual.merge_max_bytes));
 
@@ -129,7 +129,7 @@ Status complete_key_space(RangesSettings& settings, ServerOptions& server) {
         ". So this member does not let `quorate range` see or change the keys. Give the client URLs the same rules, "
         "or add --tikv-trust-client-urls if they are protected in another way";
   }
-  const std::vector<Url>& client_urls = server.clients.listen_urls;
+  const std::vector<server::Url>& client_urls = server.clients.listen_urls;
   if (constexpr std::uint16_t kEtcdPort = 2379; client_urls.empty() && settings.listen->port == kEtcdPort) {
     return fail(ErrorCode::invalid,
                 std::string(listen_flag(options.kind)) +
@@ -141,59 +141,59 @@ Status complete_key_space(RangesSettings& settings, ServerOptions& server) {
 
 }  // namespace
 
-Flags ranges_flags(KeySpacesSettings& both) {
+server::Flags ranges_flags(KeySpacesSettings& both) {
   RangesSettings& settings = both.raw;
-  ranges::KeySpaceOptions& options = settings.key_space;
-  ranges::PlacementOptions& placement = options.placement;
+  KeySpaceOptions& options = settings.key_space;
+  PlacementOptions& placement = options.placement;
   Duration& retention = both.transactional.transactions.retention;
-  Flags flags = {
-      Flag{"tikv-raw-listen", "", "HOST:PORT for TiKV's RawKV clients, the same choice on all members",
+  server::Flags flags = {
+      server::Flag{"tikv-raw-listen", "", "HOST:PORT for TiKV's RawKV clients, the same choice on all members",
            set_host_and_port(settings.listen)},
-      Flag{"tikv-raw-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
+      server::Flag{"tikv-raw-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
            set_host_and_port(settings.advertise)},
-      Flag{"tikv-txn-listen", "", "HOST:PORT for TiKV's transactional clients, the same choice on all members",
+      server::Flag{"tikv-txn-listen", "", "HOST:PORT for TiKV's transactional clients, the same choice on all members",
            set_host_and_port(both.transactional.listen)},
-      Flag{"tikv-txn-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
+      server::Flag{"tikv-txn-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
            set_host_and_port(both.transactional.advertise)},
-      flag("tikv-txn-retention", "10m",
+      server::flag("tikv-txn-retention", "10m",
            "old versions stay for so long, unless a client sets the safe point; 0: only clients do", retention)
           .require([&retention] { return retention == Duration() || retention >= std::chrono::seconds(1); },
                    "must be 0 or at least 1s"),
-      flag("tikv-cert-file", "", "certificate of the ports for TiKV's clients; with it they have only TLS",
+      server::flag("tikv-cert-file", "", "certificate of the ports for TiKV's clients; with it they have only TLS",
            settings.tls.cert_file),
-      flag("tikv-key-file", "", "key of that certificate", settings.tls.key_file),
-      flag("tikv-trusted-ca-file", "", "TiKV's clients need a certificate from one of these authorities",
+      server::flag("tikv-key-file", "", "key of that certificate", settings.tls.key_file),
+      server::flag("tikv-trusted-ca-file", "", "TiKV's clients need a certificate from one of these authorities",
            settings.tls.trusted_ca_file),
-      flag("tikv-cert-allowed-cn", "", "common names of which a TiKV client's certificate must have one",
+      server::flag("tikv-cert-allowed-cn", "", "common names of which a TiKV client's certificate must have one",
            settings.tls.allowed_cns),
-      flag("tikv-trust-client-urls", "false",
+      server::flag("tikv-trust-client-urls", "false",
            "serve `quorate range` also at client URLs that admit more clients than the ports for TiKV's clients do",
            settings.trusts_client_urls),
-      flag("range-max-bytes", "100663296", "a larger range splits; a quiet one below a twelfth of it merges",
+      server::flag("range-max-bytes", "100663296", "a larger range splits; a quiet one below a twelfth of it merges",
            placement.range_max_bytes)
           .require([&placement] { return placement.range_max_bytes >= kSmallestRangeLimit; }, "must be at least 1024"),
-      flag("range-replicas", "3", "replicas of each range, the same on all members", placement.replicas)
-          .require([&placement] { return placement.replicas >= 1 && placement.replicas <= kMostReplicas; },
+      server::flag("range-replicas", "3", "replicas of each range, the same on all members", placement.replicas)
+          .require([&placement] { return placement.replicas >= 1 && placement.replicas <= kMaxReplicas; },
                    "must be 1 to 9"),
-      flag("range-zone", "", "this node's zone; the replicas of a range are spread over zones", options.zone),
-      flag("range-host", "", "this node's machine, if several nodes share one; replicas are spread over machines",
+      server::flag("range-zone", "", "this node's zone; the replicas of a range are spread over zones", options.zone),
+      server::flag("range-host", "", "this node's machine, if several nodes share one; replicas are spread over machines",
            options.host),
-      flag("range-dead-after", "5m", "the replicas of a node that is silent for so long are replaced",
+      server::flag("range-dead-after", "5m", "the replicas of a node that is silent for so long are replaced",
            options.dead_after)
           .require([&options] { return options.dead_after >= std::chrono::seconds(1); }, "must be at least 1s"),
-      flag("range-merge-after", "1m", "a small range that is quiet for so long merges into its left neighbour",
-           options.quiet_after),
-      flag("range-split-load", "3000", "requests a second at which a range splits; 0: never", options.split_load),
-      flag("range-balance", "true", "false: ranges move and merge only for a repair, a drain or an operator",
+      server::flag("range-merge-after", "1m", "a small range that is quiet for so long merges into its left neighbour",
+           options.cold_after),
+      server::flag("range-split-load", "3000", "requests a second at which a range splits; 0: never", options.split_load),
+      server::flag("range-balance", "true", "false: ranges move and merge only for a repair, a drain or an operator",
            placement.balances),
   };
-  for (Flag& own : flags) {
-    own.meaning += "; Quorate's own flag";
+  for (server::Flag& own : flags) {
+    own.description += "; Quorate's own flag";
   }
   return flags;
 }
 
-Status complete_ranges_settings(KeySpacesSettings& settings, ServerOptions& server) {
+Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptions& server) {
   auto& [raw, transactional] = settings;
   if (raw.listen && transactional.listen && raw.listen->address() == transactional.listen->address()) {
     return fail(ErrorCode::invalid,
@@ -202,11 +202,11 @@ Status complete_ranges_settings(KeySpacesSettings& settings, ServerOptions& serv
   transactional.tls = raw.tls;
   transactional.trusts_client_urls = raw.trusts_client_urls;
   transactional.key_space = raw.key_space;
-  transactional.key_space.kind = ranges::KeySpaceKind::transactional;
+  transactional.key_space.kind = KeySpaceKind::transactional;
   transactional.key_space.chooses_voters = !raw.listen;
   server.replication.has_scattered_writes = raw.listen || transactional.listen;
   QUORATE_TRY(complete_key_space(raw, server));
   return complete_key_space(transactional, server);
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::ranges

@@ -11,23 +11,23 @@
 #include "server/config/flag.h"
 #include "server/config/options.h"
 
-namespace quorate::server {
+namespace quorate::ranges {
 
 /// The name of a key space's service.
-[[nodiscard]] constexpr std::string_view service_name(ranges::KeySpaceKind kind) {
-  return kind == ranges::KeySpaceKind::raw ? "ranges" : "transactions";
+[[nodiscard]] constexpr std::string_view service_name(KeySpaceKind kind) {
+  return kind == KeySpaceKind::raw ? "ranges" : "transactions";
 }
 
 /// The settings of one key space.
 struct RangesSettings {
-  std::optional<Url> listen{};  ///< nothing: this node does not serve it
-  std::optional<Url> advertise{};
+  std::optional<server::Url> listen{};  ///< nothing: this node does not serve it
+  std::optional<server::Url> advertise{};
   tls::Settings tls{};  ///< without a certificate the port has no TLS
   bool trusts_client_urls = false;
   /// Why the client URLs do not serve the operators' calls that show or change keys; empty: they do.
   std::string operators_refusal{};
-  ranges::KeySpaceOptions key_space{};
-  ranges::TransactionOptions transactions{};  ///< only for the transactional key space
+  KeySpaceOptions key_space{};
+  TransactionOptions transactions{};  ///< only for the transactional key space
 };
 
 /// The flags for TLS and for ranges apply to both. They are read into `raw`.
@@ -37,9 +37,9 @@ struct KeySpacesSettings {
 };
 
 /// `both` outlive the flags.
-[[nodiscard]] Flags ranges_flags(KeySpacesSettings& both);
+[[nodiscard]] server::Flags ranges_flags(KeySpacesSettings& both);
 
 /// Checks that the flags agree, and fills in what follows from them, also in `server`.
-[[nodiscard]] Status complete_ranges_settings(KeySpacesSettings& settings, ServerOptions& server);
+[[nodiscard]] Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptions& server);
 
-}  // namespace quorate::server
+}  // namespace quorate::ranges

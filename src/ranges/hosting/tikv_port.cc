@@ -5,19 +5,19 @@
 #include "server/config/node_config.h"
 #include "server/listen/tls_setup.h"
 
-namespace quorate::server {
+namespace quorate::ranges {
 namespace {
 
 constexpr std::size_t kMaxTikvConnections = 10'000;
 
 }  // namespace
 
-TikvPort::TikvPort(const ServiceContext& context, const RangesSettings& settings, ranges::KeySpace& key_space,
-                   ranges::Transactions* transactions)
+TikvPort::TikvPort(const server::ServiceContext& context, const RangesSettings& settings, KeySpace& key_space,
+                   Transactions* transactions)
     : settings_(settings),
       key_space_(key_space),
       transactions_(transactions),
-      loop_(*context.home.loop),
+      loop_(*context.resources.loop),
       log_(context.log),
       api_({.ranges = *this,
             .loop = loop_,
@@ -28,14 +28,14 @@ TikvPort::TikvPort(const ServiceContext& context, const RangesSettings& settings
            {.name = context.member.name,
             .address = settings.key_space.address,
             .has_tls = settings.listen->is_secure()}),
-      clients_(tikv::port_limits(client_limits_of(context.clients)), api_, api_, loop_, loop_, kMaxTikvConnections,
+      clients_(tikv::port_limits(server::client_limits_of(context.clients)), api_, api_, loop_, loop_, kMaxTikvConnections,
                &context.client_memory),
-      transport_(std::make_unique<env_posix::TcpTransport>(loop_)) {}
+      transport_(std::make_unique<posix::TcpTransport>(loop_)) {}
 
 Status TikvPort::listen() {
-  const Url& url = *settings_.listen;
+  const server::Url& url = *settings_.listen;
   if (url.is_secure()) {
-    TlsTransportOrError tls = add_tls(settings_.tls, loop_, *transport_, log_, "rejected connection of a TiKV client",
+    server::TlsTransportOrError tls = server::add_tls(settings_.tls, loop_, *transport_, log_, "rejected connection of a TiKV client",
                                       [this] { clients_.count_rejected_handshake(); });
     QUORATE_TRY(tls);
     tls_ = std::move(*tls);
@@ -53,19 +53,19 @@ Status TikvPort::listen() {
   return {};
 }
 
-void TikvPort::begin_to_stop() {
+void TikvPort::begin_graceful_stop() {
   transport_.reset();
   if (tls_ != nullptr) {
     tls_->stop_accepting();
   }
   clients_.shut_down();
-  api_.begin_to_stop();
+  api_.begin_graceful_stop();
 }
 
-void TikvPort::add_metrics(Metrics& metrics) const {
+void TikvPort::add_metrics(server::Metrics& metrics) const {
   const tikv::CommandCounts& counts = api_.commands().counts();
-  const ranges::KeySpaceKind kind = settings_.key_space.kind;
-  const Metrics::Labels::value_type space("key_space", kind == ranges::KeySpaceKind::raw ? "raw" : "txn");
+  const KeySpaceKind kind = settings_.key_space.kind;
+  const server::Metrics::Labels::value_type space("key_space", kind == KeySpaceKind::raw ? "raw" : "txn");
   metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",
                 static_cast<double>(clients_.connection_count()), {{"service", std::string(service_name(kind))}});
   for (const auto& [reason, count] : clients_.ended_connections()) {
@@ -87,9 +87,9 @@ void TikvPort::add_metrics(Metrics& metrics) const {
   metrics.counter("quorate_tikv_failed_commands_total", "Commands that the server could not serve.",
                   static_cast<double>(counts.failures), {space});
   metrics.histogram("quorate_tikv_command_seconds", "Time of the commands of TiKV's clients, sampled under load.",
-                    counts.times, kNsPerSecond, {space});
+                    counts.times, server::kNsPerSecond, {space});
   metrics.gauge("quorate_tikv_pending_commands", "Commands that wait for an answer.",
                 static_cast<double>(api_.commands().pending()), {space});
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::ranges

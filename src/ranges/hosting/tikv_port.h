@@ -17,65 +17,65 @@
 #include "server/hosted_service.h"
 #include "server/listen/client_listener.h"
 
-namespace quorate::server {
+namespace quorate::ranges {
 
 class TikvPort final : private tikv::Ranges {
  public:
   /// `transactions`: null for the raw key space.
-  TikvPort(const ServiceContext& context, const RangesSettings& settings, ranges::KeySpace& key_space,
-           ranges::Transactions* transactions);
+  TikvPort(const server::ServiceContext& context, const RangesSettings& settings, KeySpace& key_space,
+           Transactions* transactions);
 
   /// Reads the certificates. Logs a warning if everybody on the network may use the port.
   [[nodiscard]] Status listen();
   /// Accepts no more connections, and asks the clients to leave.
-  void begin_to_stop();
+  void begin_graceful_stop();
 
-  [[nodiscard]] bool is_answering() const { return api_.commands().pending() > 0; }
-  [[nodiscard]] const ClientListener& clients() const { return clients_; }
+  [[nodiscard]] bool has_pending_requests() const { return api_.commands().pending() > 0; }
+  [[nodiscard]] const server::ClientListener& clients() const { return clients_; }
   [[nodiscard]] const tikv::CommandCounts& counts() const { return api_.commands().counts(); }
-  void add_metrics(Metrics& metrics) const;
+  void add_metrics(server::Metrics& metrics) const;
 
  private:
   // tikv::Ranges
-  ranges::Ticket submit(ranges::Request request, Instant deadline, ranges::ReplyTo to, Duration lock_wait) override {
+  Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait) override {
     return transactions_ == nullptr ? key_space_.submit(std::move(request), deadline, to)
                                     : transactions_->submit(std::move(request), deadline, to, lock_wait);
   }
-  ranges::Ticket route(ranges::Request request, Instant deadline, ranges::ReplyTo to) override {
+  Ticket route(Request request, Instant deadline, ReplyCallback to) override {
     return key_space_.route(std::move(request), deadline, to);
   }
-  ranges::Ticket split(ranges::SplitOrder order, Instant deadline, Callback<const Status&> to) override {
-    return key_space_.order(std::move(order), deadline, to);
+  Ticket split(SplitCommand command, Instant deadline, Callback<const Status&> to) override {
+    return key_space_.run_admin_command(std::move(command), deadline, to);
   }
-  void abandon(ranges::Ticket ticket) override { key_space_.abandon(ticket); }
-  [[nodiscard]] const ranges::Directory& directory() const override { return key_space_.directory(); }
-  [[nodiscard]] ranges::RangeView view_of(const ranges::RangeEntry& entry) const override {
+  void abandon(Ticket ticket) override { key_space_.abandon(ticket); }
+  [[nodiscard]] const RangeTable& range_table() const override { return key_space_.range_table(); }
+  [[nodiscard]] RangeView view_of(const RangeEntry& entry) const override {
     return key_space_.view_of(entry);
   }
-  [[nodiscard]] std::optional<ranges::RangeView> locate(ByteView key) const override { return key_space_.locate(key); }
-  [[nodiscard]] std::vector<ranges::NodeView> nodes() const override { return key_space_.nodes(); }
-  ranges::Ticket timestamps(std::uint32_t count, Instant deadline, ranges::TimestampTo to) override {
+  [[nodiscard]] std::optional<RangeView> locate(ByteView key) const override { return key_space_.locate(key); }
+  [[nodiscard]] std::vector<NodeView> nodes() const override { return key_space_.nodes(); }
+  Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to) override {
     return transactions_->timestamps(count, deadline, to);
   }
-  ranges::Ticket raise_safe_point(ranges::mvcc::Timestamp at, Instant deadline, ranges::TimestampTo to) override {
+  Ticket raise_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) override {
     return transactions_->raise_safe_point(at, deadline, to);
   }
-  ranges::Ticket hold(std::string name, ranges::mvcc::Timestamp at, Duration ttl, Instant deadline,
-                      ranges::TimestampTo to) override {
-    return transactions_->hold(std::move(name), at, ttl, deadline, to);
+  Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
+                      TimestampTo to) override {
+    return transactions_->set_service_safe_point(std::move(name), at, ttl, deadline, to);
   }
-  [[nodiscard]] const ranges::TransactionState& transaction_state() const override { return transactions_->state(); }
+  [[nodiscard]] const TransactionState& transaction_state() const override { return transactions_->state(); }
   [[nodiscard]] NodeId timestamp_leader() const override { return transactions_->timestamp_leader(); }
 
   const RangesSettings& settings_;
-  ranges::KeySpace& key_space_;
-  ranges::Transactions* const transactions_;
-  env_posix::EventLoop& loop_;
-  EventLog& log_;
+  KeySpace& key_space_;
+  Transactions* const transactions_;
+  posix::EventLoop& loop_;
+  server::EventLog& log_;
   tikv::Api api_;
   std::unique_ptr<tls::TlsTransport> tls_;  ///< outlives the connections; null: the port has no TLS
-  ClientListener clients_;
-  std::unique_ptr<env_posix::TcpTransport> transport_;  ///< null: accepts no more connections
+  server::ClientListener clients_;
+  std::unique_ptr<posix::TcpTransport> transport_;  ///< null: accepts no more connections
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::ranges

@@ -10,7 +10,7 @@
 namespace quorate::ranges::mvcc {
 namespace {
 
-Reply check_primary_lock(const CheckStatus& request, Workspace::Key& key, Workspace& workspace) {
+Reply check_primary_lock(const CheckTxnStatus& request, Workspace::Key& key, Workspace& workspace) {
   Lock& lock = *key.head.lock;
   if (request.verifies_primary && key.head.primary != key.plain) {
     return failure(PrimaryMismatch{key.head.lock_on(key.plain)});
@@ -37,7 +37,7 @@ Reply check_primary_lock(const CheckStatus& request, Workspace::Key& key, Worksp
 
 }  // namespace
 
-Reply check_txn_status(const CheckStatus& request, Workspace& workspace, const History& history) {
+Reply check_txn_status(const CheckTxnStatus& request, Workspace& workspace, const GcState& gc_state) {
   Workspace::Key& key = workspace.at(request.primary);
   if (key.head.is_locked_by(request.start_ts)) {
     return check_primary_lock(request, key, workspace);
@@ -45,8 +45,8 @@ Reply check_txn_status(const CheckStatus& request, Workspace& workspace, const H
   if (key.outcome) {
     return {.commit_ts = *key.outcome};
   }
-  if (is_forgotten(key, request.start_ts, history)) {
-    return failure(BelowSafePoint{request.start_ts, history.safe_point});
+  if (is_forgotten(key, request.start_ts, gc_state)) {
+    return failure(BelowSafePoint{request.start_ts, gc_state.safe_point});
   }
   if (!request.rolls_back_if_missing) {
     return failure(TxnNotFound{request.primary, request.start_ts});

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
-#include "ranges/mvcc/history.h"
+#include "ranges/mvcc/gc_state.h"
 #include "ranges/mvcc/reply.h"
 #include "ranges/mvcc/workspace.h"
 
@@ -21,8 +21,8 @@ namespace quorate::ranges::mvcc {
 }
 
 /// True if the transaction may have ended on the key, although no record says so.
-[[nodiscard]] inline bool is_forgotten(const Workspace::Key& key, Timestamp start_ts, const History& history) {
-  return !key.outcome && !key.head.is_locked_by(start_ts) && start_ts < history.safe_point;
+[[nodiscard]] inline bool is_forgotten(const Workspace::Key& key, Timestamp start_ts, const GcState& gc_state) {
+  return !key.outcome && !key.head.is_locked_by(start_ts) && start_ts < gc_state.safe_point;
 }
 
 WriteConflict conflict_of(const auto& request, const Buffer& key, WriteConflict::Reason reason, const Outcome& other) {
@@ -31,12 +31,12 @@ WriteConflict conflict_of(const auto& request, const Buffer& key, WriteConflict:
 
 /// Why the transaction may not lock any more, whatever others do.
 std::optional<KeyError> check_alive(const auto& request, const Buffer& key, const Workspace::Key& state,
-                                    const History& history) {
+                                    const GcState& gc_state) {
   if (state.outcome == Timestamp(0)) {
     return conflict_of(request, key, WriteConflict::Reason::self_rolled_back, {request.start_ts, request.start_ts});
   }
-  if (request.start_ts < history.fence && !QUORATE_INJECTED_BUG(prewrite_ignores_fence)) {
-    return BelowSafePoint{request.start_ts, history.fence};
+  if (request.start_ts < gc_state.txn_safe_point && !QUORATE_INJECTED_BUG(prewrite_ignores_txn_safe_point)) {
+    return BelowSafePoint{request.start_ts, gc_state.txn_safe_point};
   }
   return std::nullopt;
 }

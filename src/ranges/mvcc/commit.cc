@@ -8,20 +8,20 @@
 
 namespace quorate::ranges::mvcc {
 
-Reply commit(const Commit& request, Workspace& workspace, const History& history) {
+Reply commit(const Commit& request, Workspace& workspace, const GcState& gc_state) {
   Reply reply{.commit_ts = request.commit_ts};
   for (Workspace::Key& key : workspace.keys()) {
     const Head& head = key.head;
     if (head.is_locked_by(request.start_ts) && head.lock->kind != Lock::Kind::pessimistic) {
-      const Timestamp least = std::max(head.lock->min_commit_ts, head.last.commit_ts + 1);
-      if (request.commit_ts < least && !QUORATE_INJECTED_BUG(commit_ignores_min_commit_ts)) {
-        return failure(CommitTsExpired{Buffer::copy_of(key.plain), request.start_ts, request.commit_ts, least});
+      const Timestamp min = std::max(head.lock->min_commit_ts, head.last.commit_ts + 1);
+      if (request.commit_ts < min && !QUORATE_INJECTED_BUG(commit_ignores_min_commit_ts)) {
+        return failure(CommitTsExpired{Buffer::copy_of(key.plain), request.start_ts, request.commit_ts, min});
       }
       workspace.commit(key, request.commit_ts);
     } else if (key.outcome.value_or(0) != 0) {
       reply.commit_ts = *key.outcome;
-    } else if (is_forgotten(key, request.start_ts, history)) {
-      return failure(BelowSafePoint{request.start_ts, history.safe_point});
+    } else if (is_forgotten(key, request.start_ts, gc_state)) {
+      return failure(BelowSafePoint{request.start_ts, gc_state.safe_point});
     } else if (!QUORATE_INJECTED_BUG(commit_without_lock)) {
       return failure(LockNotFound{Buffer::copy_of(key.plain), request.start_ts});
     }

@@ -7,10 +7,10 @@
 namespace quorate::ranges::mvcc {
 
 /// A head may have been written since it was found. Other garbage stays garbage.
-Reply gc(const RemoveGarbage& request, Workspace& workspace, History& history) {
+Reply gc(const RemoveGarbage& request, Workspace& workspace, GcState& gc_state) {
   for (Workspace::Key& key : workspace.keys()) {
     const Timestamp from = garbage_from(key.head);
-    if (!key.head.is_blank() &&
+    if (!key.head.is_empty() &&
         ((from != 0 && from <= request.safe_point) || QUORATE_INJECTED_BUG(removal_erases_new_head))) {
       workspace.erase_head(key);
     }
@@ -21,9 +21,9 @@ Reply gc(const RemoveGarbage& request, Workspace& workspace, History& history) {
     }
   }
   if (request.next.empty()) {
-    history.end_pass(request.safe_point, request.oldest_kept);
+    gc_state.end_pass(request.safe_point, request.oldest_kept);
   }
-  return {.history = history};
+  return {.gc_state = gc_state};
 }
 
 }  // namespace quorate::ranges::mvcc

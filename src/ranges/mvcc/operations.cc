@@ -12,9 +12,9 @@ namespace {
 /// Timestamps that a range stores are below this one, so adding to them cannot overflow.
 constexpr Timestamp kEndOfTime = 1ULL << 63;
 /// In one operation, which is executed without a pause.
-constexpr std::size_t kMostItems = 65'536;
+constexpr std::size_t kMaxItems = 65'536;
 /// Each lock has a copy of the primary key.
-constexpr std::size_t kMostPrimaryBytes = 32U << 20;
+constexpr std::size_t kMaxPrimaryBytes = 32U << 20;
 
 /// Calls `use` with each key of keys_of().
 template <class One>
@@ -40,12 +40,12 @@ Status at_most(std::string_view field, std::uint64_t value, std::string_view uni
                                       "; the limit is " + std::to_string(limit));
 }
 
-Status check_timestamp(std::string_view field, Timestamp ts, Timestamp least) {
-  if (least <= ts && ts < kEndOfTime) {
+Status check_timestamp(std::string_view field, Timestamp ts, Timestamp min) {
+  if (min <= ts && ts < kEndOfTime) {
     return {};
   }
   return fail(ErrorCode::invalid, std::string(field) + " is " + std::to_string(ts) + "; it must be from " +
-                                      std::to_string(least) + " to " + std::to_string(kEndOfTime - 1));
+                                      std::to_string(min) + " to " + std::to_string(kEndOfTime - 1));
 }
 
 /// 0 passes: the transaction does not commit now.
@@ -62,7 +62,7 @@ Status check_common(const One& one) {
     ++keys;
     longest = std::max(longest, key.size());
   });
-  QUORATE_TRY(at_most("the request", keys, "keys", kMostItems));
+  QUORATE_TRY(at_most("the request", keys, "keys", kMaxItems));
   QUORATE_TRY(at_most("a key", longest, "bytes", kMaxUserKeyBytes));
   if constexpr (requires { one.to; }) {  // a client continues a scan with the last key and a zero byte
     QUORATE_TRY(
@@ -71,7 +71,7 @@ Status check_common(const One& one) {
   if constexpr (requires { one.primary; }) {
     QUORATE_TRY(at_most("the primary key", one.primary.size(), "bytes", kMaxUserKeyBytes));
     QUORATE_TRY(
-        at_most("the request", keys * one.primary.size(), "bytes of primary keys in its locks", kMostPrimaryBytes));
+        at_most("the request", keys * one.primary.size(), "bytes of primary keys in its locks", kMaxPrimaryBytes));
   }
   if constexpr (requires { one.start_ts; }) {
     QUORATE_TRY(check_timestamp("the start timestamp", one.start_ts, 1));
@@ -84,7 +84,7 @@ Status check_common(const One& one) {
   }
   if constexpr (requires { one.snapshot; }) {
     QUORATE_TRY(
-        at_most("the context", one.snapshot.resolved.size() + one.snapshot.committed.size(), "locks", kMostItems));
+        at_most("the context", one.snapshot.resolved.size() + one.snapshot.committed.size(), "locks", kMaxItems));
   }
   return {};
 }
@@ -96,7 +96,7 @@ Status check_own(const Scan& scan) {
 }
 
 Status check_own(const ScanLocks& scan) {
-  return at_most("the request", scan.transactions.size(), "transactions", kMostItems);
+  return at_most("the request", scan.transactions.size(), "transactions", kMaxItems);
 }
 
 Status check_own(const Prewrite& prewrite) {
@@ -122,24 +122,24 @@ Status check_own(const Commit& commit) {
   return check_timestamp("the commit timestamp", commit.commit_ts, commit.start_ts + 1);
 }
 
-Status check_own(const CheckStatus& check) {
+Status check_own(const CheckTxnStatus& check) {
   return check.caller_start_ts == kLatest ? Status() : check_timestamp("caller_start_ts", check.caller_start_ts, 0);
 }
 
-Status check_own(const Resolve& resolve) {
+Status check_own(const ResolveLock& resolve) {
   for (const Outcome& outcome : resolve.outcomes) {
     QUORATE_TRY(check_timestamp("the start timestamp", outcome.start_ts, 1));
     QUORATE_TRY(check_commit_ts(outcome.start_ts, outcome.commit_ts));
   }
-  return at_most("the request", resolve.outcomes.size(), "transactions", kMostItems);
+  return at_most("the request", resolve.outcomes.size(), "transactions", kMaxItems);
 }
 
-Status check_own(const LockKeys& lock) { return check_timestamp("for_update_ts", lock.for_update_ts, 1); }
+Status check_own(const PessimisticLock& lock) { return check_timestamp("for_update_ts", lock.for_update_ts, 1); }
 
-Status check_own(const RaiseLimits& raise) { return check_timestamp("the fence", raise.fence, 0); }
+Status check_own(const RaiseSafePoints& raise) { return check_timestamp("the fence", raise.txn_safe_point, 0); }
 
 Status check_own(const RemoveGarbage& removal) {
-  return at_most("the request", removal.records.size(), "records", kMostItems);
+  return at_most("the request", removal.records.size(), "records", kMaxItems);
 }
 
 }  // namespace

@@ -112,7 +112,7 @@ struct Cleanup {
 };
 /// Asks the primary key. Alive: Reply::ttl_ms is above 0, and Reply::locks has the lock. Committed: Reply::commit_ts.
 /// Else it is rolled back, unless Reply::action says otherwise. Errors: TxnNotFound, PrimaryMismatch, BelowSafePoint.
-struct CheckStatus {
+struct CheckTxnStatus {
   Buffer primary{};
   Timestamp start_ts = 0;
   Timestamp caller_start_ts = 0;  ///< the transaction must commit after it, if it can be pushed
@@ -122,7 +122,7 @@ struct CheckStatus {
   bool verifies_primary = false;
 };
 /// Raises the TTL and the `min_commit_ts` of a lock. Reply::ttl_ms. Error: TxnNotFound.
-struct Heartbeat {
+struct TxnHeartbeat {
   Buffer primary{};
   Timestamp start_ts = 0;
   std::uint64_t ttl_ms = 0;
@@ -136,7 +136,7 @@ struct Outcome {
 /// Ends the locks that these transactions have on `keys`. It leaves other keys alone, and has no errors.
 /// It needs a key: for a whole range, the caller repeats a ScanLocks with a limit and a Resolve. The same holds for
 /// Unlock.
-struct Resolve {
+struct ResolveLock {
   std::vector<Buffer> keys{};
   std::vector<Outcome> outcomes{};
 };
@@ -147,7 +147,7 @@ struct KeyToLock {
 };
 /// Takes pessimistic locks; it never waits. Errors: one Locked, WriteConflict, AlreadyExists or BelowSafePoint.
 /// With one of the three flags, Reply::rows has a row for each key in the order of the request; see Row::exists.
-struct LockKeys {
+struct PessimisticLock {
   std::vector<KeyToLock> keys{};
   Buffer primary{};
   Timestamp start_ts = 0;
@@ -159,7 +159,7 @@ struct LockKeys {
   bool only_if_exists = false;  ///< a key that does not exist is not locked
 };
 /// Removes the transaction's pessimistic locks that were taken at or before `for_update_ts`. No mark, no errors.
-struct Unlock {
+struct PessimisticRollback {
   std::vector<Buffer> keys{};
   Timestamp start_ts = 0;
   Timestamp for_update_ts = 0;
@@ -172,31 +172,31 @@ struct EraseRange {
 
 // ---- the removal of old versions
 
-/// Raises History::fence and History::safe_point; a lower value changes nothing. The fence is at least the safe point.
-/// The caller knows that no range has a lock that began below `safe_point`, or will get one. Reply::history.
-struct RaiseLimits {
-  Timestamp fence = 0;
+/// Raises GcState::txn_safe_point and GcState::safe_point; a lower value changes nothing. The fence is at least the safe point.
+/// The caller knows that no range has a lock that began below `safe_point`, or will get one. Reply::gc_state.
+struct RaiseSafePoints {
+  Timestamp txn_safe_point = 0;
   Timestamp safe_point = 0;
 };
 /// A read. One step of a pass over the range; Reply::removal has the write of that step. All requests of a pass have
-/// the same Request::version. Verdict::mismatch unless `safe_point` is the range's: RaiseLimits comes first.
+/// the same Request::version. ReplyCode::mismatch unless `safe_point` is the range's: RaiseSafePoints comes first.
 struct FindGarbage {
   Timestamp safe_point = 0;
   Buffer from{};              ///< empty in the first step, then RemoveGarbage::next
   Timestamp oldest_kept = 0;  ///< 0 in the first step, then RemoveGarbage::oldest_kept
 };
-/// Send it as it was found. It may be left out if it has no records and is not the last step. Reply::history.
+/// Send it as it was found. It may be left out if it has no records and is not the last step. Reply::gc_state.
 struct RemoveGarbage {
   Timestamp safe_point = 0;
   std::vector<Buffer> records{};  ///< keys of records, not of the user
-  Buffer next{};                  ///< empty: the pass ends with this step, which updates History::oldest_garbage
-  Timestamp oldest_kept = 0;      ///< History::oldest_garbage of the records that the pass has seen and kept
+  Buffer next{};                  ///< empty: the pass ends with this step, which updates GcState::oldest_garbage
+  Timestamp oldest_kept = 0;      ///< GcState::oldest_garbage of the records that the pass has seen and kept
   std::uint64_t bytes = 0;        ///< of `records` and their values, for the estimate of the range's size
 };
 
 /// The order is part of the format: add new operations at the end.
-using Operation = std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Commit, Rollback, Cleanup, CheckStatus,
-                               Heartbeat, Resolve, LockKeys, Unlock, EraseRange, RaiseLimits, RemoveGarbage>;
+using Operation = std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Commit, Rollback, Cleanup, CheckTxnStatus,
+                               TxnHeartbeat, ResolveLock, PessimisticLock, PessimisticRollback, EraseRange, RaiseSafePoints, RemoveGarbage>;
 
 /// False if it goes through the log.
 [[nodiscard]] bool is_read(const Operation& operation);

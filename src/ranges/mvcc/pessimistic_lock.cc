@@ -11,10 +11,10 @@
 namespace quorate::ranges::mvcc {
 namespace {
 
-std::optional<KeyError> check_key(const LockKeys& request, const KeyToLock& wanted, const Workspace::Key& state,
-                                  const History& history) {
+std::optional<KeyError> check_key(const PessimisticLock& request, const KeyToLock& wanted, const Workspace::Key& state,
+                                  const GcState& gc_state) {
   const Head& head = state.head;
-  if (std::optional<KeyError> error = check_alive(request, wanted.key, state, history)) {
+  if (std::optional<KeyError> error = check_alive(request, wanted.key, state, gc_state)) {
     return error;
   }
   if (head.lock && !head.is_locked_by(request.start_ts)) {
@@ -31,7 +31,7 @@ std::optional<KeyError> check_key(const LockKeys& request, const KeyToLock& want
   return std::nullopt;
 }
 
-void lock_key(const LockKeys& request, Workspace::Key& state, Workspace& workspace) {
+void lock_key(const PessimisticLock& request, Workspace::Key& state, Workspace& workspace) {
   const Lock former = state.head.lock.value_or(Lock{.kind = Lock::Kind::pessimistic});
   if (former.kind == Lock::Kind::pessimistic && former.for_update_ts <= request.for_update_ts) {
     const Lock lock{.kind = Lock::Kind::pessimistic,
@@ -45,11 +45,11 @@ void lock_key(const LockKeys& request, Workspace::Key& state, Workspace& workspa
 
 }  // namespace
 
-Reply pessimistic_lock(const LockKeys& request, Workspace& workspace, const History& history) {
+Reply pessimistic_lock(const PessimisticLock& request, Workspace& workspace, const GcState& gc_state) {
   Reply reply;
   for (const KeyToLock& wanted : request.keys) {
     Workspace::Key& state = workspace.at(wanted.key);
-    if (std::optional<KeyError> error = check_key(request, wanted, state, history)) {
+    if (std::optional<KeyError> error = check_key(request, wanted, state, gc_state)) {
       return {.errors = {std::move(*error)}};
     }
     if (request.returns_values || request.checks_existence || request.only_if_exists) {
@@ -65,7 +65,7 @@ Reply pessimistic_lock(const LockKeys& request, Workspace& workspace, const Hist
   return reply;
 }
 
-Reply pessimistic_rollback(const Unlock& request, Workspace& workspace) {
+Reply pessimistic_rollback(const PessimisticRollback& request, Workspace& workspace) {
   for (Workspace::Key& key : workspace.keys()) {
     if (key.head.is_locked_by(request.start_ts) && key.head.lock->for_update_ts <= request.for_update_ts &&
         (key.head.lock->kind == Lock::Kind::pessimistic || QUORATE_INJECTED_BUG(unlock_takes_prewrite))) {

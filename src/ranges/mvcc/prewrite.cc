@@ -15,7 +15,7 @@ namespace quorate::ranges::mvcc {
 namespace {
 
 /// A client resolves so many locks at once, and then tries again.
-constexpr std::size_t kMostLockedErrors = 256;
+constexpr std::size_t kMaxLockedErrors = 256;
 
 /// Whether another transaction has locked or written the key. A pessimistic lock that is lost does no harm if none has.
 std::optional<KeyError> check_others(const Prewrite& prewrite, const Mutation& mutation, const Head& head) {
@@ -127,7 +127,7 @@ void prewrite_key(const Prewrite& prewrite, const Mutation& mutation, Timestamp 
 
 }  // namespace
 
-Reply prewrite(const Prewrite& request, Workspace& workspace, const History& history) {
+Reply prewrite(const Prewrite& request, Workspace& workspace, const GcState& gc_state) {
   Reply reply{.commit_ts = earlier_commit_of(request, workspace)};
   if (reply.commit_ts != 0) {
     return reply;
@@ -138,14 +138,14 @@ Reply prewrite(const Prewrite& request, Workspace& workspace, const History& his
     if (is_committed(state) || is_prewritten(state, request.start_ts)) {
       continue;
     }
-    std::optional<KeyError> error = check_alive(request, mutation.key, state, history);
+    std::optional<KeyError> error = check_alive(request, mutation.key, state, gc_state);
     error = error ? error : check_others(request, mutation, state.head);
     error = error ? error : check_existence(request, mutation, state.head);
     if (!error) {
       to_write.push_back(&mutation);
     } else if (!std::holds_alternative<Locked>(*error)) {
       return {.errors = {std::move(*error)}};
-    } else if (reply.errors.size() < kMostLockedErrors) {
+    } else if (reply.errors.size() < kMaxLockedErrors) {
       reply.errors.push_back(std::move(*error));
     }
   }

@@ -34,10 +34,10 @@ class RecordParts {
     return is_valid_ && is_at_end() ? std::optional(std::move(whole)) : std::nullopt;
   }
 
-  std::uint64_t number(std::uint64_t most = UINT64_MAX) {
+  std::uint64_t number(std::uint64_t max = UINT64_MAX) {
     std::uint64_t value = 0;
     const std::size_t size = codec::read_varint(rest_, value);
-    bytes(size == 0 || value > most ? UINT64_MAX : size);
+    bytes(size == 0 || value > max ? UINT64_MAX : size);
     return is_valid_ ? value : 0;
   }
   ByteView bytes(std::uint64_t size) {
@@ -168,7 +168,7 @@ Timestamp garbage_from(const Head& head) {
 
 Timestamp garbage_from(const Outcome& outcome) { return std::max(outcome.start_ts, outcome.commit_ts) + 1; }
 
-bool sort_out(ByteView key, ByteView record, RemoveGarbage& step) {
+bool classify_record(ByteView key, ByteView record, RemoveGarbage& step) {
   const auto is_garbage = [&](Timestamp from) {
     if (from == 0 || from > step.safe_point) {
       step.oldest_kept = earlier_of(step.oldest_kept, from);

@@ -27,7 +27,7 @@ namespace quorate::ranges::mvcc {
 enum class RecordKind : std::uint8_t { head = 0, lock = 1, version = 2, outcome = 3, value = 4 };
 
 /// A longer value has a record of its own.
-inline constexpr std::size_t kMostInlineBytes = 1200;
+inline constexpr std::size_t kMaxInlineBytes = 1200;
 
 struct RecordKey {
   ByteView encoded{};  ///< the user's key
@@ -42,7 +42,7 @@ struct Value {
   std::uint64_t size = 0;
   ByteView bytes{};  ///< empty if it is large
 
-  [[nodiscard]] bool is_large() const { return size > kMostInlineBytes; }
+  [[nodiscard]] bool is_large() const { return size > kMaxInlineBytes; }
 };
 
 struct Version {
@@ -63,7 +63,7 @@ struct Head {
   [[nodiscard]] bool exists() const { return present.commit_ts != 0; }
   [[nodiscard]] bool is_locked_by(Timestamp start_ts) const { return lock && lock->start_ts == start_ts; }
   /// True if it needs no record.
-  [[nodiscard]] bool is_blank() const { return !lock && last.commit_ts == 0 && decided_ts == 0; }
+  [[nodiscard]] bool is_empty() const { return !lock && last.commit_ts == 0 && decided_ts == 0; }
   /// The lock for a reply. `key` is the user's.
   [[nodiscard]] Lock lock_on(ByteView key) const;
 };
@@ -80,6 +80,6 @@ struct Head {
 [[nodiscard]] Timestamp garbage_from(const Head& head);
 [[nodiscard]] Timestamp garbage_from(const Outcome& outcome);
 /// Adds a record to one step of a pass: to its garbage, or to what it keeps. False if the record is malformed.
-[[nodiscard]] bool sort_out(ByteView key, ByteView record, RemoveGarbage& step);
+[[nodiscard]] bool classify_record(ByteView key, ByteView record, RemoveGarbage& step);
 
 }  // namespace quorate::ranges::mvcc

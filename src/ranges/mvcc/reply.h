@@ -1,7 +1,7 @@
 #pragma once
 // The replies of a range to the operations of transactions, beside its verdict.
 //
-// An operation that fails has Verdict::mismatch and at least one error. A read that meets locks has Verdict::done:
+// An operation that fails has ReplyCode::mismatch and at least one error. A read that meets locks has ReplyCode::done:
 // those rows are marked, and each has a Locked error, in the same order.
 // Values. Layout: docs/internals/formats/ranges.md.
 
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "ranges/mvcc/history.h"
+#include "ranges/mvcc/gc_state.h"
 #include "ranges/mvcc/operations.h"
 #include "ranges/mvcc/timestamp.h"
 
@@ -64,7 +64,7 @@ struct CommitTsExpired {
   Timestamp attempted_commit_ts = 0;
   Timestamp min_commit_ts = 0;
 };
-/// The primary key has no lock of this transaction. After a CheckStatus: and no outcome either.
+/// The primary key has no lock of this transaction. After a CheckTxnStatus: and no outcome either.
 struct TxnNotFound {
   Buffer primary{};
   Timestamp start_ts = 0;
@@ -85,7 +85,7 @@ struct AlreadyCommitted {
   Timestamp start_ts = 0;
   Timestamp commit_ts = 0;
 };
-/// To a CheckStatus: the key's lock names another primary.
+/// To a CheckTxnStatus: the key's lock names another primary.
 struct PrimaryMismatch {
   Lock lock{};
 };
@@ -123,10 +123,10 @@ struct Row {
   Buffer value{};
   Timestamp commit_ts = 0;  ///< 0 if it was read from the lock of a committed transaction
   bool is_locked = false;   ///< then it has only its key
-  bool exists = true;       ///< false only after LockKeys
+  bool exists = true;       ///< false only after PessimisticLock
 };
 
-/// The effect of a CheckStatus. The numbers are those of kvrpcpb.Action.
+/// The effect of a CheckTxnStatus. The numbers are those of kvrpcpb.Action.
 enum class Action : std::uint8_t {
   none = 0,
   expired_rolled_back = 1,
@@ -144,7 +144,7 @@ struct Reply {
   std::uint64_t ttl_ms = 0;
   Action action = Action::none;
   Buffer next{};  ///< of a paged Scan: the `from` of the next page; empty: the interval has no more in this range
-  History history{};
+  GcState gc_state{};
   RemoveGarbage removal{};
 
   /// About the bytes of its keys and values.

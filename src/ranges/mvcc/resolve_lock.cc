@@ -9,7 +9,7 @@
 
 namespace quorate::ranges::mvcc {
 
-Reply resolve_lock(const Resolve& request, Workspace& workspace) {
+Reply resolve_lock(const ResolveLock& request, Workspace& workspace) {
   std::vector<Outcome> outcomes = request.outcomes;
   std::ranges::sort(outcomes, {}, [](const Outcome& one) { return std::pair(one.start_ts, one.commit_ts); });
   for (Workspace::Key& key : workspace.keys()) {

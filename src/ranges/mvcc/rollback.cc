@@ -7,9 +7,9 @@ namespace quorate::ranges::mvcc {
 namespace {
 
 /// Reply::commit_ts is set if the transaction has already committed the key.
-Reply roll_back_key(Workspace::Key& key, Timestamp start_ts, Workspace& workspace, const History& history) {
-  if (is_forgotten(key, start_ts, history)) {
-    return failure(BelowSafePoint{start_ts, history.safe_point});
+Reply roll_back_key(Workspace::Key& key, Timestamp start_ts, Workspace& workspace, const GcState& gc_state) {
+  if (is_forgotten(key, start_ts, gc_state)) {
+    return failure(BelowSafePoint{start_ts, gc_state.safe_point});
   }
   if (!key.outcome) {
     workspace.roll_back(key, start_ts);
@@ -19,9 +19,9 @@ Reply roll_back_key(Workspace::Key& key, Timestamp start_ts, Workspace& workspac
 
 }  // namespace
 
-Reply rollback(const Rollback& request, Workspace& workspace, const History& history) {
+Reply rollback(const Rollback& request, Workspace& workspace, const GcState& gc_state) {
   for (Workspace::Key& key : workspace.keys()) {
-    const Reply reply = roll_back_key(key, request.start_ts, workspace, history);
+    const Reply reply = roll_back_key(key, request.start_ts, workspace, gc_state);
     if (!reply.errors.empty()) {
       return reply;
     }
@@ -32,13 +32,13 @@ Reply rollback(const Rollback& request, Workspace& workspace, const History& his
   return {};
 }
 
-Reply cleanup(const Cleanup& request, Workspace& workspace, const History& history) {
+Reply cleanup(const Cleanup& request, Workspace& workspace, const GcState& gc_state) {
   Workspace::Key& key = workspace.at(request.key);
   if (key.head.is_locked_by(request.start_ts) && request.current_ts != 0 &&
       !is_expired(*key.head.lock, request.current_ts)) {
     return failure(Locked{key.head.lock_on(key.plain)});
   }
-  return roll_back_key(key, request.start_ts, workspace, history);
+  return roll_back_key(key, request.start_ts, workspace, gc_state);
 }
 
 }  // namespace quorate::ranges::mvcc

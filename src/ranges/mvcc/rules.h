@@ -9,7 +9,7 @@
 
 #include <vector>
 
-#include "ranges/mvcc/history.h"
+#include "ranges/mvcc/gc_state.h"
 #include "ranges/mvcc/reply.h"
 #include "ranges/mvcc/workspace.h"
 
@@ -21,20 +21,20 @@ struct Decision {
 };
 
 /// Decides a valid write, whose records `workspace` has loaded, and updates `history`. The caller does an EraseRange.
-[[nodiscard]] Decision decide(const Operation& operation, Workspace& workspace, History& history);
+[[nodiscard]] Decision decide(const Operation& operation, Workspace& workspace, GcState& gc_state);
 
 // ---- the rule of each write, for decide(). Each is in the file of its name, unless a comment names another file.
 // Changes in the workspace count only if the reply has no error.
 
-[[nodiscard]] Reply prewrite(const Prewrite& request, Workspace& workspace, const History& history);
-[[nodiscard]] Reply commit(const Commit& request, Workspace& workspace, const History& history);
-[[nodiscard]] Reply rollback(const Rollback& request, Workspace& workspace, const History& history);
-[[nodiscard]] Reply cleanup(const Cleanup& request, Workspace& workspace, const History& history);  // rollback.cc
-[[nodiscard]] Reply check_txn_status(const CheckStatus& request, Workspace& workspace, const History& history);
-[[nodiscard]] Reply txn_heartbeat(const Heartbeat& request, Workspace& workspace);
-[[nodiscard]] Reply resolve_lock(const Resolve& request, Workspace& workspace);
-[[nodiscard]] Reply pessimistic_lock(const LockKeys& request, Workspace& workspace, const History& history);
-[[nodiscard]] Reply pessimistic_rollback(const Unlock& request, Workspace& workspace);  // pessimistic_lock.cc
-[[nodiscard]] Reply gc(const RemoveGarbage& request, Workspace& workspace, History& history);
+[[nodiscard]] Reply prewrite(const Prewrite& request, Workspace& workspace, const GcState& gc_state);
+[[nodiscard]] Reply commit(const Commit& request, Workspace& workspace, const GcState& gc_state);
+[[nodiscard]] Reply rollback(const Rollback& request, Workspace& workspace, const GcState& gc_state);
+[[nodiscard]] Reply cleanup(const Cleanup& request, Workspace& workspace, const GcState& gc_state);  // rollback.cc
+[[nodiscard]] Reply check_txn_status(const CheckTxnStatus& request, Workspace& workspace, const GcState& gc_state);
+[[nodiscard]] Reply txn_heartbeat(const TxnHeartbeat& request, Workspace& workspace);
+[[nodiscard]] Reply resolve_lock(const ResolveLock& request, Workspace& workspace);
+[[nodiscard]] Reply pessimistic_lock(const PessimisticLock& request, Workspace& workspace, const GcState& gc_state);
+[[nodiscard]] Reply pessimistic_rollback(const PessimisticRollback& request, Workspace& workspace);  // pessimistic_lock.cc
+[[nodiscard]] Reply gc(const RemoveGarbage& request, Workspace& workspace, GcState& gc_state);
 
 }  // namespace quorate::ranges::mvcc

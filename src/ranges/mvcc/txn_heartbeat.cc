@@ -7,7 +7,7 @@
 
 namespace quorate::ranges::mvcc {
 
-Reply txn_heartbeat(const Heartbeat& request, Workspace& workspace) {
+Reply txn_heartbeat(const TxnHeartbeat& request, Workspace& workspace) {
   Workspace::Key& key = workspace.at(request.primary);
   if (!key.head.is_locked_by(request.start_ts)) {
     return failure(TxnNotFound{request.primary, request.start_ts});

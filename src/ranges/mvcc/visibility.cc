@@ -22,21 +22,21 @@ bool may_commit_before(ByteView encoded, const Head& head, const Snapshot& snaps
 
 }  // namespace
 
-Sight sight_of(ByteView encoded, const Head& head, const Snapshot& snapshot) {
+Visibility visibility_of(ByteView encoded, const Head& head, const Snapshot& snapshot) {
   if (head.lock && head.lock->kind <= Lock::Kind::erase &&
       std::ranges::binary_search(snapshot.committed, head.lock->start_ts)) {
-    return head.lock->kind == Lock::Kind::put ? Sight{Sight::Kind::version, {head.lock->start_ts, 0, head.pending}}
-                                              : Sight();
+    return head.lock->kind == Lock::Kind::put ? Visibility{Visibility::Kind::version, {head.lock->start_ts, 0, head.pending}}
+                                              : Visibility();
   }
   if (head.lock && may_commit_before(encoded, head, snapshot) && !QUORATE_INJECTED_BUG(read_ignores_lock)) {
-    return {Sight::Kind::lock};
+    return {Visibility::Kind::lock};
   }
   const Timestamp visible_from =
       QUORATE_INJECTED_BUG(visible_from_start) ? head.present.start_ts : head.present.commit_ts;
   if (head.exists() && visible_from <= snapshot.ts) {
-    return {Sight::Kind::version, head.present};
+    return {Visibility::Kind::version, head.present};
   }
-  return {snapshot.ts < head.replaced_ts ? Sight::Kind::old_version : Sight::Kind::nothing};
+  return {snapshot.ts < head.replaced_ts ? Visibility::Kind::old_version : Visibility::Kind::nothing};
 }
 
 }  // namespace quorate::ranges::mvcc

@@ -10,7 +10,7 @@
 
 namespace quorate::ranges::mvcc {
 
-struct Sight {
+struct Visibility {
   enum class Kind : std::uint8_t {
     nothing,
     version,
@@ -23,6 +23,6 @@ struct Sight {
 };
 
 /// `encoded` is the head's key. The lists of `snapshot` ascend.
-[[nodiscard]] Sight sight_of(ByteView encoded, const Head& head, const Snapshot& snapshot);
+[[nodiscard]] Visibility visibility_of(ByteView encoded, const Head& head, const Snapshot& snapshot);
 
 }  // namespace quorate::ranges::mvcc

@@ -41,7 +41,7 @@ Workspace::Workspace(const Operation& operation) : start_ts_(start_ts_of(operati
       }
     }
   }
-  const auto* locking = std::get_if<LockKeys>(&operation);
+  const auto* locking = std::get_if<PessimisticLock>(&operation);
   loads_values_ = locking != nullptr && locking->returns_values;
   want_head();
 }
@@ -92,9 +92,9 @@ void Workspace::load(std::optional<Buffer> record) {
   }
 }
 
-std::vector<ByteView> Workspace::wanted_later(std::size_t most) const {
+std::vector<ByteView> Workspace::wanted_later(std::size_t max) const {
   std::vector<ByteView> heads;
-  for (std::size_t i = loading_ + 1; i < keys_.size() && heads.size() < most; ++i) {
+  for (std::size_t i = loading_ + 1; i < keys_.size() && heads.size() < max; ++i) {
     heads.emplace_back(keys_[i].encoded);
   }
   return heads;
@@ -176,14 +176,14 @@ void Workspace::erase_head(Key& key) {
   key.is_changed = true;
 }
 
-void Workspace::write_head(const Key& key, History& history) {
+void Workspace::write_head(const Key& key, GcState& gc_state) {
   const Head& head = key.head;
   const std::uint64_t former_bytes = key.record.empty() ? 0 : key.encoded.size() + key.record.size();
-  if (head.is_blank()) {
+  if (head.is_empty()) {
     changes_.push_back({key.encoded, std::nullopt, former_bytes});
   } else {
     changes_.push_back({key.encoded, Buffer::adopt(encode_head(head)), former_bytes});
-    history.add_garbage(garbage_from(head));
+    gc_state.add_garbage(garbage_from(head));
   }
   const Timestamp locked_by = head.lock ? head.lock->start_ts : 0;
   if (locked_by == key.locked_by) {
@@ -192,21 +192,21 @@ void Workspace::write_head(const Key& key, History& history) {
   Change& change = changes_.emplace_back(Change{encode_record_key({key.encoded, RecordKind::lock})});
   if (key.locked_by != 0) {
     change.former_bytes = change.key.size() + encode_timestamp(key.locked_by).size();
-    history.remove_lock();
+    gc_state.remove_lock();
   }
   if (locked_by != 0) {
     change.record = Buffer::adopt(encode_timestamp(locked_by));
-    history.add_lock(locked_by);
+    gc_state.add_lock(locked_by);
   }
 }
 
-std::vector<Change> Workspace::take_changes(History& history) {
+std::vector<Change> Workspace::take_changes(GcState& gc_state) {
   for (const Key& key : keys_) {
     if (key.is_changed) {
-      write_head(key, history);
+      write_head(key, gc_state);
     }
   }
-  history.add_garbage(garbage_from_);
+  gc_state.add_garbage(garbage_from_);
   return std::move(changes_);
 }
 

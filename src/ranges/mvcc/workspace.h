@@ -4,7 +4,7 @@
 // Invariants:
 //   1. Nothing changes outside before take_changes(). So a write that fails is simply dropped.
 //   2. It keeps the records of a key consistent with each other, and the range's History with them.
-//   3. Its memory is bounded. It stops loading above kMostLoadedBytes, at the same record on all replicas.
+//   3. Its memory is bounded. It stops loading above kMaxLoadedBytes, at the same record on all replicas.
 // Lives for one command, and points into its operation.
 
 #include <cstddef>
@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "ranges/mvcc/history.h"
+#include "ranges/mvcc/gc_state.h"
 #include "ranges/mvcc/records.h"
 
 namespace quorate::ranges::mvcc {
@@ -27,7 +27,7 @@ struct Change {
 
 class Workspace {
  public:
-  static constexpr std::size_t kMostLoadedBytes = 64U << 20;
+  static constexpr std::size_t kMaxLoadedBytes = 64U << 20;
 
   struct Key {
     std::string encoded{};
@@ -50,8 +50,8 @@ class Workspace {
   /// The record that wanted() has named; nothing if there is none.
   void load(std::optional<Buffer> record);
   /// The keys of the heads that it will want after this record.
-  [[nodiscard]] std::vector<ByteView> wanted_later(std::size_t most) const;
-  [[nodiscard]] bool is_too_large() const { return loaded_bytes_ > kMostLoadedBytes; }
+  [[nodiscard]] std::vector<ByteView> wanted_later(std::size_t max) const;
+  [[nodiscard]] bool is_too_large() const { return loaded_bytes_ > kMaxLoadedBytes; }
 
   // ---- changing
   /// Ascending, each once.
@@ -68,14 +68,14 @@ class Workspace {
   void erase_head(Key& key);
   void erase_record(ByteView record_key) { changes_.push_back({std::string(record_key)}); }
 
-  [[nodiscard]] std::vector<Change> take_changes(History& history);
+  [[nodiscard]] std::vector<Change> take_changes(GcState& gc_state);
 
  private:
   void want(RecordKind kind, Timestamp ts);
   void want_head();
   void put(const RecordKey& key, Buffer record);
   void put_outcome(Key& key, const Outcome& outcome);
-  void write_head(const Key& key, History& history);
+  void write_head(const Key& key, GcState& gc_state);
 
   std::vector<Key> keys_;
   Timestamp start_ts_ = 0;  ///< the transaction whose outcomes are loaded; 0: none

@@ -78,7 +78,7 @@ struct ModelCluster {
     }
     return all;
   }
-  [[nodiscard]] std::vector<Step> plan() { return quorate::ranges::plan(nodes, views(), under_way, options); }
+  [[nodiscard]] std::vector<Step> plan() { return quorate::ranges::plan(nodes, views(), in_progress, options); }
 
   void apply(const Step& step) {
     Range& one = ranges.at(step.range);
@@ -128,13 +128,13 @@ struct ModelCluster {
   }
   /// The greatest share less the least.
   [[nodiscard]] std::int64_t gap(std::int64_t Share::* part) const {
-    const auto [least, most] = std::ranges::minmax(shares(part));
-    return most - least;
+    const auto [min, max] = std::ranges::minmax(shares(part));
+    return max - min;
   }
 
   std::vector<NodeView> nodes;
   std::map<RangeId, Range> ranges;
-  std::vector<Step> under_way;
+  std::vector<Step> in_progress;
   PlacementOptions options;
 };
 

@@ -6,7 +6,7 @@
 namespace quorate::ranges::placement {
 
 Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> to_take, bool must_take,
-                         std::int64_t gap, std::int64_t least) {
+                         std::int64_t gap, std::int64_t min_shift) {
   if (must_take && to_take.empty()) {
     return {};
   }
@@ -17,7 +17,7 @@ Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> 
     // Amounts are estimates. Their noise must not look like a gain, so the two ranges differ clearly, and the nodes do
     // not just swap their roles.
     const std::int64_t shift = given.amount - taken.amount;
-    const bool is_worth = shift >= least && shift >= taken.amount && 4 * shift <= 3 * gap;
+    const bool is_worth = shift >= min_shift && shift >= taken.amount && 4 * shift <= 3 * gap;
     if (const std::int64_t new_gap = std::abs(gap - 2 * shift); is_worth && new_gap < best_gap) {
       best = {given.range, taken.range};
       best_gap = new_gap;

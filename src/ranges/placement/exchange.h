@@ -24,8 +24,8 @@ struct Exchange {
   Range* taken = nullptr;  ///< may be null
 };
 
-/// `gap`: the difference of the nodes' amounts. `least`: an exchange must shift at least this much; above 0.
+/// `gap`: the difference of the nodes' amounts. `min_shift`: an exchange must shift at least this much; above 0.
 [[nodiscard]] Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> to_take, bool must_take,
-                                       std::int64_t gap, std::int64_t least);
+                                       std::int64_t gap, std::int64_t min_shift);
 
 }  // namespace quorate::ranges::placement

@@ -10,7 +10,7 @@
 namespace quorate::ranges::placement {
 namespace {
 
-constexpr int kClosenessOfZone = 1 << 14;  // more than all pairs of 128 voters
+constexpr int kOverlapOfZone = 1 << 14;  // more than all pairs of 128 voters
 /// Sizes, leaders and load are balanced if the leader of at most one in so many ranges is unknown.
 constexpr std::size_t kRangesPerUnknownLeader = 50;
 
@@ -39,22 +39,22 @@ std::string size_text(std::int64_t bytes) {
                               : std::to_string(bytes >> 20) + " MiB";
 }
 
-int closeness(const Node& node, Nodes others, const Node* left_out) {
+int locality_overlap(const Node& node, Nodes others, const Node* left_out) {
   int sum = 0;
   for (const Node* other : others) {
     if (other != &node && other != left_out) {
-      sum += (other->zone == node.zone ? kClosenessOfZone : 0) + (other->host == node.host ? 1 : 0);
+      sum += (other->zone == node.zone ? kOverlapOfZone : 0) + (other->host == node.host ? 1 : 0);
     }
   }
   return sum;
 }
 
-Layout::Layout(std::span<const NodeView> nodes, std::span<const RangeView> ranges, std::span<const Step> under_way,
+Layout::Layout(std::span<const NodeView> nodes, std::span<const RangeView> ranges, std::span<const Step> in_progress,
                const PlacementOptions& options)
     : options_(options) {
   add_nodes(nodes);
   add_ranges(ranges);
-  count_under_way(under_way);
+  count_in_progress(in_progress);
 }
 
 void Layout::add_nodes(std::span<const NodeView> nodes) {
@@ -103,9 +103,9 @@ void Layout::add_ranges(std::span<const RangeView> ranges) {
   knows_leaders_ = unknown_leaders * kRangesPerUnknownLeader <= ranges.size();
 }
 
-void Layout::count_under_way(std::span<const Step> under_way) {
+void Layout::count_in_progress(std::span<const Step> in_progress) {
   std::map<RangeId, Range*> named;
-  for (const Step& step : under_way) {
+  for (const Step& step : in_progress) {
     named[step.range] = named[step.source] = nullptr;
   }
   for (Range& range : ranges_) {
@@ -113,7 +113,7 @@ void Layout::count_under_way(std::span<const Step> under_way) {
       found->second = &range;
     }
   }
-  for (const Step& step : under_way) {
+  for (const Step& step : in_progress) {
     if (Range* const range = named[step.range]; range != nullptr) {
       count(step, *range, step.kind == Step::Kind::merge ? named[step.source] : nullptr);
     }
@@ -137,8 +137,8 @@ void Layout::count(const Step& step, Range& range, Range* source) {
       for (const NodeId id : step.voters) {
         if (Node* const voter = find(id); voter != nullptr) {
           count_replica(*voter, range, 1);
-          voter->arrivals += range.has_voter(*voter) ? 0U : 1U;
-          voter->arriving_bytes += range.has_voter(*voter) ? 0U : range.view->size_bytes;
+          voter->incoming_replicas += range.has_voter(*voter) ? 0U : 1U;
+          voter->incoming_bytes += range.has_voter(*voter) ? 0U : range.view->size_bytes;
         }
       }
       if (!std::ranges::binary_search(step.voters, range.view->leader)) {
@@ -166,9 +166,9 @@ void Layout::count(const Step& step, Range& range, Range* source) {
   }
 }
 
-void Layout::move(Range& range, Nodes voters, std::string why) {
+void Layout::move(Range& range, Nodes voters, std::string reason) {
   QUORATE_ASSERT(range.is_free, "a range has one step at a time", range.descriptor().id);
-  Step step{.kind = Step::Kind::move, .range = range.descriptor().id, .why = std::move(why)};
+  Step step{.kind = Step::Kind::move, .range = range.descriptor().id, .reason = std::move(reason)};
   for (const Node* voter : voters) {
     step.voters.push_back(voter->view->id);
   }
@@ -176,25 +176,25 @@ void Layout::move(Range& range, Nodes voters, std::string why) {
   count(steps_.emplace_back(std::move(step)), range, nullptr);
 }
 
-void Layout::move(Range& range, const Node& from, Node& to, std::string why) {
+void Layout::move(Range& range, const Node& from, Node& to, std::string reason) {
   std::vector<Node*> voters(range.voters.begin(), range.voters.end());
   std::ranges::replace(voters, &from, &to);
-  move(range, voters, std::move(why));
+  move(range, voters, std::move(reason));
 }
 
-void Layout::lead(Range& range, const Node& leader, std::string why) {
+void Layout::lead(Range& range, const Node& leader, std::string reason) {
   QUORATE_ASSERT(range.is_free, "a range has one step at a time", range.descriptor().id);
   steps_.push_back(
-      {.kind = Step::Kind::lead, .range = range.descriptor().id, .leader = leader.view->id, .why = std::move(why)});
+      {.kind = Step::Kind::lead, .range = range.descriptor().id, .leader = leader.view->id, .reason = std::move(reason)});
   count(steps_.back(), range, nullptr);
 }
 
-void Layout::merge(Range& range, Range& source, std::string why) {
+void Layout::merge(Range& range, Range& source, std::string reason) {
   QUORATE_ASSERT(range.is_free && source.is_free, "a range has one step at a time", range.descriptor().id);
   steps_.push_back({.kind = Step::Kind::merge,
                     .range = range.descriptor().id,
                     .source = source.descriptor().id,
-                    .why = std::move(why)});
+                    .reason = std::move(reason)});
   count(steps_.back(), range, &source);
 }
 

@@ -26,8 +26,8 @@ struct Node {
   std::int64_t size_bytes = 0;
   std::int64_t leaders = 0;
   std::int64_t load = 0;     ///< of the ranges that it leads
-  std::size_t arrivals = 0;  ///< replicas that it is to receive
-  std::uint64_t arriving_bytes = 0;
+  std::size_t incoming_replicas = 0;  ///< replicas that it is to receive
+  std::uint64_t incoming_bytes = 0;
 
   [[nodiscard]] bool is_up() const { return view->health == NodeView::Health::up; }
   [[nodiscard]] bool is_dead() const { return view->health == NodeView::Health::dead; }
@@ -54,7 +54,7 @@ struct Range {
   /// True if it is free, and neither a change of its members nor a merge has begun.
   [[nodiscard]] bool is_idle() const { return is_free && descriptor().is_steady() && !view->is_merging; }
   /// Spreads the choice among equal ranges over the key space. Neighbours are often hot at the same time.
-  [[nodiscard]] std::uint64_t lot() const { return descriptor().id.value() * 0x9E3779B97F4A7C15ULL; }
+  [[nodiscard]] std::uint64_t tie_breaker() const { return descriptor().id.value() * 0x9E3779B97F4A7C15ULL; }
 };
 
 [[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
@@ -66,11 +66,11 @@ struct Range {
 [[nodiscard]] std::string size_text(std::int64_t bytes);
 
 /// How much `node` has in common with `others`, without itself and `left_out`. A zone weighs more than all hosts.
-[[nodiscard]] int closeness(const Node& node, Nodes others, const Node* left_out = nullptr);
+[[nodiscard]] int locality_overlap(const Node& node, Nodes others, const Node* left_out = nullptr);
 
 class Layout {
  public:
-  Layout(std::span<const NodeView> nodes, std::span<const RangeView> ranges, std::span<const Step> under_way,
+  Layout(std::span<const NodeView> nodes, std::span<const RangeView> ranges, std::span<const Step> in_progress,
          const PlacementOptions& options);
   Layout(const Layout&) = delete;
   Layout& operator=(const Layout&) = delete;
@@ -90,23 +90,23 @@ class Layout {
   /// each other, and could not split meanwhile.
   [[nodiscard]] bool may_receive(const Node& node) const {
     constexpr std::uint64_t kFullRanges = 6;
-    return node.arrivals < options_.moves_per_node && node.arriving_bytes / kFullRanges < options_.range_max_bytes;
+    return node.incoming_replicas < options_.moves_per_node && node.incoming_bytes / kFullRanges < options_.range_max_bytes;
   }
-  [[nodiscard]] bool may_transfer() const { return transfers_ < options_.most_transfers; }
-  [[nodiscard]] bool may_merge() const { return merges_ < options_.most_merges; }
+  [[nodiscard]] bool may_transfer() const { return transfers_ < options_.max_transfers; }
+  [[nodiscard]] bool may_merge() const { return merges_ < options_.max_merges; }
 
   // Each adds a step. The ranges must be free.
-  void move(Range& range, Nodes voters, std::string why);
-  void move(Range& range, const Node& from, Node& to, std::string why);
-  void lead(Range& range, const Node& leader, std::string why);
-  void merge(Range& range, Range& source, std::string why);
+  void move(Range& range, Nodes voters, std::string reason);
+  void move(Range& range, const Node& from, Node& to, std::string reason);
+  void lead(Range& range, const Node& leader, std::string reason);
+  void merge(Range& range, Range& source, std::string reason);
 
   [[nodiscard]] std::vector<Step> take_steps() { return std::move(steps_); }
 
  private:
   void add_nodes(std::span<const NodeView> nodes);
   void add_ranges(std::span<const RangeView> ranges);
-  void count_under_way(std::span<const Step> under_way);
+  void count_in_progress(std::span<const Step> in_progress);
   /// Adds the effect of `step` to the sums. `source` is null unless it is a merge whose source still exists.
   void count(const Step& step, Range& range, Range* source);
 

@@ -9,9 +9,9 @@ namespace {
 
 /// The merged range is far from a split by size, and a hot range is not paused for a merge.
 bool should_merge(const Range& left, const Range& right, const PlacementOptions& options) {
-  return right.view->is_quiet && right.view->size_bytes <= options.merge_max_bytes && left.is_idle() &&
+  return right.view->is_cold && right.view->size_bytes <= options.merge_max_bytes && left.is_idle() &&
          right.is_idle() && left.view->size_bytes + right.view->size_bytes <= options.range_max_bytes / 2 &&
-         left.view->load < options.hot_load && !right.descriptor().is_split_by_hand &&
+         left.view->load < options.hot_load && !right.descriptor().is_manual_split &&
          left.descriptor().end == right.descriptor().start;
 }
 

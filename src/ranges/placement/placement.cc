@@ -3,16 +3,16 @@
 #include <algorithm>
 
 #include "ranges/placement/layout.h"
-#include "ranges/placement/leaders.h"
+#include "ranges/placement/leader_balance.h"
 #include "ranges/placement/merges.h"
 #include "ranges/placement/repair.h"
-#include "ranges/placement/replicas.h"
+#include "ranges/placement/replica_balance.h"
 
 namespace quorate::ranges {
 
 std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
-                       std::span<const Step> under_way, const PlacementOptions& options) {
-  placement::Layout layout(nodes, ranges, under_way, options);
+                       std::span<const Step> in_progress, const PlacementOptions& options) {
+  placement::Layout layout(nodes, ranges, in_progress, options);
   const bool is_repaired = placement::repair(layout);
   placement::drain_leaders(layout);
   // Balancing would take snapshot slots and bandwidth from the copies that are being made.

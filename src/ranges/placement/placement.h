@@ -21,8 +21,8 @@ struct PlacementOptions {
   std::uint64_t merge_max_bytes = 8U << 20;
   std::uint32_t hot_load = 2000;     ///< requests a second from which the load of a node counts for its leaders
   std::size_t moves_per_node = 64;   ///< most moves under way to one node; fewer if the ranges are large
-  std::size_t most_transfers = 256;  ///< most transfers of leadership under way
-  std::size_t most_merges = 16;      ///< most merges under way
+  std::size_t max_transfers = 256;  ///< most transfers of leadership under way
+  std::size_t max_merges = 16;      ///< most merges under way
   bool balances = true;              ///< false: steps only for repair and drain
 };
 
@@ -39,7 +39,7 @@ struct NodeView {
   std::string host{};  ///< likewise
   Health health = Health::up;
   bool is_draining = false;
-  bool has_blank_replicas = false;  ///< it waits for the copy of some range
+  bool has_uninitialized_replicas = false;  ///< it waits for the copy of some range
 };
 
 struct RangeView {
@@ -47,7 +47,7 @@ struct RangeView {
   NodeId leader{};  ///< a hint; none: unknown, and then the next fields are too
   std::uint64_t size_bytes = 0;
   std::uint32_t load = 0;   ///< requests a second
-  bool is_quiet = false;    ///< it has had little load for some time, and its size is measured
+  bool is_cold = false;    ///< it has had little load for some time, and its size is measured
   bool is_merging = false;  ///< sealed or reserved
   /// Voters that are no copies: they lack the range's data, or entries that are older than an election timeout.
   std::span<const NodeId> pending{};
@@ -69,15 +69,15 @@ struct Step {
   std::vector<NodeId> voters{};  ///< ascending
   NodeId leader{};
   RangeId source{};
-  std::string why{};  ///< for operators: "n3 is dead"
+  std::string reason{};  ///< for operators: "n3 is dead"
   friend bool operator==(const Step&, const Step&) = default;
 };
 
 /// The steps to begin now, the most urgent first; at most one for a range. `nodes` ascend by id; a member of a range
-/// that is not among them is dead. `ranges` ascend by key. The steps `under_way` count as done, and their ranges get no
+/// that is not among them is dead. `ranges` ascend by key. The steps `in_progress` count as done, and their ranges get no
 /// other. A cluster that does not change gets no steps after some rounds.
 [[nodiscard]] std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
-                                     std::span<const Step> under_way, const PlacementOptions& options);
+                                     std::span<const Step> in_progress, const PlacementOptions& options);
 
 /// Why `node` must not leave the cluster now: a range would lose its majority, or its last replica. For operators.
 /// For none: why several nodes must not leave at once.

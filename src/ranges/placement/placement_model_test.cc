@@ -16,7 +16,7 @@ class RandomPlacement {
   explicit RandomPlacement(std::uint64_t seed) : random_(seed), zones_(below(2) * below(5)), cluster_(0) {
     cluster_.options = {.replicas = below(4) == 0 ? 1 + 2 * below(3) : 3,
                         .moves_per_node = 1 + below(8),
-                        .most_transfers = 1 + below(50)};
+                        .max_transfers = 1 + below(50)};
     for (std::size_t left = 1 + below(9); left > 0; --left) {
       add_node();
     }
@@ -31,8 +31,8 @@ class RandomPlacement {
       begin_steps();
       end_steps(/*may_fail=*/true);
     }
-    for (int round = 0; begin_steps() || !cluster_.under_way.empty(); ++round) {
-      ASSERT_LT(round, 3000) << "it does not end: " << cluster_.under_way.back().why;
+    for (int round = 0; begin_steps() || !cluster_.in_progress.empty(); ++round) {
+      ASSERT_LT(round, 3000) << "it does not end: " << cluster_.in_progress.back().reason;
       end_steps(/*may_fail=*/false);
     }
     check_goals();
@@ -55,8 +55,8 @@ class RandomPlacement {
     }
     ModelCluster::Range& range = cluster_.add_range({voters.begin(), voters.end()}, below(2) * below(100U << 20));
     range.view.load = static_cast<std::uint32_t>(below(below(4) == 0 ? 4000 : 10));
-    range.view.is_quiet = range.view.load < 3;
-    range.descriptor.is_split_by_hand = below(3) == 0;
+    range.view.is_cold = range.view.load < 3;
+    range.descriptor.is_manual_split = below(3) == 0;
   }
 
   void change_a_node() {
@@ -74,15 +74,15 @@ class RandomPlacement {
     const std::vector<Step> steps = cluster_.plan();
     for (const Step& step : steps) {
       check_step(step);
-      cluster_.under_way.push_back(step);
+      cluster_.in_progress.push_back(step);
     }
     std::set<RangeId> busy;
-    std::map<NodeId, std::size_t> arrivals;
-    for (const Step& step : cluster_.under_way) {
+    std::map<NodeId, std::size_t> incoming_replicas;
+    for (const Step& step : cluster_.in_progress) {
       EXPECT_TRUE(busy.insert(step.range).second && (step.source.is_none() || busy.insert(step.source).second));
       for (const NodeId voter : step.voters) {
-        arrivals[voter] += cluster_.ranges.at(step.range).descriptor.has_voter(voter) ? 0U : 1U;
-        EXPECT_LE(arrivals[voter], cluster_.options.moves_per_node);
+        incoming_replicas[voter] += cluster_.ranges.at(step.range).descriptor.has_voter(voter) ? 0U : 1U;
+        EXPECT_LE(incoming_replicas[voter], cluster_.options.moves_per_node);
       }
     }
     return !steps.empty();
@@ -90,12 +90,12 @@ class RandomPlacement {
 
   void check_step(const Step& step) {
     const Descriptor& range = cluster_.ranges.at(step.range).descriptor;
-    EXPECT_FALSE(step.why.empty());
-    EXPECT_TRUE(cluster_.has_majority(range.voters)) << step.why;
+    EXPECT_FALSE(step.reason.empty());
+    EXPECT_TRUE(cluster_.has_majority(range.voters)) << step.reason;
     if (step.kind == Step::Kind::lead) {
-      EXPECT_TRUE(range.has_voter(step.leader) && is_usable(step.leader)) << step.why;
+      EXPECT_TRUE(range.has_voter(step.leader) && is_usable(step.leader)) << step.reason;
     } else if (step.kind == Step::Kind::move) {
-      EXPECT_TRUE(std::ranges::is_sorted(step.voters) && cluster_.has_majority(step.voters)) << step.why;
+      EXPECT_TRUE(std::ranges::is_sorted(step.voters) && cluster_.has_majority(step.voters)) << step.reason;
       EXPECT_TRUE(std::ranges::all_of(step.voters, [&](NodeId id) { return range.has_voter(id) || is_usable(id); }));
       const auto is_alive = [&](NodeId id) { return cluster_.node(id).health != NodeView::Health::dead; };
       EXPECT_GE(std::ranges::count_if(step.voters, is_alive),
@@ -105,7 +105,7 @@ class RandomPlacement {
   }
 
   void end_steps(bool may_fail) {
-    std::erase_if(cluster_.under_way, [&](const Step& step) {
+    std::erase_if(cluster_.in_progress, [&](const Step& step) {
       if (below(3) == 0) {
         return false;
       }

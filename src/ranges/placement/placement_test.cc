@@ -54,10 +54,10 @@ TEST(Placement, RepairsTheMostEndangeredRangeFirstAndNoneWithoutAMajority) {
   cluster.add_range(node_ids({3, 2, 6}));
   cluster.add_range(node_ids({3, 2, 4}));
   EXPECT_EQ(cluster.plan(),
-            (std::vector<Step>{{.range = RangeId(3), .voters = node_ids({3, 4, 5}), .why = "n2 is dead"}}));
-  cluster.under_way = cluster.plan();
+            (std::vector<Step>{{.range = RangeId(3), .voters = node_ids({3, 4, 5}), .reason = "n2 is dead"}}));
+  cluster.in_progress = cluster.plan();
   EXPECT_TRUE(cluster.plan().empty()) << "n5 receives one range at a time";
-  cluster.under_way.clear();
+  cluster.in_progress.clear();
   cluster.settle();
   EXPECT_EQ(cluster.range(1).descriptor.voters, node_ids({3, 4, 5}));
   EXPECT_EQ(cluster.range(2).descriptor.voters, node_ids({2, 3, 6}));
@@ -82,7 +82,7 @@ TEST(Placement, WithTooFewNodesKeepsWhatCannotBeReplaced) {
   EXPECT_EQ(range.voters, node_ids({1, 2, 3}));
   EXPECT_EQ(cluster.range(1).view.leader, NodeId(2));
   cluster.nodes.pop_back();
-  EXPECT_EQ(cluster.plan().at(0).why, "3 has left the cluster");
+  EXPECT_EQ(cluster.plan().at(0).reason, "3 has left the cluster");
   cluster.settle();
   EXPECT_EQ(range.voters, node_ids({1, 2}));
 }
@@ -131,7 +131,7 @@ TEST(Placement, ZonesCountMoreThanEvenShares) {
   for (NodeView& node : cluster.nodes) {
     node.zone = node.id.value() <= 3 ? "a" : node.name;
   }
-  EXPECT_EQ(cluster.plan().at(0).why, "n1 and another replica are in zone a");
+  EXPECT_EQ(cluster.plan().at(0).reason, "n1 and another replica are in zone a");
   cluster.settle();
   EXPECT_EQ(cluster.shares(&Share::replicas), (std::vector<std::int64_t>{10, 10, 10, 30, 30}));
 }
@@ -176,9 +176,9 @@ TEST(Placement, WaitsWhileLeadersAreUnknown) {
 TEST(Placement, MergesOnlySmallQuietNeighbours) {
   ModelCluster cluster = cluster_on_first_three(3, 11);
   for (auto& [id, range] : cluster.ranges) {
-    range.view.is_quiet = id != RangeId(4);
+    range.view.is_cold = id != RangeId(4);
   }
-  cluster.range(3).descriptor.is_split_by_hand = true;
+  cluster.range(3).descriptor.is_manual_split = true;
   cluster.range(5).view.size_bytes = cluster.options.range_max_bytes / 2;
   cluster.range(6).view.size_bytes = 1;
   cluster.range(7).view.is_merging = true;
@@ -194,18 +194,18 @@ TEST(Placement, MergesOnlySmallQuietNeighbours) {
 
 TEST(Placement, NeedsANodeUnlessTheOthersAreAMajority) {
   ModelCluster cluster = cluster_on_first_three(4, 2);
-  const auto why = [&](std::uint64_t node) { return needs(cluster.nodes, cluster.views(), NodeId(node)).value_or(""); };
-  EXPECT_EQ(why(1), "");
-  EXPECT_NE(why(0), "") << "several at once";
-  cluster.node(3).has_blank_replicas = true;
-  EXPECT_TRUE(why(1).starts_with("n3 waits for the copy of a range")) << why(1);
-  EXPECT_EQ(why(3) + why(4), "");
+  const auto reason = [&](std::uint64_t node) { return needs(cluster.nodes, cluster.views(), NodeId(node)).value_or(""); };
+  EXPECT_EQ(reason(1), "");
+  EXPECT_NE(reason(0), "") << "several at once";
+  cluster.node(3).has_uninitialized_replicas = true;
+  EXPECT_TRUE(reason(1).starts_with("n3 waits for the copy of a range")) << reason(1);
+  EXPECT_EQ(reason(3) + reason(4), "");
   cluster.node(3).health = down;
-  EXPECT_TRUE(why(1).starts_with("range 1 and 1 more need n1 for a majority")) << why(1);
-  EXPECT_EQ(why(3) + why(4), "");
+  EXPECT_TRUE(reason(1).starts_with("range 1 and 1 more need n1 for a majority")) << reason(1);
+  EXPECT_EQ(reason(3) + reason(4), "");
   cluster.node(2).health = dead;
-  EXPECT_NE(why(1), "") << "it has the last copy";
-  EXPECT_NE(why(2), "") << "it may come back, and then the ranges have a majority again";
+  EXPECT_NE(reason(1), "") << "it has the last copy";
+  EXPECT_NE(reason(2), "") << "it may come back, and then the ranges have a majority again";
 }
 
 TEST(Placement, NeedsAllNodesWhileARangeIsNotReportedOrHasNoLeader) {
@@ -221,7 +221,7 @@ TEST(Placement, NeedsAllNodesWhileARangeIsNotReportedOrHasNoLeader) {
 
 TEST(Placement, PlansForAHundredThousandRanges) {
   ModelCluster cluster = cluster_on_first_three(10, 100'000);
-  EXPECT_EQ(cluster.plan().size(), 7 * cluster.options.moves_per_node + cluster.options.most_transfers);
+  EXPECT_EQ(cluster.plan().size(), 7 * cluster.options.moves_per_node + cluster.options.max_transfers);
 }
 
 }  // namespace

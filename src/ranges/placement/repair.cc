@@ -86,7 +86,7 @@ class VoterChoice {
   [[nodiscard]] Node* worst_voter() const {
     return std::ranges::max(voters_, {}, [this](const Node* node) {
       const bool is_new = !range_.has_voter(*node);
-      return std::tuple(!node->is_up(), range_.view->is_pending(node->view->id), closeness(*node, voters_),
+      return std::tuple(!node->is_up(), range_.view->is_pending(node->view->id), locality_overlap(*node, voters_),
                         node->replicas + (is_new ? 1 : 0), is_new, node != range_.leader);
     });
   }
@@ -94,7 +94,7 @@ class VoterChoice {
   /// Labels count most: a range waits for a busy node rather than move twice. A learner may have the data already.
   [[nodiscard]] Node* best_newcomer() const {
     const auto cost = [this](const Node& node) {
-      return std::tuple(closeness(node, voters_), !layout_.may_receive(node),
+      return std::tuple(locality_overlap(node, voters_), !layout_.may_receive(node),
                         !range_.descriptor().has_member(node.view->id), node.replicas, node.size_bytes);
     };
     Node* best = nullptr;

@@ -12,7 +12,7 @@
 #include <set>
 #include <vector>
 
-#include "ranges/service/directory_service.h"
+#include "ranges/service/range_table_service.h"
 #include "ranges/service/local_ranges.h"
 #include "ranges/service/policy/node_liveness.h"
 
@@ -20,7 +20,7 @@ namespace quorate::ranges {
 
 class ClusterView {
  public:
-  ClusterView(Context& context, DirectoryService& directory, const LocalRanges& ranges);
+  ClusterView(Context& context, RangeTableService& range_table, const LocalRanges& ranges);
 
   // ---- what this node tells
   void start() { timer_.arm_no_later_than(context_.now()); }
@@ -28,14 +28,14 @@ class ClusterView {
   /// Call it when a replica is added, has changed, or leaves.
   void note(const LocalRange& range);
   /// Sends `news` to all nodes, unless they have it.
-  void publish(const RangeNews& news);
+  void publish(const RangeHeartbeat& range_heartbeat);
   /// Only on the directory's leader.
   void publish(std::vector<Step> steps);
 
   // ---- what it hears
-  void on_bulletin(NodeId from, const Bulletin& bulletin);
-  void on_want_all(NodeId from);
-  /// See DirectoryEvents.
+  void on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat);
+  void on_resync_request(NodeId from);
+  /// See RangeTableEvents.
   void on_entry_changed(RangeId range);
 
   // ---- see KeySpace
@@ -54,32 +54,32 @@ class ClusterView {
   [[nodiscard]] std::size_t count_lacking_here() const;
 
  private:
-  struct Heard {
+  struct ReportedRange {
     NodeId leader;
-    RangeNews news;
+    RangeHeartbeat range_heartbeat;
   };
   struct Peer {
     Incarnation incarnation;
     std::uint64_t received = 0;  ///< sequence number of its last bulletin; 0: this node lacks some
     std::uint64_t sent = 0;
     bool has_all = false;  ///< it was sent everything that this node leads
-    bool has_blank_replicas = false;
+    bool has_uninitialized_replicas = false;
     NodeView::Health health = NodeView::Health::down;  ///< at the last bulletin of this node
   };
 
-  void take(NodeId from, const RangeNews& news);
-  void send_bulletins(std::uint64_t);
+  void take(NodeId from, const RangeHeartbeat& range_heartbeat);
+  void send_heartbeats(std::uint64_t);
   void send_to(NodeId node, Peer& peer);
 
   Context& context_;
-  DirectoryService& directory_;
+  RangeTableService& range_table_;
   const LocalRanges& ranges_;
   NodeLiveness liveness_;
-  std::map<RangeId, Heard> heard_;
+  std::map<RangeId, ReportedRange> reported_;
   std::map<NodeId, Peer> peers_;
-  std::map<RangeId, RangeNews> led_;  ///< the ranges that this node leads
+  std::map<RangeId, RangeHeartbeat> led_;  ///< the ranges that this node leads
   std::set<RangeId> unsent_;
-  std::set<RangeId> blank_;         ///< among the replicas of this node
+  std::set<RangeId> uninitialized_;         ///< among the replicas of this node
   std::set<RangeId> pending_here_;  ///< their last leaders have this node as pending
   std::vector<Step> steps_;
   bool are_steps_unsent_ = false;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "ranges/placement/votes.h"
+#include "ranges/placement/voter_choice.h"
 
 namespace quorate::ranges {
 namespace {
@@ -12,16 +12,16 @@ constexpr int kElectionTimeoutsToChangeVote = 5;
 
 }  // namespace
 
-Voters::~Voters() {
+ClusterVoters::~ClusterVoters() {
   if (changing_ != 0) {
-    node_.roster().members().abandon(changing_);
+    node_.member_sync().members().abandon(changing_);
   }
 }
 
-void Voters::look(std::span<const NodeView> nodes) {
-  service::ClusterMembers& members = node_.roster().members();
+void ClusterVoters::tick(std::span<const NodeView> nodes) {
+  service::ClusterMembers& members = node_.member_sync().members();
   const consensus::CoreStatus status = members.status();
-  const bool has_listed_roles = node_.options().admission.has_value();
+  const bool has_listed_roles = node_.options().auto_join.has_value();
   if (changing_ != 0 || status.role != consensus::Role::leader || status.is_changing_members || node_.is_stopping() ||
       has_listed_roles) {
     return;
@@ -38,21 +38,21 @@ void Voters::look(std::span<const NodeView> nodes) {
   if (grows && !node_.identity().quorum_sizes.are_majorities()) {
     return;  // the operator has chosen the sizes for this number of voters
   }
-  why_ = node_.name_of(next->to) + (grows ? " votes" : " votes in place of " + node_.name_of(next->from)) + ": " +
-         next->why;
-  const node::Surroundings& around = node_.surroundings();
+  reason_ = node_.name_of(next->to) + (grows ? " votes" : " votes in place of " + node_.name_of(next->from)) + ": " +
+         next->reason;
+  const node::NodeContext& node_context = node_.context();
   changing_ = members.change({.kind = grows ? Kind::promote : Kind::demote,
                               .node = grows ? next->to : next->from,
                               .successor = grows ? NodeId() : next->to},
-                             around.clock.now() + kElectionTimeoutsToChangeVote * around.election_timeout,
-                             service::AnswerTo::to<&Voters::on_changed>(this));
+                             node_context.clock.now() + kElectionTimeoutsToChangeVote * node_context.election_timeout,
+                             service::ResponseCallback::to<&ClusterVoters::on_changed>(this));
 }
 
-/// After a refusal the next look() tries again. The learner may still be catching up.
-void Voters::on_changed(std::uint64_t, const service::Answer& answer) {
+/// After a refusal the next tick() tries again. The learner may still be catching up.
+void ClusterVoters::on_changed(std::uint64_t, const service::Response& response) {
   changing_ = 0;
-  if (answer.outcome == service::Outcome::ok) {
-    node_.surroundings().notify({.message = "the cluster has changed its voters", .fields = {{"change", why_}}});
+  if (response.outcome == service::Outcome::ok) {
+    node_.context().notify({.message = "the cluster has changed its voters", .fields = {{"change", reason_}}});
   }
 }
 

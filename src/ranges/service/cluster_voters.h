@@ -1,10 +1,10 @@
 #pragma once
-// Changes the voters of the group that keeps the cluster's members, as ranges/placement/votes.h says. The directory and
+// Changes the voters of the group that keeps the cluster's members, as ranges/placement/voter_choice.h says. The directory and
 // other groups follow that group.
 //
 // Invariants:
 //   1. Only the leader of that group acts, and only while every member that has started serves ranges.
-//   2. If a file lists the servers (node/admission.h), that file decides who votes.
+//   2. If a file lists the servers (node/auto_join.h), that file decides who votes.
 // Pure. Owned by the key space, on the node's loop. Destroy it in node::Service::close().
 
 #include <cstdint>
@@ -16,22 +16,22 @@
 
 namespace quorate::ranges {
 
-class Voters {
+class ClusterVoters {
  public:
-  explicit Voters(node::Node& node) : node_(node) {}
-  ~Voters();
-  Voters(const Voters&) = delete;
-  Voters& operator=(const Voters&) = delete;
+  explicit ClusterVoters(node::Node& node) : node_(node) {}
+  ~ClusterVoters();
+  ClusterVoters(const ClusterVoters&) = delete;
+  ClusterVoters& operator=(const ClusterVoters&) = delete;
 
   /// Begins at most one change. Call it about once per election timeout, on every node. `nodes` ascend by id.
-  void look(std::span<const NodeView> nodes);
+  void tick(std::span<const NodeView> nodes);
 
  private:
-  void on_changed(std::uint64_t, const service::Answer& answer);
+  void on_changed(std::uint64_t, const service::Response& response);
 
   node::Node& node_;
-  service::Ticket changing_ = 0;
-  std::string why_;  ///< describes `changing_`, for the notice
+  Ticket changing_ = 0;
+  std::string reason_;  ///< describes `changing_`, for the notice
 };
 
 }  // namespace quorate::ranges

@@ -43,7 +43,7 @@ struct Context {
             .delays_stop = true};
   }
   /// For a table of operators' orders, which poll for their results.
-  [[nodiscard]] service::CallOptions order_options() {
+  [[nodiscard]] service::CallOptions admin_command_options() {
     return {.clock = clock,
             .loop = loop,
             .sweep_interval = election_timeout / 100,

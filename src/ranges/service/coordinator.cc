@@ -8,14 +8,14 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr int kLooksPerElectionTimeout = 20;
-constexpr int kIdleLooksPerElectionTimeout = 4;
+constexpr int kTicksPerElectionTimeout = 20;
+constexpr int kIdleTicksPerElectionTimeout = 4;
 /// After a plan, a pause of this length for each range. So planning takes a small share of the loop.
 constexpr Duration kPauseForARange = std::chrono::microseconds(20);
 
 // In election timeouts:
 constexpr int kUntilFirstPlan = 2;  // the bulletins of all nodes have come by then
-constexpr int kUntilFoundingWithoutAll = 5;
+constexpr int kUntilBootstrapWithoutAll = 5;
 constexpr int kUntilStepIsRepeated = 1;
 constexpr int kLongestTransfer = 3;
 constexpr int kLongestMerge = 5;
@@ -23,43 +23,43 @@ constexpr int kLongestMove = 600;
 
 }  // namespace
 
-bool is_done(const Step& step, const Directory& directory, const ClusterView& cluster) {
-  const RangeEntry* entry = directory.find(step.range);
+bool is_done(const Step& step, const RangeTable& range_table, const ClusterView& cluster) {
+  const RangeEntry* entry = range_table.find(step.range);
   switch (step.kind) {
     case Step::Kind::move:
       return entry != nullptr && entry->descriptor.voters == step.voters && entry->descriptor.is_steady();
     case Step::Kind::lead: return cluster.leader_of(step.range) == step.leader;
-    case Step::Kind::merge: return directory.gone.contains(step.source);
+    case Step::Kind::merge: return range_table.gone.contains(step.source);
   }
   return false;
 }
 
-Coordinator::Coordinator(Context& context, DirectoryService& directory, ClusterView& cluster)
+Coordinator::Coordinator(Context& context, RangeTableService& range_table, ClusterView& cluster)
     : context_(context),
-      directory_(directory),
+      range_table_(range_table),
       cluster_(cluster),
-      timer_(context.loop, Callback<>::to<&Coordinator::look>(this)) {}
+      timer_(context.loop, Callback<>::to<&Coordinator::tick>(this)) {}
 
 void Coordinator::adopt(Step step) {
-  const auto known = under_way_.find(step.range);
-  if (directory_.is_leader() && (known == under_way_.end() || !known->second.is_order)) {
+  const auto known = in_progress_.find(step.range);
+  if (range_table_.is_leader() && (known == in_progress_.end() || !known->second.is_admin_command)) {
     const RangeId range = step.range;
-    under_way_.insert_or_assign(range, UnderWay{std::move(step), context_.now(), /*is_order=*/true});
+    in_progress_.insert_or_assign(range, ActiveStep{std::move(step), context_.now(), /*is_admin_command=*/true});
     timer_.arm_no_later_than(context_.now());
   }
 }
 
-void Coordinator::look(std::uint64_t) {
+void Coordinator::tick(std::uint64_t) {
   const Instant now = context_.now();
-  timer_.arm_no_later_than(context_.now() + context_.election_timeout / kIdleLooksPerElectionTimeout);
-  if (!directory_.is_leader() || context_.is_stopping) {
+  timer_.arm_no_later_than(context_.now() + context_.election_timeout / kIdleTicksPerElectionTimeout);
+  if (!range_table_.is_leader() || context_.is_stopping) {
     leads_since_.reset();
-    under_way_.clear();
+    in_progress_.clear();
     return;
   }
   leads_since_ = leads_since_.value_or(now);
-  if (directory_.directory().ranges.empty()) {
-    found_first_range();
+  if (range_table_.table().ranges.empty()) {
+    bootstrap_first_range();
   } else {
     drop_ended_steps();
     if (planned_changes_ != context_.changes && now >= next_plan_ &&
@@ -68,48 +68,48 @@ void Coordinator::look(std::uint64_t) {
     }
     send_steps();
   }
-  if (!under_way_.empty() || directory_.directory().ranges.empty()) {
-    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksPerElectionTimeout);
+  if (!in_progress_.empty() || range_table_.table().ranges.empty()) {
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kTicksPerElectionTimeout);
   }
 }
 
 /// A member that has started but is not in the directory may run an older program. It must not get replicas, and could
 /// not follow the changes of voters that ranges make.
-void Coordinator::found_first_range() {
-  const service::ClusterMembers& members = context_.node.roster().members();
+void Coordinator::bootstrap_first_range() {
+  const service::ClusterMembers& members = context_.node.member_sync().members();
   const consensus::Membership membership = members.status().membership;
   const service::PublishedMembers started = members.published();
-  const bool has_waited = context_.now() >= *leads_since_ + kUntilFoundingWithoutAll * context_.election_timeout;
-  FoundFirst found;
+  const bool has_waited = context_.now() >= *leads_since_ + kUntilBootstrapWithoutAll * context_.election_timeout;
+  BootstrapFirstRange found;
   for (const NodeId node : membership.all_nodes()) {
-    if (!directory_.directory().nodes.contains(node) && (started.contains(node) || !has_waited)) {
+    if (!range_table_.table().nodes.contains(node) && (started.contains(node) || !has_waited)) {
       return;
     }
-    if (directory_.directory().nodes.contains(node) && cluster_.health_of(node) == NodeView::Health::up) {
+    if (range_table_.table().nodes.contains(node) && cluster_.health_of(node) == NodeView::Health::up) {
       found.voters.push_back(node);
     }
   }
   const std::size_t wanted = std::min(context_.options.placement.replicas, membership.all_nodes().size());
-  if (is_founding_ || found.voters.size() < (has_waited ? wanted / 2 + 1 : wanted)) {
+  if (is_bootstrapping_ || found.voters.size() < (has_waited ? wanted / 2 + 1 : wanted)) {
     return;
   }
   found.voters.resize(std::min(found.voters.size(), wanted));
-  is_founding_ = true;
-  directory_.execute(std::move(found), service::AnswerTo::to<&Coordinator::on_founded>(this));
+  is_bootstrapping_ = true;
+  range_table_.propose(std::move(found), service::ResponseCallback::to<&Coordinator::on_bootstrapped>(this));
 }
 
 void Coordinator::drop_ended_steps() {
-  for (auto next = under_way_.begin(); next != under_way_.end();) {
+  for (auto next = in_progress_.begin(); next != in_progress_.end();) {
     const bool is_over = has_ended(next->second);
     context_.changes += is_over ? 1U : 0U;
-    next = is_over ? under_way_.erase(next) : std::next(next);
+    next = is_over ? in_progress_.erase(next) : std::next(next);
   }
 }
 
-bool Coordinator::has_ended(UnderWay& one) const {
+bool Coordinator::has_ended(ActiveStep& one) const {
   const Step& step = one.step;
-  const RangeEntry* entry = directory_.directory().find(step.range);
-  if (entry == nullptr || is_done(step, directory_.directory(), cluster_)) {
+  const RangeEntry* entry = range_table_.table().find(step.range);
+  if (entry == nullptr || is_done(step, range_table_.table(), cluster_)) {
     return true;
   }
   const auto has_lasted = [&](int timeouts) {
@@ -130,13 +130,13 @@ bool Coordinator::has_ended(UnderWay& one) const {
 void Coordinator::add_planned_steps() {
   const std::vector<RangeView> ranges = cluster_.ranges();
   std::vector<Step> steps;
-  for (const auto& [range, one] : under_way_) {
+  for (const auto& [range, one] : in_progress_) {
     steps.push_back(one.step);
   }
   for (Step& step : plan(cluster_.nodes(), ranges, steps, context_.options.placement)) {
     const RangeId range = step.range;
     context_.trace("ranges.step_planned", range, std::to_underlying(step.kind));
-    under_way_.try_emplace(range, UnderWay{std::move(step), context_.now()});
+    in_progress_.try_emplace(range, ActiveStep{std::move(step), context_.now()});
   }
   planned_changes_ = context_.changes;
   next_plan_ = context_.now() + kPauseForARange * static_cast<Duration::rep>(ranges.size());
@@ -145,11 +145,11 @@ void Coordinator::add_planned_steps() {
 void Coordinator::send_steps() {
   const Instant now = context_.now();
   std::vector<Step> steps;
-  for (auto& [range, one] : under_way_) {
+  for (auto& [range, one] : in_progress_) {
     steps.push_back(one.step);
     const NodeId leader = cluster_.leader_of(range);
     const bool is_due = leader != one.sent_to || now >= one.sent_at + kUntilStepIsRepeated * context_.election_timeout;
-    if (is_due && directory_.send(leader, DoStep{one.step})) {
+    if (is_due && range_table_.send(leader, ExecuteStep{one.step})) {
       one.sent_to = leader;
       one.sent_at = now;
     }

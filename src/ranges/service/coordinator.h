@@ -15,42 +15,42 @@
 namespace quorate::ranges {
 
 /// True if this node's view shows the result of `step`.
-[[nodiscard]] bool is_done(const Step& step, const Directory& directory, const ClusterView& cluster);
+[[nodiscard]] bool is_done(const Step& step, const RangeTable& range_table, const ClusterView& cluster);
 
 class Coordinator {
  public:
-  Coordinator(Context& context, DirectoryService& directory, ClusterView& cluster);
+  Coordinator(Context& context, RangeTableService& range_table, ClusterView& cluster);
 
   void start() { timer_.arm_no_later_than(context_.now()); }
   /// Takes an operator's step, in place of a planned one for that range. An earlier order goes first.
   void adopt(Step step);
 
  private:
-  struct UnderWay {
+  struct ActiveStep {
     Step step;
     Instant began;
-    bool is_order = false;
+    bool is_admin_command = false;
     Instant possible_at = began;  ///< when the nodes that a move needs were last up
     NodeId sent_to{};
     Instant sent_at{};
   };
 
-  void look(std::uint64_t);
-  void found_first_range();
-  void on_founded(std::uint64_t, const service::Answer&) { is_founding_ = false; }
+  void tick(std::uint64_t);
+  void bootstrap_first_range();
+  void on_bootstrapped(std::uint64_t, const service::Response&) { is_bootstrapping_ = false; }
   void drop_ended_steps();
-  [[nodiscard]] bool has_ended(UnderWay& one) const;
+  [[nodiscard]] bool has_ended(ActiveStep& one) const;
   void add_planned_steps();
   void send_steps();
 
   Context& context_;
-  DirectoryService& directory_;
+  RangeTableService& range_table_;
   ClusterView& cluster_;
-  std::map<RangeId, UnderWay> under_way_;
+  std::map<RangeId, ActiveStep> in_progress_;
   std::optional<Instant> leads_since_;
   std::uint64_t planned_changes_ = 0;  ///< Context::changes at the last plan
   Instant next_plan_;
-  bool is_founding_ = false;
+  bool is_bootstrapping_ = false;
   env::Timer timer_;
 };
 

@@ -9,24 +9,24 @@
 #include <cstdint>
 #include <map>
 
-#include "ranges/service/directory_service.h"
+#include "ranges/service/range_table_service.h"
 #include "ranges/service/local_ranges.h"
 
 namespace quorate::ranges {
 
-class Reporter {
+class DescriptorReporter {
  public:
-  Reporter(Context& context, DirectoryService& directory, const LocalRanges& ranges);
+  DescriptorReporter(Context& context, RangeTableService& range_table, const LocalRanges& ranges);
 
   /// Call it when the range has a new descriptor or a new leader.
   void note(const LocalRange& range);
 
  private:
   void report(std::uint64_t);
-  void on_reported(std::uint64_t, const service::Answer& answer);
+  void on_reported(std::uint64_t, const service::Response& response);
 
   Context& context_;
-  DirectoryService& directory_;
+  RangeTableService& range_table_;
   const LocalRanges& ranges_;
   std::map<RangeId, Instant> lacking_;  ///< since when the directory lacks the descriptor
   bool is_reporting_ = false;

@@ -4,7 +4,7 @@
 // It lives as long as its key space, on the loop. Its tables of calls belong in Context::pending_calls: then the key
 // space abandons their calls, waits for them, and shuts them down.
 
-#include "ranges/service/directory_service.h"
+#include "ranges/service/range_table_service.h"
 #include "ranges/service/local_ranges.h"
 
 namespace quorate::ranges {
@@ -13,21 +13,21 @@ class Extension {
  public:
   virtual ~Extension() = default;
   /// Gets the requests that KeySpace::route() has brought to this node, and passes them on to KeySpace::submit().
-  virtual Ticket submit(Request request, Instant deadline, ReplyTo to) = 0;
+  virtual Ticket submit(Request request, Instant deadline, ReplyCallback to) = 0;
   /// See ExtensionMessage.
   virtual void on_message(NodeId from, const Buffer& message) = 0;
   /// This node is in the directory, and has executed all of the directory's entries from before its start.
   virtual void on_registered() = 0;
   /// The directory has a new leader, or a new TransactionState. Called from inside a replica or a machine.
-  virtual void on_directory_changed() = 0;
+  virtual void on_range_table_changed() = 0;
   /// A replica has a new leader or descriptor, or is being removed. Called from inside a replica or a machine.
   virtual void on_range_changed(const LocalRange& range) = 0;
 };
 
 /// The parts of a key space that its extension may use.
-struct Extensible {
+struct ExtensionContext {
   Context& context;
-  DirectoryService& directory;
+  RangeTableService& range_table;
   const LocalRanges& ranges;
 };
 

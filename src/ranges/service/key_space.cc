@@ -8,10 +8,10 @@
 #include "ranges/service/coordinator.h"
 #include "ranges/service/descriptor_reporter.h"
 #include "ranges/service/extension.h"
-#include "ranges/service/leaderships.h"
-#include "ranges/service/orders.h"
+#include "ranges/service/leader_task_scheduler.h"
+#include "ranges/service/admin_command_executor.h"
 #include "ranges/service/readiness.h"
-#include "ranges/service/recovery/recoveries.h"
+#include "ranges/service/recovery/unsafe_recovery.h"
 
 namespace quorate::ranges {
 namespace {
@@ -21,22 +21,22 @@ constexpr int kElectionTimeoutsForFirstRange = 8;
 }  // namespace
 
 /// Connects the parts (README.md), and registers the node in the directory.
-struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
+struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   Parts(node::Node& node, const node::Service& the_owner, KeySpaceOptions options)
       : context(node, std::move(options)), owner(the_owner) {}
 
   template <class Event, class... Arguments>
-  void tell_extension(Event event, const Arguments&... arguments) const {
+  void notify_extension(Event event, const Arguments&... arguments) const {
     if (context.extension != nullptr) {
       (context.extension->*event)(arguments...);
     }
   }
 
   // RangeEvents
-  void on_executed(LocalRange& range, const state::RequestOrigin& origin, Reply reply) override {
-    requests.on_executed(origin, std::move(reply));
+  void on_command_applied(LocalRange& range, const group::RequestOrigin& origin, Reply reply) override {
+    requests.on_command_applied(origin, std::move(reply));
     if (range.is_leader) {
-      leaderships.on_executed(range);
+      leader_tasks.on_command_applied(range);
     }
   }
   void on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) override { requests.on_dropped(ticket, outcome); }
@@ -46,59 +46,59 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
     context.counts.without_leader -= std::exchange(range.is_counted_without_leader, has_none) ? 1U : 0U;
     context.counts.without_leader += has_none ? 1U : 0U;
     ++context.changes;
-    leaderships.on_changed(range);
+    leader_tasks.on_changed(range);
     reporter.note(range);
     requests.on_leader_changed(range);
-    tell_extension(&Extension::on_range_changed, range);
+    notify_extension(&Extension::on_range_changed, range);
   }
   void on_changed(LocalRange& range) override {
     if (range.replica != nullptr) {
       cluster.note(range);
       ranges.index_start(range);
-      ranges.compare_soon(range.id);
-      leaderships.on_changed(range);
+      ranges.reconcile_soon(range.id);
+      leader_tasks.on_changed(range);
       reporter.note(range);
-      tell_extension(&Extension::on_range_changed, range);
+      notify_extension(&Extension::on_range_changed, range);
     }
   }
-  bool on_birth(LocalRange& parent, const Descriptor& child, LogIndex index) override {
-    return ranges.bear(parent, child, index);
+  bool on_split_child(LocalRange& parent, const Descriptor& child, LogIndex index) override {
+    return ranges.create_child(parent, child, index);
   }
   bool may_split(LocalRange& parent, const Split& split, Callback<> ready_again) override {
     return ranges.may_split(parent, split, ready_again);
   }
-  bool may_become(LocalRange& range, const Descriptor& later) override { return ranges.may_become(range, later); }
+  bool may_install_snapshot(LocalRange& range, const Descriptor& later) override { return ranges.may_install_snapshot(range, later); }
   void on_leaving(LocalRange& range) override {
     on_leader_changed(range);
     cluster.note(range);
-    reader.forget(range.machine);
+    reader.forget(range.state_machine);
   }
   bool has_leader(RangeId range) const override { return !cluster.leader_of(range).is_none(); }
   bool has_committed(RangeId range) const override { return cluster.has_committed(range); }
 
-  // DirectoryEvents
+  // RangeTableEvents
   void on_entry_changed(RangeId range) override {
-    ranges.compare_soon(range);
+    ranges.reconcile_soon(range);
     cluster.on_entry_changed(range);
     if (ready) {
       timer.arm_no_later_than(context.now());
     }
   }
-  void on_directory_changed() override { tell_extension(&Extension::on_directory_changed); }
+  void on_range_table_changed() override { notify_extension(&Extension::on_range_table_changed); }
   void on_message(NodeId from, Message message) override {
     std::visit(
-        Match{[&](const Bulletin& one) { cluster.on_bulletin(from, one); },
-              [&](const WantAll&) { cluster.on_want_all(from); },
-              [&](const DoStep& one) { leaderships.carry_out(one.step); },
+        Match{[&](const NodeHeartbeat& one) { cluster.on_node_heartbeat(from, one); },
+              [&](const ResyncRequest&) { cluster.on_resync_request(from); },
+              [&](const ExecuteStep& one) { leader_tasks.execute_step(one.step); },
               [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
-              [&](const Call& one) { calls.on_call(from, one); }, [&](const CallReply& one) { calls.on_reply(one); },
-              [&](const AskCopies& one) {
+              [&](const RoutedRequest& one) { router.on_routed_request(from, one); }, [&](const RoutedReply& one) { router.on_reply(one); },
+              [&](const CopiesRequest& one) {
                 if (std::optional<std::vector<Copy>> copies = ranges.copies().list(one.start, one.end)) {
-                  directory.send(from, TellCopies{one.incarnation, one.number, std::move(*copies)});
+                  range_table.send(from, CopiesResponse{one.incarnation, one.number, std::move(*copies)});
                 }
               },
-              [&](TellCopies& one) { recoveries.on_copies(from, std::move(one)); },
-              [&](const ExtensionMessage& one) { tell_extension(&Extension::on_message, from, one.bytes); }},
+              [&](CopiesResponse& one) { unsafe_recovery.on_copies(from, std::move(one)); },
+              [&](const ExtensionMessage& one) { notify_extension(&Extension::on_message, from, one.bytes); }},
         message);
   }
 
@@ -108,19 +108,19 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
                          .address = context.options.address,
                          .zone = context.options.zone,
                          .host = context.options.host};
-    directory.execute(Register{self, has_joined}, service::AnswerTo::to<&Parts::on_registered>(this));
+    range_table.propose(RegisterNode{self, has_joined}, service::ResponseCallback::to<&Parts::on_registered>(this));
   }
-  void on_registered(std::uint64_t, const service::Answer& answer) {
+  void on_registered(std::uint64_t, const service::Response& response) {
     is_registering = false;
     if (is_registered) {
       return;  // it has reported that it has joined
     }
-    is_registered = answer.outcome == service::Outcome::ok;
+    is_registered = response.outcome == service::Outcome::ok;
     if (is_registered) {
-      ranges.follow_directory();
+      ranges.follow_range_table();
       cluster.set_serving(!context.is_stopping);
       coordinator.start();
-      tell_extension(&Extension::on_registered);
+      notify_extension(&Extension::on_registered);
     }
     timer.arm_no_later_than(context.now() + (is_registered ? Duration() : context.election_timeout / 10));
   }
@@ -132,13 +132,13 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
       is_registering = true;
       register_node(/*has_joined=*/true);
     }
-    const bool has_ranges = !directory.directory().ranges.empty();
+    const bool has_ranges = !range_table.table().ranges.empty();
     if (is_registered && has_ranges && context.options.chooses_voters) {
-      voters->look(cluster.nodes());
+      voters->tick(cluster.nodes());
     }
     // In a rolling restart that adds ranges, the next member gets its flag only when this one is ready.
     const bool waits_for_others =
-        !has_ranges && (is_registered || directory.leader().is_none()) && context.now() >= waits_for_ranges_until;
+        !has_ranges && (is_registered || range_table.leader().is_none()) && context.now() >= waits_for_ranges_until;
     if (ready && ((is_registered && has_ranges) || waits_for_others)) {
       std::exchange(ready, nullptr)();
     }
@@ -147,21 +147,21 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
 
   Context context;
   const node::Service& owner;
-  DirectoryService directory{context, context.node.place_of({.id = directory_group(context.options.kind)}), *this};
-  LocalRanges ranges{context, directory.state(), *this};
+  RangeTableService range_table{context, context.node.group_context_of({.id = range_table_group(context.options.kind)}), *this};
+  LocalRanges ranges{context, range_table.state(), *this};
   RangeReader reader{context.node.environment().records, context.clock, context.loop, context.options.page_bytes,
                      context.self};
-  ClusterView cluster{context, directory, ranges};
-  Readiness readiness{context, directory.directory(), cluster};
-  Reporter reporter{context, directory, ranges};
-  Requests requests{context, directory.directory(), ranges, cluster, reader};
-  Calls calls{context, directory, cluster, requests};
-  Splitter splitter{context, directory, calls};
-  Leaderships leaderships{context, {directory, cluster, requests, calls, splitter, reader}};
-  Coordinator coordinator{context, directory, cluster};
-  Orders orders{context, directory, cluster, splitter};
-  Recoveries recoveries{context, directory, cluster};
-  std::optional<Voters> voters{context.node};
+  ClusterView cluster{context, range_table, ranges};
+  Readiness readiness{context, range_table.table(), cluster};
+  DescriptorReporter reporter{context, range_table, ranges};
+  RequestHandler requests{context, range_table.table(), ranges, cluster, reader};
+  RequestRouter router{context, range_table, cluster, requests};
+  Splitter splitter{context, range_table, router};
+  LeaderTaskScheduler leader_tasks{context, {range_table, cluster, requests, router, splitter, reader}};
+  Coordinator coordinator{context, range_table, cluster};
+  AdminCommandExecutor admin_commands{context, range_table, cluster, splitter};
+  UnsafeRecovery unsafe_recovery{context, range_table, cluster};
+  std::optional<ClusterVoters> voters{context.node};
   std::function<void()> ready;  ///< set from start() until it is called
   Instant waits_for_ranges_until;
   bool is_registering = false;
@@ -174,14 +174,14 @@ KeySpace::KeySpace(node::Node& node, const node::Service& owner, KeySpaceOptions
 
 KeySpace::~KeySpace() = default;
 
-Extensible KeySpace::extend(Extension& extension) {
+ExtensionContext KeySpace::extend(Extension& extension) {
   parts_->context.extension = &extension;
-  return {parts_->context, parts_->directory, parts_->ranges};
+  return {parts_->context, parts_->range_table, parts_->ranges};
 }
 
 Status KeySpace::open() {
-  const GroupId group = directory_group(options().kind);
-  QUORATE_TRY(parts_->context.node.start_following_group(parts_->owner, {.id = group}, parts_->directory));
+  const GroupId group = range_table_group(options().kind);
+  QUORATE_TRY(parts_->context.node.start_following_group(parts_->owner, {.id = group}, parts_->range_table));
   QUORATE_TRY(parts_->ranges.open());
   parts_->cluster.start();
   return {};
@@ -202,29 +202,29 @@ health::ServiceReport KeySpace::health() const {
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {
   // A power loss can empty this node's copy of the directory, but not its log.
-  const consensus::CoreStatus directory = parts_->context.node.host().status(directory_group(options().kind));
-  const bool may_have_begun = !directory.last.is_none() || !directory.leader.is_none();
-  if (may_have_begun && (!parts_->is_registered || directory.leader.is_none())) {
+  const consensus::CoreStatus range_table = parts_->context.node.host().status(range_table_group(options().kind));
+  const bool may_have_begun = !range_table.last.is_none() || !range_table.leader.is_none();
+  if (may_have_begun && (!parts_->is_registered || range_table.leader.is_none())) {
     return "the leader does not know the present ranges: it has just started, or their directory has no leader; try "
            "again";
   }
   return ranges::needs(parts_->cluster.nodes(), parts_->cluster.ranges(), member);
 }
 
-void KeySpace::begin_to_stop() {
+void KeySpace::begin_graceful_stop() {
   parts_->context.is_stopping = true;
   parts_->cluster.set_serving(false);
-  parts_->leaderships.begin_to_stop();
+  parts_->leader_tasks.begin_graceful_stop();
 }
 
-bool KeySpace::is_answering() const {
+bool KeySpace::has_pending_requests() const {
   return parts_->context.pending_calls.delays_stop() ||
-         (parts_->context.is_stopping && parts_->leaderships.leads_others());
+         (parts_->context.is_stopping && parts_->leader_tasks.leads_others());
 }
 
 void KeySpace::shut_down() {
   parts_->context.pending_calls.shut_down();
-  parts_->directory.shut_down();
+  parts_->range_table.shut_down();
 }
 
 void KeySpace::close() {
@@ -232,29 +232,29 @@ void KeySpace::close() {
   parts_->voters.reset();
 }
 
-Ticket KeySpace::submit(Request request, Instant deadline, ReplyTo to, Term term) {
-  parts_->leaderships.on_request(request);
+Ticket KeySpace::submit(Request request, Instant deadline, ReplyCallback to, Term term) {
+  parts_->leader_tasks.on_request(request);
   return parts_->requests.submit(std::move(request), deadline, to, term);
 }
 
-Ticket KeySpace::route(Request request, Instant deadline, ReplyTo to) {
-  return parts_->calls.route(request, deadline, to);
+Ticket KeySpace::route(Request request, Instant deadline, ReplyCallback to) {
+  return parts_->router.route(request, deadline, to);
 }
 
-Ticket KeySpace::order(Order order, Instant deadline, Callback<const Status&> to) {
-  auto* recover = std::get_if<RecoverOrder>(&order);
-  return recover != nullptr ? parts_->recoveries.add_order(std::move(*recover), deadline, to)
-                            : parts_->orders.add(std::move(order), deadline, to);
+Ticket KeySpace::run_admin_command(AdminCommand command, Instant deadline, Callback<const Status&> to) {
+  auto* recover = std::get_if<RecoverCommand>(&command);
+  return recover != nullptr ? parts_->unsafe_recovery.add_command(std::move(*recover), deadline, to)
+                            : parts_->admin_commands.add(std::move(command), deadline, to);
 }
 
-Ticket KeySpace::plan_recovery(RecoverOrder order, Instant deadline, Callback<const Result<RecoveryPlan>&> to) {
-  return parts_->recoveries.add_plan(std::move(order), deadline, to);
+Ticket KeySpace::plan_recovery(RecoverCommand command, Instant deadline, Callback<const Result<RecoveryPlan>&> to) {
+  return parts_->unsafe_recovery.add_plan(std::move(command), deadline, to);
 }
 
 void KeySpace::abandon(Ticket ticket) { parts_->context.pending_calls.abandon(ticket); }
 
 const KeySpaceOptions& KeySpace::options() const { return parts_->context.options; }
-const Directory& KeySpace::directory() const { return parts_->directory.directory(); }
+const RangeTable& KeySpace::range_table() const { return parts_->range_table.table(); }
 RangeView KeySpace::view_of(const RangeEntry& entry) const { return parts_->cluster.view_of(entry.descriptor); }
 std::optional<RangeView> KeySpace::locate(ByteView key) const { return parts_->cluster.locate(key); }
 std::vector<NodeView> KeySpace::nodes() const { return parts_->cluster.nodes(); }
@@ -264,9 +264,9 @@ KeySpaceCounts KeySpace::counts() const { return parts_->context.counts; }
 std::uint64_t KeySpace::changes() const { return parts_->context.changes; }
 std::vector<RangeId> KeySpace::local_ranges() const { return parts_->ranges.ids(); }
 
-const RangeMachine* KeySpace::machine_of(RangeId range) const {
+const RangeStateMachine* KeySpace::state_machine_of(RangeId range) const {
   const LocalRange* local = parts_->ranges.find(range);
-  return local == nullptr ? nullptr : &local->machine;
+  return local == nullptr ? nullptr : &local->state_machine;
 }
 
 }  // namespace quorate::ranges

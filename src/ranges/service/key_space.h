@@ -17,37 +17,36 @@
 #include <vector>
 
 #include "node/node.h"
-#include "ranges/directory/directory.h"
+#include "ranges/range_table/range_table.h"
 #include "ranges/service/options.h"
 #include "ranges/service/recovery/copy.h"
-#include "ranges/store/range_machine.h"
+#include "ranges/store/range_state_machine.h"
 
 namespace quorate::ranges {
 
 class Extension;
-struct Extensible;
+struct ExtensionContext;
 
-using Ticket = std::uint64_t;
-using ReplyTo = Callback<const Reply&>;
+using ReplyCallback = Callback<const Reply&>;
 
 /// Succeeds when each key begins a range in this node's directory.
-struct SplitOrder {
+struct SplitCommand {
   std::vector<std::string> keys{};
-  bool is_by_hand = true;  ///< see Descriptor
+  bool is_manual = true;  ///< see Descriptor
 };
 /// Succeeds when the directory shows that the step is done.
-struct StepOrder {
+struct StepCommand {
   Step step{};
 };
 /// Succeeds when the directory has the node's new state. Its replicas move afterwards.
-struct DrainOrder {
+struct DrainCommand {
   NodeId node{};
   bool is_draining = true;
 };
 /// Replaces a range that cannot elect a leader any more: too many voters are among `lost`, were removed from the
 /// cluster, or lack its data. If it has a leader, the order concerns its child that was never reported, if any. The new
 /// ranges have the newest copy of each key that any node has. It waits until the range on the left has a leader.
-struct RecoverOrder {
+struct RecoverCommand {
   RangeId range{};
   std::vector<NodeId> lost{};  ///< the operator promises that they never start again; none may be up
 };
@@ -55,7 +54,7 @@ struct RecoveryPlan {
   RangeId range{};             ///< none: a child that was never reported
   std::vector<Copy> copies{};  ///< they cover its keys, ascending; empty: there is nothing to recover
 };
-using Order = std::variant<SplitOrder, StepOrder, DrainOrder, RecoverOrder>;
+using AdminCommand = std::variant<SplitCommand, StepCommand, DrainCommand, RecoverCommand>;
 
 /// Since this node's start, or at present.
 struct KeySpaceCounts {
@@ -80,7 +79,7 @@ class KeySpace {
   KeySpace& operator=(const KeySpace&) = delete;
 
   /// Call it once at most, before open(). See extension.h.
-  [[nodiscard]] Extensible extend(Extension& extension);
+  [[nodiscard]] ExtensionContext extend(Extension& extension);
 
   // ---- as in node::Service
   [[nodiscard]] Status open();
@@ -89,23 +88,23 @@ class KeySpace {
   void start(const std::function<void()>& ready);
   [[nodiscard]] health::ServiceReport health() const;
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const;
-  /// Other nodes get the leadership of this one's ranges. Until then is_answering() is true.
-  void begin_to_stop();
-  [[nodiscard]] bool is_answering() const;
+  /// Other nodes get the leadership of this one's ranges. Until then has_pending_requests() is true.
+  void begin_graceful_stop();
+  [[nodiscard]] bool has_pending_requests() const;
   void shut_down();
   void close();
 
   // ---- requests. They end at `deadline`, or after the node's request timeout.
-  /// For a range that this node leads; otherwise Verdict::not_leader. It waits while the range has no leader. Reads are
-  /// linearizable. A write with a `term` is proposed only in that term, and is Verdict::not_leader in any other. Once
+  /// For a range that this node leads; otherwise ReplyCode::not_leader. It waits while the range has no leader. Reads are
+  /// linearizable. A write with a `term` is proposed only in that term, and is ReplyCode::not_leader in any other. Once
   /// proposed, it outlasts its deadline until that term ends on this node.
-  Ticket submit(Request request, Instant deadline, ReplyTo to, Term term = {});
+  Ticket submit(Request request, Instant deadline, ReplyCallback to, Term term = {});
   /// Like submit(), on any node: it finds the leader. Only for requests that can be repeated without harm.
-  Ticket route(Request request, Instant deadline, ReplyTo to);
+  Ticket route(Request request, Instant deadline, ReplyCallback to);
   /// On any node. It ends only at `deadline`. After ErrorCode::busy the order may still take effect.
-  Ticket order(Order order, Instant deadline, Callback<const Status&> to);
+  Ticket run_admin_command(AdminCommand command, Instant deadline, Callback<const Status&> to);
   /// Gives the plan that the order would carry out now. It changes nothing.
-  Ticket plan_recovery(RecoverOrder order, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
+  Ticket plan_recovery(RecoverCommand command, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
   /// The client went away: no answer will be given.
   void abandon(Ticket ticket);
 
@@ -113,7 +112,7 @@ class KeySpace {
   [[nodiscard]] const KeySpaceOptions& options() const;
   /// Rises when the directory, a leader, a size, a load, the health of a node or a step changes.
   [[nodiscard]] std::uint64_t changes() const;
-  [[nodiscard]] const Directory& directory() const;
+  [[nodiscard]] const RangeTable& range_table() const;
   /// The directory's entry, with the leader's last news. If this node's replica has a later descriptor, then that one.
   [[nodiscard]] RangeView view_of(const RangeEntry& entry) const;
   /// The latest known range with this key. Nothing for a moment after a split, or before the first range exists.
@@ -126,7 +125,7 @@ class KeySpace {
   [[nodiscard]] std::span<const Step> steps() const;
   [[nodiscard]] KeySpaceCounts counts() const;
   /// The machine of this node's replica; null if there is none.
-  [[nodiscard]] const RangeMachine* machine_of(RangeId range) const;
+  [[nodiscard]] const RangeStateMachine* state_machine_of(RangeId range) const;
   /// The ranges of which this node has a replica, ascending.
   [[nodiscard]] std::vector<RangeId> local_ranges() const;
 

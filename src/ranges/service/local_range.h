@@ -10,7 +10,7 @@
 
 #include "group/host/host.h"
 #include "ranges/service/context.h"
-#include "ranges/store/range_machine.h"
+#include "ranges/store/range_state_machine.h"
 
 namespace quorate::ranges {
 
@@ -20,15 +20,15 @@ class LocalRange;
 class RangeEvents {
  public:
   virtual ~RangeEvents() = default;
-  virtual void on_executed(LocalRange& range, const state::RequestOrigin& origin, Reply reply) = 0;
+  virtual void on_command_applied(LocalRange& range, const group::RequestOrigin& origin, Reply reply) = 0;
   virtual void on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) = 0;
   virtual void on_read_ready(LocalRange& range, Ticket ticket) = 0;
   virtual void on_leader_changed(LocalRange& range) = 0;
   /// See RangeObserver.
   virtual void on_changed(LocalRange& range) = 0;
-  [[nodiscard]] virtual bool on_birth(LocalRange& parent, const Descriptor& child, LogIndex index) = 0;
+  [[nodiscard]] virtual bool on_split_child(LocalRange& parent, const Descriptor& child, LogIndex index) = 0;
   [[nodiscard]] virtual bool may_split(LocalRange& parent, const Split& split, Callback<> ready) = 0;
-  [[nodiscard]] virtual bool may_become(LocalRange& range, const Descriptor& later) = 0;
+  [[nodiscard]] virtual bool may_install_snapshot(LocalRange& range, const Descriptor& later) = 0;
   /// The replica is removed from now on.
   virtual void on_leaving(LocalRange& range) = 0;
   /// True if a linked node says that it leads the range.
@@ -40,13 +40,13 @@ class RangeEvents {
 class LocalRange final : public group::GroupEvents, private RangeObserver {
  public:
   LocalRange(RangeId the_id, env::RecordStore& records, RangeEvents& events)
-      : id(the_id), machine(the_id, records, *this), events_(events) {}
+      : id(the_id), state_machine(the_id, records, *this), events_(events) {}
 
-  [[nodiscard]] const RangeState& state() const { return machine.state(); }
-  [[nodiscard]] const Descriptor& descriptor() const { return machine.state().descriptor; }
+  [[nodiscard]] const RangeState& state() const { return state_machine.state(); }
+  [[nodiscard]] const Descriptor& descriptor() const { return state_machine.state().descriptor; }
 
   const RangeId id;
-  RangeMachine machine;
+  RangeStateMachine state_machine;
   group::Replica* replica = nullptr;  ///< null once it is being removed
   Term term;
   NodeId leader;  ///< none: unknown
@@ -58,7 +58,7 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   /// It only waits until its children have their copies: then a snapshot replaces it, or it is removed.
   bool waits_for_children = false;
   /// It stands before a split that would erase keys which a recovery has yet to copy.
-  bool waits_for_heir = false;
+  bool waits_for_replacement = false;
   bool is_counted_without_leader = false;  ///< see KeySpaceCounts
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have ended
 
@@ -80,20 +80,20 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   void on_peer_down(NodeId /*node*/) override {}
 
   // RangeObserver
-  void on_executed(const state::RequestOrigin& origin, Reply reply) override {
+  void on_command_applied(const group::RequestOrigin& origin, Reply reply) override {
     if (!repaired_at && replica != nullptr && replica->status().loss.kind == consensus::Loss::Kind::none) {
       repaired_at = replica->status().last;
     }
-    events_.on_executed(*this, origin, std::move(reply));
+    events_.on_command_applied(*this, origin, std::move(reply));
   }
   void on_changed() override { events_.on_changed(*this); }
-  [[nodiscard]] bool on_birth(const Descriptor& child, LogIndex index) override {
-    return events_.on_birth(*this, child, index);
+  [[nodiscard]] bool on_split_child(const Descriptor& child, LogIndex index) override {
+    return events_.on_split_child(*this, child, index);
   }
   [[nodiscard]] bool may_split(const Split& split, Callback<> ready) override {
     return events_.may_split(*this, split, ready);
   }
-  [[nodiscard]] bool may_become(const Descriptor& later) override { return events_.may_become(*this, later); }
+  [[nodiscard]] bool may_install_snapshot(const Descriptor& later) override { return events_.may_install_snapshot(*this, later); }
 
   RangeEvents& events_;
 };

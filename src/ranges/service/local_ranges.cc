@@ -5,30 +5,30 @@
 #include <utility>
 
 #include "base/injected_bug.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 
 namespace quorate::ranges {
 namespace {
 
-constexpr std::size_t kComparisonsPerSlice = 64;
-constexpr int kComparisonsPerElectionTimeout = 10;
+constexpr std::size_t kReconciliationsPerSlice = 64;
+constexpr int kReconciliationsPerElectionTimeout = 10;
 
 /// The host would delay the removal until the split is saved, and let the replica run. The range could make it a voter
 /// again in that time, but a removal cannot be taken back.
 bool has_unsaved_split(const LocalRange& range) {
-  return range.may_be_parent && !range.machine.is_descriptor_saved() && !QUORATE_INJECTED_BUG(removal_decided_early);
+  return range.may_be_parent && !range.state_machine.is_descriptor_saved() && !QUORATE_INJECTED_BUG(removal_decided_early);
 }
 
 }  // namespace
 
-LocalRanges::LocalRanges(Context& context, const DirectoryMachine& directory, RangeEvents& events)
+LocalRanges::LocalRanges(Context& context, const RangeTableStateMachine& range_table, RangeEvents& events)
     : context_(context),
-      directory_machine_(directory),
-      directory_(directory.directory()),
+      table_state_machine_(range_table),
+      range_table_(range_table.table()),
       events_(events),
-      timer_(context.loop, Callback<>::to<&LocalRanges::compare_some>(this)),
-      later_timer_(context.loop, Callback<>::to<&LocalRanges::compare_again>(this)),
-      split_timer_(context.loop, Callback<>::to<&LocalRanges::clear_way_for_births>(this)) {}
+      timer_(context.loop, Callback<>::to<&LocalRanges::reconcile_batch>(this)),
+      later_timer_(context.loop, Callback<>::to<&LocalRanges::reconcile_again>(this)),
+      split_timer_(context.loop, Callback<>::to<&LocalRanges::remove_blocking_replicas>(this)) {}
 
 Status LocalRanges::open() {
   QUORATE_TRY(copies_.open());
@@ -39,8 +39,8 @@ Status LocalRanges::open() {
   env::RecordBatch half_removed;
   for (const GroupId group : context_.node.groups_with_records()) {
     const RangeId range = own_range(group);
-    if (directory_.gone.contains(range) && !std::ranges::binary_search(logged, group)) {
-      half_removed.erase_range(state::RecordSpace::first_of(group), state::RecordSpace::after_all(group));
+    if (range_table_.gone.contains(range) && !std::ranges::binary_search(logged, group)) {
+      half_removed.erase_range(group::RecordSpace::first_of(group), group::RecordSpace::after_all(group));
     } else if (!range.is_none()) {
       QUORATE_TRY(add({.range = range}));
     }
@@ -82,7 +82,7 @@ std::vector<RangeId> LocalRanges::ids() const {
 }
 
 void LocalRanges::index_start(const LocalRange& range) {
-  if (!range.state().is_blank() && range.replica != nullptr) {
+  if (!range.state().is_uninitialized() && range.replica != nullptr) {
     RangeId& indexed = by_start_[range.descriptor().start];
     indexed = std::max(indexed, range.id);
   }
@@ -91,93 +91,93 @@ void LocalRanges::index_start(const LocalRange& range) {
 // ---- adding -------------------------------------------------------------------------------------------------
 
 /// The records decide how the replica begins: born, blank, or where it was.
-Status LocalRanges::add(const Birth& birth) {
-  auto range = std::make_unique<LocalRange>(birth.range, context_.node.environment().records, events_);
-  group::GroupConfig config{.group = group_of(birth.range),
+Status LocalRanges::add(const NewReplica& new_replica) {
+  auto range = std::make_unique<LocalRange>(new_replica.range, context_.node.environment().records, events_);
+  group::GroupConfig config{.group = group_of(new_replica.range),
                             .factory = context_.options.cores,
                             .core = context_.node.options().core,
-                            .is_new = birth.is_new,
-                            .may_be_blank = true};
+                            .is_new = new_replica.is_new,
+                            .may_be_uninitialized = true};
   config.core.initial_membership = {};
   config.core.quorum_sizes = {};
-  config.core.may_rest = true;
+  config.core.may_quiesce = true;
   // A split gives its children the voters of the descriptor. They must be the ones that have committed it.
   config.core.always_joint = !QUORATE_INJECTED_BUG(split_committed_by_new_voters);
-  config.core.campaigns_at_once = birth.campaigns;
-  if (const Result<LogIndex> applied = range->machine.recover(state::kFirstGeneration); applied == LogIndex(1)) {
-    config.birth = consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
+  config.core.campaigns_at_once = new_replica.campaigns;
+  if (const Result<LogIndex> applied = range->state_machine.recover(group::kFirstGeneration); applied == LogIndex(1)) {
+    config.bootstrap_membership = consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
   }
   if (context_.options.on_replica) {
-    context_.options.on_replica(range->machine, config);
+    context_.options.on_replica(range->state_machine, config);
   }
   group::Host& host = context_.node.host();
-  QUORATE_TRY(host.add_group(std::move(config), range->machine, *range));
-  range->replica = &host.replica(group_of(birth.range));
-  remains_.erase(birth.range);
+  QUORATE_TRY(host.add_group(std::move(config), range->state_machine, *range));
+  range->replica = &host.replica(group_of(new_replica.range));
+  remains_.erase(new_replica.range);
   range->may_be_parent = range->replica->committed() > LogIndex(1);
   if (range->replica->status().loss.kind != consensus::Loss::Kind::none) {
     range->repaired_at.reset();
   }
-  if (range->replica->committed() > range->machine.applied()) {
-    replaying_[birth.range] = range->replica->committed();
+  if (range->replica->committed() > range->state_machine.applied()) {
+    replaying_[new_replica.range] = range->replica->committed();
   }
   ++context_.counts.replicas;
-  LocalRange& added = *(replicas_[birth.range] = std::move(range));
+  LocalRange& added = *(replicas_[new_replica.range] = std::move(range));
   events_.on_changed(added);
   events_.on_leader_changed(added);
   return {};
 }
 
-void LocalRanges::add_or_stop(const Birth& birth) {
-  if (const Status added = add(birth); !added) {
+void LocalRanges::add_or_stop(const NewReplica& new_replica) {
+  if (const Status added = add(new_replica); !added) {
     context_.node.stop_with(added.error());
   }
 }
 
 /// The child's log may become durable before its records. After a crash the parent must then give birth again, without
 /// waiting for a leader who might send a snapshot instead.
-bool LocalRanges::bear(LocalRange& parent, const Descriptor& child, LogIndex index) {
+bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogIndex index) {
   if (parent.replica == nullptr && !context_.node.host().has_group(group_of(parent.id))) {
     return false;
   }
   if (replicas_.contains(child.id) || removing_.contains(child.id)) {
     context_.trace("ranges.child_exists", child.id);
-    return QUORATE_INJECTED_BUG(child_born_twice);
+    return QUORATE_INJECTED_BUG(child_created_twice);
   }
-  if (directory_.gone.contains(child.id) && !remains_.contains(child.id)) {
+  if (range_table_.gone.contains(child.id) && !remains_.contains(child.id)) {
     return false;  // it may have been here, and has left no tombstone
   }
   group::Replica& replica = context_.node.host().replica(group_of(parent.id));
   if (!QUORATE_INJECTED_BUG(split_not_secured)) {
-    replica.secure_commit(index);
+    replica.persist_commit(index);
   }
   parent.may_be_parent = true;
-  context_.trace(remains_.contains(child.id) ? "ranges.born_again" : "ranges.born", child.id);
-  if (births_.empty()) {
-    context_.loop.defer(Callback<>::to<&LocalRanges::add_born>(this));
+  context_.trace(remains_.contains(child.id) ? "ranges.child_created_again" : "ranges.child_created", child.id);
+  if (new_children_.empty()) {
+    context_.loop.defer(Callback<>::to<&LocalRanges::start_new_children>(this));
   }
   // Damage may have destroyed the log of an earlier birth. The parent may be repaired before it comes to this split
   // again.
   const bool is_new =
       replica.status().loss.kind == consensus::Loss::Kind::none &&
-      ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_bears_new_child));
-  births_.push_back({.range = child.id, .is_new = is_new, .campaigns = parent.is_leader});
+      ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_creates_new_child));
+  new_children_.push_back({.range = child.id, .is_new = is_new, .campaigns = parent.is_leader});
   return true;
 }
 
-void LocalRanges::add_born(std::uint64_t) {
-  for (const Birth& birth : std::exchange(births_, {})) {
+void LocalRanges::start_new_children(std::uint64_t) {
+  for (const NewReplica& new_replica : std::exchange(new_children_, {})) {
     if (!context_.is_closed) {
-      add_or_stop(birth);
+      add_or_stop(new_replica);
     }
   }
 }
 
 /// No parent could give birth again, so the records are durable before the log begins.
-bool LocalRanges::found(const RangeEntry& entry) {
+bool LocalRanges::bootstrap(const RangeEntry& entry) {
   env::RecordBatch batch;
-  if (entry.heir_of.is_none()) {
-    RangeMachine::found(entry.descriptor, nullptr, batch);
+  if (entry.replaced_range.is_none()) {
+    RangeStateMachine::bootstrap(entry.descriptor, nullptr, batch);
   } else if (!copies_.inherit(entry.descriptor, batch)) {
     return false;
   }
@@ -186,15 +186,15 @@ bool LocalRanges::found(const RangeEntry& entry) {
     context_.node.stop_with(written.error());
     return true;
   }
-  context_.trace("ranges.founded", entry.descriptor.id, entry.heir_of.value());
-  founding_.insert(entry.descriptor.id);
-  records.flush(Callback<Status>::to<&LocalRanges::on_founded>(this, entry.descriptor.id.value()));
+  context_.trace("ranges.founded", entry.descriptor.id, entry.replaced_range.value());
+  bootstrapping_.insert(entry.descriptor.id);
+  records.flush(Callback<Status>::to<&LocalRanges::on_bootstrapped>(this, entry.descriptor.id.value()));
   return true;
 }
 
-void LocalRanges::on_founded(std::uint64_t range, Status flushed) {
+void LocalRanges::on_bootstrapped(std::uint64_t range, Status flushed) {
   const RangeId id(range);
-  founding_.erase(id);
+  bootstrapping_.erase(id);
   if (context_.is_closed) {
     return;
   }
@@ -202,69 +202,69 @@ void LocalRanges::on_founded(std::uint64_t range, Status flushed) {
     context_.node.stop_with(flushed.error());
     return;
   }
-  const RangeEntry* entry = directory_.find(id);
+  const RangeEntry* entry = range_table_.find(id);
   add_or_stop({.range = id,
-               .is_new = entry != nullptr && !entry->heir_of.is_none(),
+               .is_new = entry != nullptr && !entry->replaced_range.is_none(),
                .campaigns = entry != nullptr && entry->descriptor.voters.front() == context_.self});
 }
 
 // ---- following the directory --------------------------------------------------------------------------------
 
-void LocalRanges::follow_directory() {
-  follows_directory_ = true;
-  compare_soon(RangeId());
+void LocalRanges::follow_range_table() {
+  follows_range_table_ = true;
+  reconcile_soon(RangeId());
 }
 
-void LocalRanges::compare_soon(RangeId range) {
-  if (!follows_directory_) {
+void LocalRanges::reconcile_soon(RangeId range) {
+  if (!follows_range_table_) {
     return;
   }
   timer_.arm_no_later_than(context_.now());
   if (!range.is_none()) {
-    to_compare_.insert(range);
+    to_reconcile_.insert(range);
     return;
   }
-  for (const auto& [id, entry] : directory_.by_id) {
-    to_compare_.insert(id);
+  for (const auto& [id, entry] : range_table_.by_id) {
+    to_reconcile_.insert(id);
   }
   for (const auto& [id, replica] : replicas_) {
-    to_compare_.insert(id);
+    to_reconcile_.insert(id);
   }
   for (const auto& [id, remains] : remains_) {
-    to_compare_.insert(id);
+    to_reconcile_.insert(id);
   }
 }
 
-void LocalRanges::compare_some(std::uint64_t) {
-  for (std::size_t done = 0; done < kComparisonsPerSlice && !to_compare_.empty() && births_.empty(); ++done) {
-    const RangeId range = to_compare_.extract(to_compare_.begin()).value();
-    if (!compare(range)) {
-      to_compare_later_.insert(range);
-      later_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kComparisonsPerElectionTimeout);
+void LocalRanges::reconcile_batch(std::uint64_t) {
+  for (std::size_t done = 0; done < kReconciliationsPerSlice && !to_reconcile_.empty() && new_children_.empty(); ++done) {
+    const RangeId range = to_reconcile_.extract(to_reconcile_.begin()).value();
+    if (!reconcile(range)) {
+      to_reconcile_later_.insert(range);
+      later_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kReconciliationsPerElectionTimeout);
     }
   }
-  if (!to_compare_.empty()) {
+  if (!to_reconcile_.empty()) {
     timer_.arm_no_later_than(context_.now());
   }
 }
 
-void LocalRanges::compare_again(std::uint64_t) {
-  to_compare_.merge(to_compare_later_);
-  to_compare_later_.clear();
-  compare_some(0);
+void LocalRanges::reconcile_again(std::uint64_t) {
+  to_reconcile_.merge(to_reconcile_later_);
+  to_reconcile_later_.clear();
+  reconcile_batch(0);
 }
 
-bool LocalRanges::compare(RangeId range) {
-  if (removing_.contains(range) || founding_.contains(range)) {
+bool LocalRanges::reconcile(RangeId range) {
+  if (removing_.contains(range) || bootstrapping_.contains(range)) {
     return true;  // it is compared again when that has ended
   }
   const LocalRange* local = find(range);
   const auto remains = remains_.find(range);
   const bool has_log = remains != remains_.end() && remains->second == Remains::log;
-  const RangeEntry* entry = directory_.find(range);
+  const RangeEntry* entry = range_table_.find(range);
   if (entry == nullptr) {
-    const bool is_stray = directory_.gone.contains(range) && (local != nullptr || remains != remains_.end());
-    const bool is_durable = directory_machine_.is_durably_gone(range) || QUORATE_INJECTED_BUG(gone_range_removed_early);
+    const bool is_stray = range_table_.gone.contains(range) && (local != nullptr || remains != remains_.end());
+    const bool is_durable = table_state_machine_.is_durably_gone(range) || QUORATE_INJECTED_BUG(gone_range_removed_early);
     if (is_stray && (!is_durable || keeps_for_recovery(range) || (has_log && is_any_replaying()))) {
       return false;
     }
@@ -295,13 +295,13 @@ bool LocalRanges::compare(RangeId range) {
     find(range)->is_kept_for_recovery = false;
     return true;
   }
-  if (entry->is_founded && (entry->heir_of.is_none() || !has_log)) {
-    return found(*entry);
+  if (entry->is_bootstrapped && (entry->replaced_range.is_none() || !has_log)) {
+    return bootstrap(*entry);
   }
-  if (may_be_born_here(listed) && !QUORATE_INJECTED_BUG(blank_before_birth)) {
+  if (may_come_from_local_split(listed) && !QUORATE_INJECTED_BUG(uninitialized_before_split)) {
     return false;
   }
-  context_.trace(remains == remains_.end() || has_log ? "ranges.added_blank" : "ranges.replica_returned", range);
+  context_.trace(remains == remains_.end() || has_log ? "ranges.added_uninitialized" : "ranges.replica_returned", range);
   // Even a learner may have been a voter earlier, and damage may have destroyed its tombstone.
   add_or_stop(
       {.range = range, .is_new = QUORATE_INJECTED_BUG(learner_counts_as_new) && !listed.has_voter(context_.self)});
@@ -329,14 +329,14 @@ bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& l
 
 /// A blank start discards the range's log. So if there is one, all replicas are searched for an ancestor. Otherwise a
 /// wrong answer only costs a snapshot.
-bool LocalRanges::may_be_born_here(const Descriptor& range) const {
+bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
     const bool has_ended =
-        other.is_kept_for_recovery && other.replica != nullptr && other.machine.applied() >= other.replica->committed();
-    return other.machine.gives_birth_to(range.start) ||
-           (!other.state().is_blank() && older.contains(range.start) && older.version < range.version &&
-            !other.waits_for_children && !directory_.replaced.contains(other.id) && !has_ended);
+        other.is_kept_for_recovery && other.replica != nullptr && other.state_machine.applied() >= other.replica->committed();
+    return other.state_machine.has_pending_child_for(range.start) ||
+           (!other.state().is_uninitialized() && older.contains(range.start) && older.version < range.version &&
+            !other.waits_for_children && !range_table_.replaced.contains(other.id) && !has_ended);
   };
   const auto is_awaited = [&](const auto& split) {
     return range.id >= split.second.children.first && range.id < split.second.children.end;
@@ -357,9 +357,9 @@ bool LocalRanges::is_any_replaying() {
   std::erase_if(replaying_, [this](const auto& one) {
     const auto range = replicas_.find(one.first);
     return range == replicas_.end() ||
-           (range->second->machine.applied() >= one.second && range->second->machine.is_descriptor_saved());
+           (range->second->state_machine.applied() >= one.second && range->second->state_machine.is_descriptor_saved());
   });
-  return !replaying_.empty() && !QUORATE_INJECTED_BUG(unborn_parent_removed);
+  return !replaying_.empty() && !QUORATE_INJECTED_BUG(uninitialized_parent_removed);
 }
 
 bool LocalRanges::keeps_for_recovery(RangeId range) {
@@ -369,20 +369,20 @@ bool LocalRanges::keeps_for_recovery(RangeId range) {
 
 // ---- keeping enough copies ----------------------------------------------------------------------------------
 
-bool LocalRanges::may_become(LocalRange& range, const Descriptor& later) { return may_give_up(range, &later); }
+bool LocalRanges::may_install_snapshot(LocalRange& range, const Descriptor& later) { return may_give_up(range, &later); }
 
 /// Invariant 5. `later`: the range's descriptor after the missed entries; null if the range is gone.
 bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   const Descriptor& own = range.descriptor();
-  if (range.state().is_blank() || (later != nullptr && (later->version <= own.version || later->end.empty())) ||
+  if (range.state().is_uninitialized() || (later != nullptr && (later->version <= own.version || later->end.empty())) ||
       (range.replica != nullptr && QUORATE_INJECTED_BUG(parent_given_up_early))) {
     return true;
   }
   // Entries that are not executed may have merged further keys into the range. Their ranges have later versions.
-  const bool may_have_merged = range.replica != nullptr && range.replica->status().last > range.machine.applied();
+  const bool may_have_merged = range.replica != nullptr && range.replica->status().last > range.state_machine.applied();
   range.waits_for_children = true;
   for (ByteView key = later == nullptr ? own.start : later->end;;) {
-    const RangeEntry* entry = directory_.find(key);
+    const RangeEntry* entry = range_table_.find(key);
     const bool is_own_key = own.contains(key);
     if (!is_own_key && !may_have_merged) {
       break;
@@ -390,18 +390,18 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
     if (entry == nullptr || !entry->descriptor.contains(key)) {
       return false;  // the directory does not know the child yet
     }
-    const Descriptor& heir = entry->descriptor;
-    const bool is_same_range = heir.id == range.id;  // either the entry is old, or the range has absorbed the child
-    if (heir.version <= own.version && !is_own_key) {
+    const Descriptor& replacement = entry->descriptor;
+    const bool is_same_range = replacement.id == range.id;  // either the entry is old, or the range has absorbed the child
+    if (replacement.version <= own.version && !is_own_key) {
       break;
     }
-    if (is_same_range ? heir.version < later->version : heir.version <= own.version || needs_parents_copy(heir)) {
+    if (is_same_range ? replacement.version < later->version : replacement.version <= own.version || needs_parents_copy(replacement)) {
       return false;
     }
-    if (heir.end.empty()) {
+    if (replacement.end.empty()) {
       break;
     }
-    key = heir.end;
+    key = replacement.end;
   }
   range.waits_for_children = false;
   return true;
@@ -412,25 +412,25 @@ bool LocalRanges::needs_parents_copy(const Descriptor& child) const {
   const LocalRange* local = find(child.id);
   const bool has_committed = child.members_index > LogIndex(1) || events_.has_committed(child.id);
   return child.has_voter(context_.self) && !(has_committed && events_.has_leader(child.id)) &&
-         (local == nullptr || !local->machine.is_descriptor_saved());
+         (local == nullptr || !local->state_machine.is_descriptor_saved());
 }
 
-bool LocalRanges::is_in_way_of_birth(RangeId child) const {
+bool LocalRanges::blocks_split(RangeId child) const {
   const LocalRange* local = find(child);
-  const RangeEntry* entry = directory_.find(child);
-  return local != nullptr && local->state().is_blank() && entry != nullptr && needs_parents_copy(entry->descriptor);
+  const RangeEntry* entry = range_table_.find(child);
+  return local != nullptr && local->state().is_uninitialized() && entry != nullptr && needs_parents_copy(entry->descriptor);
 }
 
 /// True if this node has yet to copy keys of `range` into an heir.
-bool LocalRanges::has_unfounded_heir(const Descriptor& range) const {
-  auto at = directory_.ranges.upper_bound(range.start);
-  if (at != directory_.ranges.begin() && std::prev(at)->second.descriptor.contains(range.start)) {
+bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
+  auto at = range_table_.ranges.upper_bound(range.start);
+  if (at != range_table_.ranges.begin() && std::prev(at)->second.descriptor.contains(range.start)) {
     --at;  // after merges, an heir may begin before `range`
   }
-  for (; at != directory_.ranges.end() && (range.end.empty() || at->first < range.end); ++at) {
-    const Descriptor& heir = at->second.descriptor;
-    if (!at->second.heir_of.is_none() && heir.has_voter(context_.self) && !replicas_.contains(heir.id) &&
-        !founding_.contains(heir.id)) {
+  for (; at != range_table_.ranges.end() && (range.end.empty() || at->first < range.end); ++at) {
+    const Descriptor& replacement = at->second.descriptor;
+    if (!at->second.replaced_range.is_none() && replacement.has_voter(context_.self) && !replicas_.contains(replacement.id) &&
+        !bootstrapping_.contains(replacement.id)) {
       return true;
     }
   }
@@ -442,11 +442,11 @@ bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> r
   parent.waits_for_children = false;
   waiting_splits_.erase(parent.id);
   const RangeIds children{split.first_id, RangeId(split.first_id.value() + split.keys.size())};
-  parent.waits_for_heir = false;
+  parent.waits_for_replacement = false;
   for (RangeId child = children.first; child < children.end; child = child.next()) {
-    parent.waits_for_heir = directory_.gone.contains(child) && has_unfounded_heir(parent.descriptor());
-    if (parent.waits_for_heir ||
-        ((removing_.contains(child) || is_in_way_of_birth(child)) && !QUORATE_INJECTED_BUG(blank_prevents_birth))) {
+    parent.waits_for_replacement = range_table_.gone.contains(child) && has_pending_replacement(parent.descriptor());
+    if (parent.waits_for_replacement ||
+        ((removing_.contains(child) || blocks_split(child)) && !QUORATE_INJECTED_BUG(uninitialized_blocks_split))) {
       waiting_splits_[parent.id] = {children, ready};
       split_timer_.arm_no_later_than(context_.now());
       return false;
@@ -455,21 +455,21 @@ bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> r
   return true;
 }
 
-void LocalRanges::clear_way_for_births(std::uint64_t) {
+void LocalRanges::remove_blocking_replicas(std::uint64_t) {
   for (const auto& [parent, split] : std::map(waiting_splits_)) {
     for (RangeId child = split.children.first; child < split.children.end; child = child.next()) {
-      if (is_in_way_of_birth(child)) {
-        context_.trace("ranges.blank_yields_to_birth", child);
+      if (blocks_split(child)) {
+        context_.trace("ranges.uninitialized_yields_to_split", child);
         remove(child, /*leaves_tombstone=*/true);
       }
     }
     LocalRange* const range = find(parent);
-    if (range != nullptr && range->waits_for_heir && has_unfounded_heir(range->descriptor())) {
-      split_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kComparisonsPerElectionTimeout);
+    if (range != nullptr && range->waits_for_replacement && has_pending_replacement(range->descriptor())) {
+      split_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kReconciliationsPerElectionTimeout);
     } else if (removing_.lower_bound(split.children.first) == removing_.lower_bound(split.children.end)) {
       waiting_splits_.erase(parent);
       if (range != nullptr) {
-        range->waits_for_heir = false;
+        range->waits_for_replacement = false;
         split.ready();
       }
     }
@@ -508,7 +508,7 @@ void LocalRanges::remove(RangeId range, bool leaves_tombstone) {
 void LocalRanges::on_removed(std::uint64_t range) {
   removing_.erase(RangeId(range));
   replicas_.erase(RangeId(range));
-  compare_soon(RangeId(range));
+  reconcile_soon(RangeId(range));
   if (!waiting_splits_.empty()) {
     split_timer_.arm_no_later_than(context_.now());
   }

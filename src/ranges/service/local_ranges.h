@@ -25,7 +25,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "ranges/directory/directory_machine.h"
+#include "ranges/range_table/range_table_state_machine.h"
 #include "ranges/service/local_range.h"
 #include "ranges/service/recovery/local_copies.h"
 
@@ -33,19 +33,19 @@ namespace quorate::ranges {
 
 class LocalRanges {
  public:
-  LocalRanges(Context& context, const DirectoryMachine& directory, RangeEvents& events);
+  LocalRanges(Context& context, const RangeTableStateMachine& range_table, RangeEvents& events);
 
   /// Blocking: starts every range that has records.
   [[nodiscard]] Status open();
   /// The directory is recent enough from now on (invariant 1).
-  void follow_directory();
+  void follow_range_table();
   /// The range has changed, here or in the directory. None: any range may have.
-  void compare_soon(RangeId range);
-  /// See RangeObserver::on_birth().
-  [[nodiscard]] bool bear(LocalRange& parent, const Descriptor& child, LogIndex index);
+  void reconcile_soon(RangeId range);
+  /// See RangeObserver::on_split_child().
+  [[nodiscard]] bool create_child(LocalRange& parent, const Descriptor& child, LogIndex index);
   /// See RangeObserver.
   [[nodiscard]] bool may_split(LocalRange& parent, const Split& split, Callback<> ready);
-  [[nodiscard]] bool may_become(LocalRange& range, const Descriptor& later);
+  [[nodiscard]] bool may_install_snapshot(LocalRange& range, const Descriptor& later);
   /// Call it when the range has a new descriptor.
   void index_start(const LocalRange& range);
 
@@ -56,13 +56,13 @@ class LocalRanges {
   /// Ascending.
   [[nodiscard]] std::vector<RangeId> ids() const;
   /// True if a child has got its records, but find() does not know it yet.
-  [[nodiscard]] bool is_bearing() const { return !births_.empty(); }
+  [[nodiscard]] bool has_new_children() const { return !new_children_.empty(); }
   [[nodiscard]] LocalCopies& copies() { return copies_; }
 
  private:
   /// The log's data of a range without a replica.
   enum class Remains : std::uint8_t { log, tombstone };
-  struct Birth {
+  struct NewReplica {
     RangeId range;
     bool is_new = false;  ///< see group::GroupConfig
     bool campaigns = false;
@@ -73,45 +73,45 @@ class LocalRanges {
     Callback<> ready;
   };
 
-  [[nodiscard]] Status add(const Birth& birth);
-  void add_or_stop(const Birth& birth);
-  void add_born(std::uint64_t);
-  void compare_some(std::uint64_t);
-  void compare_again(std::uint64_t);
+  [[nodiscard]] Status add(const NewReplica& new_replica);
+  void add_or_stop(const NewReplica& new_replica);
+  void start_new_children(std::uint64_t);
+  void reconcile_batch(std::uint64_t);
+  void reconcile_again(std::uint64_t);
   /// False: try again later.
-  [[nodiscard]] bool compare(RangeId range);
+  [[nodiscard]] bool reconcile(RangeId range);
   [[nodiscard]] bool has_left(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_have_returned(const LocalRange& range, const Descriptor& listed) const;
-  [[nodiscard]] bool may_be_born_here(const Descriptor& range) const;
+  [[nodiscard]] bool may_come_from_local_split(const Descriptor& range) const;
   [[nodiscard]] bool may_give_up(LocalRange& range, const Descriptor* later);
   [[nodiscard]] bool needs_parents_copy(const Descriptor& child) const;
-  [[nodiscard]] bool is_in_way_of_birth(RangeId child) const;
-  [[nodiscard]] bool has_unfounded_heir(const Descriptor& range) const;
-  void clear_way_for_births(std::uint64_t);
+  [[nodiscard]] bool blocks_split(RangeId child) const;
+  [[nodiscard]] bool has_pending_replacement(const Descriptor& range) const;
+  void remove_blocking_replicas(std::uint64_t);
   [[nodiscard]] bool is_any_replaying();
   [[nodiscard]] bool keeps_for_recovery(RangeId range);
-  [[nodiscard]] bool found(const RangeEntry& entry);
-  void on_founded(std::uint64_t range, Status flushed);
+  [[nodiscard]] bool bootstrap(const RangeEntry& entry);
+  void on_bootstrapped(std::uint64_t range, Status flushed);
   void remove(RangeId range, bool leaves_tombstone);
   void on_removed(std::uint64_t range);
 
   Context& context_;
-  const DirectoryMachine& directory_machine_;
-  const Directory& directory_;
+  const RangeTableStateMachine& table_state_machine_;
+  const RangeTable& range_table_;
   RangeEvents& events_;
   std::unordered_map<RangeId, std::unique_ptr<LocalRange>> replicas_;
   std::map<std::string, RangeId, std::less<>> by_start_;  ///< of two replicas with one first key, the younger
   std::map<RangeId, Remains> remains_;
-  std::vector<Birth> births_;   ///< their records are written; they start at the end of this loop iteration
-  std::set<RangeId> founding_;  ///< their first records are being flushed
+  std::vector<NewReplica> new_children_;   ///< their records are written; they start at the end of this loop iteration
+  std::set<RangeId> bootstrapping_;  ///< their first records are being flushed
   std::set<RangeId> removing_;
   std::map<RangeId, WaitingSplit> waiting_splits_;  ///< by parent
   std::map<RangeId, LogIndex>
       replaying_;  ///< replicas that execute their logs again up to a split; some may have ended
-  std::set<RangeId> to_compare_;
-  std::set<RangeId> to_compare_later_;
-  bool follows_directory_ = false;
-  LocalCopies copies_{context_, directory_, *this, events_};
+  std::set<RangeId> to_reconcile_;
+  std::set<RangeId> to_reconcile_later_;
+  bool follows_range_table_ = false;
+  LocalCopies copies_{context_, range_table_, *this, events_};
   env::Timer timer_;
   env::Timer later_timer_;
   env::Timer split_timer_;

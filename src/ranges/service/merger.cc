@@ -6,11 +6,11 @@
 
 namespace quorate::ranges {
 
-Merger::Merger(Context& context, const Directory& directory, Requests& requests, Calls& calls, const LocalRange& target)
+Merger::Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router, const LocalRange& target)
     : context_(context),
-      directory_(directory),
+      range_table_(range_table),
       requests_(requests),
-      calls_(calls),
+      router_(router),
       target_(target),
       merge_(*target.state().merge),
       timer_(context.loop, Callback<>::to<&Merger::begin>(this)) {
@@ -19,37 +19,37 @@ Merger::Merger(Context& context, const Directory& directory, Requests& requests,
 
 /// If this very merge has made the source gone, the target is not reserved any more and refuses the release.
 void Merger::begin(std::uint64_t) {
-  if (directory_.gone.contains(merge_.source)) {
+  if (range_table_.gone.contains(merge_.source)) {
     write(Release{merge_});
     return;
   }
   // The source may have grown a little since placement chose it.
   const Seal seal{merge_, 2 * context_.options.placement.merge_max_bytes};
   call_ =
-      calls_.route({merge_.source, merge_.source_version, seal}, Instant::max(), ReplyTo::to<&Merger::on_sealed>(this));
+      router_.route({merge_.source, merge_.source_version, seal}, Instant::max(), ReplyCallback::to<&Merger::on_sealed>(this));
 }
 
 void Merger::on_sealed(std::uint64_t, const Reply& reply) {
-  if (reply.verdict == Verdict::done) {
+  if (reply.code == ReplyCode::done) {
     export_from(Buffer::copy_of(target_.state().absorbed_to));
-  } else if (reply.verdict == Verdict::mismatch || reply.verdict == Verdict::other_version ||
+  } else if (reply.code == ReplyCode::mismatch || reply.code == ReplyCode::version_mismatch ||
              QUORATE_INJECTED_BUG(released_without_proof)) {
     context_.trace("ranges.seal_refused", merge_.source);
     write(Release{merge_});
   } else {
-    begin_again();
+    restart_bootstrap();
   }
 }
 
 void Merger::export_from(Buffer from) {
   exporting_from_ = from;
-  call_ = calls_.route({merge_.source, merge_.source_version, Export{std::move(from)}}, Instant::max(),
-                       ReplyTo::to<&Merger::on_exported>(this));
+  call_ = router_.route({merge_.source, merge_.source_version, Export{std::move(from)}}, Instant::max(),
+                       ReplyCallback::to<&Merger::on_exported>(this));
 }
 
 void Merger::on_exported(std::uint64_t, const Reply& reply) {
-  if (reply.verdict != Verdict::done) {
-    begin_again();
+  if (reply.code != ReplyCode::done) {
+    restart_bootstrap();
     return;
   }
   write(Absorb{merge_, exporting_from_, reply.records, reply.next});
@@ -60,17 +60,17 @@ void Merger::on_exported(std::uint64_t, const Reply& reply) {
 
 void Merger::write(Operation operation) {
   writes_.push_back(requests_.submit({merge_.target, target_.descriptor().version, std::move(operation)},
-                                     Instant::max(), ReplyTo::to<&Merger::on_written>(this)));
+                                     Instant::max(), ReplyCallback::to<&Merger::on_written>(this)));
 }
 
 /// The last write ends the reservation. The owner then destroys this object.
 void Merger::on_written(std::uint64_t, const Reply& reply) {
-  if (reply.verdict != Verdict::done) {
-    begin_again();
+  if (reply.code != ReplyCode::done) {
+    restart_bootstrap();
   }
 }
 
-void Merger::begin_again() {
+void Merger::restart_bootstrap() {
   abandon_all();
   timer_.arm_no_later_than(context_.now() + context_.election_timeout / 20);
 }

@@ -9,14 +9,14 @@
 #include <cstdint>
 #include <vector>
 
-#include "ranges/service/calls.h"
+#include "ranges/service/request_router.h"
 
 namespace quorate::ranges {
 
 class Merger {
  public:
   /// `target` is reserved, and outlives this object.
-  Merger(Context& context, const Directory& directory, Requests& requests, Calls& calls, const LocalRange& target);
+  Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router, const LocalRange& target);
   ~Merger() { abandon_all(); }
   Merger(const Merger&) = delete;
   Merger& operator=(const Merger&) = delete;
@@ -30,13 +30,13 @@ class Merger {
   void on_exported(std::uint64_t, const Reply& reply);
   void on_written(std::uint64_t, const Reply& reply);
   void write(Operation operation);
-  void begin_again();
+  void restart_bootstrap();
   void abandon_all();
 
   Context& context_;
-  const Directory& directory_;
-  Requests& requests_;
-  Calls& calls_;
+  const RangeTable& range_table_;
+  RequestHandler& requests_;
+  RequestRouter& router_;
   const LocalRange& target_;
   const Merge merge_;
   Ticket call_ = 0;

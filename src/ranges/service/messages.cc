@@ -15,14 +15,14 @@ namespace {
 /// The first byte is this plus the position in Message.
 constexpr unsigned char kFirstMessageKind = 0x80;
 enum MessageKind : unsigned char {
-  kBulletin = kFirstMessageKind,
-  kWantAll,
-  kDoStep,
+  kNodeHeartbeat = kFirstMessageKind,
+  kResyncRequest,
+  kExecuteStep,
   kAdoptStep,
-  kCall,
-  kCallReply,
-  kAskCopies,
-  kTellCopies,
+  kRoutedRequest,
+  kRoutedReply,
+  kCopiesRequest,
+  kCopiesResponse,
   kExtensionMessage
 };
 
@@ -30,18 +30,18 @@ constexpr auto kStepFields = [](auto& field, auto& step) {
   field.in_order(step.kind, step.range);
   field.if_set(3, step.leader);
   field.if_set(4, step.source);
-  field.if_set(5, step.why);
+  field.if_set(5, step.reason);
   field(6, step.voters);
 };
-constexpr auto kRangeNewsFields = [](auto& field, auto& news) {
-  field(1, news.range);
-  field.if_set(2, news.term);
-  field.if_set(3, news.size_bytes);
-  field.if_set(4, news.load);
-  field.if_set(5, news.is_quiet);
-  field.if_set(6, news.is_merging);
-  field.if_set(7, news.has_committed);
-  field(8, news.pending);
+constexpr auto kRangeHeartbeatFields = [](auto& field, auto& range_heartbeat) {
+  field(1, range_heartbeat.range);
+  field.if_set(2, range_heartbeat.term);
+  field.if_set(3, range_heartbeat.size_bytes);
+  field.if_set(4, range_heartbeat.load);
+  field.if_set(5, range_heartbeat.is_cold);
+  field.if_set(6, range_heartbeat.is_merging);
+  field.if_set(7, range_heartbeat.has_committed);
+  field(8, range_heartbeat.pending);
 };
 
 std::string encode_step(const Step& step) { return codec::encode_message(step, kStepFields); }
@@ -56,40 +56,40 @@ std::optional<Step> decode_step(ByteView bytes) {
   return step;
 }
 
-void write_bulletin(const Bulletin& bulletin, codec::FieldWriter& out) {
-  out.number(1, bulletin.incarnation.value()).number(2, bulletin.sequence).number_if_set(3, bulletin.begins_anew);
-  out.number_if_set(4, bulletin.is_serving).number_if_set(5, bulletin.steps.has_value());
-  out.number_if_set(8, bulletin.has_blank_replicas);
-  for (const RangeNews& news : bulletin.ranges) {
-    out.bytes(6, codec::encode_message(news, kRangeNewsFields));
+void write_node_heartbeat(const NodeHeartbeat& heartbeat, codec::FieldWriter& out) {
+  out.number(1, heartbeat.incarnation.value()).number(2, heartbeat.sequence).number_if_set(3, heartbeat.is_resync);
+  out.number_if_set(4, heartbeat.is_serving).number_if_set(5, heartbeat.steps.has_value());
+  out.number_if_set(8, heartbeat.has_uninitialized_replicas);
+  for (const RangeHeartbeat& range_heartbeat : heartbeat.ranges) {
+    out.bytes(6, codec::encode_message(range_heartbeat, kRangeHeartbeatFields));
   }
-  if (bulletin.steps) {
-    for (const Step& step : *bulletin.steps) {
+  if (heartbeat.steps) {
+    for (const Step& step : *heartbeat.steps) {
       out.bytes(7, encode_step(step));
     }
   }
 }
 
-std::optional<Message> decode_bulletin(ByteView bytes) {
-  Bulletin bulletin;
+std::optional<Message> decode_node_heartbeat(ByteView bytes) {
+  NodeHeartbeat heartbeat;
   std::uint64_t incarnation = 0;
   bool has_steps = false;
-  bool is_valid = codec::read_fields<1, 2, 3, 4, 5, 8>(bytes, incarnation, bulletin.sequence, bulletin.begins_anew,
-                                                       bulletin.is_serving, has_steps, bulletin.has_blank_replicas);
-  bulletin.incarnation = Incarnation(incarnation);
+  bool is_valid = codec::read_fields<1, 2, 3, 4, 5, 8>(bytes, incarnation, heartbeat.sequence, heartbeat.is_resync,
+                                                       heartbeat.is_serving, has_steps, heartbeat.has_uninitialized_replicas);
+  heartbeat.incarnation = Incarnation(incarnation);
   if (has_steps) {
-    bulletin.steps.emplace();
+    heartbeat.steps.emplace();
   }
   for (codec::FieldReader field(bytes); is_valid && field.next();) {
     if (field.is_bytes(6)) {
-      is_valid = codec::ListDecoder::decode(field.bytes(), nullptr, bulletin.ranges.emplace_back(), kRangeNewsFields);
+      is_valid = codec::ListDecoder::decode(field.bytes(), nullptr, heartbeat.ranges.emplace_back(), kRangeHeartbeatFields);
     } else if (field.is_bytes(7) && has_steps) {
       if (std::optional<Step> step = decode_step(field.bytes())) {
-        bulletin.steps->push_back(std::move(*step));
+        heartbeat.steps->push_back(std::move(*step));
       }
     }
   }
-  return is_valid ? std::optional<Message>(std::move(bulletin)) : std::nullopt;
+  return is_valid ? std::optional<Message>(std::move(heartbeat)) : std::nullopt;
 }
 
 }  // namespace
@@ -100,20 +100,20 @@ bool is_key_space_message(ByteView bytes) {
 
 Buffer encode_key_space_message(const Message& message) {
   codec::FieldWriter out;
-  std::visit(Match{[&](const Bulletin& one) { write_bulletin(one, out); }, [](const WantAll&) {},
-                   [&](const AskCopies& one) {
+  std::visit(Match{[&](const NodeHeartbeat& one) { write_node_heartbeat(one, out); }, [](const ResyncRequest&) {},
+                   [&](const CopiesRequest& one) {
                      out.number(1, one.incarnation.value()).number(4, one.number).bytes(3, one.start).bytes(5, one.end);
                    },
-                   [&](const TellCopies& one) {
+                   [&](const CopiesResponse& one) {
                      out.number(1, one.incarnation.value()).number(4, one.number).bytes(3, encode_copies(one.copies));
                    },
                    [&](const ExtensionMessage& one) { out.bytes(3, one.bytes.view()); },
-                   [&](const DoStep& one) { out.bytes(3, encode_step(one.step)); },
+                   [&](const ExecuteStep& one) { out.bytes(3, encode_step(one.step)); },
                    [&](const AdoptStep& one) { out.bytes(3, encode_step(one.step)); },
-                   [&](const Call& one) {
+                   [&](const RoutedRequest& one) {
                      out.number(1, one.incarnation.value()).number(2, one.number).bytes(3, one.request.view());
                    },
-                   [&](const CallReply& one) {
+                   [&](const RoutedReply& one) {
                      out.number(1, one.incarnation.value()).number(2, one.number).bytes(3, one.reply.view());
                    }},
              message);
@@ -123,35 +123,35 @@ Buffer encode_key_space_message(const Message& message) {
 std::optional<Message> decode_key_space_message(const Buffer& bytes) {
   const auto kind = static_cast<unsigned char>(bytes.view().front());
   const ByteView fields = bytes.view().substr(1);
-  if (kind == kBulletin) {
-    return decode_bulletin(fields);
+  if (kind == kNodeHeartbeat) {
+    return decode_node_heartbeat(fields);
   }
   std::uint64_t first = 0;
   std::uint64_t second = 0;
   ByteView nested = fields.substr(0, 0);
-  std::uint64_t survey = 0;  // earlier programs had other messages of the two kinds, without it
+  std::uint64_t query_number = 0;  // earlier programs had other messages of the two kinds, without it
   ByteView end;
-  if (!codec::read_fields<1, 2, 3, 4, 5>(fields, first, second, nested, survey, end)) {
+  if (!codec::read_fields<1, 2, 3, 4, 5>(fields, first, second, nested, query_number, end)) {
     return std::nullopt;
   }
   switch (kind) {
-    case kWantAll: return WantAll{};
-    case kAskCopies:
-      return survey == 0
+    case kResyncRequest: return ResyncRequest{};
+    case kCopiesRequest:
+      return query_number == 0
                  ? std::nullopt
-                 : std::optional<Message>(AskCopies{Incarnation(first), survey, std::string(nested), std::string(end)});
-    case kTellCopies:
-      if (std::optional<std::vector<Copy>> copies = decode_copies(nested); copies && survey != 0) {
-        return TellCopies{Incarnation(first), survey, std::move(*copies)};
+                 : std::optional<Message>(CopiesRequest{Incarnation(first), query_number, std::string(nested), std::string(end)});
+    case kCopiesResponse:
+      if (std::optional<std::vector<Copy>> copies = decode_copies(nested); copies && query_number != 0) {
+        return CopiesResponse{Incarnation(first), query_number, std::move(*copies)};
       }
       return std::nullopt;
-    case kCall: return Call{Incarnation(first), second, bytes.slice_of(nested)};
-    case kCallReply: return CallReply{Incarnation(first), second, bytes.slice_of(nested)};
+    case kRoutedRequest: return RoutedRequest{Incarnation(first), second, bytes.slice_of(nested)};
+    case kRoutedReply: return RoutedReply{Incarnation(first), second, bytes.slice_of(nested)};
     case kExtensionMessage: return ExtensionMessage{bytes.slice_of(nested)};
-    case kDoStep:
+    case kExecuteStep:
     case kAdoptStep:
       if (std::optional<Step> step = decode_step(nested)) {
-        return kind == kDoStep ? Message(DoStep{std::move(*step)}) : Message(AdoptStep{std::move(*step)});
+        return kind == kExecuteStep ? Message(ExecuteStep{std::move(*step)}) : Message(AdoptStep{std::move(*step)});
       }
       return std::nullopt;
     default: return std::nullopt;

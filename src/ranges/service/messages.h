@@ -15,32 +15,32 @@
 namespace quorate::ranges {
 
 /// The facts that a range's leader knows and the directory does not store.
-struct RangeNews {
+struct RangeHeartbeat {
   RangeId range{};
   Term term{};  ///< none: the sender no longer leads the range
   std::uint64_t size_bytes = 0;
   std::uint32_t load = 0;
-  bool is_quiet = false;
+  bool is_cold = false;
   bool is_merging = false;
   bool has_committed = false;     ///< an entry after the range's birth is committed
   std::vector<NodeId> pending{};  ///< see RangeView
-  friend bool operator==(const RangeNews&, const RangeNews&) = default;
+  friend bool operator==(const RangeHeartbeat&, const RangeHeartbeat&) = default;
 };
 
 /// Each node sends it to all others when it has news, and once per election timeout.
-struct Bulletin {
+struct NodeHeartbeat {
   Incarnation incarnation{};
   std::uint64_t sequence = 0;  ///< rises by one for each receiver
-  bool begins_anew = false;    ///< the sender leads only the ranges of this bulletin and the following ones
+  bool is_resync = false;    ///< the sender leads only the ranges of this bulletin and the following ones
   bool is_serving = false;     ///< false while the sender starts or stops
-  bool has_blank_replicas = false;
-  std::vector<RangeNews> ranges{};
+  bool has_uninitialized_replicas = false;
+  std::vector<RangeHeartbeat> ranges{};
   std::optional<std::vector<Step>> steps{};  ///< from the directory's leader: all steps under way
 };
 /// The sender has missed a bulletin.
-struct WantAll {};
+struct ResyncRequest {};
 /// From the directory's leader to the range's leader.
-struct DoStep {
+struct ExecuteStep {
   Step step{};
 };
 /// To the directory's leader: an operator wants this step.
@@ -48,24 +48,24 @@ struct AdoptStep {
   Step step{};
 };
 /// A request for a range that the receiver may lead.
-struct Call {
+struct RoutedRequest {
   Incarnation incarnation{};  ///< the caller's
   std::uint64_t number = 0;
   Buffer request{};
 };
-struct CallReply {
+struct RoutedReply {
   Incarnation incarnation{};  ///< as in the call
   std::uint64_t number = 0;
   Buffer reply{};
 };
 /// To all nodes, about keys that have lost their majority. A node answers only when it knows all its copies.
-struct AskCopies {
+struct CopiesRequest {
   Incarnation incarnation{};  ///< the sender's
   std::uint64_t number = 0;
   std::string start{};
   std::string end{};
 };
-struct TellCopies {
+struct CopiesResponse {
   Incarnation incarnation{};  ///< as in the question
   std::uint64_t number = 0;
   std::vector<Copy> copies{};
@@ -75,7 +75,7 @@ struct ExtensionMessage {
   Buffer bytes{};
 };
 using Message =
-    std::variant<Bulletin, WantAll, DoStep, AdoptStep, Call, CallReply, AskCopies, TellCopies, ExtensionMessage>;
+    std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, RoutedRequest, RoutedReply, CopiesRequest, CopiesResponse, ExtensionMessage>;
 
 /// False for the messages of the request engine, which use the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);

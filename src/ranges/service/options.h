@@ -16,7 +16,7 @@
 namespace quorate::ranges {
 
 /// The directory's group. It follows the cluster's members.
-[[nodiscard]] constexpr GroupId directory_group(KeySpaceKind kind) {
+[[nodiscard]] constexpr GroupId range_table_group(KeySpaceKind kind) {
   return GroupId(kind == KeySpaceKind::raw ? 850'000 : 850'001);
 }
 
@@ -30,11 +30,11 @@ struct KeySpaceOptions {
   PlacementOptions placement{};
   std::uint32_t split_load = 3000;                   ///< requests a second at which a range splits; 0: never
   Duration dead_after = std::chrono::minutes(5);     ///< the replicas of a node that is silent for so long are replaced
-  Duration quiet_after = std::chrono::minutes(1);    ///< a range with little load for so long may merge
+  Duration cold_after = std::chrono::minutes(1);    ///< a range with little load for so long may merge
   Duration measure_after = std::chrono::seconds(5);  ///< a range that has changed a little is measured after this pause
   std::size_t page_bytes = RangeReader::kPageBytes;  ///< of a dump, and of the records that a merge sends
   /// Called before a replica is added, so that the simulator can watch its machine and its core.
-  std::function<void(RangeMachine&, group::GroupConfig&)> on_replica{};
+  std::function<void(RangeStateMachine&, group::GroupConfig&)> on_replica{};
 };
 
 }  // namespace quorate::ranges

@@ -51,7 +51,7 @@ void RangeScanner::scan_next() {
     queue_.pop_front();
     if (const Tracked* tracked = find(id); tracked != nullptr && tracked->is_scanning) {
       ++running_;
-      reader_.measure(tracked->range->machine, tracked->split.part_bytes(),
+      reader_.measure(tracked->range->state_machine, tracked->split.part_bytes(),
                       Callback<Result<Measurement>>::to<&RangeScanner::on_measurement>(this, id.value()));
     }
   }
@@ -66,25 +66,25 @@ void RangeScanner::on_measurement(std::uint64_t range, Result<Measurement> measu
   }
   const Descriptor& descriptor = tracked->range->descriptor();
   if (!measurement || measurement->version != descriptor.version) {
-    on_executed(range, {.verdict = Verdict::other_version});
+    on_command_applied(range, {.code = ReplyCode::version_mismatch});
     return;
   }
   const bool will_split = tracked->split.should_split(descriptor.id, *measurement);
   const bool has_more_to_do = will_split || leaves_expired_keys(measurement->measured, context_.clock.wall());
   tracked->rescan_after =
-      context_.now() + (has_more_to_do ? context_.options.measure_after : context_.options.quiet_after);
+      context_.now() + (has_more_to_do ? context_.options.measure_after : context_.options.cold_after);
   if (will_split) {
     context_.trace("ranges.split_by_size", descriptor.id, measurement->measured.size_bytes);
-    splitter_.split(descriptor, std::move(measurement->split_keys), /*is_by_hand=*/false);
+    splitter_.split(descriptor, std::move(measurement->split_keys), /*is_manual=*/false);
   }
   requests_.submit({descriptor.id, descriptor.version, std::move(measurement->measured)}, Instant::max(),
-                   ReplyTo::to<&RangeScanner::on_executed>(this, range));
+                   ReplyCallback::to<&RangeScanner::on_command_applied>(this, range));
 }
 
-void RangeScanner::on_executed(std::uint64_t range, const Reply& reply) {
+void RangeScanner::on_command_applied(std::uint64_t range, const Reply& reply) {
   if (Tracked* tracked = find(RangeId(range)); tracked != nullptr) {
     tracked->is_scanning = false;
-    const Duration pause = reply.verdict == Verdict::done ? Duration() : context_.election_timeout / 10;
+    const Duration pause = reply.code == ReplyCode::done ? Duration() : context_.election_timeout / 10;
     scanned_(RangeId(range), context_.now() + pause);
   }
 }

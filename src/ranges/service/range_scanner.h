@@ -18,7 +18,7 @@ namespace quorate::ranges {
 class RangeScanner {
  public:
   /// After each scan, `scanned` gets the range and the time at which check() should be called for it.
-  RangeScanner(Context& context, RangeReader& reader, Requests& requests, Splitter& splitter,
+  RangeScanner(Context& context, RangeReader& reader, RequestHandler& requests, Splitter& splitter,
                Callback<RangeId, Instant> scanned)
       : context_(context), reader_(reader), requests_(requests), splitter_(splitter), scanned_(scanned) {}
 
@@ -42,11 +42,11 @@ class RangeScanner {
   [[nodiscard]] Tracked* find(RangeId range);
   void scan_next();
   void on_measurement(std::uint64_t range, Result<Measurement> measurement);
-  void on_executed(std::uint64_t range, const Reply& reply);
+  void on_command_applied(std::uint64_t range, const Reply& reply);
 
   Context& context_;
   RangeReader& reader_;
-  Requests& requests_;
+  RequestHandler& requests_;
   Splitter& splitter_;
   const Callback<RangeId, Instant> scanned_;
   std::unordered_map<RangeId, Tracked> ranges_;

@@ -19,8 +19,8 @@ std::string Readiness::missing() const {
 bool Readiness::has_just_joined() const { return is_new() && count_unrepaired() == 0; }
 
 bool Readiness::is_new() const {
-  const auto own = directory_.nodes.find(context_.self);
-  return own != directory_.nodes.end() && own->second.is_new;
+  const auto own = range_table_.nodes.find(context_.self);
+  return own != range_table_.nodes.end() && own->second.is_new;
 }
 
 /// A voter that is down counts too: its disk may be wiped, and the operator may remove it only afterwards.
@@ -37,11 +37,11 @@ std::size_t Readiness::count_unrepaired() const {
   const auto is_member = [&nodes](NodeId voter) { return std::ranges::count(nodes, voter, &NodeView::id) != 0; };
   const auto is_unrepaired = [&](const auto& entry) {
     const Descriptor& range = entry.second.descriptor;
-    return directory_.has_gap_after(range) || !std::ranges::all_of(range.voters, is_member) ||
+    return range_table_.has_gap_after(range) || !std::ranges::all_of(range.voters, is_member) ||
            std::ranges::count_if(range.voters, is_up) < wanted ||
            (range.is_joint && !std::ranges::all_of(range.voters, is_up));
   };
-  return static_cast<std::size_t>(std::ranges::count_if(directory_.ranges, is_unrepaired));
+  return static_cast<std::size_t>(std::ranges::count_if(range_table_.ranges, is_unrepaired));
 }
 
 }  // namespace quorate::ranges

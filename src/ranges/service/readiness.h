@@ -17,8 +17,8 @@ namespace quorate::ranges {
 
 class Readiness {
  public:
-  Readiness(const Context& context, const Directory& directory, const ClusterView& cluster)
-      : context_(context), directory_(directory), cluster_(cluster) {}
+  Readiness(const Context& context, const RangeTable& range_table, const ClusterView& cluster)
+      : context_(context), range_table_(range_table), cluster_(cluster) {}
 
   /// Why the node is not ready; empty if it is. On a new node this visits all ranges.
   [[nodiscard]] std::string missing() const;
@@ -30,7 +30,7 @@ class Readiness {
   [[nodiscard]] std::size_t count_unrepaired() const;
 
   const Context& context_;
-  const Directory& directory_;
+  const RangeTable& range_table_;
   const ClusterView& cluster_;
 };
 

@@ -9,30 +9,30 @@
 #include <map>
 #include <vector>
 
-#include "ranges/service/calls.h"
+#include "ranges/service/request_router.h"
 
 namespace quorate::ranges {
 
 class Splitter {
  public:
   /// Most keys of one command.
-  static constexpr std::size_t kMostKeys = 128;
+  static constexpr std::size_t kMaxKeys = 128;
 
-  Splitter(Context& context, DirectoryService& directory, Calls& calls)
-      : context_(context), directory_(directory), calls_(calls) {}
+  Splitter(Context& context, RangeTableService& range_table, RequestRouter& router)
+      : context_(context), range_table_(range_table), router_(router) {}
 
   /// Does nothing while an earlier split of the range is under way here. `keys`: see Split.
-  void split(const Descriptor& range, std::vector<Buffer> keys, bool is_by_hand);
-  [[nodiscard]] bool is_splitting(RangeId range) const { return under_way_.contains(range); }
+  void split(const Descriptor& range, std::vector<Buffer> keys, bool is_manual);
+  [[nodiscard]] bool is_splitting(RangeId range) const { return in_progress_.contains(range); }
 
  private:
-  void on_ids(std::uint64_t range, const service::Answer& answer);
+  void on_ids(std::uint64_t range, const service::Response& response);
   void on_split(std::uint64_t range, const Reply& reply);
 
   Context& context_;
-  DirectoryService& directory_;
-  Calls& calls_;
-  std::map<RangeId, Request> under_way_;
+  RangeTableService& range_table_;
+  RequestRouter& router_;
+  std::map<RangeId, Request> in_progress_;
 };
 
 }  // namespace quorate::ranges

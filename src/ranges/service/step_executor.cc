@@ -9,12 +9,12 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr int kLooksAtMovePerElectionTimeout = 100;
+constexpr int kMoveChecksPerElectionTimeout = 100;
 constexpr int kElectionTimeoutsOfAStep = 5;
 /// A learner that lacks at most so many committed entries has caught up.
 constexpr std::uint64_t kEntriesOfCaughtUp = 256;
 
-MoveFacts move_facts_of(const LocalRange& range, NodeId self, const Directory& directory) {
+MoveFacts move_facts_of(const LocalRange& range, NodeId self, const RangeTable& range_table) {
   const group::Replica& replica = *range.replica;
   MoveFacts facts{.self = self, .status = replica.status()};
   for (const consensus::MemberProgress& member : replica.progress()) {
@@ -23,7 +23,7 @@ MoveFacts move_facts_of(const LocalRange& range, NodeId self, const Directory& d
       facts.ready.push_back(member.node);
     }
   }
-  const RangeEntry* listed = directory.find(range.id);
+  const RangeEntry* listed = range_table.find(range.id);
   facts.is_reported = listed != nullptr && listed->descriptor.learners == facts.status.membership.learners &&
                       !range.descriptor().is_later_than(listed->descriptor);
   return facts;
@@ -58,8 +58,8 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
     return Instant::max();
   }
   const std::vector<NodeId>& target = move->second.voters;
-  const MoveFacts facts = move_facts_of(range, context_.self, directory_.directory());
-  Duration pause = context_.election_timeout / kLooksAtMovePerElectionTimeout;
+  const MoveFacts facts = move_facts_of(range, context_.self, range_table_.table());
+  Duration pause = context_.election_timeout / kMoveChecksPerElectionTimeout;
   MoveStage stage = next_stage(facts, target);
   std::visit(Match{[](MoveWaits) {}, [&](MoveIsDone) { moves_.erase(move); },
                    [&](consensus::Membership& next) {
@@ -78,7 +78,7 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
 }
 
 void StepExecutor::reserve(const LocalRange& target, RangeId source) {
-  const RangeEntry* entry = directory_.directory().find(source);
+  const RangeEntry* entry = range_table_.table().find(source);
   if (entry == nullptr || target.state().merge) {
     return;
   }
@@ -86,7 +86,7 @@ void StepExecutor::reserve(const LocalRange& target, RangeId source) {
   const Descriptor& right = *cluster_.view_of(entry->descriptor).descriptor;
   requests_.submit(
       {left.id, left.version, Reserve{{left.id, left.version, right.id, right.version, right.start, right.end}}},
-      Instant::max(), ReplyTo::to<&StepExecutor::ignore_reply>(this));
+      Instant::max(), ReplyCallback::to<&StepExecutor::ignore_reply>(this));
 }
 
 Instant StepExecutor::advance_merge(const LocalRange& range) {
@@ -95,16 +95,16 @@ Instant StepExecutor::advance_merge(const LocalRange& range) {
     context_.counts.merges += state.descriptor.contains(merger->second.merge().source_start) ? 1U : 0U;
     mergers_.erase(merger);
   }
-  const Directory& directory = directory_.directory();
+  const RangeTable& range_table = range_table_.table();
   if (state.is_reserved()) {
-    mergers_.try_emplace(range.id, context_, directory, requests_, calls_, range);
+    mergers_.try_emplace(range.id, context_, range_table, requests_, router_, range);
   }
   if (!state.is_sealed()) {
     return Instant::max();
   }
-  if (directory.replaced.contains(state.merge->target)) {  // nobody will absorb it, and a seal is for ever
-    directory_.execute(Replace{state.descriptor, context_.self},
-                       service::AnswerTo::to<&StepExecutor::ignore_answer>(this));
+  if (range_table.replaced.contains(state.merge->target)) {  // nobody will absorb it, and a seal is for ever
+    range_table_.propose(ReplaceRange{state.descriptor, context_.self},
+                       service::ResponseCallback::to<&StepExecutor::ignore_response>(this));
   }
   return context_.now() + context_.election_timeout;
 }

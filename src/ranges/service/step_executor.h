@@ -15,9 +15,9 @@ namespace quorate::ranges {
 
 class StepExecutor {
  public:
-  StepExecutor(Context& context, DirectoryService& directory, const ClusterView& cluster, Requests& requests,
-               Calls& calls)
-      : context_(context), directory_(directory), cluster_(cluster), requests_(requests), calls_(calls) {}
+  StepExecutor(Context& context, RangeTableService& range_table, const ClusterView& cluster, RequestHandler& requests,
+               RequestRouter& router)
+      : context_(context), range_table_(range_table), cluster_(cluster), requests_(requests), router_(router) {}
 
   /// This node leads `range`. A move starts with the next advance_move().
   void begin(const LocalRange& range, const Step& step);
@@ -36,13 +36,13 @@ class StepExecutor {
 
   void reserve(const LocalRange& target, RangeId source);
   void ignore_reply(std::uint64_t, const Reply&) {}
-  void ignore_answer(std::uint64_t, const service::Answer&) {}
+  void ignore_response(std::uint64_t, const service::Response&) {}
 
   Context& context_;
-  DirectoryService& directory_;
+  RangeTableService& range_table_;
   const ClusterView& cluster_;
-  Requests& requests_;
-  Calls& calls_;
+  RequestHandler& requests_;
+  RequestRouter& router_;
   std::map<RangeId, Move> moves_;
   std::map<RangeId, Merger> mergers_;  ///< by target
 };

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "ranges/mvcc/keys.h"
-#include "ranges/sim/words.h"
+#include "ranges/sim/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -21,9 +21,9 @@ std::uint64_t hash_of(const RangeState& state) {
   hasher.add(static_cast<std::uint64_t>(state.next_expiry_s));
   hasher.add(state.merge ? state.merge->source.value() + (state.merge->target.value() << 32) : 0);
   hasher.add(state.absorbed_to);
-  const mvcc::History& history = state.history;
-  for (const std::uint64_t field : {history.fence, history.safe_point, history.locks, history.oldest_lock,
-                                    history.newest_lock, history.oldest_garbage, history.recent_garbage}) {
+  const mvcc::GcState& gc_state = state.gc_state;
+  for (const std::uint64_t field : {gc_state.txn_safe_point, gc_state.safe_point, gc_state.locks, gc_state.oldest_lock,
+                                    gc_state.newest_lock, gc_state.oldest_garbage, gc_state.recent_garbage}) {
     hasher.add(field);
   }
   return hasher.value();
@@ -31,7 +31,7 @@ std::uint64_t hash_of(const RangeState& state) {
 
 std::uint64_t hash_of(const Reply& reply) {
   Hasher hasher;
-  if (reply.of_transaction != nullptr) {
+  if (reply.txn_reply != nullptr) {
     hasher.add(encode_reply(reply).view());
   }
   return hasher.value();
@@ -51,8 +51,8 @@ bool is_one_of(const Operation& operation) {
   return (std::holds_alternative<Kinds>(operation) || ...);
 }
 
-bool has_lower_limits(const RangeState& state, const mvcc::History& former) {
-  return state.history.fence < former.fence || state.history.safe_point < former.safe_point;
+bool has_lower_limits(const RangeState& state, const mvcc::GcState& former) {
+  return state.gc_state.txn_safe_point < former.txn_safe_point || state.gc_state.safe_point < former.safe_point;
 }
 
 bool ends_after(ByteView end, ByteView other) { return !other.empty() && (end.empty() || end > other); }
@@ -108,26 +108,26 @@ Checker::Call Checker::on_request(const Request& request) {
 }
 
 std::string Checker::on_reply(Call call, const Reply& reply) {
-  Asked& asked = calls_[call];
-  if (asked.request.is_read()) {
-    return reply.verdict == Verdict::done ? check_read(asked, reply) : "";
+  Invocation& invocation = calls_[call];
+  if (invocation.request.is_read()) {
+    return reply.code == ReplyCode::done ? check_read(invocation, reply) : "";
   }
-  if (reply.verdict == Verdict::unknown) {
+  if (reply.code == ReplyCode::unknown) {
     return {};
   }
-  asked.is_refused = reply.verdict != Verdict::done && reply.verdict != Verdict::mismatch;
-  const bool is_true = asked.is_refused ? asked.executed != Verdict::done
-                                        : asked.executed == reply.verdict && are_equal(asked.former, reply.pairs);
+  invocation.is_refused = reply.code != ReplyCode::done && reply.code != ReplyCode::mismatch;
+  const bool is_true = invocation.is_refused ? invocation.applied != ReplyCode::done
+                                        : invocation.applied == reply.code && are_equal(invocation.former, reply.pairs);
   if (is_true) {
     return {};
   }
-  return "RG-2: " + text_of(asked.request) + " is answered with " + text_of(reply) + ", but " +
-         (asked.executed ? "its result was " + text_of(Reply{*asked.executed, asked.former})
+  return "RG-2: " + text_of(invocation.request) + " is answered with " + text_of(reply) + ", but " +
+         (invocation.applied ? "its result was " + text_of(Reply{*invocation.applied, invocation.former})
                          : "no replica has executed it");
 }
 
-std::string Checker::check_read(const Asked& asked, const Reply& reply) const {
-  const Request& request = asked.request;
+std::string Checker::check_read(const Invocation& invocation, const Reply& reply) const {
+  const Request& request = invocation.request;
   const bool is_dump = std::holds_alternative<Dump>(request.operation) && !reply.ranges.empty();
   const auto range = ranges_.find(request.range);
   const Service* service = nullptr;
@@ -135,15 +135,15 @@ std::string Checker::check_read(const Asked& asked, const Reply& reply) const {
     const auto found = range->second.versions.find(is_dump ? reply.ranges.front().version : request.version);
     service = found == range->second.versions.end() ? nullptr : &found->second;
   }
-  if (service == nullptr || service->until <= asked.at || !is_inside(request.operation, service->descriptor)) {
+  if (service == nullptr || service->until <= invocation.at || !is_inside(request.operation, service->descriptor)) {
     return "RG-3: " + text_of(request) +
            " is answered, but this version of the range has not served these keys since "
            "the request";
   }
-  const Moment first = std::max(asked.at, service->from);
+  const Moment first = std::max(invocation.at, service->from);
   const Moment last = std::min(keys_.now(), service->until - 1);
   for (Moment at = last + 1; at > first; --at) {
-    if (read_fits(at - 1, asked, service->descriptor, reply)) {
+    if (read_fits(at - 1, invocation, service->descriptor, reply)) {
       return {};
     }
   }
@@ -154,10 +154,10 @@ std::string Checker::check_read(const Asked& asked, const Reply& reply) const {
          keys_at(first) + ", and at the answer " + keys_at(last);
 }
 
-bool Checker::read_fits(Moment at, const Asked& asked, const Descriptor& range, const Reply& reply) const {
-  const Clocks during{asked.earliest.unix_ms < clocks.earliest.unix_ms ? asked.earliest : clocks.earliest,
+bool Checker::read_fits(Moment at, const Invocation& invocation, const Descriptor& range, const Reply& reply) const {
+  const Clocks during{invocation.earliest.unix_ms < clocks.earliest.unix_ms ? invocation.earliest : clocks.earliest,
                       clocks.latest};
-  const Operation& operation = asked.request.operation;
+  const Operation& operation = invocation.request.operation;
   if (const auto* get = std::get_if<Get>(&operation)) {
     return keys_.fits(at, during, get->keys, reply.pairs);
   }
@@ -179,7 +179,7 @@ bool Checker::is_new(RangeId range, LogIndex index) const {
 
 std::string Checker::compare(const Range& range, LogIndex index, const RangeState& state, const Reply& reply) const {
   const auto point = range.points.find(index);
-  if (point != range.points.end() && point->second.state == hash_of(state) && point->second.verdict == reply.verdict &&
+  if (point != range.points.end() && point->second.state == hash_of(state) && point->second.code == reply.code &&
       point->second.reply == hash_of(reply)) {
     return {};
   }
@@ -187,31 +187,31 @@ std::string Checker::compare(const Range& range, LogIndex index, const RangeStat
          " has another result than on the first replica: " + text_of(reply) + ", " + text_of(state);
 }
 
-std::string Checker::on_executed(const Executed& executed) {
-  const auto found = ranges_.find(executed.after.descriptor.id);
+std::string Checker::on_command_applied(const AppliedCommand& applied) {
+  const auto found = ranges_.find(applied.after.descriptor.id);
   if (found == ranges_.end()) {
-    return "RG-4: " + text_of(executed.request) +
-           " is executed by a replica that was never born: " + text_of(executed.after);
+    return "RG-4: " + text_of(applied.request) +
+           " is executed by a replica that was never born: " + text_of(applied.after);
   }
   Range& range = found->second;
-  if (!is_new(found->first, executed.index)) {
-    return compare(range, executed.index, executed.after, executed.reply);
+  if (!is_new(found->first, applied.index)) {
+    return compare(range, applied.index, applied.after, applied.reply);
   }
   const bool has_served = !range.state.is_sealed() && !range.is_replaced;
   const bool is_of_client =
-      is_one_of<Put, Erase, EraseRange, CompareAndSwap, mvcc::Operation>(executed.request.operation);
-  const std::string wrong = is_of_client ? take_write(executed, range) : take_change(executed, range);
-  range.state = executed.after;
+      is_one_of<Put, Erase, EraseRange, CompareAndSwap, mvcc::Operation>(applied.request.operation);
+  const std::string wrong = is_of_client ? take_write(applied, range) : take_change(applied, range);
+  range.state = applied.after;
   const Moment keys = has_served ? keys_.now() : range.points.rbegin()->second.keys;
-  range.points[executed.index] = {hash_of(executed.after), executed.reply.verdict, keys, hash_of(executed.reply)};
-  range.points[executed.index].time_ms = executed.time.unix_ms;
+  range.points[applied.index] = {hash_of(applied.after), applied.reply.code, keys, hash_of(applied.reply)};
+  range.points[applied.index].time_ms = applied.time.unix_ms;
   return wrong.empty() && !is_of_client ? check_cover() : wrong;
 }
 
-std::string Checker::take_write(const Executed& executed, const Range& range) {
-  const Request& request = executed.request;
-  const Verdict verdict = executed.reply.verdict;
-  if (verdict != Verdict::done && verdict != Verdict::mismatch) {
+std::string Checker::take_write(const AppliedCommand& applied, const Range& range) {
+  const Request& request = applied.request;
+  const ReplyCode code = applied.reply.code;
+  if (code != ReplyCode::done && code != ReplyCode::mismatch) {
     return {};
   }
   const Descriptor& descriptor = range.state.descriptor;
@@ -223,24 +223,24 @@ std::string Checker::take_write(const Executed& executed, const Range& range) {
     return {};
   }
   const auto call = writes_.find(std::string(encode_request(request).view()));
-  Asked* const asked = call == writes_.end() ? nullptr : &calls_[call->second];
-  if (asked == nullptr || asked->executed || (asked->is_refused && verdict == Verdict::done)) {
+  Invocation* const invocation = call == writes_.end() ? nullptr : &calls_[call->second];
+  if (invocation == nullptr || invocation->applied || (invocation->is_refused && code == ReplyCode::done)) {
     return "RG-2: " + text_of(request) + " takes effect, but " +
-           (asked == nullptr  ? "no client has sent it"
-            : asked->executed ? "it was executed before"
+           (invocation == nullptr  ? "no client has sent it"
+            : invocation->applied ? "it was executed before"
                               : "it was refused");
   }
-  asked->executed = verdict;
-  asked->former = executed.reply.pairs;
+  invocation->applied = code;
+  invocation->former = applied.reply.pairs;
   if (range.is_replaced) {
     return {};
   }
   if (const auto* swap = std::get_if<CompareAndSwap>(&request.operation)) {
-    return take_swap(executed, *swap);
+    return take_swap(applied, *swap);
   }
   keys_.advance();
   if (const auto* put = std::get_if<Put>(&request.operation)) {
-    std::ranges::for_each(put->pairs, [&](const Pair& pair) { keys_.put(pair, executed.time); });
+    std::ranges::for_each(put->pairs, [&](const Pair& pair) { keys_.put(pair, applied.time); });
   } else if (const auto* erase = std::get_if<Erase>(&request.operation)) {
     std::ranges::for_each(erase->keys, [&](const Buffer& key) { keys_.erase(key.view()); });
   } else {
@@ -250,54 +250,54 @@ std::string Checker::take_write(const Executed& executed, const Range& range) {
   return {};
 }
 
-std::string Checker::take_swap(const Executed& executed, const CompareAndSwap& swap) {
-  const Reply& reply = executed.reply;
+std::string Checker::take_swap(const AppliedCommand& applied, const CompareAndSwap& swap) {
+  const Reply& reply = applied.reply;
   const auto former = reply.pairs.empty() ? std::nullopt : std::optional(reply.pairs.front().value);
-  if (!keys_.fits(keys_.now(), {executed.time, clocks.latest}, {&swap.pair.key, 1}, reply.pairs) ||
-      (former == swap.expected) != (reply.verdict == Verdict::done)) {
-    const Descriptor& range = executed.after.descriptor;
-    return "RG-1: " + text_of(executed.request) + " has the result " + text_of(reply) + ", but the range has " +
+  if (!keys_.fits(keys_.now(), {applied.time, clocks.latest}, {&swap.pair.key, 1}, reply.pairs) ||
+      (former == swap.expected) != (reply.code == ReplyCode::done)) {
+    const Descriptor& range = applied.after.descriptor;
+    return "RG-1: " + text_of(applied.request) + " has the result " + text_of(reply) + ", but the range has " +
            keys_.describe(keys_.now(), range.start, range.end);
   }
-  if (reply.verdict == Verdict::done) {
+  if (reply.code == ReplyCode::done) {
     keys_.advance();
-    keys_.put(swap.pair, executed.time);
+    keys_.put(swap.pair, applied.time);
   }
   return {};
 }
 
 /// A command of the key space itself. It changes no key, but it may give keys to another range.
-std::string Checker::take_change(const Executed& executed, Range& range) {
+std::string Checker::take_change(const AppliedCommand& applied, Range& range) {
   const Descriptor& before = range.state.descriptor;
-  const Descriptor& after = executed.after.descriptor;
-  if (range.state.is_sealed() && hash_of(executed.after) != hash_of(range.state)) {
-    return "RG-3: " + text_of(executed.request) + " changes a sealed range to " + text_of(executed.after);
+  const Descriptor& after = applied.after.descriptor;
+  if (range.state.is_sealed() && hash_of(applied.after) != hash_of(range.state)) {
+    return "RG-3: " + text_of(applied.request) + " changes a sealed range to " + text_of(applied.after);
   }
-  if (after.version == before.version && executed.after.is_sealed() == range.state.is_sealed()) {
+  if (after.version == before.version && applied.after.is_sealed() == range.state.is_sealed()) {
     return after == before ? "" : "RG-3: " + text_of(before) + " becomes " + text_of(after) + " without a new version";
   }
   keys_.advance();
   end_service(range);
-  if (!executed.after.is_sealed() && !range.is_replaced) {
+  if (!applied.after.is_sealed() && !range.is_replaced) {
     range.versions[after.version] = {after, keys_.now()};
   }
-  if (std::holds_alternative<Split>(executed.request.operation)) {
-    for (const Descriptor& part : executed.reply.ranges) {
+  if (std::holds_alternative<Split>(applied.request.operation)) {
+    for (const Descriptor& part : applied.reply.ranges) {
       if (part.id != after.id && (knows(part.id) || part.voters != before.voters || !before.is_steady())) {
         return "RG-4: " + text_of(before) + " gives birth to " + text_of(part) + ", with a used id or other members";
       }
       if (part.id != after.id) {
         add_range(part, range.is_replaced);
-        ranges_.at(part.id).inherited = range.state.history;
+        ranges_.at(part.id).inherited = range.state.gc_state;
       }
     }
-  } else if (const auto* absorb = std::get_if<Absorb>(&executed.request.operation)) {
+  } else if (const auto* absorb = std::get_if<Absorb>(&applied.request.operation)) {
     Range& source = ranges_.at(absorb->merge.source);
     if (!source.state.is_sealed() || source.is_merged || after.version <= source.state.descriptor.version) {
       return "RG-3: " + text_of(after) + " has absorbed " + text_of(source.state);
     }
-    if (has_lower_limits(executed.after, source.state.history)) {
-      return "TX-5: " + text_of(executed.after) + " has lost the limits of " + text_of(source.state);
+    if (has_lower_limits(applied.after, source.state.gc_state)) {
+      return "TX-5: " + text_of(applied.after) + " has lost the limits of " + text_of(source.state);
     }
     source.is_merged = !range.is_replaced;
   }
@@ -332,7 +332,7 @@ std::string Checker::on_configured(LogIndex index, const RangeState& after) {
   }
   range.state = after;
   const Moment keys = range.points.rbegin()->second.keys;
-  range.points[index] = {hash_of(after), Verdict::done, keys};
+  range.points[index] = {hash_of(after), ReplyCode::done, keys};
   return {};
 }
 
@@ -368,13 +368,13 @@ std::string Checker::on_seen(LogIndex index, const RangeState& state, std::optio
   return {};
 }
 
-std::string Checker::on_founded(const RangeState& state, std::span<const Pair> keys) {
+std::string Checker::on_bootstrapped(const RangeState& state, std::span<const Pair> keys) {
   const Descriptor& descriptor = state.descriptor;
-  if (std::string lost = survivors_.check(descriptor, keys, keys_, {WallTime{}, clocks.latest}); !lost.empty()) {
+  if (std::string lost = recovery_check_.check(descriptor, keys, keys_, {WallTime{}, clocks.latest}); !lost.empty()) {
     return lost;
   }
   keys_.advance();
-  survivors_.put_uncertain(descriptor, keys_);
+  recovery_check_.put_uncertain(descriptor, keys_);
   for (auto& [id, range] : ranges_) {
     const Descriptor& other = range.state.descriptor;
     if (!range.is_merged && (descriptor.contains(other.start) || other.contains(descriptor.start))) {
@@ -402,12 +402,12 @@ void Checker::on_survivor(LogIndex applied, const RangeState& state, std::span<c
     if (is_committed) {
       newest = point->second.keys;
     } else {
-      survivors_.add(command);
+      recovery_check_.add(command);
     }
   }
   for (const auto& [version, service] : range.versions) {
     if (version >= state.descriptor.version && service.from <= newest) {
-      survivors_.add(service.descriptor, std::min(newest, service.until - 1));
+      recovery_check_.add(service.descriptor, std::min(newest, service.until - 1));
     }
   }
 }

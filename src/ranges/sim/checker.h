@@ -21,14 +21,14 @@
 #include <vector>
 
 #include "ranges/sim/key_history.h"
-#include "ranges/sim/survivors.h"
-#include "ranges/store/range_machine.h"
+#include "ranges/sim/recovery_check.h"
+#include "ranges/store/range_state_machine.h"
 #include "ranges/store/request.h"
 
 namespace quorate::ranges::simulated {
 
 /// A replica has executed this command.
-struct Executed {
+struct AppliedCommand {
   LogIndex index;
   WallTime time;  ///< from the command
   const Request& request;
@@ -51,14 +51,14 @@ class Checker {
   // ---- replicas
   /// True if no replica has executed this entry before.
   [[nodiscard]] bool is_new(RangeId range, LogIndex index) const;
-  [[nodiscard]] std::string on_executed(const Executed& executed);
+  [[nodiscard]] std::string on_command_applied(const AppliedCommand& applied);
   /// A replica has executed a change of its members.
   [[nodiscard]] std::string on_configured(LogIndex index, const RangeState& after);
   /// A replica has this state and these keys, also those that have expired.
   [[nodiscard]] std::string on_seen(LogIndex index, const RangeState& state, std::optional<std::span<const Pair>> keys);
   /// A range begins without a split, with these keys. It is the first one, or it replaces ranges that have lost their
   /// majority. Then later writes of these keys may be lost.
-  [[nodiscard]] std::string on_founded(const RangeState& state, std::span<const Pair> keys);
+  [[nodiscard]] std::string on_bootstrapped(const RangeState& state, std::span<const Pair> keys);
   /// A replica has survived the loss of a majority. `unapplied`: the commands of its log after `applied`.
   void on_survivor(LogIndex applied, const RangeState& state, std::span<const Logged> unapplied);
 
@@ -69,18 +69,18 @@ class Checker {
  private:
   static constexpr Moment kNever = SIZE_MAX;
 
-  struct Asked {
+  struct Invocation {
     Request request;
     Moment at = 0;
     WallTime earliest{};
-    std::optional<Verdict> executed{};  ///< only `done` or `mismatch`
+    std::optional<ReplyCode> applied{};  ///< only `done` or `mismatch`
     std::vector<Pair> former{};         ///< what its execution has found
     bool is_refused = false;
   };
   /// The result of an entry.
   struct Point {
     std::optional<std::uint64_t> state;  ///< its hash; nothing for a birth that no replica has shown yet
-    Verdict verdict = Verdict::done;
+    ReplyCode code = ReplyCode::done;
     Moment keys = 0;  ///< the range has the keys of this moment
     /// In a transactional range: the hashes of the reply, and of the records that the first replica has shown.
     std::uint64_t reply = 0;
@@ -97,25 +97,25 @@ class Checker {
     RangeState state;  ///< at the last of `points`
     std::map<LogIndex, Point> points;
     std::map<std::uint64_t, Service> versions;
-    mvcc::History inherited{};  ///< its parent's, at the split
+    mvcc::GcState inherited{};  ///< its parent's, at the split
     bool is_merged = false;
     bool is_replaced = false;  ///< its commands have no effect on the key space any more
   };
 
   [[nodiscard]] std::string compare(const Range& range, LogIndex index, const RangeState& state,
                                     const Reply& reply) const;
-  [[nodiscard]] std::string take_write(const Executed& executed, const Range& range);
-  [[nodiscard]] std::string take_swap(const Executed& executed, const CompareAndSwap& swap);
-  [[nodiscard]] std::string take_change(const Executed& executed, Range& range);
+  [[nodiscard]] std::string take_write(const AppliedCommand& applied, const Range& range);
+  [[nodiscard]] std::string take_swap(const AppliedCommand& applied, const CompareAndSwap& swap);
+  [[nodiscard]] std::string take_change(const AppliedCommand& applied, Range& range);
   void add_range(const Descriptor& descriptor, bool is_replaced);
   void end_service(Range& range);
   [[nodiscard]] std::string check_cover() const;
-  [[nodiscard]] std::string check_read(const Asked& asked, const Reply& reply) const;
-  [[nodiscard]] bool read_fits(Moment at, const Asked& asked, const Descriptor& range, const Reply& reply) const;
+  [[nodiscard]] std::string check_read(const Invocation& invocation, const Reply& reply) const;
+  [[nodiscard]] bool read_fits(Moment at, const Invocation& invocation, const Descriptor& range, const Reply& reply) const;
 
   KeyHistory keys_;
-  Survivors survivors_;
-  std::vector<Asked> calls_;
+  RecoveryCheck recovery_check_;
+  std::vector<Invocation> calls_;
   std::unordered_map<std::string, Call> writes_;  ///< by their bytes
   std::map<RangeId, Range> ranges_;
 };

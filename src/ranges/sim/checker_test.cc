@@ -26,21 +26,21 @@ Request get_of(RangeId range, std::uint64_t version, const char* key) {
 std::string rule_of(const std::string& violation) { return violation.substr(0, violation.find(':')); }
 
 /// One range with all keys, in version 1.
-class HandMadeHistory : public testing::Test {
+class HandMadeHistory : public ::testing::Test {
  protected:
   HandMadeHistory() {
     states[kLeft].descriptor = {.id = kLeft, .version = 1, .voters = {NodeId(1)}};
-    EXPECT_EQ(checker.on_founded(states[kLeft], {}), "");
+    EXPECT_EQ(checker.on_bootstrapped(states[kLeft], {}), "");
   }
 
   /// The next entry of the range; `states` has its result.
-  std::string execute(const Request& request, const Reply& reply = {}) {
+  std::string apply(const Request& request, const Reply& reply = {}) {
     const LogIndex index(2 + entries[request.range]++);
-    return rule_of(checker.on_executed({index, checker.clocks.latest, request, reply, states[request.range]}));
+    return rule_of(checker.on_command_applied({index, checker.clocks.latest, request, reply, states[request.range]}));
   }
   void write(const Request& request) {
     const Checker::Call call = checker.on_request(request);
-    EXPECT_EQ(execute(request), "");
+    EXPECT_EQ(apply(request), "");
     EXPECT_EQ(checker.on_reply(call, {}), "");
   }
   std::string read(const Request& request, std::vector<Pair> pairs) {
@@ -51,12 +51,12 @@ class HandMadeHistory : public testing::Test {
     left.version = 2;
     states[kRight].descriptor = {.id = kRight, .start = right_start, .version = 2, .voters = left.voters};
     left.end = left_end;
-    return execute({kLeft, 1, Split{}}, {.ranges = {left, states[kRight].descriptor}});
+    return apply({kLeft, 1, Split{}}, {.ranges = {left, states[kRight].descriptor}});
   }
   std::string absorb() {
     states[kLeft].descriptor.end = "";
     states[kLeft].descriptor.version = 3;
-    return execute({kLeft, 2, Absorb{merge}});
+    return apply({kLeft, 2, Absorb{merge}});
   }
 
   Checker checker;
@@ -65,19 +65,19 @@ class HandMadeHistory : public testing::Test {
   const Merge merge{.target = kLeft, .source = kRight};
 };
 
-TEST_F(HandMadeHistory, AReadSeesOneMomentBetweenItsRequestAndItsAnswer) {
+TEST_F(HandMadeHistory, AReadSeesOneMomentBetweenItsRequestAndItsResponse) {
   write(put_of(kLeft, 1, "a", "1"));
   write(put_of(kLeft, 1, "b", "1"));
   const Request scan{kLeft, 1, Scan{.limit = 9}};
   const Checker::Call call = checker.on_request(scan);
   write(put_of(kLeft, 1, "a", "2"));
   write(put_of(kLeft, 1, "b", "2"));
-  const auto answer = [&](const char* a, const char* b) {
+  const auto scan_with = [&](const char* a, const char* b) {
     return rule_of(checker.on_reply(call, {.pairs = {pair_of("a", a), pair_of("b", b)}}));
   };
-  EXPECT_EQ(answer("1", "1"), "");
-  EXPECT_EQ(answer("2", "1"), "");
-  EXPECT_EQ(answer("1", "2"), "RG-1") << "no moment had these two";
+  EXPECT_EQ(scan_with("1", "1"), "");
+  EXPECT_EQ(scan_with("2", "1"), "");
+  EXPECT_EQ(scan_with("1", "2"), "RG-1") << "no moment had these two";
   EXPECT_EQ(read(get_of(kLeft, 1, "a"), {pair_of("a", "1")}), "RG-1") << "stale";
   EXPECT_EQ(read(get_of(kLeft, 1, "a"), {}), "RG-1") << "lost";
   EXPECT_EQ(read(get_of(kLeft, 1, "c"), {pair_of("c", "1")}), "RG-1") << "never written";
@@ -97,24 +97,24 @@ TEST_F(HandMadeHistory, AKeyExpiresNeitherEarlyNorLate) {
   EXPECT_EQ(read(get_of(kLeft, 1, "a"), {pair_of("a", "1", 1)}), "RG-1");
 }
 
-TEST_F(HandMadeHistory, TheAnswerToAWriteIsTrue) {
-  const auto ask = [&](const char* value) { return checker.on_request(put_of(kLeft, 1, "a", value)); };
-  EXPECT_EQ(rule_of(checker.on_reply(ask("not executed"), {})), "RG-2");
+TEST_F(HandMadeHistory, TheResponseToAWriteIsTrue) {
+  const auto send_put = [&](const char* value) { return checker.on_request(put_of(kLeft, 1, "a", value)); };
+  EXPECT_EQ(rule_of(checker.on_reply(send_put("not executed"), {})), "RG-2");
 
-  EXPECT_EQ(checker.on_reply(ask("refused"), {.verdict = Verdict::not_leader}), "");
-  EXPECT_EQ(execute(put_of(kLeft, 1, "a", "refused")), "RG-2");
+  EXPECT_EQ(checker.on_reply(send_put("refused"), {.code = ReplyCode::not_leader}), "");
+  EXPECT_EQ(apply(put_of(kLeft, 1, "a", "refused")), "RG-2");
 
-  EXPECT_EQ(checker.on_reply(ask("late"), {.verdict = Verdict::unknown}), "");
-  EXPECT_EQ(execute(put_of(kLeft, 1, "a", "late")), "");
-  EXPECT_EQ(execute(put_of(kLeft, 1, "a", "late")), "RG-2") << "twice";
+  EXPECT_EQ(checker.on_reply(send_put("late"), {.code = ReplyCode::unknown}), "");
+  EXPECT_EQ(apply(put_of(kLeft, 1, "a", "late")), "");
+  EXPECT_EQ(apply(put_of(kLeft, 1, "a", "late")), "RG-2") << "twice";
 
-  const Checker::Call denied = ask("denied");
-  EXPECT_EQ(execute(put_of(kLeft, 1, "a", "denied")), "");
-  EXPECT_EQ(rule_of(checker.on_reply(denied, {.verdict = Verdict::unavailable})), "RG-2");
+  const Checker::Call denied = send_put("denied");
+  EXPECT_EQ(apply(put_of(kLeft, 1, "a", "denied")), "");
+  EXPECT_EQ(rule_of(checker.on_reply(denied, {.code = ReplyCode::unavailable})), "RG-2");
 
   const Request swap{kLeft, 1, CompareAndSwap{pair_of("a", "swapped"), std::nullopt}};
   (void)checker.on_request(swap);
-  EXPECT_EQ(execute(swap), "RG-1") << "the key exists";
+  EXPECT_EQ(apply(swap), "RG-1") << "the key exists";
 }
 
 TEST_F(HandMadeHistory, OnlyTheRangeThatHasAKeyServesIt) {
@@ -123,13 +123,13 @@ TEST_F(HandMadeHistory, OnlyTheRangeThatHasAKeyServesIt) {
   EXPECT_EQ(read(get_of(kRight, 2, "x"), {pair_of("x", "1")}), "");
   EXPECT_EQ(read(get_of(kLeft, 1, "x"), {pair_of("x", "1")}), "RG-3");
   EXPECT_EQ(read(get_of(kLeft, 2, "x"), {pair_of("x", "1")}), "RG-3");
-  EXPECT_EQ(execute(put_of(kLeft, 1, "a", "old version")), "RG-3");
-  EXPECT_EQ(execute(put_of(kLeft, 2, "x", "outside")), "RG-3");
+  EXPECT_EQ(apply(put_of(kLeft, 1, "a", "old version")), "RG-3");
+  EXPECT_EQ(apply(put_of(kLeft, 2, "x", "outside")), "RG-3");
 
   states[kRight].merge = merge;
-  ASSERT_EQ(execute({kRight, 2, Seal{merge}}), "");
+  ASSERT_EQ(apply({kRight, 2, Seal{merge}}), "");
   EXPECT_EQ(read(get_of(kRight, 2, "x"), {pair_of("x", "1")}), "RG-3");
-  EXPECT_EQ(execute(put_of(kRight, 2, "x", "sealed")), "RG-3");
+  EXPECT_EQ(apply(put_of(kRight, 2, "x", "sealed")), "RG-3");
   ASSERT_EQ(absorb(), "");
   EXPECT_EQ(read(get_of(kLeft, 3, "x"), {pair_of("x", "1")}), "");
 }
@@ -141,12 +141,12 @@ TEST_F(HandMadeHistory, OnlyASealedRangeIsAbsorbed) {
   EXPECT_EQ(absorb(), "RG-3");
 }
 
-TEST_F(HandMadeHistory, ReplicasAreEqualFromTheirBirthOn) {
+TEST_F(HandMadeHistory, ReplicasAreEqualFromTheirCreationOn) {
   const Request put = put_of(kLeft, 1, "x", "1");
   write(put);
   RangeState other = states[kLeft];
   other.size_bytes = 1;
-  EXPECT_EQ(rule_of(checker.on_executed({LogIndex(2), {}, put, {}, other})), "RG-4");
+  EXPECT_EQ(rule_of(checker.on_command_applied({LogIndex(2), {}, put, {}, other})), "RG-4");
 
   ASSERT_EQ(split("m", "m"), "");
   write(put_of(kRight, 2, "x", "2"));

@@ -4,12 +4,12 @@
 #include <array>
 #include <utility>
 
-#include "ranges/sim/words.h"
+#include "ranges/sim/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {
 
-constexpr std::size_t kMostOpenRequests = 16;
+constexpr std::size_t kMaxOpenRequests = 16;
 constexpr int kRequestsPerElectionTimeout = 30;
 
 Buffer buffer_of(std::uint64_t key) { return Buffer::adopt(key_of(key)); }
@@ -24,19 +24,19 @@ Clients::Clients(Cluster& cluster, sim::Random random) : cluster_(cluster), rand
 
 void Clients::start(Duration time) {
   end_ = cluster_.now() + time;
-  cluster_.schedule(4 * cluster_.election_timeout(), Callback<>::to<&Clients::change_mood>(this));
+  cluster_.schedule(4 * cluster_.election_timeout(), Callback<>::to<&Clients::change_mode>(this));
   act(0);
 }
 
-void Clients::change_mood(std::uint64_t) {
-  static constexpr std::array kMoods = {Mood::mixed,    Mood::mixed, Mood::filling, Mood::emptying,
-                                        Mood::emptying, Mood::hot,   Mood::idle};
-  mood_ = kMoods[random_.between(0, kMoods.size() - 1)];
-  key_count_ = mood_ == Mood::hot ? random_.between(2, 6) : random_.between(kKeys / 4, kKeys);
+void Clients::change_mode(std::uint64_t) {
+  static constexpr std::array kModes = {Mode::mixed,    Mode::mixed, Mode::filling, Mode::emptying,
+                                        Mode::emptying, Mode::hot,   Mode::idle};
+  mode_ = kModes[random_.between(0, kModes.size() - 1)];
+  key_count_ = mode_ == Mode::hot ? random_.between(2, 6) : random_.between(kKeys / 4, kKeys);
   first_key_ = random_.between(0, kKeys - key_count_);
   if (cluster_.now() < end_) {
-    cluster_.schedule(static_cast<int>(mood_ == Mood::hot ? 8 : random_.between(2, 6)) * cluster_.election_timeout(),
-                      Callback<>::to<&Clients::change_mood>(this));
+    cluster_.schedule(static_cast<int>(mode_ == Mode::hot ? 8 : random_.between(2, 6)) * cluster_.election_timeout(),
+                      Callback<>::to<&Clients::change_mode>(this));
   }
 }
 
@@ -46,9 +46,9 @@ void Clients::act(std::uint64_t) {
   if (cluster_.now() >= end_) {
     return;
   }
-  const Duration mean = cluster_.election_timeout() / kRequestsPerElectionTimeout / (mood_ == Mood::hot ? 2 : 1);
+  const Duration mean = cluster_.election_timeout() / kRequestsPerElectionTimeout / (mode_ == Mode::hot ? 2 : 1);
   cluster_.schedule(mean * static_cast<int>(random_.between(0, 20)) / 10, Callback<>::to<&Clients::act>(this));
-  if (mood_ == Mood::idle || open_.size() >= kMostOpenRequests) {
+  if (mode_ == Mode::idle || open_.size() >= kMaxOpenRequests) {
     return;
   }
   if (random_.chance(1, 20)) {
@@ -74,12 +74,12 @@ void Clients::act(std::uint64_t) {
 
 Operation Clients::draw_operation(std::uint64_t key, const Descriptor& range) {
   const std::uint64_t choice = random_.between(0, 99);
-  if (choice < (mood_ == Mood::hot ? 60 : 35)) {
+  if (choice < (mode_ == Mode::hot ? 60 : 35)) {
     return draw_read(key, range);
   }
   // An erasure is made unique by a key that never exists.
   const std::string unique = "#" + std::to_string(++numbers_);
-  if (!random_.chance(mood_ == Mood::emptying ? 9 : mood_ == Mood::filling ? 0 : 2, 10)) {
+  if (!random_.chance(mode_ == Mode::emptying ? 9 : mode_ == Mode::filling ? 0 : 2, 10)) {
     if (choice >= 85) {
       const auto seen = seen_.find(key_of(key));
       const bool expects = seen != seen_.end() && random_.chance(3, 4);
@@ -148,13 +148,13 @@ void Clients::send(Open open, bool is_routed) {
     open.call = cluster_.checker().on_request(open.request);
   }
   const std::uint64_t number = ++numbers_;
-  if (cluster_.tells()) {
-    cluster_.tell("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " + text_of(open.request));
+  if (cluster_.is_verbose()) {
+    cluster_.log_event("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " + text_of(open.request));
   }
   Open& kept = open_[number] = std::move(open);
   const Instant deadline = server.node().environment().clock.now() +
                            cluster_.election_timeout() * static_cast<int>(random_.between(1, 30)) / 10;
-  const auto to = ReplyTo::to<&Clients::on_reply>(this, number);
+  const auto to = ReplyCallback::to<&Clients::on_reply>(this, number);
   is_sending_ = true;
   kept.ticket = is_routed ? server.key_space().route(kept.request, deadline, to)
                           : server.key_space().submit(kept.request, deadline, to);
@@ -168,17 +168,17 @@ void Clients::send(Open open, bool is_routed) {
 // ---- replies --------------------------------------------------------------------------------------------
 
 void Clients::on_reply(std::uint64_t number, const Reply& reply) {
-  if (cluster_.tells()) {
-    cluster_.tell("reply " + std::to_string(number) + ": " + text_of(reply));
+  if (cluster_.is_verbose()) {
+    cluster_.log_event("reply " + std::to_string(number) + ": " + text_of(reply));
   }
-  if (is_sending_ || !open_.contains(number) || reply.verdict == Verdict::invalid) {
+  if (is_sending_ || !open_.contains(number) || reply.code == ReplyCode::invalid) {
     cluster_.fail("RG-2: request " + std::to_string(number) +
                   " is answered twice, inside its call, after it was abandoned, or as invalid: " + text_of(reply));
     return;
   }
   Open open = std::move(open_.extract(number).mapped());
-  cluster_.result().acknowledged += reply.verdict == Verdict::done || reply.verdict == Verdict::mismatch ? 1 : 0;
-  cluster_.result().unknown += reply.verdict == Verdict::unknown ? 1 : 0;
+  cluster_.result().acknowledged += reply.code == ReplyCode::done || reply.code == ReplyCode::mismatch ? 1 : 0;
+  cluster_.result().unknown += reply.code == ReplyCode::unknown ? 1 : 0;
   if (!open.client) {
     on_page(std::move(open), reply);
     return;
@@ -188,8 +188,8 @@ void Clients::on_reply(std::uint64_t number, const Reply& reply) {
 }
 
 void Clients::learn(const Open& open, const Reply& reply) {
-  const Verdict verdict = reply.verdict;
-  if (verdict == Verdict::done || verdict == Verdict::mismatch) {
+  const ReplyCode code = reply.code;
+  if (code == ReplyCode::done || code == ReplyCode::mismatch) {
     const auto* put = std::get_if<Put>(&open.request.operation);
     for (const Pair& pair : put != nullptr ? put->pairs : reply.pairs) {
       seen_[std::string(pair.key.view())] = pair.value;
@@ -225,7 +225,7 @@ void Clients::continue_backup() {
 }
 
 void Clients::on_page(Open open, const Reply& reply) {
-  if (reply.verdict != Verdict::done) {
+  if (reply.code != ReplyCode::done) {
     return;
   }
   open.pages.insert(open.pages.end(), reply.pairs.begin(), reply.pairs.end());

@@ -33,7 +33,7 @@ class Clients final : public Workload {
   [[nodiscard]] bool has_backup() const override { return has_backup_; }
 
  private:
-  enum class Mood : std::uint8_t { mixed, filling, emptying, hot, idle };
+  enum class Mode : std::uint8_t { mixed, filling, emptying, hot, idle };
   struct Open {
     Checker::Call call = 0;
     Request request;
@@ -43,7 +43,7 @@ class Clients final : public Workload {
     std::vector<Pair> pages{};
   };
 
-  void change_mood(std::uint64_t);
+  void change_mode(std::uint64_t);
   void act(std::uint64_t);
   [[nodiscard]] Operation draw_operation(std::uint64_t key, const Descriptor& range);
   [[nodiscard]] Operation draw_read(std::uint64_t key, const Descriptor& range);
@@ -58,7 +58,7 @@ class Clients final : public Workload {
   Cluster& cluster_;
   sim::Random random_;
   Instant end_;
-  Mood mood_ = Mood::filling;
+  Mode mode_ = Mode::filling;
   std::uint64_t first_key_ = 0;  ///< this and the next: the keys that the mood is about
   std::uint64_t key_count_ = kKeys;
   Routes routes_{cluster_, KeySpaceKind::raw, random_};

@@ -5,15 +5,15 @@
 #include <utility>
 #include <variant>
 
-#include "ranges/sim/words.h"
+#include "ranges/sim/event_text.h"
 
 namespace quorate::ranges::simulated {
 
-std::vector<Pair> stored_pairs(const RangeMachine& machine) {
-  const Descriptor& range = machine.state().descriptor;
-  const ByteView end = machine.state().is_reserved() ? ByteView(range.end) : ByteView();  // it may have absorbed some
+std::vector<Pair> stored_pairs(const RangeStateMachine& state_machine) {
+  const Descriptor& range = state_machine.state().descriptor;
+  const ByteView end = state_machine.state().is_reserved() ? ByteView(range.end) : ByteView();  // it may have absorbed some
   std::vector<Pair> pairs;
-  for (const auto cursor = machine.records().scan({}, end, {}); cursor->valid(); cursor->next()) {
+  for (const auto cursor = state_machine.records().scan({}, end, {}); cursor->valid(); cursor->next()) {
     const records::Value value = *records::decode_value(cursor->value());
     pairs.push_back({Buffer::copy_of(cursor->key().substr(records::kPrefixBytes)), Buffer::copy_of(value.bytes),
                      value.expiry_ms == 0 ? 0U : 1U});
@@ -25,11 +25,11 @@ std::vector<Pair> stored_pairs(const RangeMachine& machine) {
 struct Cluster::Watcher final : RangeWatcher {
   Watcher(Cluster& whose, NodeId watched) : cluster(whose), id(watched) {}
 
-  void on_executed(const RangeMachine& machine, WallTime time, const Request& request, const Reply& reply) override {
-    cluster.on_executed(cluster.server(id), {machine.applied(), time, request, reply, machine.state()});
+  void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request, const Reply& reply) override {
+    cluster.on_command_applied(cluster.server(id), {state_machine.applied(), time, request, reply, state_machine.state()});
   }
-  void on_configured(const RangeMachine& machine) override { cluster.on_configured(cluster.server(id), machine); }
-  void on_recovered(const RangeMachine& machine) override { cluster.on_recovered(cluster.server(id), machine); }
+  void on_configured(const RangeStateMachine& state_machine) override { cluster.on_configured(cluster.server(id), state_machine); }
+  void on_recovered(const RangeStateMachine& state_machine) override { cluster.on_recovered(cluster.server(id), state_machine); }
 
   Cluster& cluster;
   const NodeId id;
@@ -45,19 +45,19 @@ Cluster::~Cluster() { servers_.clear(); }  // they use the checks
 
 // ---- servers --------------------------------------------------------------------------------------------
 
-Server& Cluster::add_server(std::span<const NodeId> members, bool is_founder) {
+Server& Cluster::add_server(std::span<const NodeId> members, bool is_initial_member) {
   const NodeId id = next_id();
   Watcher& watcher = *watchers_.emplace_back(std::make_unique<Watcher>(*this, id));
   ServerOptions options = options_;
   for (KeySpaceOptions& one : options.key_spaces) {
     one.address = text_of(id) + ":1";
     one.zone += one.zone.empty() ? "" : std::to_string(id.value() % 3);
-    one.on_replica = [this, &watcher](RangeMachine& machine, group::GroupConfig& config) {
-      machine.watch(watcher);
-      config.factory = sim::watched(config.factory, {server(watcher.id).number(), config.group}, core_checks_);
+    one.on_replica = [this, &watcher](RangeStateMachine& state_machine, group::GroupConfig& config) {
+      state_machine.watch(watcher);
+      config.factory = sim::with_observer(config.factory, {server(watcher.id).number(), config.group}, core_checks_);
     };
   }
-  servers_.push_back(std::make_unique<Server>(next_identity(members, is_founder), settings_.nodes, std::move(options),
+  servers_.push_back(std::make_unique<Server>(next_identity(members, is_initial_member), settings_.nodes, std::move(options),
                                               *this, random_.split("server")));
   return server(id);
 }
@@ -75,22 +75,22 @@ bool Cluster::has_spare_replicas() const {
 
 void Cluster::set_clock(sim::Server& server, std::int64_t offset_ms) {
   server.clock.wall_offset_ms = offset_ms;
-  least_offset_ms_ = std::min(least_offset_ms_, offset_ms);
-  most_offset_ms_ = std::max(most_offset_ms_, offset_ms);
+  min_offset_ms_ = std::min(min_offset_ms_, offset_ms);
+  max_offset_ms_ = std::max(max_offset_ms_, offset_ms);
 }
 
 std::string Cluster::describe() const {
   std::string text;
   for (const Server* server : servers(&Server::is_running)) {
-    for (const RangeMachine* machine : server->machines()) {
-      const RangeId range = machine->range();
+    for (const RangeStateMachine* state_machine : server->state_machines()) {
+      const RangeId range = state_machine->range();
       const consensus::CoreStatus status = *server->status_of(range);
       text += "\n  " + text_of(server->id()) + " " + text_of(range) + ": " +
               std::string(consensus::name_of(status.role)) + " in term " + std::to_string(status.term.value()) +
               ", log " + std::to_string(status.last.value()) + ", committed " + std::to_string(status.commit.value()) +
               (status.loss.kind == consensus::Loss::Kind::none ? "" : ", in repair") +
-              (status.uncertain_tail ? ", uncertain tail" : "") + (status.is_resting ? ", rests; " : "; ") +
-              text_of(machine->state());
+              (status.uncertain_tail ? ", uncertain tail" : "") + (status.is_quiesced ? ", quiesced; " : "; ") +
+              text_of(state_machine->state());
     }
   }
   return text;
@@ -101,7 +101,7 @@ std::string Cluster::describe() const {
 Checker& Cluster::checker(KeySpaceKind kind) {
   Checker& found = checkers_[std::to_underlying(kind)];
   const std::int64_t wall_ms = sim::wall_time_at(now()).unix_ms;
-  found.clocks = {{wall_ms + least_offset_ms_}, {wall_ms + most_offset_ms_}};
+  found.clocks = {{wall_ms + min_offset_ms_}, {wall_ms + max_offset_ms_}};
   return found;
 }
 
@@ -125,11 +125,11 @@ void Cluster::check(const std::string& wrong) {
 
 void Cluster::note_survivors() {
   for (const Server* server : servers(&Server::is_running)) {
-    for (const RangeMachine* machine : server->machines()) {
-      if (!machine->state().is_blank()) {
-        const sim::ReplicaName replica{server->number(), group_of(machine->range())};
-        checker().on_survivor(machine->applied(), machine->state(),
-                              core_checks_.commands_after(replica, machine->applied()));
+    for (const RangeStateMachine* state_machine : server->state_machines()) {
+      if (!state_machine->state().is_uninitialized()) {
+        const sim::ReplicaId replica{server->number(), group_of(state_machine->range())};
+        checker().on_survivor(state_machine->applied(), state_machine->state(),
+                              core_checks_.commands_after(replica, state_machine->applied()));
       }
     }
   }
@@ -163,37 +163,37 @@ void Cluster::check_copies(std::uint64_t) {
 }
 
 void Cluster::audit(Server& server) {
-  for (const RangeMachine* machine : server.machines()) {
-    if (!machine->state().is_blank()) {
+  for (const RangeStateMachine* state_machine : server.state_machines()) {
+    if (!state_machine->state().is_uninitialized()) {
       const std::string wrong =
-          checker(kind_of(machine->range())).on_seen(machine->applied(), machine->state(), stored_pairs(*machine));
+          checker(kind_of(state_machine->range())).on_seen(state_machine->applied(), state_machine->state(), stored_pairs(*state_machine));
       check(wrong.empty() ? "" : wrong + " (" + text_of(server.id()) + ")");
     }
   }
 }
 
-void Cluster::on_executed(Server& server, const Executed& executed) {
-  Checker& judge = checker(kind_of(executed.after.descriptor.id));
-  const bool is_new = judge.is_new(executed.after.descriptor.id, executed.index);
-  if (tells()) {
-    tell(text_of(server.id()) + (is_new ? " is the first to execute " : " executes ") +
-         std::to_string(executed.index.value()) + ": " + text_of(executed.request) + ": " + text_of(executed.reply));
+void Cluster::on_command_applied(Server& server, const AppliedCommand& applied) {
+  Checker& judge = checker(kind_of(applied.after.descriptor.id));
+  const bool is_new = judge.is_new(applied.after.descriptor.id, applied.index);
+  if (is_verbose()) {
+    log_event(text_of(server.id()) + (is_new ? " is the first to execute " : " executes ") +
+         std::to_string(applied.index.value()) + ": " + text_of(applied.request) + ": " + text_of(applied.reply));
   }
-  count(server, executed, is_new);
-  copy_check_.on_executed(executed);
+  count(server, applied, is_new);
+  copy_check_.on_command_applied(applied);
   if (is_new) {
-    check_copies_soon(executed.after.descriptor.id);
+    check_copies_soon(applied.after.descriptor.id);
   }
-  check(judge.on_executed(executed));
-  if (const auto* operation = std::get_if<mvcc::Operation>(&executed.request.operation); operation && is_new) {
-    on_transactional_write(*operation, executed.reply);
+  check(judge.on_command_applied(applied));
+  if (const auto* operation = std::get_if<mvcc::Operation>(&applied.request.operation); operation && is_new) {
+    on_transactional_write(*operation, applied.reply);
   }
 }
 
-void Cluster::count(Server& server, const Executed& executed, bool is_new) {
-  const Operation& operation = executed.request.operation;
-  if (executed.reply.verdict != Verdict::done) {
-    if (is_new && executed.reply.verdict != Verdict::mismatch) {
+void Cluster::count(Server& server, const AppliedCommand& applied, bool is_new) {
+  const Operation& operation = applied.request.operation;
+  if (applied.reply.code != ReplyCode::done) {
+    if (is_new && applied.reply.code != ReplyCode::mismatch) {
       trace({"sim.refused_at_execution"});
     }
     return;
@@ -201,12 +201,12 @@ void Cluster::count(Server& server, const Executed& executed, bool is_new) {
   std::string_view what;
   if (std::holds_alternative<Split>(operation)) {
     what = "sim.split";
-    for (const Descriptor& part : executed.reply.ranges) {
-      if (part.id != executed.request.range && core_checks_.has_run({server.number(), group_of(part.id)})) {
-        trace({"sim.birth_replayed"});
+    for (const Descriptor& part : applied.reply.ranges) {
+      if (part.id != applied.request.range && core_checks_.has_run({server.number(), group_of(part.id)})) {
+        trace({"sim.split_replayed"});
       }
       if (is_new) {
-        tell("now " + text_of(part));
+        log_event("now " + text_of(part));
       }
     }
   } else if (const auto* absorb = std::get_if<Absorb>(&operation)) {
@@ -225,33 +225,33 @@ void Cluster::count(Server& server, const Executed& executed, bool is_new) {
   }
 }
 
-void Cluster::on_configured(Server& server, const RangeMachine& machine) {
-  const Descriptor& after = machine.state().descriptor;
+void Cluster::on_configured(Server& server, const RangeStateMachine& state_machine) {
+  const Descriptor& after = state_machine.state().descriptor;
   Checker& judge = checker(kind_of(after.id));
-  const bool is_new = judge.is_new(after.id, machine.applied());
+  const bool is_new = judge.is_new(after.id, state_machine.applied());
   if (is_new) {
-    tell("now " + text_of(after));
+    log_event("now " + text_of(after));
     trace({after.is_joint ? "sim.move" : "sim.change_of_members"});
     on_range_changed(server);
   }
-  check(judge.on_configured(machine.applied(), machine.state()));
+  check(judge.on_configured(state_machine.applied(), state_machine.state()));
 }
 
-void Cluster::on_recovered(Server& server, const RangeMachine& machine) {
-  const RangeState& state = machine.state();
-  tell(text_of(server.id()) + " " + text_of(machine.range()) + " has the records of index " +
-       std::to_string(machine.applied().value()) + ": " + text_of(state));
-  check_copies_soon(machine.range());
-  if (state.is_blank()) {
+void Cluster::on_recovered(Server& server, const RangeStateMachine& state_machine) {
+  const RangeState& state = state_machine.state();
+  log_event(text_of(server.id()) + " " + text_of(state_machine.range()) + " has the records of index " +
+       std::to_string(state_machine.applied().value()) + ": " + text_of(state));
+  check_copies_soon(state_machine.range());
+  if (state.is_uninitialized()) {
     return;
   }
-  const std::vector<Pair> pairs = stored_pairs(machine);
-  Checker& judge = checker(kind_of(machine.range()));
-  if (!judge.knows(machine.range()) && machine.applied() == LogIndex(1)) {
+  const std::vector<Pair> pairs = stored_pairs(state_machine);
+  Checker& judge = checker(kind_of(state_machine.range()));
+  if (!judge.knows(state_machine.range()) && state_machine.applied() == LogIndex(1)) {
     trace({judge.present().empty() ? "sim.first_range" : "sim.range_recovered"});
-    check(judge.on_founded(state, pairs));
+    check(judge.on_bootstrapped(state, pairs));
   }
-  check(judge.on_seen(machine.applied(), state, pairs));
+  check(judge.on_seen(state_machine.applied(), state, pairs));
 }
 
 }  // namespace quorate::ranges::simulated

@@ -23,7 +23,7 @@
 namespace quorate::ranges::simulated {
 
 /// Also those that have expired. Of a transactional range: all records of its keys.
-[[nodiscard]] std::vector<Pair> stored_pairs(const RangeMachine& machine);
+[[nodiscard]] std::vector<Pair> stored_pairs(const RangeStateMachine& state_machine);
 
 class Cluster final : public sim::FleetOf<Server> {
  public:
@@ -31,7 +31,7 @@ class Cluster final : public sim::FleetOf<Server> {
   ~Cluster() override;
 
   /// Adds a stopped server. It must be among `members`.
-  Server& add_server(std::span<const NodeId> members, bool is_founder);
+  Server& add_server(std::span<const NodeId> members, bool is_initial_member);
 
   [[nodiscard]] const sim::RunSettings& settings() const { return settings_; }
   /// Of the first key space. A second one has the same number of replicas.
@@ -70,10 +70,10 @@ class Cluster final : public sim::FleetOf<Server> {
   void check_copies_soon(RangeId range);
   void check_copies(std::uint64_t);
   void on_ended(sim::Server& server) override;
-  void on_executed(Server& server, const Executed& executed);
-  void count(Server& server, const Executed& executed, bool is_new);
-  void on_configured(Server& server, const RangeMachine& machine);
-  void on_recovered(Server& server, const RangeMachine& machine);
+  void on_command_applied(Server& server, const AppliedCommand& applied);
+  void count(Server& server, const AppliedCommand& applied, bool is_new);
+  void on_configured(Server& server, const RangeStateMachine& state_machine);
+  void on_recovered(Server& server, const RangeStateMachine& state_machine);
 
   const sim::RunSettings& settings_;
   const ServerOptions options_;
@@ -81,8 +81,8 @@ class Cluster final : public sim::FleetOf<Server> {
   CoreChecks core_checks_;
   CopyCheck copy_check_{*this};
   std::set<RangeId> unchecked_;       ///< see check_copies_soon()
-  std::int64_t least_offset_ms_ = 0;  ///< of any clock until now; likewise the next
-  std::int64_t most_offset_ms_ = 0;
+  std::int64_t min_offset_ms_ = 0;  ///< of any clock until now; likewise the next
+  std::int64_t max_offset_ms_ = 0;
   std::vector<std::unique_ptr<Watcher>> watchers_;
 };
 

@@ -5,17 +5,17 @@
 #include <variant>
 #include <vector>
 
-#include "ranges/sim/words.h"
+#include "ranges/sim/event_text.h"
 
 namespace quorate::ranges::simulated {
 
-void CopyCheck::on_executed(const Executed& executed) {
-  const RangeId range = executed.after.descriptor.id;
-  executed_[range] = std::max(executed_[range], executed.index);
-  if (std::holds_alternative<Split>(executed.request.operation) && executed.reply.verdict == Verdict::done) {
-    for (const Descriptor& part : executed.reply.ranges) {
+void CopyCheck::on_command_applied(const AppliedCommand& applied) {
+  const RangeId range = applied.after.descriptor.id;
+  applied_[range] = std::max(applied_[range], applied.index);
+  if (std::holds_alternative<Split>(applied.request.operation) && applied.reply.code == ReplyCode::done) {
+    for (const Descriptor& part : applied.reply.ranges) {
       if (part.id != range) {
-        origins_[part.id] = {range, executed.index};
+        origins_[part.id] = {range, applied.index};
       }
     }
   }
@@ -29,7 +29,7 @@ bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
   if (damaged_.contains({server.id(), range})) {
     return true;
   }
-  if (status && !server.machine_of(range)->state().is_blank()) {
+  if (status && !server.state_machine_of(range)->state().is_uninitialized()) {
     return status->last >= index;
   }
   const auto origin = origins_.find(range);
@@ -40,8 +40,8 @@ bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
     return true;  // it is born, and starts at the end of the loop iteration
   }
   const auto [parent, split] = origin->second;
-  const RangeMachine* machine = server.machine_of(parent);
-  const bool has_passed_split = machine != nullptr && machine->applied() >= split && machine->is_collected();
+  const RangeStateMachine* state_machine = server.state_machine_of(parent);
+  const bool has_passed_split = state_machine != nullptr && state_machine->applied() >= split && state_machine->is_collected();
   return has(server, parent, split) && (!has_passed_split || damaged_.contains({server.id(), parent}));
 }
 
@@ -50,8 +50,8 @@ std::string CopyCheck::check(const Descriptor& range) {
   for (const NodeId voter : range.voters) {
     const Server& server = fleet_.server(voter);
     if (!server.is_running() || server.has_lost_records() ||
-        server.key_space(kind_of(range.id)).directory().replaced.contains(range.id) ||
-        has(server, range.id, executed_[range.id])) {
+        server.key_space(kind_of(range.id)).range_table().replaced.contains(range.id) ||
+        has(server, range.id, applied_[range.id])) {
       holders.push_back(voter);
     }
   }

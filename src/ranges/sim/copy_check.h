@@ -20,7 +20,7 @@ class CopyCheck {
  public:
   explicit CopyCheck(const sim::FleetOf<Server>& fleet) : fleet_(fleet) {}
 
-  void on_executed(const Executed& executed);
+  void on_command_applied(const AppliedCommand& applied);
   /// Call it between two events. Empty if the rule holds.
   [[nodiscard]] std::string check(const Descriptor& range);
 
@@ -35,7 +35,7 @@ class CopyCheck {
 
   const sim::FleetOf<Server>& fleet_;
   std::map<RangeId, Origin> origins_;
-  std::map<RangeId, LogIndex> executed_;
+  std::map<RangeId, LogIndex> applied_;
   std::set<std::pair<NodeId, RangeId>> damaged_;
 };
 

@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "group/machine/command.h"
-#include "ranges/sim/words.h"
+#include "group/state_machine/command.h"
+#include "ranges/sim/event_text.h"
 #include "testing/world/invariants/election_safety.h"
 #include "testing/world/invariants/leader_completeness.h"
 #include "testing/world/invariants/one_value_per_index.h"
@@ -14,7 +14,7 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-std::string name_of(const sim::ReplicaName& replica) {
+std::string name_of(const sim::ReplicaId& replica) {
   return text_of(replica.id()) + " " + text_of(range_of(replica.group));
 }
 
@@ -24,8 +24,8 @@ CoreChecks::CoreChecks(sim::DataCenter& center, const sim::RunSettings& settings
     : center_(center), settings_(settings) {
   invariants_.push_back(std::make_unique<sim::ElectionSafety>());
   invariants_.push_back(std::make_unique<sim::LeaderCompleteness>());
-  invariants_.push_back(std::make_unique<sim::OneValuePerIndex>(ledger_));
-  invariants_.push_back(std::make_unique<sim::VoteRule>(ledger_, settings.nodes.factory.vote_of));
+  invariants_.push_back(std::make_unique<sim::OneValuePerIndex>(logs_));
+  invariants_.push_back(std::make_unique<sim::VoteRule>(logs_, settings.nodes.factory.vote_of));
 }
 
 void CoreChecks::on_process_ended(std::uint32_t node) {
@@ -34,20 +34,20 @@ void CoreChecks::on_process_ended(std::uint32_t node) {
   }
 }
 
-std::vector<Logged> CoreChecks::commands_after(const sim::ReplicaName& replica, LogIndex applied) const {
+std::vector<Logged> CoreChecks::commands_after(const sim::ReplicaId& replica, LogIndex applied) const {
   std::vector<Logged> logged;
-  for (LogIndex index = applied.next(); index <= ledger_.last_of(replica).index; index = index.next()) {
-    if (const auto found = commands_.find({replica.group, index, ledger_.term_at(replica, index)});
+  for (LogIndex index = applied.next(); index <= logs_.last_of(replica).index; index = index.next()) {
+    if (const auto found = commands_.find({replica.group, index, logs_.term_at(replica, index)});
         found != commands_.end()) {
-      const state::Command command = *state::decode_command(found->second.view());
+      const group::Command command = *group::decode_command(found->second.view());
       logged.push_back({index, command.header.time, *decode_request(found->second.slice_of(command.request))});
     }
   }
   return logged;
 }
 
-void CoreChecks::on_core_start(const sim::ReplicaName& replica, const consensus::PersistedState& state) {
-  ledger_.start(replica, state);
+void CoreChecks::on_core_start(const sim::ReplicaId& replica, const consensus::PersistedState& state) {
+  logs_.start(replica, state);
   replicas_[replica].written.clear();
   replicas_[replica].is_starting = true;
   for (const auto& invariant : invariants_) {
@@ -55,7 +55,7 @@ void CoreChecks::on_core_start(const sim::ReplicaName& replica, const consensus:
   }
 }
 
-void CoreChecks::check_start(const sim::ReplicaName& name, Replica& replica, const consensus::CoreStatus& status) {
+void CoreChecks::check_start(const sim::ReplicaId& name, Replica& replica, const consensus::CoreStatus& status) {
   const bool has_loss = status.loss.kind != consensus::Loss::Kind::none;
   const auto describe = [&] {
     return name_of(name) + " starts in term " + std::to_string(status.term.value()) + " with a log up to " +
@@ -64,8 +64,8 @@ void CoreChecks::check_start(const sim::ReplicaName& name, Replica& replica, con
             : has_loss ? ", and has lost it up to " + std::to_string(status.loss.end.index.value())
                        : "");
   };
-  if (center_.tells()) {
-    center_.tell(describe());
+  if (center_.is_verbose()) {
+    center_.log_event(describe());
   }
   if (status.loss.kind == consensus::Loss::Kind::promises || status.uncertain_tail) {
     replica.durable = {};
@@ -76,14 +76,14 @@ void CoreChecks::check_start(const sim::ReplicaName& name, Replica& replica, con
   }
 }
 
-void CoreChecks::on_core_effect(const sim::ReplicaName& name, const consensus::Effect& effect,
+void CoreChecks::on_core_effect(const sim::ReplicaId& name, const consensus::Effect& effect,
                                 const consensus::Core& core) {
   Replica& replica = replicas_[name];
   if (std::exchange(replica.is_starting, false)) {
     check_start(name, replica, core.status());
   }
-  if (center_.tells()) {
-    tell(name, effect);
+  if (center_.is_verbose()) {
+    log_event(name, effect);
   }
   const auto* role = std::get_if<consensus::RoleChanged>(&effect);
   const bool is_elected = role != nullptr && role->to == consensus::Role::leader;
@@ -100,7 +100,7 @@ void CoreChecks::on_core_effect(const sim::ReplicaName& name, const consensus::E
     }
   }
   if (const auto* persist = std::get_if<consensus::Persist>(&effect)) {
-    ledger_.write(name, *persist);
+    logs_.write(name, *persist);
     for (const consensus::PersistOp& op : persist->ops) {
       if (const auto* put = std::get_if<consensus::Put>(&op); put && put->entry.kind == consensus::EntryKind::command) {
         commands_.try_emplace({name.group, put->entry.id.index, put->entry.id.term}, put->entry.payload);
@@ -110,12 +110,12 @@ void CoreChecks::on_core_effect(const sim::ReplicaName& name, const consensus::E
     const bool has_term = std::ranges::any_of(
         persist->ops, [](const consensus::PersistOp& op) { return std::holds_alternative<consensus::SetState>(op); });
     replica.written.push_back(
-        {persist->write_seq, has_term ? now.term : Term(), std::min(now.commit, ledger_.last_of(name).index)});
+        {persist->write_seq, has_term ? now.term : Term(), std::min(now.commit, logs_.last_of(name).index)});
   }
 }
 
-void CoreChecks::on_core_durable(const sim::ReplicaName& name, WriteSeq write_seq) {
-  ledger_.confirm(name, write_seq);
+void CoreChecks::on_core_durable(const sim::ReplicaId& name, WriteSeq write_seq) {
+  logs_.confirm(name, write_seq);
   for (const auto& invariant : invariants_) {
     invariant->on_durable(name, write_seq);
   }
@@ -132,13 +132,13 @@ void CoreChecks::check(const sim::Invariant& invariant, const std::string& wrong
   }
 }
 
-void CoreChecks::tell(const sim::ReplicaName& replica, const consensus::Effect& effect) const {
+void CoreChecks::log_event(const sim::ReplicaId& replica, const consensus::Effect& effect) const {
   if (const auto* role = std::get_if<consensus::RoleChanged>(&effect)) {
-    center_.tell(name_of(replica) + " is " + std::string(consensus::name_of(role->to)) + " in term " +
-                 std::to_string(role->term.value()) + ": " + std::string(role->why));
+    center_.log_event(name_of(replica) + " is " + std::string(consensus::name_of(role->to)) + " in term " +
+                 std::to_string(role->term.value()) + ": " + std::string(role->reason));
   } else if (const auto* send = std::get_if<consensus::Send>(&effect)) {
     if (const std::string text = settings_.scenario->describe_message(send->message.view()); !text.empty()) {
-      center_.tell(name_of(replica) + " -> " + text_of(send->to) + ": " + text);
+      center_.log_event(name_of(replica) + " -> " + text_of(send->to) + ": " + text);
     }
   }
 }

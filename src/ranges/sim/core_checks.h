@@ -12,12 +12,12 @@
 #include <tuple>
 #include <vector>
 
-#include "ranges/sim/survivors.h"
+#include "ranges/sim/recovery_check.h"
 #include "testing/runs/run.h"
 #include "testing/world/data_center.h"
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
-#include "testing/world/watched_core.h"
+#include "testing/world/log_tracker.h"
+#include "testing/world/observed_core.h"
 
 namespace quorate::ranges::simulated {
 
@@ -26,15 +26,15 @@ class CoreChecks final : public sim::CoreObserver {
   CoreChecks(sim::DataCenter& center, const sim::RunSettings& settings);
 
   /// True if the node has ever run this replica.
-  [[nodiscard]] bool has_run(const sim::ReplicaName& replica) const { return replicas_.contains(replica); }
+  [[nodiscard]] bool has_run(const sim::ReplicaId& replica) const { return replicas_.contains(replica); }
   /// The commands in the replica's log after `applied`.
-  [[nodiscard]] std::vector<Logged> commands_after(const sim::ReplicaName& replica, LogIndex applied) const;
+  [[nodiscard]] std::vector<Logged> commands_after(const sim::ReplicaId& replica, LogIndex applied) const;
   void on_process_ended(std::uint32_t node);
 
-  void on_core_start(const sim::ReplicaName& replica, const consensus::PersistedState& state) override;
-  void on_core_effect(const sim::ReplicaName& replica, const consensus::Effect& effect,
+  void on_core_start(const sim::ReplicaId& replica, const consensus::PersistedState& state) override;
+  void on_core_effect(const sim::ReplicaId& replica, const consensus::Effect& effect,
                       const consensus::Core& core) override;
-  void on_core_durable(const sim::ReplicaName& replica, WriteSeq write_seq) override;
+  void on_core_durable(const sim::ReplicaId& replica, WriteSeq write_seq) override;
 
  private:
   /// A replica must remember this once this write is durable.
@@ -49,15 +49,15 @@ class CoreChecks final : public sim::CoreObserver {
     bool is_starting = false;
   };
 
-  void check_start(const sim::ReplicaName& name, Replica& replica, const consensus::CoreStatus& status);
+  void check_start(const sim::ReplicaId& name, Replica& replica, const consensus::CoreStatus& status);
   void check(const sim::Invariant& invariant, const std::string& wrong);
-  void tell(const sim::ReplicaName& replica, const consensus::Effect& effect) const;
+  void log_event(const sim::ReplicaId& replica, const consensus::Effect& effect) const;
 
   sim::DataCenter& center_;
   const sim::RunSettings& settings_;
-  sim::Ledger ledger_;
+  sim::LogTracker logs_;
   std::vector<std::unique_ptr<sim::Invariant>> invariants_;
-  std::map<sim::ReplicaName, Replica> replicas_;
+  std::map<sim::ReplicaId, Replica> replicas_;
   std::map<std::tuple<GroupId, LogIndex, Term>, Buffer> commands_;
 };
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ranges/sim/words.h"
+#include "ranges/sim/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {

@@ -10,7 +10,7 @@
 #include "node/health/rules.h"
 #include "ranges/mvcc/keys.h"
 #include "ranges/sim/clients.h"
-#include "ranges/sim/words.h"
+#include "ranges/sim/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -18,21 +18,21 @@ namespace {
 using service::MemberChange;
 
 constexpr int kElectionTimeoutsForAChange = 200;  // longer than all faults of a run
-constexpr std::size_t kMostRawRanges = 24;
-constexpr std::size_t kMostTransactionalRanges = 5;
-constexpr std::size_t kMostMembers = 6;
+constexpr std::size_t kMaxRawRanges = 24;
+constexpr std::size_t kMaxTransactionalRanges = 5;
+constexpr std::size_t kMaxMembers = 6;
 
-std::string order_text(const Order& order) {
-  if (const auto* split = std::get_if<SplitOrder>(&order)) {
+std::string command_text(const AdminCommand& command) {
+  if (const auto* split = std::get_if<SplitCommand>(&command)) {
     return "split at " + join(split->keys, " ", bound_text);
   }
-  if (const auto* drain = std::get_if<DrainOrder>(&order)) {
+  if (const auto* drain = std::get_if<DrainCommand>(&command)) {
     return (drain->is_draining ? "drain " : "undrain ") + text_of(drain->node);
   }
-  if (const auto* recover = std::get_if<RecoverOrder>(&order)) {
+  if (const auto* recover = std::get_if<RecoverCommand>(&command)) {
     return "recover " + text_of(recover->range);
   }
-  const Step& step = std::get<StepOrder>(order).step;
+  const Step& step = std::get<StepCommand>(command).step;
   return step.kind == Step::Kind::merge  ? "merge " + text_of(step.source) + " into " + text_of(step.range)
          : step.kind == Step::Kind::lead ? text_of(step.leader) + " leads " + text_of(step.range)
                                          : "move " + text_of(step.range) + " to " + text_of(step.voters);
@@ -41,13 +41,13 @@ std::string order_text(const Order& order) {
 /// Of the two neighbours on this server whose right one is the smallest. `voters` are those of the left one.
 std::optional<Step> merge_on(const Server& server) {
   std::optional<Step> merge;
-  std::uint64_t least = UINT64_MAX;
-  for (const RangeMachine* left : server.machines()) {
-    for (const RangeMachine* right : server.machines()) {
+  std::uint64_t min = UINT64_MAX;
+  for (const RangeStateMachine* left : server.state_machines()) {
+    for (const RangeStateMachine* right : server.state_machines()) {
       const Descriptor& target = left->state().descriptor;
       const std::uint64_t size = right->state().size_bytes;
-      if (!target.end.empty() && target.end == right->state().descriptor.start && size > 0 && size < least) {
-        least = size;
+      if (!target.end.empty() && target.end == right->state().descriptor.start && size > 0 && size < min) {
+        min = size;
         merge = {.kind = Step::Kind::merge, .range = target.id, .voters = target.voters, .source = right->range()};
       }
     }
@@ -61,57 +61,57 @@ std::optional<Step> merge_on(const Server& server) {
 
 void Operator::start(Duration time) {
   end_ = cluster_.now() + time;
-  give_order(0);
+  issue_command(0);
 }
 
-void Operator::give_order(std::uint64_t) {
+void Operator::issue_command(std::uint64_t) {
   if (cluster_.now() >= end_) {
     return;
   }
   cluster_.schedule(cluster_.election_timeout() * static_cast<int>(random_.between(0, 15)) / 10,
-                    Callback<>::to<&Operator::give_order>(this));
+                    Callback<>::to<&Operator::issue_command>(this));
   if (const Server* const server = cluster_.any_server(random_)) {
     for (const KeySpace* key_space : server->key_spaces()) {
-      if (std::optional<Order> order = draw_order(*key_space)) {
-        send(*server, std::move(*order), key_space->options().kind);
+      if (std::optional<AdminCommand> command = draw_command(*key_space)) {
+        send(*server, std::move(*command), key_space->options().kind);
       }
     }
   }
 }
 
-std::optional<Order> Operator::draw_order(const KeySpace& known) {
+std::optional<AdminCommand> Operator::draw_command(const KeySpace& known) {
   const bool is_raw = known.options().kind == KeySpaceKind::raw;
   const auto any_key = [&] {
     const std::string key = key_of(random_.between(0, kKeys - 1));
     return is_raw ? key : mvcc::encode_bound(key);
   };
-  const RangeEntry* const entry = known.directory().find(any_key());
+  const RangeEntry* const entry = known.range_table().find(any_key());
   const std::vector<NodeView> nodes = known.nodes();
   if (entry == nullptr || nodes.empty()) {
     return std::nullopt;
   }
   const Descriptor& range = entry->descriptor;
   const std::uint64_t choice = random_.between(0, 19);
-  if (choice < 5 && known.directory().ranges.size() < (is_raw ? kMostRawRanges : kMostTransactionalRanges)) {
+  if (choice < 5 && known.range_table().ranges.size() < (is_raw ? kMaxRawRanges : kMaxTransactionalRanges)) {
     std::set<std::string> keys;
     do {
       keys.insert(any_key());
     } while (random_.chance(1, 2));
-    return SplitOrder{{keys.begin(), keys.end()}};
+    return SplitCommand{{keys.begin(), keys.end()}};
   }
-  if (const RangeEntry* const right = known.directory().find(range.end); choice < 10 && !range.end.empty()) {
-    return StepOrder{{.kind = Step::Kind::merge, .range = range.id, .source = right->descriptor.id}};
+  if (const RangeEntry* const right = known.range_table().find(range.end); choice < 10 && !range.end.empty()) {
+    return StepCommand{{.kind = Step::Kind::merge, .range = range.id, .source = right->descriptor.id}};
   }
   if (choice < (is_raw ? 16 : 12)) {
-    return StepOrder{draw_move(range, nodes)};
+    return StepCommand{draw_move(range, nodes)};
   }
   if (choice < (is_raw ? 18 : 19)) {
     const NodeId leader = range.voters[random_.between(0, range.voters.size() - 1)];
-    return StepOrder{{.kind = Step::Kind::lead, .range = range.id, .leader = leader}};
+    return StepCommand{{.kind = Step::Kind::lead, .range = range.id, .leader = leader}};
   }
   const auto draining = std::ranges::find_if(nodes, &NodeView::is_draining);
   const NodeView& node = draining != nodes.end() ? *draining : nodes[random_.between(0, nodes.size() - 1)];
-  return DrainOrder{node.id, !node.is_draining};
+  return DrainCommand{node.id, !node.is_draining};
 }
 
 /// Any nodes, also those that are down, or that have just lost their replica.
@@ -126,15 +126,15 @@ Step Operator::draw_move(const Descriptor& range, const std::vector<NodeView>& n
   return step;
 }
 
-void Operator::send(const Server& server, Order order, KeySpaceKind kind) {
-  cluster_.tell("order " + std::to_string(++orders_) + " to " + text_of(server.id()) + ": " + order_text(order));
+void Operator::send(const Server& server, AdminCommand command, KeySpaceKind kind) {
+  cluster_.log_event("order " + std::to_string(++commands_) + " to " + text_of(server.id()) + ": " + command_text(command));
   const Instant deadline = server.node().environment().clock.now() + 4 * cluster_.election_timeout();
-  server.key_space(kind).order(std::move(order), deadline,
-                               Callback<const Status&>::to<&Operator::on_order_ended>(this, orders_));
+  server.key_space(kind).run_admin_command(std::move(command), deadline,
+                               Callback<const Status&>::to<&Operator::on_command_ended>(this, commands_));
 }
 
-void Operator::on_order_ended(std::uint64_t number, const Status& status) {
-  cluster_.tell("order " + std::to_string(number) + ": " + (status ? "done" : status.error().text));
+void Operator::on_command_ended(std::uint64_t number, const Status& status) {
+  cluster_.log_event("order " + std::to_string(number) + ": " + (status ? "done" : status.error().text));
   cluster_.trace({status ? "sim.order_done" : "sim.order_failed"});
 }
 
@@ -143,7 +143,7 @@ void Operator::on_order_ended(std::uint64_t number, const Status& status) {
 void Operator::change_servers() {
   const std::vector<Server*> servers = cluster_.servers();
   Server& server = *servers[random_.between(0, servers.size() - 1)];
-  const bool can_add = servers.size() < kMostMembers && cluster_.next_id().value() <= Cluster::kMostServers;
+  const bool can_add = servers.size() < kMaxMembers && cluster_.next_id().value() <= Cluster::kMaxServers;
   if (can_add && cluster_.has_first_ranges() && random_.chance(1, 3)) {
     replace_server(server);
   } else if (can_add && (servers.size() <= cluster_.options().placement.replicas || random_.chance(1, 3))) {
@@ -161,8 +161,8 @@ void Operator::change_servers() {
 void Operator::let_voters_miss_split() {
   const Duration timeout = cluster_.election_timeout();
   const std::string key = key_of(random_.between(kKeys / 2, kKeys - 1));
-  const Server* const asked = cluster_.any_server(random_);
-  const std::optional<RangeView> range = asked == nullptr ? std::nullopt : asked->key_space().locate(key);
+  const Server* const requested = cluster_.any_server(random_);
+  const std::optional<RangeView> range = requested == nullptr ? std::nullopt : requested->key_space().locate(key);
   if (!range || range->leader.is_none() || range->descriptor->voters.size() != 3) {
     return;
   }
@@ -174,7 +174,7 @@ void Operator::let_voters_miss_split() {
   cluster_.end(first, false);
   cluster_.run_for(2 * timeout);
   const std::size_t before = cluster_.present().size();
-  send(leader, SplitOrder{{key}});
+  send(leader, SplitCommand{{key}});
   cluster_.run_until(2 * timeout, [&] { return cluster_.present().size() > before; });
   cluster_.end(second, false);
   for (const Server* other : cluster_.servers([&](const Server& one) { return &one != &leader; })) {
@@ -191,10 +191,10 @@ void Operator::let_voters_miss_split() {
 
 bool Operator::may_stop(const Server& server) {
   const auto objection = std::make_shared<std::optional<std::string>>();
-  if (const Server* const asked = cluster_.any_server(random_)) {
-    asked->node().check_stop(server.id(), [objection](const std::string& why) { *objection = why; });
+  if (const Server* const requested = cluster_.any_server(random_)) {
+    requested->node().check_stop(server.id(), [objection](const std::string& reason) { *objection = reason; });
     cluster_.run_until(4 * cluster_.election_timeout(), [&] { return objection->has_value(); });
-    cluster_.tell("may " + text_of(server.id()) + " stop? " + objection->value_or("no answer"));
+    cluster_.log_event("may " + text_of(server.id()) + " stop? " + objection->value_or("no answer"));
   }
   return *objection == "";
 }
@@ -233,14 +233,14 @@ void Operator::replace_server(Server& server) {
 
 void Operator::add_server() {
   const NodeId id = cluster_.next_id();
-  cluster_.tell("the operator adds " + text_of(id));
+  cluster_.log_event("the operator adds " + text_of(id));
   std::vector<NodeId> members;
   retry("add " + text_of(id), [&](const Server& server) {
     members = members_at(server);
     if (std::ranges::binary_search(members, id)) {
       return true;
     }
-    ask(server, {.kind = MemberChange::Kind::add_learner, .node = id, .urls = sim::peer_url_of(id)});
+    request_change(server, {.kind = MemberChange::Kind::add_learner, .node = id, .urls = sim::peer_url_of(id)});
     return false;
   });
   if (!cluster_.has_failed()) {
@@ -253,22 +253,22 @@ void Operator::add_server() {
 
 /// The operator asks from the start. The cluster must refuse while a range needs the server.
 void Operator::remove_server(Server& leaving) {
-  cluster_.tell("the operator drains and removes " + text_of(leaving.id()));
+  cluster_.log_event("the operator drains and removes " + text_of(leaving.id()));
   leaving.is_leaving = true;
   bool is_removed = false;
   retry("remove " + text_of(leaving.id()), [&](Server& server) {
-    const auto& urls = server.node().roster().members().stored_urls();
+    const auto& urls = server.node().member_sync().members().stored_urls();
     is_removed = urls.contains(leaving.id()) && !members_at(server).empty() &&
                  !std::ranges::binary_search(members_at(server), leaving.id());
     if (!is_removed && &server != &leaving) {
       for (const KeySpace* key_space : server.key_spaces()) {
         for (const NodeView& node : key_space->nodes()) {
           if (node.is_draining != (node.id == leaving.id())) {  // the others must take its replicas
-            send(server, DrainOrder{node.id, !node.is_draining}, key_space->options().kind);
+            send(server, DrainCommand{node.id, !node.is_draining}, key_space->options().kind);
           }
         }
       }
-      ask(server, {.kind = MemberChange::Kind::remove, .node = leaving.id()});
+      request_change(server, {.kind = MemberChange::Kind::remove, .node = leaving.id()});
     }
     return is_removed;
   });
@@ -282,9 +282,9 @@ void Operator::remove_server(Server& leaving) {
         leaving.is_gone = true;
         return false;
       }
-      const consensus::CoreStatus directory = server.node().host().status(directory_group(options.kind));
-      return directory.role == consensus::Role::leader && !directory.is_changing_members &&
-             !directory.membership.contains(leaving.id());
+      const consensus::CoreStatus range_table = server.node().host().status(range_table_group(options.kind));
+      return range_table.role == consensus::Role::leader && !range_table.is_changing_members &&
+             !range_table.membership.contains(leaving.id());
     });
   }
   if (!leaving.is_gone) {
@@ -301,11 +301,11 @@ bool Operator::can_lose_one() const {
            std::ranges::none_of(voters, [this](NodeId id) { return cluster_.server(id).is_gone; });
   };
   const auto knows_three_voters = [](const Server* server) {
-    const auto directory_has_three = [server](const KeySpace* one) {
-      return server->node().host().status(directory_group(one->options().kind)).membership.voters.size() >= 3;
+    const auto range_table_has_three = [server](const KeySpace* one) {
+      return server->node().host().status(range_table_group(one->options().kind)).membership.voters.size() >= 3;
     };
-    return server->node().roster().members().status().membership.voters.size() >= 3 &&
-           std::ranges::all_of(server->key_spaces(), directory_has_three);
+    return server->node().member_sync().members().status().membership.voters.size() >= 3 &&
+           std::ranges::all_of(server->key_spaces(), range_table_has_three);
   };
   const std::vector<Server*> running = cluster_.servers(&Server::is_running);
   return !has_lost_one_ && cluster_.has_first_ranges() && std::ranges::all_of(cluster_.present(), has_three) &&
@@ -313,7 +313,7 @@ bool Operator::can_lose_one() const {
 }
 
 void Operator::lose(Server& server) {
-  cluster_.tell(text_of(server.id()) + " is lost for good");
+  cluster_.log_event(text_of(server.id()) + " is lost for good");
   cluster_.trace({"sim.node_lost"});
   cluster_.end(server, true);
   server.is_gone = true;
@@ -326,10 +326,10 @@ void Operator::lose_two_servers() {
   std::vector<NodeId> victims;
   if (away != nullptr) {
     const std::optional<Step> merge = merge_on(*away);
-    cluster_.tell("the operator stops " + text_of(away->id()));
+    cluster_.log_event("the operator stops " + text_of(away->id()));
     cluster_.end(*away, false);
     if (const Server* other = cluster_.any_server(random_); other != nullptr && merge) {
-      send(*other, StepOrder{{.kind = Step::Kind::merge, .range = merge->range, .source = merge->source}});
+      send(*other, StepCommand{{.kind = Step::Kind::merge, .range = merge->range, .source = merge->source}});
       victims = merge->voters;
       std::erase(victims, away->id());
     }
@@ -365,10 +365,10 @@ void Operator::lose_two_servers() {
   cluster_.note_survivors();
   retry("recover the ranges", [&](Server& server) {
     bool is_done = true;
-    for (const auto& [start, entry] : server.key_space().directory().ranges) {
+    for (const auto& [start, entry] : server.key_space().range_table().ranges) {
       const Descriptor& range = entry.descriptor;
-      if (!has_leader(range.id) || server.key_space().directory().has_gap_after(range)) {
-        send(server, RecoverOrder{range.id, lost});
+      if (!has_leader(range.id) || server.key_space().range_table().has_gap_after(range)) {
+        send(server, RecoverCommand{range.id, lost});
         is_done = false;
       }
     }
@@ -377,17 +377,17 @@ void Operator::lose_two_servers() {
 }
 
 std::vector<NodeId> Operator::members_at(const Server& server) {
-  const consensus::CoreStatus status = server.node().roster().members().status();
+  const consensus::CoreStatus status = server.node().member_sync().members().status();
   return status.is_changing_members ? std::vector<NodeId>() : status.membership.all_nodes();
 }
 
-void Operator::ask(const Server& server, const MemberChange& change) {
+void Operator::request_change(const Server& server, const MemberChange& change) {
   const Instant deadline = server.node().environment().clock.now() + cluster_.election_timeout();
-  server.node().roster().members().change(change, deadline, service::AnswerTo::to<&Operator::on_answer>(this));
+  server.node().member_sync().members().change(change, deadline, service::ResponseCallback::to<&Operator::on_response>(this));
 }
 
-void Operator::on_answer(std::uint64_t, const service::Answer& answer) {
-  cluster_.tell("the change of members has outcome " + std::to_string(std::to_underlying(answer.outcome)));
+void Operator::on_response(std::uint64_t, const service::Response& response) {
+  cluster_.log_event("the change of members has outcome " + std::to_string(std::to_underlying(response.outcome)));
 }
 
 void Operator::retry(const std::string& what, const std::function<bool(Server&)>& attempt) {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "ranges/sim/cluster.h"
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/members/change.h"
 
 namespace quorate::ranges::simulated {
@@ -32,11 +32,11 @@ class Operator {
   void lose_two_servers();
 
  private:
-  void give_order(std::uint64_t);
-  [[nodiscard]] std::optional<Order> draw_order(const KeySpace& known);
+  void issue_command(std::uint64_t);
+  [[nodiscard]] std::optional<AdminCommand> draw_command(const KeySpace& known);
   [[nodiscard]] Step draw_move(const Descriptor& range, const std::vector<NodeView>& nodes);
-  void send(const Server& server, Order order, KeySpaceKind kind = KeySpaceKind::raw);
-  void on_order_ended(std::uint64_t number, const Status& status);
+  void send(const Server& server, AdminCommand command, KeySpaceKind kind = KeySpaceKind::raw);
+  void on_command_ended(std::uint64_t number, const Status& status);
 
   /// Wipes the disk as soon as the cluster allows it, and starts a new server in its place.
   void replace_server(Server& server);
@@ -47,15 +47,15 @@ class Operator {
   [[nodiscard]] bool can_lose_one() const;
   /// The members that this server knows as committed; empty during a change.
   [[nodiscard]] static std::vector<NodeId> members_at(const Server& server);
-  void ask(const Server& server, const service::MemberChange& change);
-  void on_answer(std::uint64_t, const service::Answer& answer);
+  void request_change(const Server& server, const service::MemberChange& change);
+  void on_response(std::uint64_t, const service::Response& response);
   /// Calls `attempt` with a random server every election timeout, until it is true.
   void retry(const std::string& what, const std::function<bool(Server&)>& attempt);
 
   Cluster& cluster_;
   sim::Random random_;
   Instant end_;
-  std::uint64_t orders_ = 0;
+  std::uint64_t commands_ = 0;
   bool has_lost_one_ = false;
 };
 

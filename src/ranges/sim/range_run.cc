@@ -8,7 +8,7 @@
 
 #include "ranges/sim/clients.h"
 #include "ranges/sim/operator.h"
-#include "ranges/sim/settled.h"
+#include "ranges/sim/convergence.h"
 #include "ranges/sim/transactions/clients.h"
 #include "testing/world/fleet_faults.h"
 
@@ -19,11 +19,11 @@ constexpr std::int64_t kYearInMs = 365LL * 24 * 3600 * 1000;
 
 // In election timeouts.
 constexpr int kTimeForLeaders = 40;
-constexpr int kTimeToSettle = 150;
+constexpr int kTimeToConverge = 150;
 struct PhaseTimes {
   int with_faults;
   int without_clients;  ///< the last faults hit ranges that rest
-  int to_stay_settled;
+  int to_stay_converged;
 };
 
 /// Runs with transactions spend little time on idle ranges.
@@ -66,7 +66,7 @@ KeySpaceOptions draw_key_space(const sim::RunSettings& settings) {
   options.split_load =
       random.chance(1, 4) ? 0 : static_cast<std::uint32_t>(random.between(8, 30)) * timeouts_per_second;
   options.dead_after = timeout * static_cast<int>(random.between(3, 12));
-  options.quiet_after = timeout * static_cast<int>(random.between(1, 3));
+  options.cold_after = timeout * static_cast<int>(random.between(1, 3));
   options.measure_after = timeout / static_cast<int>(random.between(1, 4));
   options.page_bytes = random.between(40, 600);
   if (kind_of(settings) == Kind::fixed_servers && random.chance(1, 5)) {
@@ -91,8 +91,8 @@ ServerOptions draw_options(const sim::RunSettings& settings) {
   key_space.placement.merge_max_bytes *= 6;
   options.key_spaces.push_back(key_space);
 
-  const auto timeouts = [&](std::uint64_t least, std::uint64_t most) {
-    return settings.nodes.core.election_timeout * static_cast<int>(random.between(10 * least, 10 * most)) / 10;
+  const auto timeouts = [&](std::uint64_t min, std::uint64_t max) {
+    return settings.nodes.core.election_timeout * static_cast<int>(random.between(10 * min, 10 * max)) / 10;
   };
   options.transactions = {.retention = random.chance(1, 4) ? Duration() : timeouts(2, 6),
                           .client_safe_point_lasts = timeouts(1, 4),
@@ -122,14 +122,14 @@ class RangeRun {
   }
 
   sim::RunResult carry_out() {
-    found();
+    bootstrap();
     work();
     await("a leader", kTimeForLeaders, 0, [this] { return missing_leader(cluster_); });
     for (const auto& workload : workloads_) {
       await("an answer", kTimeForLeaders, 0, [&] { return workload->any_open_request(); });
-      await("the cleaning", kTimeToSettle, 0, [&] { return workload->clean_up(); });
+      await("the cleaning", kTimeToConverge, 0, [&] { return workload->clean_up(); });
     }
-    await("rest", kTimeToSettle, times_of(cluster_.settings()).to_stay_settled, [this] { return unsettled(cluster_); });
+    await("quiescence", kTimeToConverge, times_of(cluster_.settings()).to_stay_converged, [this] { return missing_convergence(cluster_); });
     for (Server* server : cluster_.servers(&Server::is_running)) {
       cluster_.audit(*server);
     }
@@ -139,7 +139,7 @@ class RangeRun {
           kTimeForLeaders * timeout(), [&] { return workload->has_backup() || (workload->continue_backup(), false); });
       cluster_.check(has_backup ? "" : "V-11: no backup can be taken" + cluster_.describe());
     }
-    cluster_.sum_up_events();
+    cluster_.record_event_totals();
     return result_;
   }
 
@@ -158,19 +158,19 @@ class RangeRun {
     return workloads;
   }
 
-  void found() {
-    std::vector<NodeId> founders;
-    while (founders.size() < cluster_.settings().nodes.node_count) {
-      founders.emplace_back(founders.size() + 1);
+  void bootstrap() {
+    std::vector<NodeId> initial_members;
+    while (initial_members.size() < cluster_.settings().nodes.node_count) {
+      initial_members.emplace_back(initial_members.size() + 1);
     }
-    for (std::size_t i = 0; i < founders.size(); ++i) {
-      cluster_.add_server(founders, true).directory().disk->behaviour.writes_in_order = kind_ != Kind::fixed_servers;
+    for (std::size_t i = 0; i < initial_members.size(); ++i) {
+      cluster_.add_server(initial_members, true).directory().disk->behaviour.writes_in_order = kind_ != Kind::fixed_servers;
     }
     // A clock's rate must not change while its timers are armed, so the faults begin before the servers.
     faults_.start(kind_ == Kind::missed_split ? Duration() : cluster_.settings().safety_phase);
     if (sim::Random clocks = sim::Random(cluster_.settings().seed).split("wrong clock");
         cluster_.options().kind == KeySpaceKind::transactional && clocks.chance(1, 8)) {
-      cluster_.set_clock(cluster_.server(founders[clocks.between(0, founders.size() - 1)]), kYearInMs);
+      cluster_.set_clock(cluster_.server(initial_members[clocks.between(0, initial_members.size() - 1)]), kYearInMs);
     }
     for (Server* server : cluster_.servers()) {
       cluster_.start(*server);
@@ -214,7 +214,7 @@ class RangeRun {
     const Instant end = cluster_.now() + limit * timeout();
     for (Instant since = cluster_.now(); !cluster_.has_failed(); cluster_.run_for(timeout() / 2)) {
       if (const std::string text = missing(); !text.empty()) {
-        cluster_.tell("the run waits for " + what + ": " + text);
+        cluster_.log_event("the run waits for " + what + ": " + text);
         cluster_.check(cluster_.now() < end ? ""
                                             : "V-11: waited in vain for " + what + ": " + text + cluster_.describe());
         since = cluster_.now();

@@ -18,7 +18,7 @@ namespace {
 
 constexpr RangeId kFirst(1);
 
-class Recovery : public testing::TestWithParam<std::uint64_t> {
+class Recovery : public ::testing::TestWithParam<std::uint64_t> {
  protected:
   static sim::RunSettings settings_of(std::uint64_t seed) {
     sim::RunSettings drawn = range_settings(seed, protocols::find("raft")->cores);
@@ -57,22 +57,22 @@ class Recovery : public testing::TestWithParam<std::uint64_t> {
   }
   Server& server(std::uint64_t number) { return cluster.server(NodeId(number)); }
   /// The directory's entry for `key`, as the first server knows it.
-  const Descriptor& listed(const std::string& key) { return server(1).key_space().directory().find(key)->descriptor; }
+  const Descriptor& listed(const std::string& key) { return server(1).key_space().range_table().find(key)->descriptor; }
   void wait(int election_timeouts) { cluster.run_for(election_timeouts * cluster.election_timeout()); }
   bool await(const std::function<bool()>& done) { return cluster.run_until(60 * cluster.election_timeout(), done); }
 
-  void send(Order order) {
+  void send(AdminCommand command) {
     const Instant deadline = server(5).node().environment().clock.now() + 50 * cluster.election_timeout();
     is_done = false;
-    server(5).key_space().order(std::move(order), deadline, Callback<const Status&>::to<&Recovery::on_ended>(this));
+    server(5).key_space().run_admin_command(std::move(command), deadline, Callback<const Status&>::to<&Recovery::on_ended>(this));
   }
   void on_ended(std::uint64_t, const Status& status) { is_done = status.has_value(); }
-  bool carry_out(Order order) {
-    send(std::move(order));
+  bool carry_out(AdminCommand command) {
+    send(std::move(command));
     return await([this] { return is_done; });
   }
   bool move(RangeId range, const std::vector<std::uint64_t>& voters) {
-    return carry_out(StepOrder{{.kind = Step::Kind::move, .range = range, .voters = ids(voters)}});
+    return carry_out(StepCommand{{.kind = Step::Kind::move, .range = range, .voters = ids(voters)}});
   }
 
   void lose(const std::vector<NodeId>& lost) {
@@ -95,11 +95,11 @@ class Recovery : public testing::TestWithParam<std::uint64_t> {
   bool is_done = false;
 };
 
-TEST_P(Recovery, ALateSplitDoesNotEraseTheKeysThatAnHeirNeeds) {
+TEST_P(Recovery, ALateSplitDoesNotEraseTheKeysThatAReplacementNeeds) {
   const std::string key = key_of(1);
   const std::vector<NodeId> lost = ids({4, 6, 7});
-  ASSERT_TRUE(carry_out(SplitOrder{{key}}));
-  const RangeId child = server(5).key_space().directory().find(key)->descriptor.id;
+  ASSERT_TRUE(carry_out(SplitCommand{{key}}));
+  const RangeId child = server(5).key_space().range_table().find(key)->descriptor.id;
   ASSERT_TRUE(move(child, {4, 6, 7}));
   lose(lost);
   Server& leader = server(3);
@@ -112,21 +112,21 @@ TEST_P(Recovery, ALateSplitDoesNotEraseTheKeysThatAnHeirNeeds) {
     wait(10);
     ASSERT_FALSE(cluster.has_failed());
   }
-  ASSERT_TRUE(carry_out(StepOrder{{.kind = Step::Kind::lead, .range = kFirst, .leader = leader.id()}}));
+  ASSERT_TRUE(carry_out(StepCommand{{.kind = Step::Kind::lead, .range = kFirst, .leader = leader.id()}}));
 
   // Without the parent's leader, the first server stays before the split. It has the last copy of the child's keys.
   cut_first_server_from(leader);
   cluster.start(server(1));
   wait(15);
   cluster.note_survivors();
-  send(RecoverOrder{child, lost});
-  const auto has_heir = [&] { return server(1).key_space().directory().replaced.contains(child); };
-  ASSERT_TRUE(await(has_heir));
+  send(RecoverCommand{child, lost});
+  const auto has_replacement = [&] { return server(1).key_space().range_table().replaced.contains(child); };
+  ASSERT_TRUE(await(has_replacement));
 
   // It restarts, and gets the split before it may found the heir.
   cluster.end(server(1), false);
   cluster.start(server(1));
-  ASSERT_TRUE(await(has_heir));
+  ASSERT_TRUE(await(has_replacement));
   cluster.network().heal_all();
   for (const Server* other : cluster.servers([&](const Server& one) { return &one != &leader; })) {
     cut_first_server_from(*other);
@@ -135,25 +135,25 @@ TEST_P(Recovery, ALateSplitDoesNotEraseTheKeysThatAnHeirNeeds) {
   wait(3);
   cluster.network().heal_all();
 
-  ASSERT_TRUE(await([&] { return server(1).machine_of(listed(key).id) != nullptr; }));
-  EXPECT_TRUE(await([&] { return server(1).machine_of(kFirst)->state().descriptor.end == key; }));
+  ASSERT_TRUE(await([&] { return server(1).state_machine_of(listed(key).id) != nullptr; }));
+  EXPECT_TRUE(await([&] { return server(1).state_machine_of(kFirst)->state().descriptor.end == key; }));
 }
 
-TEST_P(Recovery, AnOldReplicaStaysWhileTheHeirHasOneVoter) {
+TEST_P(Recovery, AnOldReplicaStaysWhileTheReplacementHasOneVoter) {
   const std::vector<NodeId> lost = ids({6, 7});
   ASSERT_TRUE(move(kFirst, {2, 6, 7}));
   lose(lost);
   cluster.start(server(1));
   wait(10);
   cluster.note_survivors();
-  send(RecoverOrder{kFirst, lost});
+  send(RecoverCommand{kFirst, lost});
 
-  ASSERT_TRUE(await([&] { return server(1).machine_of(kFirst) == nullptr; }));
+  ASSERT_TRUE(await([&] { return server(1).state_machine_of(kFirst) == nullptr; }));
   EXPECT_NE(listed("").id, kFirst);
   EXPECT_GT(listed("").voters.size(), 1U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, Recovery, testing::Range<std::uint64_t>(1, 13));
+INSTANTIATE_TEST_SUITE_P(Seeds, Recovery, ::testing::Range<std::uint64_t>(1, 13));
 
 }  // namespace
 }  // namespace quorate::ranges::simulated

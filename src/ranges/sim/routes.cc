@@ -20,8 +20,8 @@ std::optional<Route> Routes::find(std::size_t client, const std::string& key) {
       after != cache.begin() && std::prev(after)->second.range.contains(key)) {
     return std::prev(after)->second;
   }
-  const Server* const asked = cluster_.any_server(random_);
-  const std::optional<RangeView> view = asked == nullptr ? std::nullopt : asked->key_space(kind_).locate(key);
+  const Server* const requested = cluster_.any_server(random_);
+  const std::optional<RangeView> view = requested == nullptr ? std::nullopt : requested->key_space(kind_).locate(key);
   if (!view) {
     return std::nullopt;
   }
@@ -29,9 +29,9 @@ std::optional<Route> Routes::find(std::size_t client, const std::string& key) {
 }
 
 void Routes::on_refused(std::size_t client, RangeId range, NodeId server, const Reply& reply) {
-  const Verdict verdict = reply.verdict;
-  if (verdict == Verdict::other_version || verdict == Verdict::not_leader || verdict == Verdict::no_replica ||
-      verdict == Verdict::sealed) {
+  const ReplyCode code = reply.code;
+  if (code == ReplyCode::version_mismatch || code == ReplyCode::not_leader || code == ReplyCode::no_replica ||
+      code == ReplyCode::sealed) {
     cluster_.trace({"sim.stale_route"});
   }
   auto& cache = caches_[client];
@@ -39,13 +39,13 @@ void Routes::on_refused(std::size_t client, RangeId range, NodeId server, const 
   if (used == cache.end()) {
     return;
   }
-  if (verdict == Verdict::not_leader && !reply.leader.is_none()) {
+  if (code == ReplyCode::not_leader && !reply.leader.is_none()) {
     used->second.leader = reply.leader;
     return;
   }
   cache.erase(used);
-  for (const Descriptor& told : reply.ranges) {
-    old_routes_.push_back(cache[told.start] = {told, server});
+  for (const Descriptor& reported : reply.ranges) {
+    old_routes_.push_back(cache[reported.start] = {reported, server});
   }
 }
 

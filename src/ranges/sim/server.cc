@@ -20,7 +20,7 @@ class PlainService final : public node::Service {
   void start(const std::function<void()>& ready) override { key_space.start(ready); }
   [[nodiscard]] health::ServiceReport health() const override { return key_space.health(); }
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override { return key_space.needs(member); }
-  [[nodiscard]] bool is_answering() const override { return key_space.is_answering(); }
+  [[nodiscard]] bool has_pending_requests() const override { return key_space.has_pending_requests(); }
   void shut_down() override { key_space.shut_down(); }
   void close() override { key_space.close(); }
 
@@ -32,9 +32,9 @@ class PlainService final : public node::Service {
 
 /// Everything that ends with the process. Members are destroyed from the last to the first.
 struct Server::Process {
-  Process(storage::MemoryRecords& stored, sim::NodeEnv& env) : records(stored, env, env, env) {}
+  Process(env::MemoryRecords& stored, sim::NodeEnv& env) : records(stored, env, env, env) {}
 
-  storage::MemoryRecordStore records;
+  env::MemoryRecordStore records;
   std::unique_ptr<node::Node> node;
   std::vector<KeySpace*> key_spaces;  ///< these and the next belong to `node`
   Transactions* transactions = nullptr;
@@ -78,16 +78,16 @@ void Server::close() {
 }
 
 void Server::lose_records() {
-  directory_.records = std::make_unique<storage::MemoryRecords>();
+  directory_.records = std::make_unique<env::MemoryRecords>();
   directory_.records_quarantined = true;
   has_lost_records_ = true;
 }
 
 node::Node& Server::node() const { return *process_->node; }
 
-void Server::begin_to_stop() {
-  node().begin_to_stop();
-  std::ranges::for_each(key_spaces(), &KeySpace::begin_to_stop);
+void Server::begin_graceful_stop() {
+  node().begin_graceful_stop();
+  std::ranges::for_each(key_spaces(), &KeySpace::begin_graceful_stop);
 }
 
 const std::vector<KeySpace*>& Server::key_spaces() const { return process_->key_spaces; }
@@ -100,23 +100,23 @@ KeySpace& Server::key_space(KeySpaceKind kind) const {
 
 Transactions& Server::transactions() const { return *process_->transactions; }
 
-std::vector<const RangeMachine*> Server::machines() const {
-  std::vector<const RangeMachine*> machines;
+std::vector<const RangeStateMachine*> Server::state_machines() const {
+  std::vector<const RangeStateMachine*> state_machines;
   for (const KeySpace* one : key_spaces()) {
     for (const RangeId range : one->local_ranges()) {
-      machines.push_back(one->machine_of(range));
+      state_machines.push_back(one->state_machine_of(range));
     }
   }
-  return machines;
+  return state_machines;
 }
 
-const RangeMachine* Server::machine_of(RangeId range) const { return key_space(kind_of(range)).machine_of(range); }
+const RangeStateMachine* Server::state_machine_of(RangeId range) const { return key_space(kind_of(range)).state_machine_of(range); }
 
 std::optional<consensus::CoreStatus> Server::status_of(RangeId range) const {
-  return machine_of(range) == nullptr ? std::nullopt : std::optional(node().host().status(group_of(range)));
+  return state_machine_of(range) == nullptr ? std::nullopt : std::optional(node().host().status(group_of(range)));
 }
 
-void Server::set_engine(const storage::MemoryStoreBehaviour& behaviour) {
+void Server::set_engine(const env::MemoryStoreBehaviour& behaviour) {
   engine_ = behaviour;
   if (is_running()) {
     process_->records.behaviour = behaviour;

@@ -28,20 +28,20 @@ class Server final : public sim::Server {
          sim::Random random);
   ~Server() override;
 
-  void set_engine(const storage::MemoryStoreBehaviour& behaviour) override;
+  void set_engine(const env::MemoryStoreBehaviour& behaviour) override;
   void lose_records() override;
   [[nodiscard]] bool has_lost_records() const { return has_lost_records_; }
 
   // ---- only while it runs
   [[nodiscard]] node::Node& node() const override;
-  void begin_to_stop() override;
+  void begin_graceful_stop() override;
   [[nodiscard]] const std::vector<KeySpace*>& key_spaces() const;
   [[nodiscard]] KeySpace& key_space(KeySpaceKind kind = KeySpaceKind::raw) const;
   [[nodiscard]] Transactions& transactions() const;
   /// Its replicas in all key spaces, ascending.
-  [[nodiscard]] std::vector<const RangeMachine*> machines() const;
+  [[nodiscard]] std::vector<const RangeStateMachine*> state_machines() const;
   /// Null if it has no replica of the range.
-  [[nodiscard]] const RangeMachine* machine_of(RangeId range) const;
+  [[nodiscard]] const RangeStateMachine* state_machine_of(RangeId range) const;
   /// Nothing if it has no replica of the range.
   [[nodiscard]] std::optional<consensus::CoreStatus> status_of(RangeId range) const;
 
@@ -53,7 +53,7 @@ class Server final : public sim::Server {
 
   const sim::NodeSettings& settings_;
   const ServerOptions options_;
-  storage::MemoryStoreBehaviour engine_;
+  env::MemoryStoreBehaviour engine_;
   std::unique_ptr<Process> process_;
   bool has_lost_records_ = false;
 };

@@ -31,7 +31,7 @@ std::vector<SummaryLine> lines_of(sim::Services services) {
                       {"sim.move", "moves", 10},
                       {"sim.stale_route", "stale routes", 10},
                       {"ranges.replica_returned", "returns of replicas", 100},
-                      {"sim.birth_replayed", "births replayed", 100},
+                      {"sim.split_replayed", "splits replayed", 100},
                       {"sim.backup", "backups", 10},
                       {"sim.node_added", "nodes added", 100},
                       {"sim.node_removed", "nodes removed", 100},
@@ -55,7 +55,7 @@ std::vector<SummaryLine> lines_of(sim::Services services) {
             {"sim.late_request", "late requests", 10},
             {"sim.safe_point", "safe points", 10},
             {"sim.below_safe_point", "refusals below them", 10},
-            {"sim.hold_in_force", "holds at the fence", 100},
+            {"sim.service_safe_point_in_force", "holds at the fence", 100},
             {"sim.record_removed", "old records removed", 10},
             {"sim.beside_raw_keys", "runs with a raw key space", 1000}}},
           {"crashes of clients",
@@ -71,7 +71,7 @@ std::vector<SummaryLine> lines_of(sim::Services services) {
 
 }  // namespace
 
-std::string summary_of(const sim::Search& search, sim::Services services) {
+std::string summary_of(const sim::SearchStats& search, sim::Services services) {
   const auto count = [&](const Counted& counted) {
     return std::to_string(search.count_of(counted.trace_point)) + " " + std::string(counted.name);
   };
@@ -79,7 +79,7 @@ std::string summary_of(const sim::Search& search, sim::Services services) {
               [&](const SummaryLine& line) { return line.title + ": " + join(line.counts, ", ", count); });
 }
 
-std::vector<std::string> untested(const sim::Search& search, sim::Services services) {
+std::vector<std::string> untested(const sim::SearchStats& search, sim::Services services) {
   std::vector<std::string> missing;
   for (const SummaryLine& line : lines_of(services)) {
     for (const Counted& counted : line.counts) {

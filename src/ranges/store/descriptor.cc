@@ -15,7 +15,7 @@ std::string encode_descriptor(const Descriptor& descriptor) {
   codec::FieldWriter out;
   out.number(1, descriptor.id.value()).bytes_if_set(2, descriptor.start).bytes_if_set(3, descriptor.end);
   out.number(4, descriptor.version).number(5, descriptor.members_index.value());
-  out.number_if_set(6, descriptor.is_joint).number_if_set(7, descriptor.is_split_by_hand);
+  out.number_if_set(6, descriptor.is_joint).number_if_set(7, descriptor.is_manual_split);
   for (const NodeId voter : descriptor.voters) {
     out.number(8, voter.value());
   }
@@ -30,7 +30,7 @@ std::optional<Descriptor> decode_descriptor(ByteView bytes) {
   std::uint64_t id = 0;
   std::uint64_t members_index = 0;
   const bool is_valid = codec::read_fields<1, 2, 3, 4, 5, 6, 7>(bytes, id, read.start, read.end, read.version,
-                                                                members_index, read.is_joint, read.is_split_by_hand);
+                                                                members_index, read.is_joint, read.is_manual_split);
   for (codec::FieldReader field(bytes); field.next();) {
     if (field.is_varint(8) || field.is_varint(9)) {
       (field.number() == 8 ? read.voters : read.learners).emplace_back(field.value());

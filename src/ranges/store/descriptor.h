@@ -54,7 +54,7 @@ struct Descriptor {
   std::vector<NodeId> learners{};  ///< ascending
   bool is_joint = false;
   LogIndex members_index{};       ///< the entry that set the members; 1 for those of the range's birth
-  bool is_split_by_hand = false;  ///< only an operator merges this range into its left neighbour
+  bool is_manual_split = false;  ///< only an operator merges this range into its left neighbour
 
   [[nodiscard]] bool contains(ByteView key) const { return key >= start && (end.empty() || key < end); }
   [[nodiscard]] bool has_voter(NodeId node) const;

@@ -224,14 +224,14 @@ bool describe(Decoder& field, std::variant<Kinds...>& one, std::uint32_t first =
 // ---- messages that both requests and records contain
 
 /// Fields of the surrounding message, from the number `first` on. So a raw range writes no byte for them.
-void describe_history(auto& field, Is<mvcc::History> auto& history, std::uint32_t first) {
-  field(first, history.fence);
-  field(first + 1, history.safe_point);
-  field(first + 2, history.locks);
-  field(first + 3, history.oldest_lock);
-  field(first + 4, history.newest_lock);
-  field(first + 5, history.oldest_garbage);
-  field(first + 6, history.recent_garbage);
+void describe_gc_state(auto& field, Is<mvcc::GcState> auto& gc_state, std::uint32_t first) {
+  field(first, gc_state.txn_safe_point);
+  field(first + 1, gc_state.safe_point);
+  field(first + 2, gc_state.locks);
+  field(first + 3, gc_state.oldest_lock);
+  field(first + 4, gc_state.newest_lock);
+  field(first + 5, gc_state.oldest_garbage);
+  field(first + 6, gc_state.recent_garbage);
 }
 
 void describe(auto& field, Is<Pair> auto& pair) {

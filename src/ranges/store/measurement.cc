@@ -5,8 +5,8 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr std::size_t kMostExpiredKeys = 8192;
-constexpr std::size_t kMostExpiredBytes = 1U << 20;
+constexpr std::size_t kMaxExpiredKeys = 8192;
+constexpr std::size_t kMaxExpiredBytes = 1U << 20;
 
 }  // namespace
 
@@ -23,7 +23,7 @@ void Measurer::add(ByteView key, const records::Value& value) {
   if (!value.is_expired(now_)) {
     sampler_.add(key, measured.size_bytes);
     measured.size_bytes += key.size() + value.bytes.size();
-  } else if (measured.expired.size() < kMostExpiredKeys && expired_bytes_ < kMostExpiredBytes) {
+  } else if (measured.expired.size() < kMaxExpiredKeys && expired_bytes_ < kMaxExpiredBytes) {
     measured.expired.push_back(Buffer::copy_of(key));
     expired_bytes_ += key.size();
     return;

@@ -33,7 +33,7 @@ class RangeModelRun {
     } else if (choice < 65) {
       read(range);
     } else if (choice < 80) {
-      world_.collect(range, LogIndex(between(1, world_.machine(range).applied().value())));
+      world_.collect(range, LogIndex(between(1, world_.state_machine(range).applied().value())));
     } else if (choice < 84) {
       split(range);
     } else if (choice < 92) {
@@ -62,8 +62,8 @@ class RangeModelRun {
     std::int64_t expiry_ms = 0;
   };
 
-  std::uint64_t between(std::uint64_t least, std::uint64_t most) { return world_.random.between(least, most); }
-  const RangeState& state_of(RangeId range) { return world_.machine(range).state(); }
+  std::uint64_t between(std::uint64_t min, std::uint64_t max) { return world_.random.between(min, max); }
+  const RangeState& state_of(RangeId range) { return world_.state_machine(range).state(); }
   Buffer some_key(RangeId range) {
     const std::string key = std::to_string(between(10, 49));
     return state_of(range).descriptor.contains(key) ? bytes_of(key) : some_key(range);
@@ -95,17 +95,17 @@ class RangeModelRun {
     const Pair pair = some_pair(range);
     const std::uint64_t choice = between(0, 11);
     if (state_of(range).is_sealed()) {
-      EXPECT_EQ(world_.execute(range, Put{{pair}}).verdict, Verdict::sealed);
+      EXPECT_EQ(world_.apply(range, Put{{pair}}).code, ReplyCode::sealed);
     } else if (choice == 0) {
       Request stale = world_.request(range, Put{{pair}});
       --stale.version;
-      EXPECT_EQ(world_.execute(stale).verdict, Verdict::other_version);
+      EXPECT_EQ(world_.apply(stale).code, ReplyCode::version_mismatch);
     } else if (choice == 1) {
-      EXPECT_EQ(world_.execute(range, Erase{{pair.key}}).verdict, Verdict::done);
+      EXPECT_EQ(world_.apply(range, Erase{{pair.key}}).code, ReplyCode::done);
       model_.erase(std::string(pair.key.view()));
     } else if (choice == 2) {
       const Buffer to = between(0, 4) == 0 ? Buffer() : some_key(range);
-      EXPECT_EQ(world_.execute(range, EraseRange{pair.key, to}).verdict, Verdict::done);
+      EXPECT_EQ(world_.apply(range, EraseRange{pair.key, to}).code, ReplyCode::done);
       for (const Pair& erased : live(pair.key.view(), to.view(), state_of(range).descriptor)) {
         model_.erase(std::string(erased.key.view()));
       }
@@ -113,7 +113,7 @@ class RangeModelRun {
       swap(range, pair);
     } else {
       const Put put{{pair, some_pair(range), some_pair(range)}};
-      EXPECT_EQ(world_.execute(range, put).verdict, Verdict::done);
+      EXPECT_EQ(world_.apply(range, put).code, ReplyCode::done);
       std::ranges::for_each(put.pairs, [this](const Pair& one) { remember(one); });
     }
   }
@@ -122,8 +122,8 @@ class RangeModelRun {
     const std::optional<Buffer> expected = between(0, 1) == 0 ? std::nullopt : std::optional(some_pair(range).value);
     const std::vector<Pair> former = live(pair.key);
     const bool holds = former.empty() ? !expected : expected == former[0].value;
-    const Reply reply = world_.execute(range, CompareAndSwap{pair, expected});
-    EXPECT_EQ(reply.verdict, holds ? Verdict::done : Verdict::mismatch);
+    const Reply reply = world_.apply(range, CompareAndSwap{pair, expected});
+    EXPECT_EQ(reply.code, holds ? ReplyCode::done : ReplyCode::mismatch);
     EXPECT_EQ(text_of_pairs(reply.pairs), text_of_pairs(former));
     if (holds) {
       remember(pair);
@@ -155,12 +155,12 @@ class RangeModelRun {
       operation = scan;
     }
     waiting_[++reads_] = state_of(range).is_sealed() ? "sealed" : text_of_pairs(wanted);
-    world_.reader->read(world_.machine(range), decode_request(encode_request(world_.request(range, operation))).value(),
+    world_.reader->read(world_.state_machine(range), decode_request(encode_request(world_.request(range, operation))).value(),
                         Callback<Reply&&>::to<&RangeModelRun::on_read>(this, reads_));
   }
   void on_read(std::uint64_t number, Reply&& reply) {
-    EXPECT_TRUE(reply.verdict == Verdict::done || reply.verdict == Verdict::sealed);
-    EXPECT_EQ(reply.verdict == Verdict::sealed ? "sealed" : text_of_pairs(reply.pairs), waiting_.at(number));
+    EXPECT_TRUE(reply.code == ReplyCode::done || reply.code == ReplyCode::sealed);
+    EXPECT_EQ(reply.code == ReplyCode::sealed ? "sealed" : text_of_pairs(reply.pairs), waiting_.at(number));
     waiting_.erase(number);
   }
 
@@ -174,10 +174,10 @@ class RangeModelRun {
     for (std::uint64_t i = between(0, 3); i > 0; --i) {
       write(range);
     }
-    if (world_.execute(range, found.measured).verdict != Verdict::done) {
+    if (world_.apply(range, found.measured).code != ReplyCode::done) {
       return;
     }
-    EXPECT_EQ(world_.execute(range, found.measured).verdict, Verdict::mismatch);
+    EXPECT_EQ(world_.apply(range, found.measured).code, ReplyCode::mismatch);
     for (const Pair& pair : live({}, {}, state_of(range).descriptor)) {
       const std::int64_t expiry_s = (model_.at(std::string(pair.key.view())).expiry_ms + 999) / 1000;
       EXPECT_EQ(earlier_expiry(expiry_s, state_of(range).next_expiry_s), state_of(range).next_expiry_s);
@@ -191,9 +191,9 @@ class RangeModelRun {
     const RangeState before = state_of(range);
     const bool is_at_start = split.keys[0].view() == before.descriptor.start || split.keys[0].view() == "10";
     if (!is_at_start) {
-      EXPECT_EQ(world_.execute(range, split).verdict, before.is_sealed()     ? Verdict::sealed
-                                                      : before.is_reserved() ? Verdict::busy
-                                                                             : Verdict::done);
+      EXPECT_EQ(world_.apply(range, split).code, before.is_sealed()     ? ReplyCode::sealed
+                                                      : before.is_reserved() ? ReplyCode::busy
+                                                                             : ReplyCode::done);
     }
   }
 

@@ -13,10 +13,10 @@ bool PairCursor::settle(bool may_wait) const {
       at_.key = {};
       break;
     }
-    if (!may_wait && (++at_.steps > kStepsOnTheLoop || (has_stored_ && !stored_->is_at_hand()))) {
+    if (!may_wait && (++at_.steps > kStepsOnTheLoop || (has_stored_ && !stored_->is_cached()))) {
       return false;
     }
-    look_at_next_key();
+    peek_next_key();
     if (at_.key.empty()) {
       break;
     }
@@ -36,7 +36,7 @@ bool PairCursor::settle(bool may_wait) const {
   return true;
 }
 
-void PairCursor::look_at_next_key() const {
+void PairCursor::peek_next_key() const {
   at_.uses_stored = has_stored_ && stored_->valid();
   at_.uses_change = at_.change < changes_end_;
   if (at_.uses_stored && at_.uses_change) {

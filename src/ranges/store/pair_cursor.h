@@ -46,7 +46,7 @@ class PairCursor final : public env::RecordCursor {
   void next() override;
   [[nodiscard]] Status status() const override;
   /// False for good after a few hundred records, so that a long scan leaves the loop.
-  [[nodiscard]] bool is_at_hand() override { return settle(false); }
+  [[nodiscard]] bool is_cached() override { return settle(false); }
   void jump_to(const env::Selection::Interval& interval) override;
 
  private:
@@ -63,7 +63,7 @@ class PairCursor final : public env::RecordCursor {
 
   /// Finds the next pair to show, or the end. False if that would take a wait, and `may_wait` is false.
   [[nodiscard]] bool settle(bool may_wait) const;
-  void look_at_next_key() const;
+  void peek_next_key() const;
   void pass_key() const;
 
   const std::unique_ptr<env::RecordCursor> stored_;

@@ -21,10 +21,10 @@ constexpr std::size_t kMaxInlineBytes = 4U << 20;
 constexpr std::size_t kGarbagePageBytes = 256U << 10;
 /// Between the numbers of nodes that start at the same time. It is odd, so that no bit of a node's id is lost.
 constexpr std::uint64_t kDistanceOfNodes = (1ULL << 32) + 1;
-constexpr std::size_t kMostHeldBytes = 128U << 20;
+constexpr std::size_t kMaxHeldBytes = 128U << 20;
 /// A page has at least one pair, which may have megabytes. Its size counts only when the loop has got it.
-constexpr std::size_t kMostClientPagesAtOnce = 32;
-constexpr std::size_t kMostDumpViews = 64;
+constexpr std::size_t kMaxClientPagesAtOnce = 32;
+constexpr std::size_t kMaxDumpViews = 64;
 constexpr Duration kDumpViewLifetime = std::chrono::seconds(30);
 
 using PageCallback = Callback<Result<env::RecordPage>>;
@@ -53,7 +53,7 @@ std::uint64_t crc64_of(ByteView first, ByteView second) {
 /// Like env::read_page(), but only as far as the cursor need not wait.
 Result<env::RecordPage> read_page_at_hand(env::RecordCursor& cursor) {
   env::RecordPage page;
-  for (; cursor.is_at_hand(); cursor.next()) {
+  for (; cursor.is_cached(); cursor.next()) {
     page.is_last = !cursor.valid();
     if (page.is_last || page.bytes.size() >= kClientPageBytes) {
       break;
@@ -70,21 +70,21 @@ bool ascend_strictly(const std::vector<Buffer>& keys) {
   return std::ranges::adjacent_find(keys, std::ranges::greater_equal(), &Buffer::view) == keys.end();
 }
 
-std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const RangeMachine& machine, WallTime now) {
-  const Descriptor& range = machine.state().descriptor;
+std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const RangeStateMachine& state_machine, WallTime now) {
+  const Descriptor& range = state_machine.state().descriptor;
   const auto interval = [&](const Buffer& from, const Buffer& to, const PairFilter& filter) {
-    return machine.records().scan(std::max<ByteView>(from.view(), range.start),
+    return state_machine.records().scan(std::max<ByteView>(from.view(), range.start),
                                   !to.empty() && (range.end.empty() || to.view() < range.end) ? to.view() : range.end,
                                   filter);
   };
   const auto of_get = [&](const Get& get) {
     if (ascend_strictly(get.keys)) {
-      return machine.records().select(get.keys, now);
+      return state_machine.records().select(get.keys, now);
     }
     std::vector<Buffer> keys = get.keys;
     std::ranges::sort(keys, {}, &Buffer::view);
     keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-    return machine.records().select(keys, now);
+    return state_machine.records().select(keys, now);
   };
   const auto of_scan = [&](const Scan& scan) {
     return interval(scan.from, scan.to, {now, scan.limit, scan.is_backward, scan.keys_only});
@@ -94,7 +94,7 @@ std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const 
                           [&](const Dump& dump) { return interval(dump.from, {}, all_live); },
                           [&](const Export& page) { return interval(page.from, {}, {.fills_cache = false}); },
                           [&](const mvcc::Operation& read) {
-                            return open_transaction_read(read, machine.state(), machine.records());
+                            return open_transaction_read(read, state_machine.state(), state_machine.records());
                           },
                           [](const auto& /*write*/) { return std::unique_ptr<env::RecordCursor>(); }},
                     operation);
@@ -126,8 +126,8 @@ void add_to_digest(const env::RecordPage& page, Digest& digest) {
 /// `reply` has come with the history of the range.
 void export_page(env::RecordPage page, Reply& reply) {
   const Buffer block = Buffer::adopt(std::move(page.bytes));
-  records::Exported exported{.history = reply.transactional().history};
-  reply.of_transaction.reset();
+  records::Exported exported{.gc_state = reply.transactional().gc_state};
+  reply.txn_reply.reset();
   records::for_each_pair(block.view(), page.sizes, [&](ByteView key, ByteView record) {
     exported.pairs.push_back({block.slice_of(key), block.slice_of(record)});
   });
@@ -138,8 +138,8 @@ void export_page(env::RecordPage page, Reply& reply) {
 }
 
 bool is_short_read(const Request& request) {
-  if (const auto* of_transaction = std::get_if<mvcc::Operation>(&request.operation)) {
-    return is_for_client(*of_transaction);
+  if (const auto* txn_reply = std::get_if<mvcc::Operation>(&request.operation)) {
+    return is_for_client(*txn_reply);
   }
   return std::holds_alternative<Get>(request.operation) || std::holds_alternative<Scan>(request.operation);
 }
@@ -152,12 +152,12 @@ std::uint64_t hash_of_time(const env::Clock& clock) {
 }
 
 Reply too_large_reply() {
-  return {.verdict = Verdict::invalid,
-          .why = "the reply has more than " + std::to_string(kMaxReplyBytes) +
+  return {.code = ReplyCode::invalid,
+          .reason = "the reply has more than " + std::to_string(kMaxReplyBytes) +
                  " bytes of keys and values, which is the limit; ask for fewer keys"};
 }
 
-Reply too_many_reads() { return {.verdict = Verdict::busy, .why = "too many reads wait for this node's disk"}; }
+Reply too_many_reads() { return {.code = ReplyCode::busy, .reason = "too many reads wait for this node's disk"}; }
 
 }  // namespace
 
@@ -171,9 +171,9 @@ RangeReader::RangeReader(env::RecordStore& records, const env::Clock& clock, env
 
 // ---- reads --------------------------------------------------------------------------------------------------
 
-void RangeReader::read(const RangeMachine& machine, Request request, Callback<Reply&&> done) {
+void RangeReader::read(const RangeStateMachine& state_machine, Request request, Callback<Reply&&> done) {
   Read read{std::move(request), done, clock_.wall()};
-  if (!begin(machine, read) || (is_short_read(read.request) && read_inline(read))) {
+  if (!begin(state_machine, read) || (is_short_read(read.request) && read_inline(read))) {
     read.cursor.reset();
     done(std::move(read.reply));
     return;
@@ -198,23 +198,23 @@ bool RangeReader::read_inline(Read& read) {
   return take(read, std::move(page));
 }
 
-bool RangeReader::begin(const RangeMachine& machine, Read& read) {
+bool RangeReader::begin(const RangeStateMachine& state_machine, Read& read) {
   const Dump* dump = std::get_if<Dump>(&read.request.operation);
-  if (held_bytes_ > kMostHeldBytes || (dump != nullptr && dump->view == 0 && views_.size() >= kMostDumpViews)) {
+  if (held_bytes_ > kMaxHeldBytes || (dump != nullptr && dump->view == 0 && views_.size() >= kMaxDumpViews)) {
     read.reply = too_many_reads();
   } else if (dump != nullptr && dump->view != 0) {
     return resume_dump(dump->view, read);
   } else if (!read.request.is_read()) {
-    read.reply = {.verdict = Verdict::invalid, .why = "a write must go through the log"};
-  } else if (std::optional<Reply> refusal = machine.state().refusal_of(read.request)) {
+    read.reply = {.code = ReplyCode::invalid, .reason = "a write must go through the log"};
+  } else if (std::optional<Reply> refusal = state_machine.state().refusal_of(read.request)) {
     read.reply = std::move(*refusal);
   } else {
-    read.cursor = cursor_for(read.request.operation, machine, read.now);
+    read.cursor = cursor_for(read.request.operation, state_machine, read.now);
     if (dump != nullptr) {
-      read.reply.ranges = {machine.state().descriptor};
-    } else if (kind_of(machine.range()) == KeySpaceKind::transactional) {
-      read.of_transaction = std::make_shared<mvcc::Reply>(mvcc::Reply{.history = machine.state().history});
-      read.reply.of_transaction = read.of_transaction;
+      read.reply.ranges = {state_machine.state().descriptor};
+    } else if (kind_of(state_machine.range()) == KeySpaceKind::transactional) {
+      read.txn_reply = std::make_shared<mvcc::Reply>(mvcc::Reply{.gc_state = state_machine.state().gc_state});
+      read.reply.txn_reply = read.txn_reply;
     }
   }
   return read.cursor != nullptr;
@@ -232,10 +232,10 @@ void RangeReader::read_next_page(std::uint64_t number, Read& read) {
   const bool is_get = std::holds_alternative<Get>(operation) || read.request.transactional<mvcc::Get>() != nullptr;
   read.held_bytes = (is_get ? page_bytes / 8 : page_bytes) + read.request.size_bytes() +
                     static_cast<std::size_t>(read.reply_bytes) + read.reply.pairs.capacity() * sizeof(Pair);
-  if (read.of_transaction != nullptr) {
-    read.held_bytes += read.of_transaction->rows.capacity() * sizeof(mvcc::Row) +
-                       read.of_transaction->locks.capacity() * sizeof(mvcc::Lock) +
-                       read.of_transaction->errors.capacity() * sizeof(mvcc::KeyError);
+  if (read.txn_reply != nullptr) {
+    read.held_bytes += read.txn_reply->rows.capacity() * sizeof(mvcc::Row) +
+                       read.txn_reply->locks.capacity() * sizeof(mvcc::Lock) +
+                       read.txn_reply->errors.capacity() * sizeof(mvcc::KeyError);
   }
   held_bytes_ += read.held_bytes;
   if (is_short_read(read.request)) {
@@ -247,7 +247,7 @@ void RangeReader::read_next_page(std::uint64_t number, Read& read) {
 }
 
 void RangeReader::read_queued_pages() {
-  for (; !queued_.empty() && client_pages_ < kMostClientPagesAtOnce; queued_.pop_front()) {
+  for (; !queued_.empty() && client_pages_ < kMaxClientPagesAtOnce; queued_.pop_front()) {
     ++client_pages_;
     records_.read_page_for_client(reads_.at(queued_.front()).cursor, std::min(page_bytes_, kClientPageBytes),
                                   PageCallback::to<&RangeReader::on_page>(this, queued_.front()));
@@ -262,7 +262,7 @@ void RangeReader::on_page(std::uint64_t number, Result<env::RecordPage> page) {
     read_queued_pages();
   }
   if (!take(read, std::move(page))) {
-    if (held_bytes_ <= kMostHeldBytes) {
+    if (held_bytes_ <= kMaxHeldBytes) {
       read_next_page(number, read);
       return;
     }
@@ -275,11 +275,11 @@ void RangeReader::on_page(std::uint64_t number, Result<env::RecordPage> page) {
 bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
   const Operation& operation = read.request.operation;
   if (!page) {
-    read.reply = {.verdict = Verdict::unavailable, .why = page.error().text};
+    read.reply = {.code = ReplyCode::unavailable, .reason = page.error().text};
     return true;
   }
-  if (const auto* of_transaction = std::get_if<mvcc::Operation>(&operation)) {
-    return take_for_transaction(read, *of_transaction, std::move(*page));
+  if (const auto* txn_reply = std::get_if<mvcc::Operation>(&operation)) {
+    return take_for_transaction(read, *txn_reply, std::move(*page));
   }
   if (std::holds_alternative<Checksum>(operation)) {
     add_to_digest(*page, read.reply.checksum);
@@ -311,10 +311,10 @@ bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
 
 bool RangeReader::take_for_transaction(Read& read, const mvcc::Operation& operation, env::RecordPage page) {
   const bool is_complete = page.is_last || !is_for_client(operation);
-  const Result<std::size_t> added = add_page(operation, std::move(page), *read.of_transaction);
+  const Result<std::size_t> added = add_page(operation, std::move(page), *read.txn_reply);
   read.reply_bytes += added.value_or(0);
   if (!added || read.reply_bytes > kMaxReplyBytes) {
-    read.reply = added ? too_large_reply() : Reply{.verdict = Verdict::unavailable, .why = added.error().text};
+    read.reply = added ? too_large_reply() : Reply{.code = ReplyCode::unavailable, .reason = added.error().text};
     return true;
   }
   return is_complete;
@@ -333,7 +333,7 @@ void RangeReader::keep_view(Read& read) {
 bool RangeReader::resume_dump(std::uint64_t view, Read& read) {
   const auto found = views_.find(view);
   if (found == views_.end() || found->second.range.id != read.request.range) {
-    read.reply = {.verdict = Verdict::mismatch, .why = "this node does not have the view of that dump any more"};
+    read.reply = {.code = ReplyCode::mismatch, .reason = "this node does not have the view of that dump any more"};
     return false;
   }
   read.cursor = found->second.cursor;
@@ -343,16 +343,16 @@ bool RangeReader::resume_dump(std::uint64_t view, Read& read) {
   return true;
 }
 
-void RangeReader::forget(const RangeMachine& machine) {
-  std::erase_if(views_, [&](const auto& view) { return view.second.range.id == machine.state().descriptor.id; });
+void RangeReader::forget(const RangeStateMachine& state_machine) {
+  std::erase_if(views_, [&](const auto& view) { return view.second.range.id == state_machine.state().descriptor.id; });
 }
 
 // ---- measurements -------------------------------------------------------------------------------------------
 
-void RangeReader::measure(const RangeMachine& machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done) {
-  const Descriptor& range = machine.state().descriptor;
-  measurings_.emplace(++last_number_, Measuring{machine.records().scan(range.start, range.end, {.fills_cache = false}),
-                                                Measurer(machine.state(), clock_.wall(), part_bytes), done});
+void RangeReader::measure(const RangeStateMachine& state_machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done) {
+  const Descriptor& range = state_machine.state().descriptor;
+  measurings_.emplace(++last_number_, Measuring{state_machine.records().scan(range.start, range.end, {.fills_cache = false}),
+                                                Measurer(state_machine.state(), clock_.wall(), part_bytes), done});
   measure_next_page(last_number_);
 }
 

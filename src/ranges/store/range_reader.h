@@ -18,7 +18,7 @@
 #include "env/clock.h"
 #include "env/timer.h"
 #include "ranges/store/measurement.h"
-#include "ranges/store/range_machine.h"
+#include "ranges/store/range_state_machine.h"
 
 namespace quorate::ranges {
 
@@ -32,11 +32,11 @@ class RangeReader {
 
   /// Answers from what `machine` has executed now. The caller has confirmed that this is recent enough. Calls
   /// `done` exactly once, possibly before it returns. The view of a Dump ends when it is not used for 30 s.
-  void read(const RangeMachine& machine, Request request, Callback<Reply&&> done);
+  void read(const RangeStateMachine& state_machine, Request request, Callback<Reply&&> done);
   /// Scans the whole range, off the loop. Calls `done` exactly once, in a later loop iteration.
-  void measure(const RangeMachine& machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done);
+  void measure(const RangeStateMachine& state_machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done);
   /// `machine` is about to be destroyed. This ends the views of its dumps. Reads in progress go on.
-  void forget(const RangeMachine& machine);
+  void forget(const RangeStateMachine& state_machine);
 
  private:
   using Cursor = std::shared_ptr<env::RecordCursor>;
@@ -47,7 +47,7 @@ class RangeReader {
     WallTime now;
     Cursor cursor{};
     Reply reply{};
-    std::shared_ptr<mvcc::Reply> of_transaction{};  ///< that of `reply`, while it grows
+    std::shared_ptr<mvcc::Reply> txn_reply{};  ///< that of `reply`, while it grows
     std::uint64_t reply_bytes = 0;                  ///< keys and values
     std::size_t held_bytes = 0;                     ///< its part of `held_bytes_`
   };
@@ -65,7 +65,7 @@ class RangeReader {
   };
 
   /// Gives the read its cursor. False if its reply is a refusal instead.
-  [[nodiscard]] bool begin(const RangeMachine& machine, Read& read);
+  [[nodiscard]] bool begin(const RangeStateMachine& state_machine, Read& read);
   [[nodiscard]] bool resume_dump(std::uint64_t view, Read& read);
   /// Reads what is in memory, if this loop iteration has time left. True if the reply is complete.
   [[nodiscard]] bool read_inline(Read& read);

@@ -13,7 +13,7 @@
 
 namespace quorate::ranges {
 
-void RangeRecords::reset(const state::RecordSpace& space) {
+void RangeRecords::reset(const group::RecordSpace& space) {
   space_ = space.first();
   key_space_ = kind_of(range_of(space.group));
   last_changes_.clear();

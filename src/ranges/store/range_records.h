@@ -5,7 +5,7 @@
 //   1. Changes reach the store in the order in which they were made.
 //   2. A change has a block of its own, so it keeps no block of the network or the log alive.
 //   3. Only a read builds the index of the changes. Followers, and ranges that nobody reads, do without.
-// Owned by a RangeMachine, on the loop. All keys in parameters are without the prefix of records.
+// Owned by a RangeStateMachine, on the loop. All keys in parameters are without the prefix of records.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,7 +27,7 @@ class RangeRecords {
   explicit RangeRecords(env::RecordStore& store) : store_(store) {}
 
   /// From now on the records are those of `space`. Unwritten changes are dropped.
-  void reset(const state::RecordSpace& space);
+  void reset(const group::RecordSpace& space);
   /// The prefix of all keys.
   [[nodiscard]] const Buffer& space() const { return space_; }
 

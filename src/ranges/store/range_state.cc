@@ -70,9 +70,9 @@ std::optional<ByteView> key_outside(const mvcc::Operation& operation, const Desc
 
 std::optional<Reply> refusal_of_transaction(const mvcc::Operation& operation, const RangeState& state) {
   if (const std::optional<ByteView> key = key_outside(operation, state.descriptor)) {
-    return Reply{.verdict = Verdict::outside, .ranges = {state.descriptor}, .next = Buffer::copy_of(*key)};
+    return Reply{.code = ReplyCode::key_not_in_range, .ranges = {state.descriptor}, .next = Buffer::copy_of(*key)};
   }
-  const mvcc::Timestamp safe_point = state.history.safe_point;
+  const mvcc::Timestamp safe_point = state.gc_state.safe_point;
   const auto check = [&](const auto& one) -> std::optional<Reply> {
     if constexpr (requires { one.snapshot; }) {
       if (one.snapshot.ts < safe_point && !QUORATE_INJECTED_BUG(read_below_safe_point)) {
@@ -80,7 +80,7 @@ std::optional<Reply> refusal_of_transaction(const mvcc::Operation& operation, co
       }
     } else if constexpr (requires { one.oldest_kept; }) {  // a step of a pass
       if (one.safe_point != safe_point) {
-        return state.reply_with(Verdict::mismatch);
+        return state.reply_with(ReplyCode::mismatch);
       }
     }
     return std::nullopt;
@@ -104,20 +104,20 @@ const Merge* merge_named_by(const Operation& operation) {
 
 std::optional<Reply> RangeState::refusal_of(const Request& request) const {
   if (Status valid = validate(request); !valid) {
-    return Reply{.verdict = Verdict::invalid, .why = std::move(valid.error().text)};
+    return Reply{.code = ReplyCode::invalid, .reason = std::move(valid.error().text)};
   }
-  if (is_blank() || request.range != descriptor.id) {
-    return Reply{.verdict = Verdict::no_replica};
+  if (is_uninitialized() || request.range != descriptor.id) {
+    return Reply{.code = ReplyCode::no_replica};
   }
   if (std::holds_alternative<Seal>(request.operation)) {
     return std::nullopt;  // its sender must learn whether it can ever succeed
   }
   const bool is_export = std::holds_alternative<Export>(request.operation);
   if (is_export && !is_sealed()) {
-    return reply_with(Verdict::mismatch);
+    return reply_with(ReplyCode::mismatch);
   }
   if (!is_export && is_sealed() && !QUORATE_INJECTED_BUG(sealed_range_serves)) {
-    return reply_with(Verdict::sealed);
+    return reply_with(ReplyCode::sealed);
   }
   if (is_reserved()) {
     if (const Merge* named = merge_named_by(request.operation); named != nullptr && *named == *merge) {
@@ -130,13 +130,13 @@ std::optional<Reply> RangeState::refusal_of(const Request& request) const {
     return std::nullopt;
   }
   if (request.version != descriptor.version) {
-    return reply_with(Verdict::other_version);
+    return reply_with(ReplyCode::version_mismatch);
   }
-  if (const auto* of_transaction = std::get_if<mvcc::Operation>(&request.operation)) {
-    return refusal_of_transaction(*of_transaction, *this);
+  if (const auto* txn_reply = std::get_if<mvcc::Operation>(&request.operation)) {
+    return refusal_of_transaction(*txn_reply, *this);
   }
   if (const Buffer* key = std::visit(FindKeyOutside{descriptor}, request.operation)) {
-    return Reply{.verdict = Verdict::outside, .ranges = {descriptor}, .next = *key};
+    return Reply{.code = ReplyCode::key_not_in_range, .ranges = {descriptor}, .next = *key};
   }
   return std::nullopt;
 }

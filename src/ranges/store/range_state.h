@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "ranges/mvcc/history.h"
+#include "ranges/mvcc/gc_state.h"
 #include "ranges/store/descriptor.h"
 #include "ranges/store/request.h"
 
@@ -25,7 +25,7 @@ struct RangeEstimates {
   std::int64_t recent_expiry_s = 0;
   std::uint64_t pair_bytes = 0;    ///< moving average of the pairs that were put: the guess for an erased one
   std::uint64_t measurements = 0;  ///< how many were executed
-  mvcc::History history{};         ///< only in a transactional range
+  mvcc::GcState gc_state{};         ///< only in a transactional range
 };
 
 /// Equal on all replicas at equal indexes.
@@ -35,14 +35,14 @@ struct RangeState : RangeEstimates {
   std::optional<Merge> merge{};
   std::string absorbed_to{};  ///< while reserved: the `from` of the next Absorb; at first Merge::source_start
 
-  [[nodiscard]] bool is_blank() const { return descriptor.id.is_none(); }
+  [[nodiscard]] bool is_uninitialized() const { return descriptor.id.is_none(); }
   [[nodiscard]] bool is_sealed() const { return merge && merge->source == descriptor.id; }
   [[nodiscard]] bool is_reserved() const { return merge && merge->target == descriptor.id; }
 
   /// The reply to a request that is invalid, was made for another version, has a key outside, or meets a seal.
   [[nodiscard]] std::optional<Reply> refusal_of(const Request& request) const;
   /// A reply that has the descriptor.
-  [[nodiscard]] Reply reply_with(Verdict verdict) const { return {.verdict = verdict, .ranges = {descriptor}}; }
+  [[nodiscard]] Reply reply_with(ReplyCode code) const { return {.code = code, .ranges = {descriptor}}; }
 };
 
 /// The earlier of two times of expiry, where 0 means never.

@@ -23,12 +23,12 @@ void describe(auto& field, Is<records::Applied> auto& applied) {
   field(5, applied.estimates.recent_expiry_s);
   field(6, applied.estimates.pair_bytes);
   field(7, applied.estimates.measurements);
-  describe_history(field, applied.estimates.history, 8);
+  describe_gc_state(field, applied.estimates.gc_state, 8);
 }
 
 void describe(auto& field, Is<records::Exported> auto& page) {
   field(1, page.pairs);
-  describe_history(field, page.history, 2);
+  describe_gc_state(field, page.gc_state, 2);
 }
 
 }  // namespace fields
@@ -62,7 +62,7 @@ Value value_of(const Pair& pair, WallTime now) {
 Buffer encode_descriptor_record(const RangeState& state) { return fields::encode(state); }
 
 bool decode_descriptor_record(const Buffer& record, RangeState& state) {
-  return fields::decode(record, state) && !state.is_blank();
+  return fields::decode(record, state) && !state.is_uninitialized();
 }
 
 Buffer encode_applied(const Applied& applied) { return fields::encode(applied); }

@@ -19,7 +19,7 @@
 #include "base/time.h"
 #include "codec/varint.h"
 #include "env/record_store.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/store/range_state.h"
 
@@ -35,7 +35,7 @@ enum class Kind : std::uint8_t { descriptor = 1, applied = 2, pair = 3, history 
 }
 
 /// The user's key follows after so many bytes.
-inline constexpr std::size_t kPrefixBytes = state::kSpaceBytes + 1;
+inline constexpr std::size_t kPrefixBytes = group::kSpaceBytes + 1;
 
 [[nodiscard]] std::string key_of(const Buffer& space, Kind kind, ByteView user_key = {});
 /// The records of the pairs with from <= key < to. An empty `to` means no end.
@@ -91,7 +91,7 @@ struct Applied {
 /// An Export sends this to an Absorb. Each pair has the user's key and the whole value of its record.
 struct Exported {
   std::vector<Pair> pairs{};
-  mvcc::History history{};  ///< the source's
+  mvcc::GcState gc_state{};  ///< the source's
 };
 [[nodiscard]] Buffer encode_exported(const Exported& page);
 [[nodiscard]] bool decode_exported(const Buffer& bytes, Exported& page);

@@ -98,11 +98,11 @@ Status validate_for_key_space(const Request& request) {
 
 const mvcc::Reply& Reply::transactional() const {
   static const mvcc::Reply kEmpty;
-  return of_transaction != nullptr ? *of_transaction : kEmpty;
+  return txn_reply != nullptr ? *txn_reply : kEmpty;
 }
 
 std::size_t Reply::size_bytes() const {
-  std::size_t bytes = of_transaction != nullptr ? of_transaction->size_bytes() : 0;
+  std::size_t bytes = txn_reply != nullptr ? txn_reply->size_bytes() : 0;
   for (const Pair& pair : pairs) {
     bytes += pair.key.size() + pair.value.size();
   }
@@ -111,13 +111,13 @@ std::size_t Reply::size_bytes() const {
 
 Reply reply_of(mvcc::Reply reply) {
   const bool has_failed = !reply.errors.empty() && reply.rows.empty();
-  return {.verdict = has_failed ? Verdict::mismatch : Verdict::done,
-          .of_transaction = std::make_shared<const mvcc::Reply>(std::move(reply))};
+  return {.code = has_failed ? ReplyCode::mismatch : ReplyCode::done,
+          .txn_reply = std::make_shared<const mvcc::Reply>(std::move(reply))};
 }
 
 bool Request::is_read() const {
-  const auto* of_transaction = std::get_if<mvcc::Operation>(&operation);
-  return of_transaction != nullptr ? mvcc::is_read(*of_transaction)
+  const auto* txn_reply = std::get_if<mvcc::Operation>(&operation);
+  return txn_reply != nullptr ? mvcc::is_read(*txn_reply)
                                    : holds_one_of<Get, Scan, Checksum, Dump, Export>(operation);
 }
 

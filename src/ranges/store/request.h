@@ -71,7 +71,7 @@ struct EraseRange {
   Buffer from{};
   Buffer to{};
 };
-/// Verdict::done or mismatch. Reply::pairs has the former pair, if there was one.
+/// ReplyCode::done or mismatch. Reply::pairs has the former pair, if there was one.
 struct CompareAndSwap {
   Pair pair{};
   std::optional<Buffer> expected{};  ///< nothing: the key must not exist
@@ -79,15 +79,15 @@ struct CompareAndSwap {
 
 // ---- writes of the key space itself
 
-/// Each key begins a new range; their ids count up from `first_id`. Reply::ranges has all parts. Verdict::busy during a
+/// Each key begins a new range; their ids count up from `first_id`. Reply::ranges has all parts. ReplyCode::busy during a
 /// merge or a change of the members.
 struct Split {
   std::vector<Buffer> keys{};  ///< ascending; inside the range, and not its first key. See also mvcc/keys.h
   RangeId first_id{};
-  bool is_by_hand = false;
+  bool is_manual = false;
 };
 /// The result of a scan of the whole range. Erases the `expired` keys, unless they were written again.
-/// Verdict::mismatch if another measurement was executed since the scan began. Verdict::busy between two Absorbs.
+/// ReplyCode::mismatch if another measurement was executed since the scan began. ReplyCode::busy between two Absorbs.
 struct Measured {
   std::uint64_t size_bytes = 0;
   std::uint64_t changed_bytes = 0;  ///< RangeState::changed_bytes when the scan began
@@ -109,11 +109,11 @@ struct Merge {
   std::string source_end{};
   friend bool operator==(const Merge&, const Merge&) = default;
 };
-/// To the target: until this merge ends, it refuses splits and other merges (Verdict::busy).
+/// To the target: until this merge ends, it refuses splits and other merges (ReplyCode::busy).
 struct Reserve {
   Merge merge{};
 };
-/// To the source. Verdict::done, also if repeated: it never changes again, and serves only Export. Verdict::mismatch:
+/// To the source. ReplyCode::done, also if repeated: it never changes again, and serves only Export. ReplyCode::mismatch:
 /// this seal can never succeed. A source that has the right version, but is reserved or may have more than `max_bytes`,
 /// raises its version for that.
 struct Seal {
@@ -124,7 +124,7 @@ struct Seal {
 struct Export {
   Buffer from{};
 };
-/// To the reserved target: one page of an Export. Verdict::mismatch unless `from` is RangeState::absorbed_to. With the
+/// To the reserved target: one page of an Export. ReplyCode::mismatch unless `from` is RangeState::absorbed_to. With the
 /// last page the target gets the source's keys, and the greater of both versions plus one.
 struct Absorb {
   Merge merge{};
@@ -160,17 +160,17 @@ struct Request {
 
 /// Nodes send the numbers to each other, so they never change. Except after `done` and `unknown`, the request has
 /// changed no key and never will.
-enum class Verdict : std::uint8_t {
+enum class ReplyCode : std::uint8_t {
   done = 0,
   mismatch = 1,       ///< the operation's own condition does not hold
-  other_version = 2,  ///< Reply::ranges has the range as it is, and the neighbours that this node knows
-  outside = 3,        ///< a key is not in the range; Reply::ranges has the range, Reply::next the key
+  version_mismatch = 2,  ///< Reply::ranges has the range as it is, and the neighbours that this node knows
+  key_not_in_range = 3,        ///< a key is not in the range; Reply::ranges has the range, Reply::next the key
   sealed = 4,         ///< the range is being merged into its neighbour
   busy = 5,           ///< try again later
-  invalid = 6,        ///< Reply::why names the field and the limit
+  invalid = 6,        ///< Reply::reason names the field and the limit
   not_leader = 7,     ///< Reply::leader is the leader, as far as this node knows
   no_replica = 8,     ///< this node has no replica of the range
-  unavailable = 9,    ///< no leader or no majority until the deadline, or the node stops; see Reply::why
+  unavailable = 9,    ///< no leader or no majority until the deadline, or the node stops; see Reply::reason
   unknown = 10,       ///< a write was proposed, but not executed here until the deadline: it may still take effect
 };
 
@@ -182,7 +182,7 @@ struct Digest {
 };
 
 struct Reply {
-  Verdict verdict = Verdict::done;
+  ReplyCode code = ReplyCode::done;
   std::vector<Pair> pairs{};
   std::vector<Descriptor> ranges{};
   NodeId leader{};
@@ -190,8 +190,8 @@ struct Reply {
   std::uint64_t view = 0;  ///< Dump: 0 if this page is the last one. `ranges` has the range at the dump's moment
   Buffer records{};
   Buffer next{};  ///< Export: empty if this page is the last one
-  std::string why{};
-  std::shared_ptr<const mvcc::Reply> of_transaction{};  ///< may be null; read it with transactional()
+  std::string reason{};
+  std::shared_ptr<const mvcc::Reply> txn_reply{};  ///< may be null; read it with transactional()
 
   /// The reply to an mvcc::Operation. It is empty if the range had nothing to say but its verdict.
   [[nodiscard]] const mvcc::Reply& transactional() const;
@@ -199,7 +199,7 @@ struct Reply {
   [[nodiscard]] std::size_t size_bytes() const;
 };
 
-/// Verdict::mismatch if the operation has failed, else done.
+/// ReplyCode::mismatch if the operation has failed, else done.
 [[nodiscard]] Reply reply_of(mvcc::Reply reply);
 
 /// Fails if something is above its limit. The text names the field and the limit.

@@ -42,7 +42,7 @@ void describe(auto& field, Is<CompareAndSwap> auto& swap) {
 void describe(auto& field, Is<Split> auto& split) {
   field(1, split.keys);
   field(2, split.first_id);
-  field(3, split.is_by_hand);
+  field(3, split.is_manual);
 }
 void describe(auto& field, Is<Measured> auto& measured) {
   field(1, measured.size_bytes);
@@ -108,7 +108,7 @@ void describe_shared(Decoder& field, std::uint32_t number, std::shared_ptr<const
 }
 
 void describe(auto& field, Is<Reply> auto& reply) {
-  field(1, reply.verdict);
+  field(1, reply.code);
   field(2, reply.pairs);
   field(3, reply.ranges);
   field(4, reply.leader);
@@ -116,8 +116,8 @@ void describe(auto& field, Is<Reply> auto& reply) {
   field(6, reply.view);
   field(7, reply.records);
   field(8, reply.next);
-  field(9, reply.why);
-  describe_shared(field, 10, reply.of_transaction);
+  field(9, reply.reason);
+  describe_shared(field, 10, reply.txn_reply);
 }
 
 }  // namespace fields
@@ -136,7 +136,7 @@ Buffer encode_reply(const Reply& reply) { return fields::encode(reply); }
 
 std::optional<Reply> decode_reply(const Buffer& bytes) {
   Reply reply;
-  if (!fields::decode(bytes, reply) || reply.verdict > Verdict::unknown) {
+  if (!fields::decode(bytes, reply) || reply.code > ReplyCode::unknown) {
     return std::nullopt;
   }
   return reply;

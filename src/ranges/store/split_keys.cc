@@ -10,8 +10,8 @@ namespace quorate::ranges {
 namespace {
 
 constexpr std::uint64_t kSamplesInAPart = 32;
-constexpr std::size_t kMostSamples = 1024;
-constexpr std::uint64_t kMostMeasuredParts = 256;
+constexpr std::size_t kMaxSamples = 1024;
+constexpr std::uint64_t kMaxMeasuredParts = 256;
 
 }  // namespace
 
@@ -28,17 +28,17 @@ void SplitKeySampler::add(ByteView key, std::uint64_t bytes_before) {
     return;  // the records of a user key stay together
   }
   samples_.push_back({Buffer::copy_of(key), bytes_before});
-  if (samples_.size() == kMostSamples) {
-    for (std::size_t i = 0; i < kMostSamples / 2; ++i) {
+  if (samples_.size() == kMaxSamples) {
+    for (std::size_t i = 0; i < kMaxSamples / 2; ++i) {
       samples_[i] = std::move(samples_[2 * i + 1]);
     }
-    samples_.resize(kMostSamples / 2);
+    samples_.resize(kMaxSamples / 2);
     sample_distance_bytes_ *= 2;
   }
 }
 
 std::vector<Buffer> SplitKeySampler::split_keys(std::uint64_t size_bytes) const {
-  const std::uint64_t parts = samples_.empty() ? 1 : std::min((size_bytes - 1) / part_bytes_ + 1, kMostMeasuredParts);
+  const std::uint64_t parts = samples_.empty() ? 1 : std::min((size_bytes - 1) / part_bytes_ + 1, kMaxMeasuredParts);
   std::vector<Buffer> keys;
   for (std::uint64_t part = 1; part < parts; ++part) {
     const auto at = std::ranges::lower_bound(samples_, size_bytes * part / parts, {}, &Sample::bytes_before);

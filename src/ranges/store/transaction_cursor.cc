@@ -27,7 +27,7 @@ class RowCursor : public env::RecordCursor {
     QUORATE_TRY(cursors_.lookup->status());
     return is_damaged_ ? fail(ErrorCode::corrupt, "a record of a transaction is malformed or missing") : Status();
   }
-  [[nodiscard]] bool is_at_hand() final { return settle(false); }
+  [[nodiscard]] bool is_cached() final { return settle(false); }
 
  protected:
   enum class Step : std::uint8_t { walk, lookup, pass, row, end };
@@ -40,7 +40,7 @@ class RowCursor : public env::RecordCursor {
   [[nodiscard]] Step look_up(mvcc::RecordKind kind, mvcc::Timestamp ts) {
     const auto whole_key = [&](mvcc::Timestamp at) {
       std::string whole = mvcc::encode_record_key({key_, kind, at});
-      whole[state::kSpaceBytes] = static_cast<char>(records::kind_of(kind));
+      whole[group::kSpaceBytes] = static_cast<char>(records::kind_of(kind));
       return whole;
     };
     cursors_.lookup->jump_to({whole_key(ts), kind == mvcc::RecordKind::version ? whole_key(mvcc::kLatest) : ""});
@@ -66,7 +66,7 @@ class RowCursor : public env::RecordCursor {
         step_ = Step::walk;
       }
       env::RecordCursor& cursor = step_ == Step::walk ? *cursors_.walk : *cursors_.lookup;
-      if (!may_wait && !cursor.is_at_hand()) {
+      if (!may_wait && !cursor.is_cached()) {
         return false;
       }
       if (!cursor.valid()) {
@@ -105,12 +105,12 @@ class VersionCursor final : public RowCursor {
     if (!head) {
       return damaged();
     }
-    const mvcc::Sight sight = mvcc::sight_of(key.encoded, *head, snapshot_);
-    switch (sight.kind) {
-      case mvcc::Sight::Kind::nothing: break;
-      case mvcc::Sight::Kind::version: return show_version(sight.version);
-      case mvcc::Sight::Kind::lock: return show(kLockedRow, record);
-      case mvcc::Sight::Kind::old_version: return look_up(mvcc::RecordKind::version, snapshot_.ts + 1);
+    const mvcc::Visibility visibility = mvcc::visibility_of(key.encoded, *head, snapshot_);
+    switch (visibility.kind) {
+      case mvcc::Visibility::Kind::nothing: break;
+      case mvcc::Visibility::Kind::version: return show_version(visibility.version);
+      case mvcc::Visibility::Kind::lock: return show(kLockedRow, record);
+      case mvcc::Visibility::Kind::old_version: return look_up(mvcc::RecordKind::version, snapshot_.ts + 1);
     }
     return Step::pass;
   }

@@ -32,23 +32,23 @@ void describe(auto& field, Is<mvcc::Prewrite> auto& one) {
 void describe(auto& field, Is<mvcc::Commit> auto& one) { in_order(field, one.keys, one.start_ts, one.commit_ts); }
 void describe(auto& field, Is<mvcc::Rollback> auto& one) { in_order(field, one.keys, one.start_ts); }
 void describe(auto& field, Is<mvcc::Cleanup> auto& one) { in_order(field, one.key, one.start_ts, one.current_ts); }
-void describe(auto& field, Is<mvcc::CheckStatus> auto& one) {
+void describe(auto& field, Is<mvcc::CheckTxnStatus> auto& one) {
   in_order(field, one.primary, one.start_ts, one.caller_start_ts, one.current_ts, one.rolls_back_if_missing,
            one.is_for_pessimistic_lock, one.verifies_primary);
 }
-void describe(auto& field, Is<mvcc::Heartbeat> auto& one) {
+void describe(auto& field, Is<mvcc::TxnHeartbeat> auto& one) {
   in_order(field, one.primary, one.start_ts, one.ttl_ms, one.min_commit_ts);
 }
 void describe(auto& field, Is<mvcc::Outcome> auto& one) { in_order(field, one.start_ts, one.commit_ts); }
-void describe(auto& field, Is<mvcc::Resolve> auto& one) { in_order(field, one.keys, one.outcomes); }
+void describe(auto& field, Is<mvcc::ResolveLock> auto& one) { in_order(field, one.keys, one.outcomes); }
 void describe(auto& field, Is<mvcc::KeyToLock> auto& one) { in_order(field, one.key, one.must_be_absent); }
-void describe(auto& field, Is<mvcc::LockKeys> auto& one) {
+void describe(auto& field, Is<mvcc::PessimisticLock> auto& one) {
   in_order(field, one.keys, one.primary, one.start_ts, one.for_update_ts, one.ttl_ms, one.min_commit_ts,
            one.returns_values, one.checks_existence, one.only_if_exists);
 }
-void describe(auto& field, Is<mvcc::Unlock> auto& one) { in_order(field, one.keys, one.start_ts, one.for_update_ts); }
+void describe(auto& field, Is<mvcc::PessimisticRollback> auto& one) { in_order(field, one.keys, one.start_ts, one.for_update_ts); }
 void describe(auto& field, Is<mvcc::EraseRange> auto& one) { in_order(field, one.from, one.to); }
-void describe(auto& field, Is<mvcc::RaiseLimits> auto& one) { in_order(field, one.fence, one.safe_point); }
+void describe(auto& field, Is<mvcc::RaiseSafePoints> auto& one) { in_order(field, one.txn_safe_point, one.safe_point); }
 void describe(auto& field, Is<mvcc::RemoveGarbage> auto& one) {
   in_order(field, one.safe_point, one.records, one.next, one.oldest_kept, one.bytes);
 }
@@ -94,7 +94,7 @@ inline void describe(Decoder& field, mvcc::Row& row) {
 
 void describe(auto& field, Is<mvcc::Reply> auto& one) {
   in_order(field, one.errors, one.rows, one.locks, one.commit_ts, one.ttl_ms, one.action, one.next, one.removal);
-  describe_history(field, one.history, 9);
+  describe_gc_state(field, one.gc_state, 9);
 }
 
 }  // namespace quorate::ranges::fields

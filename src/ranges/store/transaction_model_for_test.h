@@ -59,7 +59,7 @@ class TransactionModel {
   };
 
   std::map<std::string, Key> keys;
-  Timestamp fence = 0;  ///< of the range that gets the next write
+  Timestamp txn_safe_point = 0;  ///< of the range that gets the next write
 
   /// The row that a read finds; empty: none.
   [[nodiscard]] std::string row(const std::string& name, const Snapshot& snapshot, bool keys_only) {
@@ -133,11 +133,11 @@ class TransactionModel {
     return done(0);
   }
 
-  std::string run(const LockKeys& request) {
+  std::string run(const PessimisticLock& request) {
     const Buffer& name = request.keys.front().key;
     Key& key = at(name);
     const Timestamp start_ts = request.start_ts;
-    if (key.rollbacks.contains(start_ts) || start_ts < fence) {
+    if (key.rollbacks.contains(start_ts) || start_ts < txn_safe_point) {
       return key.rollbacks.contains(start_ts) ? "conflict" : "too old";
     }
     if (key.lock && !key.is_locked_by(start_ts)) {
@@ -155,11 +155,11 @@ class TransactionModel {
   }
 
   /// A lock is expired only at kLatest.
-  std::string run(const CheckStatus& check) {
+  std::string run(const CheckTxnStatus& check) {
     Key& key = at(check.primary);
     if (key.is_locked_by(check.start_ts) && check.current_ts != kLatest) {
-      Timestamp& least = key.lock->min_commit_ts;
-      least = least == 0 ? 0 : std::max(least, check.caller_start_ts + 1);
+      Timestamp& min = key.lock->min_commit_ts;
+      min = min == 0 ? 0 : std::max(min, check.caller_start_ts + 1);
       return "alive";
     }
     if (key.commit_of(check.start_ts) == 0) {
@@ -172,7 +172,7 @@ class TransactionModel {
     return done(key.commit_of(check.start_ts));
   }
 
-  std::string run(const Resolve& resolve) {
+  std::string run(const ResolveLock& resolve) {
     for (const Buffer& name : resolve.keys) {
       for (const Outcome& outcome : resolve.outcomes) {
         if (at(name).is_locked_by(outcome.start_ts)) {
@@ -183,7 +183,7 @@ class TransactionModel {
     return done(0);
   }
 
-  std::string run(const Unlock& unlock) {
+  std::string run(const PessimisticRollback& unlock) {
     for (const Buffer& name : unlock.keys) {
       Key& key = at(name);
       if (key.is_locked_by(unlock.start_ts) && !key.is_prewritten_by(unlock.start_ts) &&
@@ -206,7 +206,7 @@ class TransactionModel {
 
   [[nodiscard]] std::string check(const Prewrite& prewrite, const Mutation& mutation, const Key& key) const {
     const Timestamp start_ts = prewrite.start_ts;
-    if (key.rollbacks.contains(start_ts) || start_ts < fence) {
+    if (key.rollbacks.contains(start_ts) || start_ts < txn_safe_point) {
       return key.rollbacks.contains(start_ts) ? "conflict" : "too old";
     }
     if (!key.is_locked_by(start_ts) && (key.lock || key.last_commit() > start_ts)) {

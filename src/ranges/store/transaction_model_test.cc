@@ -30,8 +30,8 @@ std::string text_of_reply(const Reply& whole) {
   constexpr std::array kErrors = {"locked",  "conflict", "exists",    "", "expired", "not found",
                                   "no lock", "lost",     "committed", "", "too old"};
   const mvcc::Reply& reply = whole.transactional();
-  if (whole.verdict != Verdict::done) {
-    return reply.errors.empty() ? "refused: " + whole.why : kErrors.at(reply.errors.front().index());
+  if (whole.code != ReplyCode::done) {
+    return reply.errors.empty() ? "refused: " + whole.reason : kErrors.at(reply.errors.front().index());
   }
   if (reply.ttl_ms != 0) {
     return "alive";
@@ -60,7 +60,7 @@ class TransactionModelRun {
     const RangeId range = world_.some_range();
     const std::uint64_t choice = between(0, 99);
     if (choice < 8) {
-      world_.collect(range, LogIndex(between(1, world_.machine(range).applied().value())));
+      world_.collect(range, LogIndex(between(1, world_.state_machine(range).applied().value())));
     } else if (choice < 14) {
       merges += world_.merge_step(range, 1500, 30'000) ? 1U : 0U;
     } else if (choice < 15) {
@@ -73,7 +73,7 @@ class TransactionModelRun {
     } else if (choice < 18) {
       split(range);
     } else if (choice < 20) {
-      raise_limits(range);
+      raise_safe_points(range);
     } else if (choice < 32) {
       pass_step(range);
     } else if (choice < 55) {
@@ -89,22 +89,22 @@ class TransactionModelRun {
       world_.collect(world_.some_range());
       world_.merge_step(world_.some_range(), 1U << 30, 1U << 30);
     }
-    fence_ = now_ += 10;
+    txn_safe_point_ = now_ += 10;
     raise_safe_point();
-    raise_limits(kFirstOfModel);
-    for (passes_.clear(); state_of(kFirstOfModel).history.may_have_garbage_at(safe_point_);) {
+    raise_safe_points(kFirstOfModel);
+    for (passes_.clear(); state_of(kFirstOfModel).gc_state.may_have_garbage_at(safe_point_);) {
       pass_step(kFirstOfModel);
     }
     std::size_t records = 0;
     for (const auto& [name, key] : model_.keys) {
       const std::optional<std::string> value = key.value_at(mvcc::kLatest);
-      records += !value ? 0U : value->size() > mvcc::kMostInlineBytes ? 2U : 1U;
+      records += !value ? 0U : value->size() > mvcc::kMaxInlineBytes ? 2U : 1U;
     }
-    for (const auto at = world_.machine(kFirstOfModel).records().scan({}, {}, {}); at->valid(); at->next()) {
+    for (const auto at = world_.state_machine(kFirstOfModel).records().scan({}, {}, {}); at->valid(); at->next()) {
       --records;
     }
     EXPECT_EQ(records, 0U);
-    EXPECT_EQ(state_of(kFirstOfModel).history.oldest_garbage + state_of(kFirstOfModel).history.locks, 0U);
+    EXPECT_EQ(state_of(kFirstOfModel).gc_state.oldest_garbage + state_of(kFirstOfModel).gc_state.locks, 0U);
     world_.loop.pass(std::chrono::seconds(1));
     EXPECT_TRUE(waiting_.empty());
   }
@@ -114,7 +114,7 @@ class TransactionModelRun {
 
  private:
   struct Limits {
-    Timestamp fence = 0;
+    Timestamp txn_safe_point = 0;
     Timestamp safe_point = 0;
   };
   struct Pass {
@@ -123,9 +123,9 @@ class TransactionModelRun {
     bool is_found = false;
   };
 
-  std::uint64_t between(std::uint64_t least, std::uint64_t most) { return world_.random.between(least, most); }
+  std::uint64_t between(std::uint64_t min, std::uint64_t max) { return world_.random.between(min, max); }
   bool one_in(std::uint64_t count) { return between(1, count) == 1; }
-  const RangeState& state_of(RangeId range) { return world_.machine(range).state(); }
+  const RangeState& state_of(RangeId range) { return world_.state_machine(range).state(); }
 
   /// Some keys begin with others, also at the end of a group of the encoding.
   std::vector<std::string> keys_of(RangeId range, ByteView from = {}, ByteView to = {}) {
@@ -145,20 +145,20 @@ class TransactionModelRun {
     return lock && !one_in(4) ? lock->start_ts : one_in(2) ? ++now_ : between(std::max(safe_point_, now_ - 8), now_);
   }
   /// A merge may raise the limits of a key, but nothing lowers them. The bounds hide no lock.
-  const mvcc::History& history_of(RangeId range) {
-    const mvcc::History& history = state_of(range).history;
+  const mvcc::GcState& gc_state_of(RangeId range) {
+    const mvcc::GcState& gc_state = state_of(range).gc_state;
     for (const std::string& key : keys_of(range)) {
       const auto& lock = model_.keys[key].lock;
-      EXPECT_TRUE(!lock || history.may_have_locks_below(lock->start_ts + 1));
-      EXPECT_LE(std::exchange(limits_[key].fence, history.fence), history.fence);
-      EXPECT_LE(std::exchange(limits_[key].safe_point, history.safe_point), history.safe_point);
+      EXPECT_TRUE(!lock || gc_state.may_have_locks_below(lock->start_ts + 1));
+      EXPECT_LE(std::exchange(limits_[key].txn_safe_point, gc_state.txn_safe_point), gc_state.txn_safe_point);
+      EXPECT_LE(std::exchange(limits_[key].safe_point, gc_state.safe_point), gc_state.safe_point);
     }
-    return history;
+    return gc_state;
   }
 
   void check(RangeId range, const auto& operation) {
-    model_.fence = history_of(range).fence;
-    EXPECT_EQ(text_of_reply(world_.execute(range, operation)), model_.run(operation));
+    model_.txn_safe_point = gc_state_of(range).txn_safe_point;
+    EXPECT_EQ(text_of_reply(world_.apply(range, operation)), model_.run(operation));
   }
 
   void write(RangeId range) {
@@ -173,17 +173,17 @@ class TransactionModelRun {
     } else if (choice < 70) {
       check(range, mvcc::Rollback{{key}, start_ts});
     } else if (choice < 78) {
-      check(range, mvcc::CheckStatus{key, start_ts, now_, one_in(3) ? mvcc::kLatest : now_, one_in(2)});
+      check(range, mvcc::CheckTxnStatus{key, start_ts, now_, one_in(3) ? mvcc::kLatest : now_, one_in(2)});
     } else if (choice < 84) {
-      check(range, mvcc::Resolve{{key, some_key(range)}, {{now_ + 1, 0}, {start_ts, one_in(3) ? 0 : commit_ts}}});
+      check(range, mvcc::ResolveLock{{key, some_key(range)}, {{now_ + 1, 0}, {start_ts, one_in(3) ? 0 : commit_ts}}});
     } else if (choice < 94) {
-      check(range, mvcc::LockKeys{.keys = {{key}},
+      check(range, mvcc::PessimisticLock{.keys = {{key}},
                                   .start_ts = start_ts,
                                   .for_update_ts = between(start_ts, now_),
                                   .returns_values = true,
                                   .only_if_exists = one_in(4)});
     } else if (const Buffer other = some_key(range); choice < 98 || other.empty()) {
-      check(range, mvcc::Unlock{{key, other}, start_ts, now_});
+      check(range, mvcc::PessimisticRollback{{key, other}, start_ts, now_});
     } else {
       check(range, mvcc::EraseRange{key, other});
     }
@@ -195,7 +195,7 @@ class TransactionModelRun {
       if (prewrite.mutations.empty() || (one != key && one_in(2))) {
         const auto kind = static_cast<mvcc::Mutation::Kind>(one_in(2) ? 0 : between(0, 3));
         const std::string value =
-            std::to_string(between(0, 999)) + std::string(one_in(5) ? mvcc::kMostInlineBytes : 0, '.');
+            std::to_string(between(0, 999)) + std::string(one_in(5) ? mvcc::kMaxInlineBytes : 0, '.');
         prewrite.mutations.push_back({.kind = kind,
                                       .key = one,
                                       .value = bytes_of(one_in(9) ? "" : value),
@@ -212,7 +212,7 @@ class TransactionModelRun {
 
   /// The reply may come after later steps, and must show the keys as they are now.
   void read(RangeId range) {
-    const Timestamp safe_point = history_of(range).safe_point;
+    const Timestamp safe_point = gc_state_of(range).safe_point;
     const mvcc::Snapshot snapshot{one_in(5) ? mvcc::kLatest : between(std::max<Timestamp>(safe_point, 2) - 2, now_),
                                   {now_, between(now_ - 8, now_)},
                                   {between(now_ - 8, now_)}};
@@ -238,7 +238,7 @@ class TransactionModelRun {
       wanted += row;
     }
     waiting_[++reads_] = snapshot.ts < safe_point ? "too old" : wanted;
-    world_.reader->read(world_.machine(range), decode_request(encode_request(world_.request(range, operation))).value(),
+    world_.reader->read(world_.state_machine(range), decode_request(encode_request(world_.request(range, operation))).value(),
                         Callback<Reply&&>::to<&TransactionModelRun::on_read>(this, reads_));
   }
   void on_read(std::uint64_t number, Reply&& reply) {
@@ -248,39 +248,39 @@ class TransactionModelRun {
   void split(RangeId range) {
     const std::string key = mvcc::encode_bound(some_key(range).view());
     if (key > state_of(range).descriptor.start && !state_of(range).merge) {
-      EXPECT_EQ(world_.execute(range, Split{{bytes_of(key)}, RangeId(++last_id_)}).verdict, Verdict::done);
+      EXPECT_EQ(world_.apply(range, Split{{bytes_of(key)}, RangeId(++last_id_)}).code, ReplyCode::done);
     }
   }
 
-  void raise_limits(RangeId range) {
+  void raise_safe_points(RangeId range) {
     if (one_in(2) && raise_safe_point()) {
-      fence_ = std::max(fence_, now_ - 6);
+      txn_safe_point_ = std::max(txn_safe_point_, now_ - 6);
     }
-    EXPECT_EQ(world_.execute(range, mvcc::RaiseLimits{fence_, safe_point_}).verdict, Verdict::done);
+    EXPECT_EQ(world_.apply(range, mvcc::RaiseSafePoints{txn_safe_point_, safe_point_}).code, ReplyCode::done);
   }
 
   /// Gives all ranges the fence, and resolves their older locks. False if a range cannot take it now.
   bool raise_safe_point() {
     for (const auto& [range, replica] : world_.replicas) {
-      if (replica.machine == nullptr || world_.execute(range, mvcc::RaiseLimits{fence_}).verdict != Verdict::done) {
+      if (replica.state_machine == nullptr || world_.apply(range, mvcc::RaiseSafePoints{txn_safe_point_}).code != ReplyCode::done) {
         return false;
       }
-      if (world_.machine(range).gives_birth_to(state_of(range).descriptor.end)) {
+      if (world_.state_machine(range).has_pending_child_for(state_of(range).descriptor.end)) {
         world_.collect(range);  // its children come later in this loop
       }
       std::string wanted = TransactionModel::done(0);
       for (const std::string& key : keys_of(range)) {
-        if (const auto& lock = model_.keys[key].lock; lock && lock->start_ts < fence_) {
+        if (const auto& lock = model_.keys[key].lock; lock && lock->start_ts < txn_safe_point_) {
           wanted += key + " locked by " + std::to_string(lock->start_ts) + ";";
         }
       }
-      const Reply reply = world_.read(range, mvcc::ScanLocks{.max_ts = fence_ - 1});
+      const Reply reply = world_.read(range, mvcc::ScanLocks{.max_ts = txn_safe_point_ - 1});
       EXPECT_EQ(text_of_reply(reply), wanted);
       for (const mvcc::Lock& lock : reply.transactional().locks) {
-        check(range, mvcc::Resolve{{lock.key}, {{lock.start_ts, one_in(2) ? 0 : lock.start_ts + 1}}});
+        check(range, mvcc::ResolveLock{{lock.key}, {{lock.start_ts, one_in(2) ? 0 : lock.start_ts + 1}}});
       }
     }
-    safe_point_ = fence_;
+    safe_point_ = txn_safe_point_;
     return true;
   }
 
@@ -288,12 +288,12 @@ class TransactionModelRun {
   void pass_step(RangeId range) {
     const RangeState& state = state_of(range);
     Pass& pass = passes_[range];
-    if (pass.version != state.descriptor.version || pass.step.safe_point != state.history.safe_point) {
-      pass = {state.descriptor.version, {.safe_point = state.history.safe_point}};
+    if (pass.version != state.descriptor.version || pass.step.safe_point != state.gc_state.safe_point) {
+      pass = {state.descriptor.version, {.safe_point = state.gc_state.safe_point}};
     }
     const mvcc::RemoveGarbage step = pass.step;
     if (std::exchange(pass.is_found, !pass.is_found)) {
-      EXPECT_EQ(world_.execute(range, step).verdict, Verdict::done);
+      EXPECT_EQ(world_.apply(range, step).code, ReplyCode::done);
       removed += step.records.size();
       pass.version = step.next.empty() ? 0 : pass.version;
     } else {
@@ -305,7 +305,7 @@ class TransactionModelRun {
   RangeWorld world_;
   TransactionModel model_;
   Timestamp now_ = 20;
-  Timestamp fence_ = 1;
+  Timestamp txn_safe_point_ = 1;
   Timestamp safe_point_ = 1;
   std::map<std::string, Limits> limits_;
   std::map<RangeId, Pass> passes_;

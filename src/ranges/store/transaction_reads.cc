@@ -49,7 +49,7 @@ std::unique_ptr<env::RecordCursor> open_scan(const mvcc::Scan& scan, const Descr
 std::unique_ptr<env::RecordCursor> open_lock_scan(const mvcc::ScanLocks& scan, const RangeState& state,
                                                   const RangeRecords& records) {
   const auto [from, to] = cut_to(state.descriptor, scan.from, scan.to);
-  const bool may_have_some = state.history.locks != 0 && state.history.oldest_lock <= scan.max_ts;
+  const bool may_have_some = state.gc_state.locks != 0 && state.gc_state.oldest_lock <= scan.max_ts;
   return open_locks({records.scan(records::Kind::lock, from, to, {.limit = may_have_some ? UINT64_MAX : 0}),
                      records.scan(records::Kind::pair, from, to, {.may_jump = true})},
                     scan);
@@ -60,7 +60,7 @@ Status add_garbage(const mvcc::FindGarbage& find, const env::RecordPage& page, m
   bool is_valid = true;
   ByteView last;
   records::for_each_pair(page.bytes, page.sizes, [&](ByteView key, ByteView record) {
-    is_valid = is_valid && mvcc::sort_out(key, records::decode_value(record)->bytes, step);
+    is_valid = is_valid && mvcc::classify_record(key, records::decode_value(record)->bytes, step);
     last = key;
   });
   if (!page.is_last) {

@@ -22,12 +22,12 @@ class TransactionalRange : public ::testing::Test {
  protected:
   static constexpr RangeId kRange = ids_of(KeySpaceKind::transactional).first;
 
-  mvcc::Reply write(mvcc::Operation operation) { return world_.execute(kRange, std::move(operation)).transactional(); }
+  mvcc::Reply write(mvcc::Operation operation) { return world_.apply(kRange, std::move(operation)).transactional(); }
   mvcc::Reply read(mvcc::Operation operation) { return world_.read(kRange, std::move(operation)).transactional(); }
   template <class Error>
   bool fails_with(mvcc::Operation operation) {
-    const Reply reply = world_.execute(kRange, std::move(operation));
-    return reply.verdict == Verdict::mismatch && std::holds_alternative<Error>(reply.transactional().errors.at(0));
+    const Reply reply = world_.apply(kRange, std::move(operation));
+    return reply.code == ReplyCode::mismatch && std::holds_alternative<Error>(reply.transactional().errors.at(0));
   }
   mvcc::Prewrite put(const Buffer& key, Timestamp start_ts, Timestamp commit_ts, const std::string& value = "v") {
     return {.mutations = {{.key = key, .value = bytes_of(value)}},
@@ -64,42 +64,42 @@ TEST_F(TransactionalRange, RefusesWhatMakesNoSense) {
                                           put(a_, 5, mvcc::kLatest),
                                           put(bytes_of(std::string(mvcc::kMaxUserKeyBytes + 1, 'k')), 5, 0),
                                           mvcc::Commit{{a_}, 5, 0},
-                                          mvcc::Resolve{{a_}, {{5, 4}}},
-                                          mvcc::CheckStatus{a_, 5, mvcc::kLatest - 1},
+                                          mvcc::ResolveLock{{a_}, {{5, 4}}},
+                                          mvcc::CheckTxnStatus{a_, 5, mvcc::kLatest - 1},
                                           mvcc::Get{{a_}}};
   for (const Operation& operation : invalid) {
-    EXPECT_EQ(world_.execute(kRange, operation).verdict, Verdict::invalid) << &operation - invalid.data();
+    EXPECT_EQ(world_.apply(kRange, operation).code, ReplyCode::invalid) << &operation - invalid.data();
   }
   EXPECT_FALSE(validate({RangeId(1), 1, put(a_, 5, 0)}).has_value());
 
-  ASSERT_EQ(world_.execute(kRange, Split{{bytes_of(mvcc::encode_key("b"))}, RangeId(kRange.value() + 1)}).verdict,
-            Verdict::done);
-  EXPECT_EQ(world_.execute(kRange, put(b_, 5, 0)).verdict, Verdict::outside);
-  EXPECT_EQ(world_.execute(kRange, mvcc::EraseRange{a_, bytes_of("c")}).verdict, Verdict::outside);
-  EXPECT_EQ(world_.read(kRange, mvcc::Scan{.to = b_, .limit = 1, .is_backward = true}).verdict, Verdict::done);
+  ASSERT_EQ(world_.apply(kRange, Split{{bytes_of(mvcc::encode_key("b"))}, RangeId(kRange.value() + 1)}).code,
+            ReplyCode::done);
+  EXPECT_EQ(world_.apply(kRange, put(b_, 5, 0)).code, ReplyCode::key_not_in_range);
+  EXPECT_EQ(world_.apply(kRange, mvcc::EraseRange{a_, bytes_of("c")}).code, ReplyCode::key_not_in_range);
+  EXPECT_EQ(world_.read(kRange, mvcc::Scan{.to = b_, .limit = 1, .is_backward = true}).code, ReplyCode::done);
 }
 
 TEST_F(TransactionalRange, ALockLivesForItsTtlAndItsHeartbeats) {
   const Timestamp start_ts = timestamp_at(1000);
   write(put(a_, start_ts, 0));
   write(put(b_, start_ts, 0));
-  EXPECT_EQ(write(mvcc::CheckStatus{a_, start_ts, 0, timestamp_at(1050)}).ttl_ms, 50U);
-  EXPECT_EQ(write(mvcc::Heartbeat{a_, start_ts, 80}).ttl_ms, 80U);
-  EXPECT_EQ(write(mvcc::Heartbeat{a_, start_ts, 60}).ttl_ms, 80U);
+  EXPECT_EQ(write(mvcc::CheckTxnStatus{a_, start_ts, 0, timestamp_at(1050)}).ttl_ms, 50U);
+  EXPECT_EQ(write(mvcc::TxnHeartbeat{a_, start_ts, 80}).ttl_ms, 80U);
+  EXPECT_EQ(write(mvcc::TxnHeartbeat{a_, start_ts, 60}).ttl_ms, 80U);
   EXPECT_TRUE(fails_with<mvcc::Locked>(mvcc::Cleanup{a_, start_ts, timestamp_at(1080)}));
-  EXPECT_TRUE(fails_with<mvcc::PrimaryMismatch>(mvcc::CheckStatus{b_, start_ts, 0, mvcc::kLatest, false, false, true}));
+  EXPECT_TRUE(fails_with<mvcc::PrimaryMismatch>(mvcc::CheckTxnStatus{b_, start_ts, 0, mvcc::kLatest, false, false, true}));
 
   const mvcc::Reply latest = read(mvcc::Get{{a_, b_}, {mvcc::kLatest}});
   ASSERT_EQ(latest.rows.size(), 1U) << "only the secondary may be committed already";
   EXPECT_TRUE(latest.rows[0].is_locked && latest.rows[0].key == b_);
 
-  EXPECT_EQ(write(mvcc::CheckStatus{a_, start_ts, 0, timestamp_at(1081)}).action, Action::expired_rolled_back);
-  EXPECT_TRUE(fails_with<mvcc::TxnNotFound>(mvcc::Heartbeat{a_, start_ts, 90}));
+  EXPECT_EQ(write(mvcc::CheckTxnStatus{a_, start_ts, 0, timestamp_at(1081)}).action, Action::expired_rolled_back);
+  EXPECT_TRUE(fails_with<mvcc::TxnNotFound>(mvcc::TxnHeartbeat{a_, start_ts, 90}));
 }
 
 TEST_F(TransactionalRange, AnExpiredPessimisticLockGoesWithoutAMark) {
-  const mvcc::LockKeys lock{.keys = {{a_}}, .primary = a_, .start_ts = 5, .for_update_ts = 6};
-  const mvcc::CheckStatus check{a_, 5, 0, mvcc::kLatest, true, true};
+  const mvcc::PessimisticLock lock{.keys = {{a_}}, .primary = a_, .start_ts = 5, .for_update_ts = 6};
+  const mvcc::CheckTxnStatus check{a_, 5, 0, mvcc::kLatest, true, true};
   write(lock);
   EXPECT_EQ(write(check).action, Action::expired_unlocked);
   EXPECT_EQ(write(check).action, Action::missing_ignored);
@@ -111,8 +111,8 @@ TEST_F(TransactionalRange, AnExpiredPessimisticLockGoesWithoutAMark) {
 }
 
 TEST_F(TransactionalRange, ACommitInOnePhaseComesAfterReadersThatHavePushedIt) {
-  write(mvcc::LockKeys{.keys = {{a_}}, .primary = a_, .start_ts = 5, .for_update_ts = 6, .min_commit_ts = 7});
-  EXPECT_EQ(write(mvcc::CheckStatus{a_, 5, 20, 20}).action, Action::min_commit_ts_pushed);
+  write(mvcc::PessimisticLock{.keys = {{a_}}, .primary = a_, .start_ts = 5, .for_update_ts = 6, .min_commit_ts = 7});
+  EXPECT_EQ(write(mvcc::CheckTxnStatus{a_, 5, 20, 20}).action, Action::min_commit_ts_pushed);
   EXPECT_EQ(write(put(a_, 5, 10)).commit_ts, 21U);
 
   mvcc::Prewrite limited = put(b_, 30, 40);
@@ -126,7 +126,7 @@ TEST_F(TransactionalRange, APushedTransactionCommitsAfterItsReader) {
   mvcc::Prewrite prewrite = put(a_, 5, 0);
   prewrite.min_commit_ts = 6;
   write(prewrite);
-  write(mvcc::CheckStatus{a_, 5, 20, 20});
+  write(mvcc::CheckTxnStatus{a_, 5, 20, 20});
   EXPECT_TRUE(read(mvcc::Get{{a_}, {20}}).rows.empty());
   EXPECT_TRUE(fails_with<mvcc::CommitTsExpired>(mvcc::Commit{{a_}, 5, 20}));
   EXPECT_EQ(write(mvcc::Commit{{a_}, 5, 21}).commit_ts, 21U);
@@ -134,12 +134,12 @@ TEST_F(TransactionalRange, APushedTransactionCommitsAfterItsReader) {
 
 TEST_F(TransactionalRange, APassKeepsWhatIsWrittenMeanwhile) {
   write(mvcc::Rollback{{a_}, 5});
-  write(mvcc::RaiseLimits{10, 10});
+  write(mvcc::RaiseSafePoints{10, 10});
   const mvcc::RemoveGarbage step = read(mvcc::FindGarbage{10}).removal;
   ASSERT_EQ(step.records.size(), 2U);
   write(put(a_, 11, 12));
   write(put(a_, 13, 14));
-  EXPECT_EQ(write(step).history.oldest_garbage, 13U);
+  EXPECT_EQ(write(step).gc_state.oldest_garbage, 13U);
   EXPECT_EQ(read(mvcc::Get{{a_}, {12}}).rows.size(), 1U);
 }
 
@@ -148,7 +148,7 @@ TEST_F(TransactionalRange, ChecksWhetherKeysExist) {
   mvcc::Prewrite prewrite = put(b_, 7, 8);
   prewrite.mutations.push_back({.kind = Mutation::Kind::check_absent, .key = a_});
   EXPECT_TRUE(fails_with<mvcc::AlreadyExists>(prewrite));
-  EXPECT_TRUE(fails_with<mvcc::AlreadyExists>(mvcc::LockKeys{.keys = {{a_, true}}, .start_ts = 7, .for_update_ts = 7}));
+  EXPECT_TRUE(fails_with<mvcc::AlreadyExists>(mvcc::PessimisticLock{.keys = {{a_, true}}, .start_ts = 7, .for_update_ts = 7}));
   prewrite.mutations[1].key = bytes_of("c");
   prewrite.mutations[0].assertion = mvcc::Assertion::exists;
   EXPECT_TRUE(fails_with<mvcc::AssertionFailed>(prewrite));
@@ -161,15 +161,15 @@ TEST_F(TransactionalRange, ChecksWhetherKeysExist) {
 TEST_F(TransactionalRange, NeverGuessesAnOutcomeThatItHasRemoved) {
   write(put(a_, 5, 6));
   write(put(a_, 7, 8));
-  write(mvcc::RaiseLimits{10, 10});
+  write(mvcc::RaiseSafePoints{10, 10});
   EXPECT_EQ(write(put(a_, 5, 11)).commit_ts, 6U);
-  EXPECT_EQ(world_.read(kRange, mvcc::FindGarbage{9}).verdict, Verdict::mismatch);
-  EXPECT_EQ(write(read(mvcc::FindGarbage{10}).removal).history.oldest_garbage, 0U);
+  EXPECT_EQ(world_.read(kRange, mvcc::FindGarbage{9}).code, ReplyCode::mismatch);
+  EXPECT_EQ(write(read(mvcc::FindGarbage{10}).removal).gc_state.oldest_garbage, 0U);
 
   EXPECT_TRUE(fails_with<mvcc::BelowSafePoint>(put(a_, 5, 11)));
   EXPECT_TRUE(fails_with<mvcc::BelowSafePoint>(mvcc::Commit{{a_}, 5, 6}));
   EXPECT_TRUE(fails_with<mvcc::BelowSafePoint>(mvcc::Rollback{{a_}, 5}));
-  EXPECT_TRUE(fails_with<mvcc::BelowSafePoint>(mvcc::CheckStatus{a_, 5, 0, 20, true}));
+  EXPECT_TRUE(fails_with<mvcc::BelowSafePoint>(mvcc::CheckTxnStatus{a_, 5, 0, 20, true}));
 }
 
 TEST_F(TransactionalRange, SplitsOnlyBetweenKeysAndScansInPages) {
@@ -183,7 +183,7 @@ TEST_F(TransactionalRange, SplitsOnlyBetweenKeysAndScansInPages) {
   const Measurement measurement = world_.measure(kRange, 1000);
   ASSERT_FALSE(measurement.split_keys.empty());
   EXPECT_EQ(measurement.split_keys[0].view(), mvcc::encode_key("b"));
-  EXPECT_EQ(measurement.measured.size_bytes, world_.machine(kRange).state().size_bytes);
+  EXPECT_EQ(measurement.measured.size_bytes, world_.state_machine(kRange).state().size_bytes);
 
   const mvcc::Reply first = read(mvcc::Scan{.snapshot = {10}, .limit = 9, .is_paged = true});
   ASSERT_EQ(first.rows.size(), 2U);

@@ -17,7 +17,7 @@
 #include <gtest/gtest.h>
 
 #include "env/memory/record_store.h"
-#include "env/moved_records.h"
+#include "env/remapping_store.h"
 #include "ranges/store/range_reader.h"
 #include "testing/fakes/loop.h"
 
@@ -31,8 +31,8 @@ class RangeWorld final : public env::Clock, private RangeObserver {
     std::vector<Buffer> log{};  ///< from index 2 on
     std::map<LogIndex, std::uint64_t> hashes{};
     std::map<LogIndex, Buffer> replies{};
-    Generation generation = state::kFirstGeneration;
-    std::unique_ptr<RangeMachine> machine{};  ///< null until its parent is collected
+    Generation generation = group::kFirstGeneration;
+    std::unique_ptr<RangeStateMachine> state_machine{};  ///< null until its parent is collected
   };
 
   /// Begins with the range `first`, which has all keys.
@@ -40,7 +40,7 @@ class RangeWorld final : public env::Clock, private RangeObserver {
       : random(seed), page_bytes_(page_bytes) {
     crash();
     env::RecordBatch batch;
-    RangeMachine::found({.id = first, .version = 1, .voters = {NodeId(1)}, .members_index = LogIndex(1)}, nullptr,
+    RangeStateMachine::bootstrap({.id = first, .version = 1, .voters = {NodeId(1)}, .members_index = LogIndex(1)}, nullptr,
                         batch);
     write(std::move(batch));
     flush();
@@ -49,79 +49,79 @@ class RangeWorld final : public env::Clock, private RangeObserver {
 
   [[nodiscard]] Instant now() const override { return loop.now(); }
   [[nodiscard]] WallTime wall() const override { return {unix_ms}; }
-  [[nodiscard]] RangeMachine& machine(RangeId range) { return *replicas.at(range).machine; }
+  [[nodiscard]] RangeStateMachine& state_machine(RangeId range) { return *replicas.at(range).state_machine; }
   /// One that has a machine.
   [[nodiscard]] RangeId some_range() {
     const auto at = std::next(replicas.begin(), static_cast<std::ptrdiff_t>(random.between(0, replicas.size() - 1)));
-    return (at->second.machine != nullptr ? at : replicas.begin())->first;
+    return (at->second.state_machine != nullptr ? at : replicas.begin())->first;
   }
   [[nodiscard]] Request request(RangeId range, Operation operation) {
-    return {range, machine(range).state().descriptor.version, std::move(operation)};
+    return {range, state_machine(range).state().descriptor.version, std::move(operation)};
   }
 
-  Reply execute(RangeId range, Operation operation) { return execute(request(range, std::move(operation))); }
-  Reply execute(const Request& request) { return execute_bytes(request.range, encode_request(request).view()); }
-  Reply execute_bytes(RangeId range, ByteView request) {
-    replicas.at(range).log.push_back(state::encode_command({kRequestCommand, {}, wall()}, request));
+  Reply apply(RangeId range, Operation operation) { return apply(request(range, std::move(operation))); }
+  Reply apply(const Request& request) { return apply_bytes(request.range, encode_request(request).view()); }
+  Reply apply_bytes(RangeId range, ByteView request) {
+    replicas.at(range).log.push_back(group::encode_command({kRequestCommand, {}, wall()}, request));
     catch_up(replicas.at(range));
     return reply_;
   }
   Reply read(RangeId range, Operation operation) {
     std::optional<Reply> reply;
-    reader->read(machine(range), request(range, std::move(operation)), store_in<Reply&&>(reply));
+    reader->read(state_machine(range), request(range, std::move(operation)), store_in<Reply&&>(reply));
     return wait_for(reply);
   }
   Measurement measure(RangeId range, std::uint64_t part_bytes) {
     std::optional<Result<Measurement>> result;
-    reader->measure(machine(range), part_bytes, store_in<Result<Measurement>>(result));
+    reader->measure(state_machine(range), part_bytes, store_in<Result<Measurement>>(result));
     return wait_for(result).value();
   }
 
   void collect(RangeId range, LogIndex durable) {
     env::RecordBatch batch;
-    EXPECT_LE(machine(range).collect(durable, batch), machine(range).applied());
+    EXPECT_LE(state_machine(range).collect(durable, batch), state_machine(range).applied());
     write(std::move(batch));
-    for (const RangeId child : std::exchange(born_, {})) {
+    for (const RangeId child : std::exchange(new_children_, {})) {
       open(child);
     }
   }
   void collect(RangeId range) {
-    while (!machine(range).is_collected()) {
-      collect(range, machine(range).applied());
+    while (!state_machine(range).is_collected()) {
+      collect(range, state_machine(range).applied());
     }
   }
 
   /// The replica gets its own records as a snapshot, and executes the rest of its log again.
   void send_snapshot(RangeId range) {
     Replica& replica = replicas.at(range);
-    const state::RecordSpace old{group_of(range), replica.generation};
+    const group::RecordSpace old{group_of(range), replica.generation};
     replica.generation = old.generation.next();
-    replica.machine->begin_restore(replica.generation);
+    replica.state_machine->begin_restore(replica.generation);
     env::RecordBatch batch;
     for (const auto at = store->scan(old.first().view(), old.end_key().view()); at->valid(); at->next()) {
-      const ByteView key = at->key().substr(state::kSpaceBytes);
-      ASSERT_TRUE(replica.machine->restore(key, at->value()).has_value());
+      const ByteView key = at->key().substr(group::kSpaceBytes);
+      ASSERT_TRUE(replica.state_machine->restore(key, at->value()).has_value());
       batch.put(bytes_of(std::string(old.end_key().view()).append(key)), bytes_of(at->value()));
     }
     write(std::move(batch));
-    ASSERT_TRUE(replica.machine->finish_restore().has_value());
-    replica.machine->adopt_restored();
+    ASSERT_TRUE(replica.state_machine->finish_restore().has_value());
+    replica.state_machine->adopt_restored();
     erase(old);
     catch_up(replica);
   }
   void remove(RangeId range) {
-    reader->forget(machine(range));
+    reader->forget(state_machine(range));
     erase({group_of(range), replicas.at(range).generation});
     replicas.erase(range);
   }
 
   /// One step of the merge of the right neighbour into `range`. True if it was the last one.
-  /// A seal allows between `least_bytes` and `most_bytes`.
-  bool merge_step(RangeId range, std::uint64_t least_bytes, std::uint64_t most_bytes) {
-    const auto state_of = [this](RangeId one) -> const RangeState& { return machine(one).state(); };
+  /// A seal allows between `min_bytes` and `max_bytes`.
+  bool merge_step(RangeId range, std::uint64_t min_bytes, std::uint64_t max_bytes) {
+    const auto state_of = [this](RangeId one) -> const RangeState& { return state_machine(one).state(); };
     const RangeState target = state_of(range);
     const auto right = std::ranges::find_if(replicas, [&](const auto& entry) {
-      return entry.second.machine && !target.descriptor.end.empty() &&
+      return entry.second.state_machine && !target.descriptor.end.empty() &&
              state_of(entry.first).descriptor.start == target.descriptor.end;
     });
     if (right == replicas.end() || target.is_sealed()) {
@@ -130,17 +130,17 @@ class RangeWorld final : public env::Clock, private RangeObserver {
     const Descriptor source = state_of(right->first).descriptor;
     if (!target.merge) {
       const Merge merge{range, target.descriptor.version, source.id, source.version, source.start, source.end};
-      EXPECT_EQ(execute(range, Reserve{merge}).verdict, Verdict::done);
-    } else if (execute(source.id, Seal{*target.merge, random.between(least_bytes, most_bytes)}).verdict ==
-               Verdict::mismatch) {
-      EXPECT_EQ(execute(source.id, Seal{*target.merge, UINT64_MAX}).verdict, Verdict::mismatch);
-      EXPECT_EQ(execute(range, Release{*target.merge}).verdict, Verdict::done);
+      EXPECT_EQ(apply(range, Reserve{merge}).code, ReplyCode::done);
+    } else if (apply(source.id, Seal{*target.merge, random.between(min_bytes, max_bytes)}).code ==
+               ReplyCode::mismatch) {
+      EXPECT_EQ(apply(source.id, Seal{*target.merge, UINT64_MAX}).code, ReplyCode::mismatch);
+      EXPECT_EQ(apply(range, Release{*target.merge}).code, ReplyCode::done);
     } else {
       const Reply page = read(source.id, Export{bytes_of(target.absorbed_to)});
       const Request absorb =
           request(range, Absorb{*target.merge, bytes_of(target.absorbed_to), page.records, page.next});
-      EXPECT_EQ(execute(absorb).verdict, Verdict::done);
-      EXPECT_NE(execute(absorb).verdict, Verdict::done);
+      EXPECT_EQ(apply(absorb).code, ReplyCode::done);
+      EXPECT_NE(apply(absorb).code, ReplyCode::done);
       if (page.next.empty()) {
         EXPECT_GT(state_of(range).descriptor.version, std::max(source.version, target.descriptor.version));
         collect(source.id);  // it may have children that are not born yet
@@ -153,15 +153,15 @@ class RangeWorld final : public env::Clock, private RangeObserver {
 
   void crash() {
     for (auto& [range, replica] : replicas) {
-      replica.machine.reset();
+      replica.state_machine.reset();
     }
     reader.reset();
     base_.reset();
     loop.crash();
     records.crash(random.between(0, records.unflushed()));
-    base_ = std::make_unique<storage::MemoryRecordStore>(records, loop, loop, random);
+    base_ = std::make_unique<env::MemoryRecordStore>(records, loop, loop, random);
     base_->behaviour = {.pending_per_million = 300'000, .lookup_delay = std::chrono::milliseconds(3)};
-    store = std::make_unique<env::MovedRecords>(*base_);
+    store = std::make_unique<env::RemappingStore>(*base_);
     ASSERT_TRUE(store->open().has_value());
     reader = std::make_unique<RangeReader>(*store, *this, loop, page_bytes_);
     for (const GroupId group : store->groups()) {
@@ -171,8 +171,8 @@ class RangeWorld final : public env::Clock, private RangeObserver {
 
   void open(RangeId range) {
     Replica& replica = replicas[range];
-    replica.machine = std::make_unique<RangeMachine>(range, *store, static_cast<RangeObserver&>(*this));
-    ASSERT_TRUE(replica.machine->recover(replica.generation).has_value());
+    replica.state_machine = std::make_unique<RangeStateMachine>(range, *store, static_cast<RangeObserver&>(*this));
+    ASSERT_TRUE(replica.state_machine->recover(replica.generation).has_value());
     catch_up(replica);
   }
   template <class Given, class Value>
@@ -188,22 +188,22 @@ class RangeWorld final : public env::Clock, private RangeObserver {
 
   void write(env::RecordBatch batch) { ASSERT_TRUE(store->write(std::move(batch)).has_value()); }
 
-  storage::TestEntropy random;
-  storage::TestLoop loop;
-  storage::MemoryRecords records;
+  fakes::TestEntropy random;
+  fakes::TestLoop loop;
+  env::MemoryRecords records;
   std::int64_t unix_ms = 1'000'000;
   std::uint64_t hash_every = 1;  ///< states are compared at these indexes; that takes most of the time
   bool has_children_already = false;
-  std::unique_ptr<env::MovedRecords> store;
+  std::unique_ptr<env::RemappingStore> store;
   std::map<RangeId, Replica> replicas;
   std::unique_ptr<RangeReader> reader;
 
  private:
-  void on_executed(const state::RequestOrigin&, Reply reply) override { reply_ = std::move(reply); }
+  void on_command_applied(const group::RequestOrigin&, Reply reply) override { reply_ = std::move(reply); }
   void on_changed() override {}
-  bool on_birth(const Descriptor& child, LogIndex) override {
+  bool on_split_child(const Descriptor& child, LogIndex) override {
     if (!has_children_already) {
-      born_.push_back(child.id);
+      new_children_.push_back(child.id);
     }
     return !has_children_already;
   }
@@ -215,7 +215,7 @@ class RangeWorld final : public env::Clock, private RangeObserver {
   }
 
   void flush() { records.set_flushed(records.applied()); }
-  void erase(const state::RecordSpace& space) {
+  void erase(const group::RecordSpace& space) {
     env::RecordBatch batch;
     batch.erase_range(space.first(), space.end_key());
     write(std::move(batch));
@@ -223,22 +223,22 @@ class RangeWorld final : public env::Clock, private RangeObserver {
   }
 
   void check_state(Replica& replica) const {
-    if (replica.machine->applied().value() % hash_every != 0) {
+    if (replica.state_machine->applied().value() % hash_every != 0) {
       return;
     }
     Hasher hasher;
-    replica.machine->hash_into(hasher);
-    const LogIndex index = replica.machine->applied();
+    replica.state_machine->hash_into(hasher);
+    const LogIndex index = replica.state_machine->applied();
     EXPECT_EQ(replica.hashes.emplace(index, hasher.value()).first->second, hasher.value()) << "at " << index.value();
   }
   void catch_up(Replica& replica) {
-    RangeMachine& machine = *replica.machine;
-    while (machine.applied().value() <= replica.log.size()) {
+    RangeStateMachine& state_machine = *replica.state_machine;
+    while (state_machine.applied().value() <= replica.log.size()) {
       check_state(replica);
-      const LogIndex index = machine.applied().next();
-      state::Work work{random.between(1, 3)};
-      if (machine.apply({index, Term(1)}, replica.log[index.value() - 2], work,
-                        Callback<>::to<&RangeWorld::on_ready>(this)) != state::Execution::done) {
+      const LogIndex index = state_machine.applied().next();
+      group::Work work{random.between(1, 3)};
+      if (state_machine.apply({index, Term(1)}, replica.log[index.value() - 2], work,
+                        Callback<>::to<&RangeWorld::on_ready>(this)) != group::WorkStatus::done) {
         loop.pass(std::chrono::milliseconds(3));
         continue;
       }
@@ -250,8 +250,8 @@ class RangeWorld final : public env::Clock, private RangeObserver {
   }
 
   const std::size_t page_bytes_;
-  std::unique_ptr<storage::MemoryRecordStore> base_;
-  std::vector<RangeId> born_;
+  std::unique_ptr<env::MemoryRecordStore> base_;
+  std::vector<RangeId> new_children_;
   Reply reply_;
 };
 

@@ -7,7 +7,7 @@
 
 #include "codec/field_writer.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
 struct MethodRow {
@@ -51,7 +51,7 @@ constexpr MethodRow kTransactionalRows[] = {
 }  // namespace
 
 rpc::ServerLimits port_limits(rpc::ServerLimits general) {
-  general.max_message_bytes = 4 * ranges::kMaxWriteBytes;  // one message of a stream has many commands
+  general.max_message_bytes = 4 * kMaxWriteBytes;  // one message of a stream has many commands
   general.max_partial_bytes = 2 * general.max_message_bytes;
   general.max_concurrent_streams = 1024;  // as TiKV
   general.max_http_body_bytes = 4U << 10;
@@ -64,7 +64,7 @@ Api::Api(Context context, PdMember self)
       commands_(context_),
       streams_(context_, commands_),
       timestamps_(context_),
-      destroyer_(context_),
+      destroy_range_(context_),
       pd_(context_, std::move(self)) {
   for (const Command& command : kCommands) {
     add_method("/tikvpb.Tikv/" + std::string(command.name), &command, false);
@@ -72,7 +72,7 @@ Api::Api(Context context, PdMember self)
   for (const MethodRow& row : kMethodRows) {
     add_method(std::string(row.path), row.call, row.is_stream);
   }
-  const bool is_raw = context_.kind == ranges::KeySpaceKind::raw;
+  const bool is_raw = context_.kind == KeySpaceKind::raw;
   for (const MethodRow& row : kTransactionalRows) {
     add_method(std::string(row.path), is_raw ? MissingCall{wrong_port_text(context_.kind)} : row.call, row.is_stream);
   }
@@ -84,7 +84,7 @@ void Api::add_method(const std::string& path, CallKind kind, bool is_stream) {
   kinds_.push_back(kind);
 }
 
-void Api::begin_to_stop() {
+void Api::begin_graceful_stop() {
   context_.is_stopping = true;
   streams_.drain();
   timestamps_.end_all();
@@ -127,12 +127,12 @@ void Api::on_message(rpc::Call& call, Buffer message) {
   } else if (const PdCall* const pd_call = std::get_if<PdCall>(&kind)) {
     pd_.serve(*pd_call, call, std::move(message));
   } else if (std::holds_alternative<DestroyCall>(kind)) {
-    destroyer_.serve(call, message.view());
+    destroy_range_.serve(call, message.view());
   } else if (const MissingCall* const missing = std::get_if<MissingCall>(&kind)) {
     call.finish(rpc::Code::unimplemented, missing->text);
   } else {
     constexpr std::uint64_t kServing = 1, kNotServing = 2;
-    context_.answers.finish(call, codec::FieldWriter().number(1, context_.is_stopping ? kNotServing : kServing).take());
+    context_.responses.finish(call, codec::FieldWriter().number(1, context_.is_stopping ? kNotServing : kServing).take());
   }
 }
 
@@ -159,7 +159,7 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
     response.body = R"({"storage":{"api-version":1,"enable-ttl":true}})";
   } else if (request.method == "GET" && path == "/pd/api/v1/regions") {
     response.content_type = "application/json";
-    response.body = R"({"count":)" + std::to_string(context_.ranges.directory().ranges.size()) + "}";
+    response.body = R"({"count":)" + std::to_string(context_.ranges.range_table().ranges.size()) + "}";
   } else if (request.method != "GET" || path != "/status") {
     response.status = 404;
     response.body = "This port is for TiKV's clients. Metrics and the cluster's page are at the client URLs.\n";
@@ -167,4 +167,4 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
   responder->respond(std::move(response));
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -15,13 +15,13 @@
 
 #include "net/rpc/server.h"
 #include "ranges/tikv/batch_stream.h"
-#include "ranges/tikv/commands.h"
+#include "ranges/tikv/command_dispatcher.h"
 #include "ranges/tikv/context.h"
-#include "ranges/tikv/destroyer.h"
+#include "ranges/tikv/destroy_range_handler.h"
 #include "ranges/tikv/pd.h"
 #include "ranges/tikv/timestamp_streams.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 /// `general`, with the limits that TiKV's clients need.
 [[nodiscard]] rpc::ServerLimits port_limits(rpc::ServerLimits general);
@@ -44,8 +44,8 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   Api(Context context, PdMember self);
 
   /// The health check fails from now on, and streams end after their last answers.
-  void begin_to_stop();
-  [[nodiscard]] const Commands& commands() const { return commands_; }
+  void begin_graceful_stop();
+  [[nodiscard]] const CommandDispatcher& commands() const { return commands_; }
   [[nodiscard]] const Methods& methods() const { return methods_; }
 
   // rpc::Handler
@@ -63,13 +63,13 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   void add_method(const std::string& path, CallKind kind, bool is_stream);
 
   Context context_;
-  Commands commands_;
+  CommandDispatcher commands_;
   BatchStreams streams_;
   TimestampStreams timestamps_;
-  Destroyer destroyer_;
+  DestroyRangeHandler destroy_range_;
   Pd pd_;
   Methods methods_;
   std::vector<CallKind> kinds_;  ///< by rpc::Method::id
 };
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

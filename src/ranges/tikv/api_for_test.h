@@ -14,7 +14,7 @@
 #include "codec/proto_fields.h"
 #include "ranges/tikv/fake_node_for_test.h"
 
-namespace quorate::tikv::testing {
+namespace quorate::ranges::tikv::testing {
 
 using Texts = std::vector<std::string>;
 
@@ -47,7 +47,7 @@ inline std::string in_batch(std::uint64_t id, std::uint32_t kind, const std::str
 
 class ApiTest : public ::testing::Test, public FakeNode {
  protected:
-  explicit ApiTest(ranges::KeySpaceKind kind) : FakeNode(kind) {}
+  explicit ApiTest(KeySpaceKind kind) : FakeNode(kind) {}
 
   FakeCall& call(const std::string& path, const std::string& message) {
     FakeCall& made = calls.emplace_back(*api.find(path));
@@ -63,4 +63,4 @@ class ApiTest : public ::testing::Test, public FakeNode {
   std::deque<FakeCall> calls;
 };
 
-}  // namespace quorate::tikv::testing
+}  // namespace quorate::ranges::tikv::testing

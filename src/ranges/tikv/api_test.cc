@@ -9,11 +9,10 @@
 #include "codec/field_writer.h"
 #include "ranges/tikv/api_for_test.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
 using codec::FieldWriter;
-using ranges::Verdict;
 using testing::at;
 using testing::FakeCall;
 using testing::in_batch;
@@ -23,44 +22,44 @@ using testing::to_range;
 std::string get_request() { return to_range().bytes(2, "k").take(); }
 std::string put_request() { return to_range().bytes(2, "k").bytes(3, "v").take(); }
 
-ranges::Reply found(std::string value) {
+Reply found(std::string value) {
   return {.pairs = {{.key = Buffer::copy_of("k"), .value = Buffer::adopt(std::move(value))}}};
 }
 
 class TikvApiTest : public testing::ApiTest {
  protected:
-  TikvApiTest() : ApiTest(ranges::KeySpaceKind::raw) {}
+  TikvApiTest() : ApiTest(KeySpaceKind::raw) {}
 
-  std::string put_with(const ranges::Reply& reply) {
+  std::string put_with(const Reply& reply) {
     const FakeCall& put = store("RawPut", put_request());
     ranges.reply(reply);
     return put.messages.at(0);
   }
   template <class Operation>
   const Operation& newest() {
-    return std::get<Operation>(ranges.asked.rbegin()->second.first.operation);
+    return std::get<Operation>(ranges.requested.rbegin()->second.first.operation);
   }
 };
 
 TEST_F(TikvApiTest, RequestsKeepTheirMeaning) {
   store("RawScan", to_range().bytes(2, "m").number(3, 10).flag(6, true).bytes(7, "h").take());
-  EXPECT_EQ(newest<ranges::Scan>().from.view(), "h");
-  EXPECT_EQ(newest<ranges::Scan>().to.view(), "m");
-  EXPECT_EQ(ranges.asked.begin()->second.first.version, 5U);
+  EXPECT_EQ(newest<Scan>().from.view(), "h");
+  EXPECT_EQ(newest<Scan>().to.view(), "m");
+  EXPECT_EQ(ranges.requested.begin()->second.first.version, 5U);
 
   const std::string pair = FieldWriter().bytes(2, "k").bytes(3, "v").take();
   const auto ttl_of_second = [&](FieldWriter& ttls) {
     store("RawBatchPut", to_range().bytes(2, pair).bytes(2, pair).number(4, 3).take() + ttls.take());
-    return newest<ranges::Put>().pairs.at(1).ttl_s;
+    return newest<Put>().pairs.at(1).ttl_s;
   };
   EXPECT_EQ(ttl_of_second(FieldWriter().flag(5, true)), 3U);
   EXPECT_EQ(ttl_of_second(FieldWriter().number(6, 7)), 7U);
   EXPECT_EQ(ttl_of_second(FieldWriter().bytes(6, "\x07\x08")), 8U);
 
   store("RawCompareAndSwap", put_request());
-  EXPECT_EQ(newest<ranges::CompareAndSwap>().expected, Buffer());
+  EXPECT_EQ(newest<CompareAndSwap>().expected, Buffer());
   store("RawCompareAndSwap", put_request() + FieldWriter().flag(4, true).take());
-  EXPECT_FALSE(newest<ranges::CompareAndSwap>().expected);
+  EXPECT_FALSE(newest<CompareAndSwap>().expected);
 }
 
 TEST_F(TikvApiTest, WhatIsMissingIsRefusedWithAText) {
@@ -76,21 +75,21 @@ TEST_F(TikvApiTest, WhatIsMissingIsRefusedWithAText) {
   EXPECT_TRUE(at(stream.messages.at(0), {1, 3, 2, 3}).at(0).contains("--tikv-txn-listen"));
   EXPECT_EQ(at(stream.messages.at(0), {1, 19, 1, 1}), Texts{std::string(kNoApiV2)});
   EXPECT_FALSE(stream.code);
-  EXPECT_TRUE(ranges.asked.empty());
+  EXPECT_TRUE(ranges.requested.empty());
 }
 
 TEST_F(TikvApiTest, RegionErrorsTellWhereToGo) {
-  const ranges::Descriptor range = ranges.table.find("k")->descriptor;
-  EXPECT_EQ(at(put_with({.verdict = Verdict::not_leader, .leader = NodeId(3)}), {1, 2, 2, 2}), Texts{"3"});
-  EXPECT_EQ(at(put_with({.verdict = Verdict::other_version, .ranges = {range}}), {1, 5, 1, 3}), Texts{"p"});
-  EXPECT_EQ(at(put_with({.verdict = Verdict::outside, .ranges = {range}}), {1, 4, 3}), Texts{"g"});
-  EXPECT_EQ(at(put_with({.verdict = Verdict::no_replica}), {1, 3, 1}), Texts{"2"});
+  const Descriptor range = ranges.table.find("k")->descriptor;
+  EXPECT_EQ(at(put_with({.code = ReplyCode::not_leader, .leader = NodeId(3)}), {1, 2, 2, 2}), Texts{"3"});
+  EXPECT_EQ(at(put_with({.code = ReplyCode::version_mismatch, .ranges = {range}}), {1, 5, 1, 3}), Texts{"p"});
+  EXPECT_EQ(at(put_with({.code = ReplyCode::key_not_in_range, .ranges = {range}}), {1, 4, 3}), Texts{"g"});
+  EXPECT_EQ(at(put_with({.code = ReplyCode::no_replica}), {1, 3, 1}), Texts{"2"});
   EXPECT_EQ(at(store("RawGet", to_range(8).take()).messages.at(0), {1, 8, 1}), Texts{"8"});
 }
 
 TEST_F(TikvApiTest, AWriteWithAnUnknownOutcomeIsNotSentAgain) {
   const FakeCall& stream = store("BatchCommands", in_batch(1, 15, put_request()));
-  ranges.reply({.verdict = Verdict::unknown});
+  ranges.reply({.code = ReplyCode::unknown});
   loop.end_iteration();
   EXPECT_EQ(at(stream.messages.at(0), {1, 15, 1}), Texts{});
   EXPECT_TRUE(at(stream.messages.at(0), {1, 15, 2}).at(0).contains("may still take effect"));
@@ -100,8 +99,8 @@ TEST_F(TikvApiTest, AWriteWithAnUnknownOutcomeIsNotSentAgain) {
 TEST_F(TikvApiTest, ASealedRangeIsAskedAgainForALimitedTime) {
   const FakeCall& put = store("RawPut", put_request());
   int attempts = 0;
-  for (; !ranges.asked.empty() && attempts < 100; ++attempts) {
-    ranges.reply({.verdict = Verdict::sealed});
+  for (; !ranges.requested.empty() && attempts < 100; ++attempts) {
+    ranges.reply({.code = ReplyCode::sealed});
     loop.pass(std::chrono::seconds(1));
   }
   EXPECT_GT(attempts, 10);
@@ -109,19 +108,19 @@ TEST_F(TikvApiTest, ASealedRangeIsAskedAgainForALimitedTime) {
 }
 
 TEST_F(TikvApiTest, OnlyANodeThatReachesMostOthersSaysThatARangeIsDown) {
-  ranges.members[1].health = ranges.members[2].health = ranges::NodeView::Health::down;
-  EXPECT_EQ(at(put_with({.verdict = Verdict::unavailable}), {1, 2, 1}), Texts{"2"});
+  ranges.members[1].health = ranges.members[2].health = NodeView::Health::down;
+  EXPECT_EQ(at(put_with({.code = ReplyCode::unavailable}), {1, 2, 1}), Texts{"2"});
 
   ranges.members.push_back({.id = NodeId(4)});
   ranges.members.push_back({.id = NodeId(5)});
   EXPECT_EQ(at(store("RawPut", put_request()).messages.at(0), {2}),
             Texts{"quorate: range 2 has no majority: this node cannot reach n2 and n3"});
 
-  ranges.members[1].health = ranges::NodeView::Health::up;
+  ranges.members[1].health = NodeView::Health::up;
   EXPECT_EQ(put_with({}), "");
 }
 
-TEST_F(TikvApiTest, AStreamAnswersOutOfOrderInOneMessage) {
+TEST_F(TikvApiTest, AStreamRespondsOutOfOrderInOneMessage) {
   const FakeCall& stream = store("BatchCommands", in_batch(7, 13, get_request()) + in_batch(8, 13, get_request()) +
                                                       in_batch(9, 255, FieldWriter().number(1, 42).take()));
   const std::string large(100'000, 'x');
@@ -141,27 +140,27 @@ TEST_F(TikvApiTest, AStreamWithManyCommandsWaitsAndLeavesNothingBehind) {
   }
   FakeCall& stream = store("BatchCommands", batch);
   EXPECT_TRUE(stream.is_paused);
-  while (ranges.asked.size() > BatchStreams::kMaxPending / 2) {
+  while (ranges.requested.size() > BatchStreams::kMaxPending / 2) {
     ranges.reply({});
   }
-  ranges.reply({.verdict = Verdict::busy});
+  ranges.reply({.code = ReplyCode::busy});
   ranges.reply({});
   loop.end_iteration();
   EXPECT_FALSE(stream.is_paused);
   api.on_call_gone(stream);
   loop.pass(std::chrono::seconds(1));
-  EXPECT_TRUE(ranges.asked.empty());
+  EXPECT_TRUE(ranges.requested.empty());
   EXPECT_EQ(api.commands().pending(), 0U);
 }
 
-TEST_F(TikvApiTest, AStreamEndsOnlyAfterItsLastAnswer) {
+TEST_F(TikvApiTest, AStreamEndsOnlyAfterItsLastResponse) {
   FakeCall& broken = store("BatchCommands", in_batch(1, 15, put_request()));
   api.on_message(broken, Buffer::copy_of(in_batch(2, 15, put_request()) + FieldWriter().number(2, 3).take()));
   const FakeCall& stopped = store("BatchCommands", in_batch(1, 15, put_request()));
-  api.begin_to_stop();
+  api.begin_graceful_stop();
   loop.end_iteration();
   EXPECT_FALSE(broken.code || stopped.code);
-  ASSERT_EQ(ranges.asked.size(), 2U);
+  ASSERT_EQ(ranges.requested.size(), 2U);
   ranges.reply({});
   ranges.reply({});
   loop.end_iteration();
@@ -170,29 +169,29 @@ TEST_F(TikvApiTest, AStreamEndsOnlyAfterItsLastAnswer) {
   EXPECT_EQ(broken.messages.size() + stopped.messages.size(), 2U);
 }
 
-TEST_F(TikvApiTest, AClientThatDoesNotReadGetsNoMoreLargeAnswers) {
+TEST_F(TikvApiTest, AClientThatDoesNotReadGetsNoMoreLargeResponses) {
   FakeCall& first = store("RawGet", get_request());
   const FakeCall& second = store("RawGet", get_request());
-  ranges.reply(found(std::string(UnreadAnswers::kMaxBytes, 'x')));
-  ranges.reply(found(std::string(UnreadAnswers::kLargeBytes, 'x')));
+  ranges.reply(found(std::string(UnreadResponses::kMaxBytes, 'x')));
+  ranges.reply(found(std::string(UnreadResponses::kLargeBytes, 'x')));
   loop.pass(std::chrono::milliseconds(100));
-  EXPECT_TRUE(second.messages.empty() && ranges.asked.empty());
+  EXPECT_TRUE(second.messages.empty() && ranges.requested.empty());
   first.unread.clear();
   loop.pass(std::chrono::seconds(1));
-  ASSERT_EQ(ranges.asked.size(), 1U);
+  ASSERT_EQ(ranges.requested.size(), 1U);
   ranges.reply(found("v"));
   EXPECT_EQ(at(second.messages.at(0), {3}), Texts{"v"});
 }
 
 TEST_F(TikvApiTest, KeysAreLimitedInACommandAndOnTheNode) {
   FieldWriter request = to_range();
-  for (std::size_t i = 0; i < ranges::kMaxKeys; ++i) {
+  for (std::size_t i = 0; i < kMaxKeys; ++i) {
     request.bytes(2, "");
   }
-  const std::string most = request.take();
-  EXPECT_EQ(store("RawBatchGet", most + FieldWriter().bytes(2, "k").take()).code, rpc::Code::invalid_argument);
-  while (calls.size() < 40 && !store("RawBatchGet", most).code) {
-    ranges.asked.rbegin()->second.first = {};
+  const std::string max = request.take();
+  EXPECT_EQ(store("RawBatchGet", max + FieldWriter().bytes(2, "k").take()).code, rpc::Code::invalid_argument);
+  while (calls.size() < 40 && !store("RawBatchGet", max).code) {
+    ranges.requested.rbegin()->second.first = {};
   }
   EXPECT_EQ(at(calls.back().messages.at(0), {1, 11, 2}), Texts{"2"});
 }
@@ -202,7 +201,7 @@ TEST_F(TikvApiTest, PdNamesALeaderThatIsUp) {
   EXPECT_EQ(leader(), Texts{"1"});
   ranges.leader = NodeId(3);
   EXPECT_EQ(leader(), Texts{"3"});
-  ranges.members[0].health = ranges.members[2].health = ranges::NodeView::Health::down;
+  ranges.members[0].health = ranges.members[2].health = NodeView::Health::down;
   EXPECT_EQ(leader(), Texts{"2"});
 }
 
@@ -224,4 +223,4 @@ TEST_F(TikvApiTest, PdFindsNeighboursAndWaitsForAGap) {
 }
 
 }  // namespace
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

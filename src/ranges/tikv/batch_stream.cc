@@ -9,7 +9,7 @@
 #include "codec/varint.h"
 #include "ranges/tikv/request_reader.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
 // Field numbers in BatchCommandsRequest.Request, and in the response.
@@ -28,7 +28,7 @@ constexpr std::size_t kFullResponse = 1U << 20;
 
 constexpr std::uint32_t bytes_tag(std::uint32_t field) { return field << 3 | 2U; }
 
-std::string_view why_missing(std::uint32_t kind) {
+std::string_view unsupported_reason(std::uint32_t kind) {
   switch (kind) {
     case kGc: return kNoGcCommand;
     case kRawBatchScan: return "quorate: RawBatchScan is not implemented; use RawScan";
@@ -41,19 +41,19 @@ std::string_view why_missing(std::uint32_t kind) {
 }
 
 /// The response to a command that is not in kCommands.
-std::string answer_other(std::uint32_t kind, ByteView request) {
+std::string response_to_other(std::uint32_t kind, ByteView request) {
   if (std::uint64_t test_id = 0; kind == kEmpty && codec::read_fields<1>(request, test_id)) {
     return codec::FieldWriter().number(1, test_id).take();
   }
   if (kind == kEmpty || kind == kHealthFeedback || kind == kBroadcastTxnStatus) {  // these only give hints
     return {};
   }
-  return codec::FieldWriter().bytes(kind == kCoprocessor ? 2 : 1, fatal_error(why_missing(kind)).bytes).take();
+  return codec::FieldWriter().bytes(kind == kCoprocessor ? 2 : 1, fatal_error(unsupported_reason(kind)).bytes).take();
 }
 
 }  // namespace
 
-class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::Stream {
+class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDispatcher::Stream {
  public:
   BatchStream(BatchStreams& streams, std::uint64_t number, rpc::Call& call)
       : streams_(streams), number_(number), call_(call) {
@@ -65,7 +65,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
 
   void on_message(rpc::Call& /*call*/, Buffer message) override {
     if (!read_ids(message.view())) {
-      end_after_answers(rpc::Code::invalid_argument, "quorate: a batch must be well-formed, with one id for each of " +
+      end_after_responses(rpc::Code::invalid_argument, "quorate: a batch must be well-formed, with one id for each of " +
                                                          std::to_string(kMaxCommandsInMessage) + " commands at most");
       return;
     }
@@ -80,21 +80,21 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
       call_.pause_messages();
     }
   }
-  void on_half_close(rpc::Call& /*call*/) override { end_after_answers(rpc::Code::ok, {}); }
+  void on_half_close(rpc::Call& /*call*/) override { end_after_responses(rpc::Code::ok, {}); }
   void on_call_gone(rpc::Call& /*call*/) override { streams_.streams_.erase(std::uint64_t{number_}); }
 
-  void on_answer(std::uint64_t id, const Command& command, std::string response) override {
+  void on_response(std::uint64_t id, const Command& command, std::string response) override {
     add(id, command.batch_field, std::move(response));
   }
   void on_broken(rpc::Code code, std::string_view text) override {
-    end_after_answers(code, {});
+    end_after_responses(code, {});
     code_ = code;
     text_ = text;
     is_broken_ = true;
     request_flush();
   }
 
-  void end_after_answers(rpc::Code code, std::string text) {
+  void end_after_responses(rpc::Code code, std::string text) {
     if (!std::exchange(is_ending_, true)) {
       code_ = code;
       text_ = std::move(text);
@@ -137,7 +137,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
                command != std::end(kCommands)) {
       streams_.commands_.start(*command, message.slice_of(one.bytes()), call_, this, id);
     } else {
-      add(id, one.number(), answer_other(one.number(), one.bytes()));
+      add(id, one.number(), response_to_other(one.number(), one.bytes()));
     }
   }
 
@@ -148,12 +148,12 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
     codec::append_varint(small_, codec::varint_size(bytes_tag(kind)) + codec::varint_size(size) + size);
     codec::append_varint(small_, bytes_tag(kind));
     codec::append_varint(small_, size);
-    if (size < UnreadAnswers::kLargeBytes) {
+    if (size < UnreadResponses::kLargeBytes) {
       small_ += response;
     } else {
       parts_bytes_ += small_.size() + size;
       end_small_part();
-      parts_.push_back(streams_.context_.answers.counted(call_, std::move(response)));
+      parts_.push_back(streams_.context_.responses.counted(call_, std::move(response)));
     }
     if (parts_bytes_ + small_.size() >= kFullResponse) {
       send();
@@ -208,7 +208,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
   std::string text_;
 };
 
-BatchStreams::BatchStreams(Context& context, Commands& commands) : context_(context), commands_(commands) {}
+BatchStreams::BatchStreams(Context& context, CommandDispatcher& commands) : context_(context), commands_(commands) {}
 BatchStreams::~BatchStreams() = default;
 
 void BatchStreams::open(rpc::Call& call) {
@@ -218,7 +218,7 @@ void BatchStreams::open(rpc::Call& call) {
 
 void BatchStreams::drain() {
   for (const auto& [number, stream] : streams_) {
-    stream->end_after_answers(rpc::Code::unavailable, std::string(kStopping));
+    stream->end_after_responses(rpc::Code::unavailable, std::string(kStopping));
   }
 }
 
@@ -238,4 +238,4 @@ void BatchStreams::flush(std::uint64_t) {
   to_flush_.clear();
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -15,16 +15,16 @@
 #include <string>
 #include <vector>
 
-#include "ranges/tikv/commands.h"
+#include "ranges/tikv/command_dispatcher.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 class BatchStreams {
  public:
   static constexpr std::size_t kMaxPending = 4096;
   static constexpr std::size_t kMaxCommandsInMessage = 16'384;
 
-  BatchStreams(Context& context, Commands& commands);
+  BatchStreams(Context& context, CommandDispatcher& commands);
   ~BatchStreams();
   BatchStreams(const BatchStreams&) = delete;
   BatchStreams& operator=(const BatchStreams&) = delete;
@@ -40,11 +40,11 @@ class BatchStreams {
   void flush(std::uint64_t);
 
   Context& context_;
-  Commands& commands_;
+  CommandDispatcher& commands_;
   std::map<std::uint64_t, std::unique_ptr<BatchStream>> streams_;
   std::uint64_t last_stream_ = 0;
   std::vector<std::uint64_t> to_flush_;  ///< not empty while flush() is deferred
   std::vector<std::uint64_t> ids_;       ///< those of the message that is being read; kept for its memory
 };
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
 struct CountedBuffer {
@@ -25,9 +25,9 @@ Buffer ByteCount::counted(Buffer buffer) {
   return Buffer::share({std::make_shared<CountedBuffer>(std::move(buffer), bytes_), view.data()}, view);
 }
 
-Buffer UnreadAnswers::counted(const rpc::Call& call, std::string answer) {
-  if (answer.size() < kLargeBytes) {
-    return answer.empty() ? Buffer() : Buffer::adopt(std::move(answer));
+Buffer UnreadResponses::counted(const rpc::Call& call, std::string response) {
+  if (response.size() < kLargeBytes) {
+    return response.empty() ? Buffer() : Buffer::adopt(std::move(response));
   }
   auto found = by_client_.find(call.remote());
   if (found == by_client_.end()) {
@@ -38,18 +38,18 @@ Buffer UnreadAnswers::counted(const rpc::Call& call, std::string answer) {
     }
     found = by_client_.try_emplace(std::string(call.remote())).first;
   }
-  return found->second.counted(Buffer::adopt(std::move(answer)));
+  return found->second.counted(Buffer::adopt(std::move(response)));
 }
 
-bool UnreadAnswers::is_full(const rpc::Call& call) const {
+bool UnreadResponses::is_full(const rpc::Call& call) const {
   const auto found = by_client_.find(call.remote());
   return found != by_client_.end() && found->second.bytes() >= kMaxBytes;
 }
 
-void UnreadAnswers::finish(rpc::Call& call, std::string answer) {
-  const Buffer message = counted(call, std::move(answer));
+void UnreadResponses::finish(rpc::Call& call, std::string response) {
+  const Buffer message = counted(call, std::move(response));
   call.send({&message, 1});
   call.finish(rpc::Code::ok);
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "net/rpc/server.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 class ByteCount {
  public:
@@ -27,21 +27,21 @@ class ByteCount {
 
 /// The large answers that each connection has not sent yet. A connection only stops new calls when it is full. But each
 /// call that has begun may still bring an answer of many megabytes.
-class UnreadAnswers {
+class UnreadResponses {
  public:
   /// Smaller answers are not counted: the number of commands in progress limits them.
   static constexpr std::size_t kLargeBytes = 4U << 10;
   static constexpr std::size_t kMaxBytes = 64U << 20;
 
-  [[nodiscard]] Buffer counted(const rpc::Call& call, std::string answer);
+  [[nodiscard]] Buffer counted(const rpc::Call& call, std::string response);
   /// True if the call's connection must not get another large answer now.
   [[nodiscard]] bool is_full(const rpc::Call& call) const;
   /// Sends the answer of a unary call, and ends the call.
-  void finish(rpc::Call& call, std::string answer);
+  void finish(rpc::Call& call, std::string response);
 
  private:
   std::map<std::string, ByteCount, std::less<>> by_client_;  ///< by address and port
   std::size_t clean_at_ = 0;                                 ///< at this size, empty counts are dropped
 };
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

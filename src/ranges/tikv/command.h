@@ -12,7 +12,7 @@
 #include "base/time.h"
 #include "ranges/store/request.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 enum class RawCommand : std::uint8_t {
   get,
@@ -51,8 +51,8 @@ struct Command {
   std::string_view name;          ///< of its unary call
   std::uint32_t batch_field = 0;  ///< in BatchCommands; 0: it is only a unary call
 
-  [[nodiscard]] constexpr ranges::KeySpaceKind key_space() const {
-    return std::holds_alternative<RawCommand>(kind) ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
+  [[nodiscard]] constexpr KeySpaceKind key_space() const {
+    return std::holds_alternative<RawCommand>(kind) ? KeySpaceKind::raw : KeySpaceKind::transactional;
   }
 };
 
@@ -89,17 +89,17 @@ inline constexpr std::size_t kCommandCount = std::size(kCommands);
 }
 
 struct DecodedCommand {
-  ranges::Request request{};
+  Request request{};
   NodeId store{};             ///< the node that the client believes to ask; none: it does not say
   std::size_t keys = 0;       ///< the entries of its lists
-  Duration lock_wait{};       ///< see ranges::Transactions::submit()
+  Duration lock_wait{};       ///< see Transactions::submit()
   bool can_commit = false;    ///< it may be the commit point of its transaction
   bool does_nothing = false;  ///< it succeeds without a range
 };
 
 /// For a client that has the port of the other key space.
-[[nodiscard]] constexpr std::string_view wrong_port_text(ranges::KeySpaceKind of_port) {
-  return of_port == ranges::KeySpaceKind::raw
+[[nodiscard]] constexpr std::string_view wrong_port_text(KeySpaceKind of_port) {
+  return of_port == KeySpaceKind::raw
              ? "quorate: this port is for RawKV clients; transactions have the port of --tikv-txn-listen"
              : "quorate: this port is for transactions; RawKV clients have the port of --tikv-raw-listen";
 }
@@ -109,4 +109,4 @@ inline constexpr std::string_view kNoGcCommand =
 inline constexpr std::string_view kNoPipelining = "quorate: pipelined transactions are not implemented";
 inline constexpr std::string_view kMalformed = "quorate: the request is malformed";
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

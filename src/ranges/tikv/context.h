@@ -13,29 +13,29 @@
 #include "ranges/tikv/byte_count.h"
 #include "ranges/transactions/transactions.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
-/// The functions are those of ranges::KeySpace and ranges::Transactions. Tests have ranges of their own.
+/// The functions are those of KeySpace and Transactions. Tests have ranges of their own.
 class Ranges {
  public:
   virtual ~Ranges() = default;
 
-  virtual ranges::Ticket submit(ranges::Request request, Instant deadline, ranges::ReplyTo to, Duration lock_wait) = 0;
-  virtual ranges::Ticket route(ranges::Request request, Instant deadline, ranges::ReplyTo to) = 0;
-  virtual ranges::Ticket split(ranges::SplitOrder order, Instant deadline, Callback<const Status&> to) = 0;
-  virtual void abandon(ranges::Ticket ticket) = 0;
+  virtual Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait) = 0;
+  virtual Ticket route(Request request, Instant deadline, ReplyCallback to) = 0;
+  virtual Ticket split(SplitCommand command, Instant deadline, Callback<const Status&> to) = 0;
+  virtual void abandon(Ticket ticket) = 0;
 
-  [[nodiscard]] virtual const ranges::Directory& directory() const = 0;
-  [[nodiscard]] virtual ranges::RangeView view_of(const ranges::RangeEntry& entry) const = 0;
-  [[nodiscard]] virtual std::optional<ranges::RangeView> locate(ByteView key) const = 0;
-  [[nodiscard]] virtual std::vector<ranges::NodeView> nodes() const = 0;
+  [[nodiscard]] virtual const RangeTable& range_table() const = 0;
+  [[nodiscard]] virtual RangeView view_of(const RangeEntry& entry) const = 0;
+  [[nodiscard]] virtual std::optional<RangeView> locate(ByteView key) const = 0;
+  [[nodiscard]] virtual std::vector<NodeView> nodes() const = 0;
 
   // ---- only in a transactional key space
-  virtual ranges::Ticket timestamps(std::uint32_t count, Instant deadline, ranges::TimestampTo to) = 0;
-  virtual ranges::Ticket raise_safe_point(ranges::mvcc::Timestamp at, Instant deadline, ranges::TimestampTo to) = 0;
-  virtual ranges::Ticket hold(std::string name, ranges::mvcc::Timestamp at, Duration ttl, Instant deadline,
-                              ranges::TimestampTo to) = 0;
-  [[nodiscard]] virtual const ranges::TransactionState& transaction_state() const = 0;
+  virtual Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to) = 0;
+  virtual Ticket raise_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) = 0;
+  virtual Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
+                              TimestampTo to) = 0;
+  [[nodiscard]] virtual const TransactionState& transaction_state() const = 0;
   [[nodiscard]] virtual NodeId timestamp_leader() const = 0;
 };
 
@@ -46,13 +46,13 @@ struct Context {
   const env::Clock& clock;
   ClusterId cluster;
   NodeId self;
-  ranges::KeySpaceKind kind;
+  KeySpaceKind kind;
   ByteCount requests{};  ///< counts the messages of commands
-  UnreadAnswers answers{};
+  UnreadResponses responses{};
   bool is_stopping = false;
 };
 
 inline constexpr std::string_view kStopping = "quorate: this node stops";
 inline constexpr std::string_view kNotRead = "quorate: the client has not read its earlier answers";
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

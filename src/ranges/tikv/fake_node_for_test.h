@@ -16,10 +16,10 @@
 #include "ranges/tikv/api.h"
 #include "testing/fakes/loop.h"
 
-namespace quorate::tikv::testing {
+namespace quorate::ranges::tikv::testing {
 
 struct FakeRanges final : Ranges {
-  explicit FakeRanges(ranges::KeySpaceKind own) : kind(own) {
+  explicit FakeRanges(KeySpaceKind own) : kind(own) {
     for (const std::uint64_t n : {1U, 2U, 3U}) {
       const std::string name = "n" + std::to_string(n);
       table.nodes[NodeId(n)] = {.id = NodeId(n), .name = name, .address = name + ":20160"};
@@ -30,77 +30,77 @@ struct FakeRanges final : Ranges {
     add(3, "p", "");
   }
   void add(std::uint64_t id, const std::string& from, const std::string& to) {
-    const bool is_raw = kind == ranges::KeySpaceKind::raw;
-    const std::string start = is_raw ? from : ranges::mvcc::encode_bound(from);
-    const std::string end = is_raw ? to : ranges::mvcc::encode_bound(to);
-    ranges::RangeEntry& entry = table.ranges[start];
-    entry.descriptor = {.id = ranges::RangeId(id),
+    const bool is_raw = kind == KeySpaceKind::raw;
+    const std::string start = is_raw ? from : mvcc::encode_bound(from);
+    const std::string end = is_raw ? to : mvcc::encode_bound(to);
+    RangeEntry& entry = table.ranges[start];
+    entry.descriptor = {.id = RangeId(id),
                         .start = start,
                         .end = end,
                         .version = 5,
                         .voters = {NodeId(1), NodeId(2), NodeId(3)},
                         .members_index = LogIndex(9)};
-    table.by_id[ranges::RangeId(id)] = &entry;
+    table.by_id[RangeId(id)] = &entry;
   }
   /// Answers the oldest request.
-  void reply(const ranges::Reply& with) { asked.extract(asked.begin()).mapped().second(with); }
+  void reply(const Reply& with) { requested.extract(requested.begin()).mapped().second(with); }
   /// Answers the oldest call for a timestamp, and returns its count or its timestamp.
-  std::uint64_t give(const Result<ranges::mvcc::Timestamp>& with) {
+  std::uint64_t give(const Result<mvcc::Timestamp>& with) {
     const auto [number, to] = numbers.extract(numbers.begin()).mapped();
     to(with);
     return number;
   }
 
-  ranges::Ticket submit(ranges::Request request, Instant /*deadline*/, ranges::ReplyTo to, Duration wait) override {
-    asked[++last_ticket] = {std::move(request), to};
+  Ticket submit(Request request, Instant /*deadline*/, ReplyCallback to, Duration wait) override {
+    requested[++last_ticket] = {std::move(request), to};
     lock_wait = wait;
     return last_ticket;
   }
-  ranges::Ticket route(ranges::Request request, Instant deadline, ranges::ReplyTo to) override {
+  Ticket route(Request request, Instant deadline, ReplyCallback to) override {
     return submit(std::move(request), deadline, to, {});
   }
-  ranges::Ticket timestamps(std::uint32_t count, Instant /*deadline*/, ranges::TimestampTo to) override {
+  Ticket timestamps(std::uint32_t count, Instant /*deadline*/, TimestampTo to) override {
     numbers[++last_ticket] = {count, to};
     return last_ticket;
   }
-  ranges::Ticket raise_safe_point(ranges::mvcc::Timestamp at, Instant /*deadline*/, ranges::TimestampTo to) override {
+  Ticket raise_safe_point(mvcc::Timestamp at, Instant /*deadline*/, TimestampTo to) override {
     numbers[++last_ticket] = {at, to};
     return last_ticket;
   }
-  ranges::Ticket hold(std::string /*name*/, ranges::mvcc::Timestamp at, Duration /*ttl*/, Instant deadline,
-                      ranges::TimestampTo to) override {
+  Ticket set_service_safe_point(std::string /*name*/, mvcc::Timestamp at, Duration /*ttl*/, Instant deadline,
+                      TimestampTo to) override {
     return raise_safe_point(at, deadline, to);
   }
-  ranges::Ticket split(ranges::SplitOrder order, Instant /*deadline*/, Callback<const Status&> to) override {
-    splits[++last_ticket] = {std::move(order), to};
+  Ticket split(SplitCommand command, Instant /*deadline*/, Callback<const Status&> to) override {
+    splits[++last_ticket] = {std::move(command), to};
     return last_ticket;
   }
-  void abandon(ranges::Ticket ticket) override {
-    const std::size_t erased = asked.erase(ticket) + splits.erase(ticket) + numbers.erase(ticket);
+  void abandon(Ticket ticket) override {
+    const std::size_t erased = requested.erase(ticket) + splits.erase(ticket) + numbers.erase(ticket);
     QUORATE_ASSERT(erased == 1, "only an open request is abandoned", ticket);
   }
-  const ranges::Directory& directory() const override { return table; }
-  ranges::RangeView view_of(const ranges::RangeEntry& entry) const override {
+  const RangeTable& range_table() const override { return table; }
+  RangeView view_of(const RangeEntry& entry) const override {
     return {.descriptor = &entry.descriptor, .leader = leader};
   }
-  std::optional<ranges::RangeView> locate(ByteView key) const override {
-    const ranges::RangeEntry* const entry = table.find(key);
+  std::optional<RangeView> locate(ByteView key) const override {
+    const RangeEntry* const entry = table.find(key);
     return entry->descriptor.contains(key) ? std::optional(view_of(*entry)) : std::nullopt;
   }
-  std::vector<ranges::NodeView> nodes() const override { return members; }
-  const ranges::TransactionState& transaction_state() const override { return state; }
+  std::vector<NodeView> nodes() const override { return members; }
+  const TransactionState& transaction_state() const override { return state; }
   NodeId timestamp_leader() const override { return leader; }
 
-  const ranges::KeySpaceKind kind;
-  ranges::Directory table;
-  std::vector<ranges::NodeView> members;
+  const KeySpaceKind kind;
+  RangeTable table;
+  std::vector<NodeView> members;
   NodeId leader;
-  ranges::TransactionState state;
+  TransactionState state;
   Duration lock_wait{};  ///< of the newest request
-  ranges::Ticket last_ticket = 0;
-  std::map<ranges::Ticket, std::pair<ranges::Request, ranges::ReplyTo>> asked;
-  std::map<ranges::Ticket, std::pair<ranges::SplitOrder, Callback<const Status&>>> splits;
-  std::map<ranges::Ticket, std::pair<std::uint64_t, ranges::TimestampTo>> numbers;
+  Ticket last_ticket = 0;
+  std::map<Ticket, std::pair<Request, ReplyCallback>> requested;
+  std::map<Ticket, std::pair<SplitCommand, Callback<const Status&>>> splits;
+  std::map<Ticket, std::pair<std::uint64_t, TimestampTo>> numbers;
 };
 
 struct FakeCall final : rpc::Call {
@@ -122,10 +122,10 @@ struct FakeCall final : rpc::Call {
   std::size_t unsent_bytes() const override { return 0; }
   void pause_messages() override { is_paused = true; }
   void resume_messages() override { is_paused = false; }
-  void finish(rpc::Code with, std::string_view why) override {
+  void finish(rpc::Code with, std::string_view reason) override {
     QUORATE_ASSERT(!code, "a call finishes once");
     code = with;
-    text = why;
+    text = reason;
   }
 
   const rpc::Method& own_method;
@@ -137,13 +137,13 @@ struct FakeCall final : rpc::Call {
 };
 
 struct FakeNode {
-  explicit FakeNode(ranges::KeySpaceKind kind) : ranges(kind) {}
+  explicit FakeNode(KeySpaceKind kind) : ranges(kind) {}
 
-  storage::TestLoop loop;
+  fakes::TestLoop loop;
   FakeRanges ranges;
   Api api{
       {.ranges = ranges, .loop = loop, .clock = loop, .cluster = ClusterId(77), .self = NodeId(1), .kind = ranges.kind},
       {.name = "n1", .address = "n1:20160"}};
 };
 
-}  // namespace quorate::tikv::testing
+}  // namespace quorate::ranges::tikv::testing

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "codec/varint.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 /// At most so many bytes of a pair are neither its key, nor its value, nor its other fields.
 inline constexpr std::size_t kPairOverhead = 15;
@@ -30,4 +30,4 @@ inline void append_pair(std::string& out, ByteView key, ByteView value, ByteView
   out += others;
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

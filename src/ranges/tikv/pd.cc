@@ -11,14 +11,14 @@
 #include "ranges/mvcc/keys.h"
 #include "ranges/tikv/command.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
 /// Clients give PD two or three seconds.
-constexpr Duration kWaitForDirectory = std::chrono::seconds(1);
-constexpr Duration kLookAgainAfter = std::chrono::milliseconds(5);
+constexpr Duration kWaitForRangeTable = std::chrono::seconds(1);
+constexpr Duration kRetryAfter = std::chrono::milliseconds(5);
 constexpr Duration kSplitTimeout = std::chrono::seconds(60);
-constexpr std::int64_t kLongestHoldSeconds = 100LL * 365 * 24 * 3600;  // TiDB asks for 2^63 - 1
+constexpr std::int64_t kMaxServiceSafePointTtlS = 100LL * 365 * 24 * 3600;  // TiDB asks for 2^63 - 1
 
 bool is_split(PdCall kind) { return kind == PdCall::split_regions || kind == PdCall::store_split; }
 
@@ -44,8 +44,8 @@ void Pd::serve(PdCall kind, rpc::Call& call, Buffer message) {
     split(kind, call, std::move(message));
   } else if (kind == PdCall::update_safe_point || kind == PdCall::update_service_safe_point) {
     update(kind, call, std::move(message));
-  } else if (!answer(kind, call, message.view(), waiting_.size() >= kMaxWaiting || message.size() > kMaxRequestBytes)) {
-    look_again(keep(kind, call, std::move(message)));
+  } else if (!try_respond(kind, call, message.view(), waiting_.size() >= kMaxWaiting || message.size() > kMaxRequestBytes)) {
+    retry_later(keep(kind, call, std::move(message)));
   }
 }
 
@@ -64,7 +64,7 @@ std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
     if (!codec::read_fields<4>(message, is_raw)) {
       return Refusal{rpc::Code::invalid_argument, std::string(kMalformed)};
     }
-    if (is_raw != (context_.kind == ranges::KeySpaceKind::raw)) {
+    if (is_raw != (context_.kind == KeySpaceKind::raw)) {
       return Refusal{rpc::Code::invalid_argument, std::string(wrong_port_text(context_.kind))};
     }
     return std::nullopt;
@@ -74,14 +74,14 @@ std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
   return is_for_any_cluster ? std::nullopt : std::move(refusal);
 }
 
-bool Pd::answer(PdCall kind, rpc::Call& call, ByteView message, bool is_last) {
-  if (kind == PdCall::scan_regions && context_.answers.is_full(call)) {
+bool Pd::try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_last) {
+  if (kind == PdCall::scan_regions && context_.responses.is_full(call)) {
     call.finish(rpc::Code::resource_exhausted, kNotRead);
     return true;
   }
   std::optional<std::string> response = responses_.respond(kind, message, is_last);
   if (response) {
-    context_.answers.finish(call, std::move(*response));
+    context_.responses.finish(call, std::move(*response));
   }
   return response.has_value();
 }
@@ -93,25 +93,25 @@ void Pd::split(PdCall kind, rpc::Call& call, Buffer message) {
                                                    std::to_string(kMaxSplitBytes) + " bytes");
     return;
   }
-  ranges::SplitOrder order{.keys = split_keys_of(kind, message.view(), context_.kind)};
-  const auto is_encoded = [](const std::string& key) { return ranges::mvcc::encoded_key_size(key) == key.size(); };
-  if (context_.kind == ranges::KeySpaceKind::transactional && !std::ranges::all_of(order.keys, is_encoded)) {
+  SplitCommand command{.keys = split_keys_of(kind, message.view(), context_.kind)};
+  const auto is_encoded = [](const std::string& key) { return mvcc::encoded_key_size(key) == key.size(); };
+  if (context_.kind == KeySpaceKind::transactional && !std::ranges::all_of(command.keys, is_encoded)) {
     call.finish(rpc::Code::invalid_argument,
                 "quorate: the keys of a split must be in memcomparable form here; plain keys are for the port of "
                 "--tikv-raw-listen");
     return;
   }
-  if (const std::size_t ranges = context_.ranges.directory().ranges.size();
-      ranges + order.keys.size() > kMostSplitRanges) {
+  if (const std::size_t ranges = context_.ranges.range_table().ranges.size();
+      ranges + command.keys.size() > kMaxSplitRanges) {
     call.finish(rpc::Code::resource_exhausted,
                 "quorate: there are " + std::to_string(ranges) + " ranges, and SplitRegions makes at most " +
-                    std::to_string(kMostSplitRanges) + " in all; an operator can make more with quorate range split");
+                    std::to_string(kMaxSplitRanges) + " in all; an operator can make more with quorate range split");
     return;
   }
   Waiting& waiting = keep(kind, call, std::move(message));
   ++splits_;
   waiting.ticket =
-      context_.ranges.split(std::move(order), std::min(call.deadline(), context_.clock.now() + kSplitTimeout),
+      context_.ranges.split(std::move(command), std::min(call.deadline(), context_.clock.now() + kSplitTimeout),
                             Callback<const Status&>::to<&Waiting::on_split>(&waiting));
 }
 
@@ -123,8 +123,8 @@ void Pd::update(PdCall kind, rpc::Call& call, Buffer message) {
     return;
   }
   Waiting& waiting = keep(kind, call, std::move(message));
-  const auto to = ranges::TimestampTo::to<&Waiting::on_updated>(&waiting);
-  ranges::mvcc::Timestamp at = 0;
+  const auto to = TimestampTo::to<&Waiting::on_updated>(&waiting);
+  mvcc::Timestamp at = 0;
   if (kind == PdCall::update_safe_point) {
     static_cast<void>(codec::read_fields<2>(waiting.message.view(), at));
     waiting.ticket = context_.ranges.raise_safe_point(at, call.deadline(), to);
@@ -133,8 +133,8 @@ void Pd::update(PdCall kind, rpc::Call& call, Buffer message) {
   ByteView service;
   std::int64_t ttl_s = 0;
   static_cast<void>(codec::read_fields<2, 3, 4>(waiting.message.view(), service, ttl_s, at));
-  const std::chrono::seconds ttl(std::clamp<std::int64_t>(ttl_s, 0, kLongestHoldSeconds));
-  waiting.ticket = context_.ranges.hold(std::string(service), at, ttl, call.deadline(), to);
+  const std::chrono::seconds ttl(std::clamp<std::int64_t>(ttl_s, 0, kMaxServiceSafePointTtlS));
+  waiting.ticket = context_.ranges.set_service_safe_point(std::string(service), at, ttl, call.deadline(), to);
 }
 
 Pd::Waiting& Pd::keep(PdCall kind, rpc::Call& call, Buffer message) {
@@ -143,38 +143,38 @@ Pd::Waiting& Pd::keep(PdCall kind, rpc::Call& call, Buffer message) {
   waiting.kind = kind;
   waiting.call = &call;
   waiting.message = std::move(message);
-  waiting.until = context_.clock.now() + kWaitForDirectory;
+  waiting.until = context_.clock.now() + kWaitForRangeTable;
   call.owner = &waiting;
   return waiting;
 }
 
-void Pd::look_again(Waiting& waiting) { waiting.timer.arm(context_.clock.now() + kLookAgainAfter); }
+void Pd::retry_later(Waiting& waiting) { waiting.timer.arm(context_.clock.now() + kRetryAfter); }
 
 void Pd::Waiting::on_timer(std::uint64_t) {
   const bool is_last = pd->context_.clock.now() >= until || pd->context_.is_stopping;
-  if (pd->answer(kind, *call, message.view(), is_last)) {
+  if (pd->try_respond(kind, *call, message.view(), is_last)) {
     end();
   } else {
-    pd->look_again(*this);
+    pd->retry_later(*this);
   }
 }
 
 void Pd::Waiting::on_split(std::uint64_t, const Status& status) {
   ticket = 0;
   if (status) {
-    pd->answer(kind, *call, message.view(), true);
+    pd->try_respond(kind, *call, message.view(), true);
   } else {
     finish_with(*call, status.error());
   }
   end();
 }
 
-void Pd::Waiting::on_updated(std::uint64_t, const Result<ranges::mvcc::Timestamp>& answer) {
+void Pd::Waiting::on_updated(std::uint64_t, const Result<mvcc::Timestamp>& response) {
   ticket = 0;
-  if (answer) {
-    pd->context_.answers.finish(*call, pd->responses_.respond_to_update(kind, message.view(), *answer));
+  if (response) {
+    pd->context_.responses.finish(*call, pd->responses_.respond_to_update(kind, message.view(), *response));
   } else {
-    finish_with(*call, answer.error());
+    finish_with(*call, response.error());
   }
   end();
 }
@@ -189,4 +189,4 @@ void Pd::Waiting::end() {
   pd->waiting_.erase(self);
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

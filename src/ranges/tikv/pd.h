@@ -14,7 +14,7 @@
 #include "ranges/tikv/context.h"
 #include "ranges/tikv/pd_responses.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 class Pd {
  public:
@@ -22,7 +22,7 @@ class Pd {
   static constexpr std::size_t kMaxSplitBytes = 1U << 20;
   static constexpr std::size_t kMaxWaiting = 1024;
   static constexpr std::size_t kMaxSplits = 16;
-  static constexpr std::size_t kMostSplitRanges = 10'000;  ///< each takes memory on every node, and never merges
+  static constexpr std::size_t kMaxSplitRanges = 10'000;  ///< each takes memory on every node, and never merges
 
   Pd(Context& context, PdMember self);
   ~Pd();
@@ -37,7 +37,7 @@ class Pd {
     explicit Waiting(Pd& all) : pd(&all), timer(all.context_.loop, Callback<>::to<&Waiting::on_timer>(this)) {}
     void on_timer(std::uint64_t);
     void on_split(std::uint64_t, const Status& status);
-    void on_updated(std::uint64_t, const Result<ranges::mvcc::Timestamp>& answer);
+    void on_updated(std::uint64_t, const Result<mvcc::Timestamp>& response);
     void on_call_gone(rpc::Call& call) override;
     /// Destroys this object.
     void end();
@@ -49,14 +49,14 @@ class Pd {
     Buffer message;
     Instant until;
     env::Timer timer;
-    ranges::Ticket ticket = 0;
+    Ticket ticket = 0;
   };
 
   [[nodiscard]] std::optional<Refusal> check(PdCall kind, ByteView message) const;
   /// True if it has ended the call. It always does so if `is_last`.
-  bool answer(PdCall kind, rpc::Call& call, ByteView message, bool is_last);
+  bool try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_last);
   Waiting& keep(PdCall kind, rpc::Call& call, Buffer message);
-  void look_again(Waiting& waiting);
+  void retry_later(Waiting& waiting);
   void split(PdCall kind, rpc::Call& call, Buffer message);
   void update(PdCall kind, rpc::Call& call, Buffer message);
 
@@ -66,4 +66,4 @@ class Pd {
   std::size_t splits_ = 0;  ///< among `waiting_`
 };
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -10,7 +10,7 @@
 #include "ranges/tikv/command.h"
 #include "ranges/tikv/regions.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
 using codec::FieldWriter;
@@ -18,13 +18,13 @@ using codec::FieldWriter;
 /// Clients choose features by it.
 constexpr std::string_view kTikvVersion = "8.5.0";
 
-bool is_up(const std::vector<ranges::NodeView>& nodes, NodeId id) {
-  const auto node = std::ranges::lower_bound(nodes, id, {}, &ranges::NodeView::id);
-  return node != nodes.end() && node->id == id && node->health == ranges::NodeView::Health::up;
+bool is_up(const std::vector<NodeView>& nodes, NodeId id) {
+  const auto node = std::ranges::lower_bound(nodes, id, {}, &NodeView::id);
+  return node != nodes.end() && node->id == id && node->health == NodeView::Health::up;
 }
 
 /// Without a leader that is up, any voter that is up will do: it keeps the request until the election has ended.
-std::string encode_leader(const ranges::RangeView& view, const std::vector<ranges::NodeView>& nodes) {
+std::string encode_leader(const RangeView& view, const std::vector<NodeView>& nodes) {
   const std::vector<NodeId>& voters = view.descriptor->voters;
   if (view.descriptor->has_voter(view.leader) && is_up(nodes, view.leader)) {
     return encode_peer(view.leader);
@@ -33,7 +33,7 @@ std::string encode_leader(const ranges::RangeView& view, const std::vector<range
   return encode_peer(up != voters.end() ? *up : voters.empty() ? NodeId() : voters.front());
 }
 
-std::string encode_store(const ranges::NodeEntry& node) {
+std::string encode_store(const NodeEntry& node) {
   constexpr std::uint64_t kServing = 1;
   FieldWriter store;
   store.number(1, node.id.value()).bytes(2, node.address);
@@ -49,13 +49,13 @@ std::string encode_store(const ranges::NodeEntry& node) {
 
 std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster) {
   ByteView header;
-  std::uint64_t asked = 0;
-  if (!codec::read_fields<1>(message, header) || !codec::read_fields<1>(header, asked)) {
+  std::uint64_t requested = 0;
+  if (!codec::read_fields<1>(message, header) || !codec::read_fields<1>(header, requested)) {
     return Refusal{rpc::Code::invalid_argument, std::string(kMalformed)};
   }
-  if (asked != 0 && asked != cluster.value()) {  // clients look for PD's text
+  if (requested != 0 && requested != cluster.value()) {  // clients look for PD's text
     return Refusal{rpc::Code::failed_precondition, "mismatch cluster id, need " + std::to_string(cluster.value()) +
-                                                       " but got " + std::to_string(asked)};
+                                                       " but got " + std::to_string(requested)};
   }
   return std::nullopt;
 }
@@ -64,13 +64,13 @@ std::string pd_header(ClusterId cluster) {
   return FieldWriter().bytes(1, FieldWriter().number(1, cluster.value()).take()).take();
 }
 
-std::vector<std::string> split_keys_of(PdCall kind, ByteView message, ranges::KeySpaceKind key_space) {
+std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKind key_space) {
   const bool is_of_store = kind == PdCall::store_split;
-  const bool encodes = is_of_store && key_space == ranges::KeySpaceKind::transactional;
+  const bool encodes = is_of_store && key_space == KeySpaceKind::transactional;
   std::vector<std::string> keys;
   for (codec::FieldReader field(message); field.next();) {
     if ((field.is_bytes(2) || (is_of_store && field.is_bytes(3))) && !field.bytes().empty()) {
-      keys.push_back(encodes ? ranges::mvcc::encode_key(field.bytes()) : std::string(field.bytes()));
+      keys.push_back(encodes ? mvcc::encode_key(field.bytes()) : std::string(field.bytes()));
     }
   }
   std::ranges::sort(keys);
@@ -91,14 +91,14 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
     case PdCall::cluster_info: return header_ + FieldWriter().number(2, kPdServesTimestamps).take();
     case PdCall::region: return region(context_.ranges.locate(key), is_last);
     case PdCall::previous_region: return previous_region(key, is_last);
-    case PdCall::region_by_id: return region_by_id(ranges::RangeId(id), is_last);
+    case PdCall::region_by_id: return region_by_id(RangeId(id), is_last);
     case PdCall::scan_regions: return scan_regions(message, is_last);
     case PdCall::store: return store(NodeId(id), is_last);
     case PdCall::all_stores: return all_stores();
     case PdCall::split_regions: return split_result(message);
     case PdCall::store_split: return store_split_result(message);
     case PdCall::safe_point: {
-      const ranges::TransactionState& state = context_.ranges.transaction_state();
+      const TransactionState& state = context_.ranges.transaction_state();
       return header_ + FieldWriter().number(2, std::max(state.safe_point, state.wanted)).take();
     }
     case PdCall::saved_safe_point: return saved_safe_point();
@@ -109,17 +109,17 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
 }
 
 /// A service compares its hold with the lowest one. If that is higher, its own was refused.
-std::string PdResponses::respond_to_update(PdCall kind, ByteView message, ranges::mvcc::Timestamp answer) const {
+std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const {
   if (kind == PdCall::update_safe_point) {
-    return header_ + FieldWriter().number(2, answer).take();
+    return header_ + FieldWriter().number(2, response).take();
   }
-  ranges::mvcc::Timestamp asked = 0;
-  static_cast<void>(codec::read_fields<4>(message, asked));
-  const ranges::TransactionState& state = context_.ranges.transaction_state();
-  if (answer > asked || state.holds.empty()) {
-    return header_ + FieldWriter().number(4, std::max(answer, state.fence)).take();
+  mvcc::Timestamp requested = 0;
+  static_cast<void>(codec::read_fields<4>(message, requested));
+  const TransactionState& state = context_.ranges.transaction_state();
+  if (response > requested || state.service_safe_points.empty()) {
+    return header_ + FieldWriter().number(4, std::max(response, state.txn_safe_point)).take();
   }
-  const ranges::Hold& lowest = state.holds.front();
+  const ServiceSafePoint& lowest = state.service_safe_points.front();
   const std::uint64_t ttl_s = (lowest.expires_ms - std::min(lowest.expires_ms, state.window.time_ms)) / 1000;
   return header_ + FieldWriter().bytes(2, lowest.name).number(3, ttl_s).number(4, lowest.at).take();
 }
@@ -135,7 +135,7 @@ std::string PdResponses::saved_safe_point() const {
 /// For raw keys, each node names itself as PD's leader. For transactions, all must name the same one: client-go cancels
 /// its requests for timestamps when it hears of another, and cannot start then. Without a leader it asks the next node.
 std::optional<std::string> PdResponses::members(bool is_last) const {
-  const bool is_raw = context_.kind == ranges::KeySpaceKind::raw;
+  const bool is_raw = context_.kind == KeySpaceKind::raw;
   const NodeId leader = is_raw ? context_.self : context_.ranges.timestamp_leader();
   const auto encode = [this](NodeId id, const std::string& name, const std::string& address) {
     const std::string url = (self_.has_tls ? "https://" : "http://") + address;
@@ -145,7 +145,7 @@ std::optional<std::string> PdResponses::members(bool is_last) const {
   FieldWriter response;
   response.bytes(2, self);
   std::string named = leader == context_.self ? self : std::string();
-  for (const ranges::NodeEntry* node : member_entries()) {
+  for (const NodeEntry* node : member_entries()) {
     if (node->id != context_.self) {
       const std::string member = encode(node->id, node->name, node->address);
       response.bytes(2, member);
@@ -161,7 +161,7 @@ std::optional<std::string> PdResponses::members(bool is_last) const {
 }
 
 /// A response without a region makes the client ask again.
-std::optional<std::string> PdResponses::region(const std::optional<ranges::RangeView>& view, bool is_last) const {
+std::optional<std::string> PdResponses::region(const std::optional<RangeView>& view, bool is_last) const {
   if (!view) {
     return is_last ? std::optional(header_) : std::nullopt;
   }
@@ -172,12 +172,12 @@ std::optional<std::string> PdResponses::region(const std::optional<ranges::Range
 
 /// The region before the one that has `key`.
 std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_last) const {
-  std::optional<ranges::RangeView> view = context_.ranges.locate(key);
+  std::optional<RangeView> view = context_.ranges.locate(key);
   if (!view) {
     return region(view, is_last);
   }
   const std::string& start = view->descriptor->start;
-  const auto& entries = context_.ranges.directory().ranges;
+  const auto& entries = context_.ranges.range_table().ranges;
   const auto after = entries.lower_bound(start);
   if (after == entries.begin()) {
     return header_;
@@ -190,11 +190,11 @@ std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_la
   return region(view, is_last);
 }
 
-std::optional<std::string> PdResponses::region_by_id(ranges::RangeId id, bool is_last) const {
-  const ranges::Directory& directory = context_.ranges.directory();
-  const ranges::RangeEntry* const entry = directory.find(id);
+std::optional<std::string> PdResponses::region_by_id(RangeId id, bool is_last) const {
+  const RangeTable& range_table = context_.ranges.range_table();
+  const RangeEntry* const entry = range_table.find(id);
   return region(entry == nullptr ? std::nullopt : std::optional(context_.ranges.view_of(*entry)),
-                is_last || directory.gone.contains(id));
+                is_last || range_table.gone.contains(id));
 }
 
 /// The regions have no gaps. If the list is short, the client continues at its end.
@@ -202,10 +202,10 @@ std::optional<std::string> PdResponses::scan_regions(ByteView message, bool is_l
   ByteView key, end;
   std::int32_t limit = 0;
   static_cast<void>(codec::read_fields<2, 3, 4>(message, key, limit, end));
-  const std::vector<ranges::NodeView> nodes = context_.ranges.nodes();
+  const std::vector<NodeView> nodes = context_.ranges.nodes();
   std::string response = header_;
   for (std::int32_t count = 0; (limit <= 0 || count < limit) && response.size() < kMaxScanBytes; ++count) {
-    const std::optional<ranges::RangeView> view = context_.ranges.locate(key);
+    const std::optional<RangeView> view = context_.ranges.locate(key);
     if (!view) {
       return is_last ? std::optional(std::move(response)) : std::nullopt;
     }
@@ -222,8 +222,8 @@ std::optional<std::string> PdResponses::scan_regions(ByteView message, bool is_l
 }
 
 std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
-  const std::vector<const ranges::NodeEntry*> nodes = member_entries();
-  if (const auto node = std::ranges::find(nodes, id, &ranges::NodeEntry::id); node != nodes.end()) {
+  const std::vector<const NodeEntry*> nodes = member_entries();
+  if (const auto node = std::ranges::find(nodes, id, &NodeEntry::id); node != nodes.end()) {
     return header_ + FieldWriter().bytes(2, encode_store(**node)).take();
   }
   if (!is_last) {
@@ -238,17 +238,17 @@ std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
 
 std::string PdResponses::all_stores() const {
   FieldWriter response;
-  for (const ranges::NodeEntry* node : member_entries()) {
+  for (const NodeEntry* node : member_entries()) {
     response.bytes(2, encode_store(*node));
   }
   return header_ + response.take();
 }
 
 /// The directory also has former members. After --force-new-cluster, their addresses lead to the original cluster.
-std::vector<const ranges::NodeEntry*> PdResponses::member_entries() const {
-  std::vector<const ranges::NodeEntry*> entries;
-  for (const ranges::NodeView& member : context_.ranges.nodes()) {
-    entries.push_back(&context_.ranges.directory().nodes.at(member.id));
+std::vector<const NodeEntry*> PdResponses::member_entries() const {
+  std::vector<const NodeEntry*> entries;
+  for (const NodeView& member : context_.ranges.nodes()) {
+    entries.push_back(&context_.ranges.range_table().nodes.at(member.id));
   }
   return entries;
 }
@@ -258,7 +258,7 @@ std::string PdResponses::split_result(ByteView message) const {
   FieldWriter response;
   response.number(2, kAllDone);
   for (const std::string& key : split_keys_of(PdCall::split_regions, message, context_.kind)) {
-    if (const ranges::RangeEntry* const entry = context_.ranges.directory().find(key)) {
+    if (const RangeEntry* const entry = context_.ranges.range_table().find(key)) {
       response.number(3, entry->descriptor.id.value());
     }
   }
@@ -267,7 +267,7 @@ std::string PdResponses::split_result(ByteView message) const {
 
 /// The range that ends at each key, and then the one that begins at the last key.
 std::string PdResponses::store_split_result(ByteView message) const {
-  const auto& entries = context_.ranges.directory().ranges;
+  const auto& entries = context_.ranges.range_table().ranges;
   auto right = entries.end();
   FieldWriter response;
   for (const std::string& key : split_keys_of(PdCall::store_split, message, context_.kind)) {
@@ -278,4 +278,4 @@ std::string PdResponses::store_split_result(ByteView message) const {
   return right == entries.end() ? response.take() : response.bytes(4, encode_region(right->second.descriptor)).take();
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

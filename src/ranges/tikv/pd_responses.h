@@ -16,7 +16,7 @@
 #include "net/rpc/server.h"
 #include "ranges/tikv/context.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 enum class PdCall : std::uint8_t {
   members,
@@ -56,7 +56,7 @@ struct Refusal {
 
 /// The keys of a request for a split, as bounds of ranges: ascending, and not empty. In a transactional key space, PD's
 /// keys come encoded, and those of a store plain.
-[[nodiscard]] std::vector<std::string> split_keys_of(PdCall kind, ByteView message, ranges::KeySpaceKind key_space);
+[[nodiscard]] std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKind key_space);
 
 class PdResponses {
  public:
@@ -67,17 +67,17 @@ class PdResponses {
   /// `message` is well-formed. Nothing if a later response may be better, unless `is_last`.
   [[nodiscard]] std::optional<std::string> respond(PdCall kind, ByteView message, bool is_last) const;
   /// The response to a change of the safe point or of a hold, from the key space's answer.
-  [[nodiscard]] std::string respond_to_update(PdCall kind, ByteView message, ranges::mvcc::Timestamp answer) const;
+  [[nodiscard]] std::string respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const;
 
  private:
   [[nodiscard]] std::optional<std::string> members(bool is_last) const;
-  [[nodiscard]] std::optional<std::string> region(const std::optional<ranges::RangeView>& view, bool is_last) const;
+  [[nodiscard]] std::optional<std::string> region(const std::optional<RangeView>& view, bool is_last) const;
   [[nodiscard]] std::optional<std::string> previous_region(ByteView key, bool is_last) const;
-  [[nodiscard]] std::optional<std::string> region_by_id(ranges::RangeId id, bool is_last) const;
+  [[nodiscard]] std::optional<std::string> region_by_id(RangeId id, bool is_last) const;
   [[nodiscard]] std::optional<std::string> scan_regions(ByteView message, bool is_last) const;
   [[nodiscard]] std::optional<std::string> store(NodeId id, bool is_last) const;
   [[nodiscard]] std::string all_stores() const;
-  [[nodiscard]] std::vector<const ranges::NodeEntry*> member_entries() const;
+  [[nodiscard]] std::vector<const NodeEntry*> member_entries() const;
   [[nodiscard]] std::string split_result(ByteView message) const;
   [[nodiscard]] std::string store_split_result(ByteView message) const;
   [[nodiscard]] std::string saved_safe_point() const;
@@ -87,4 +87,4 @@ class PdResponses {
   const std::string header_;
 };
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

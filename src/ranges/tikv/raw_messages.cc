@@ -9,7 +9,7 @@
 #include "ranges/tikv/pair_writer.h"
 #include "ranges/tikv/request_reader.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
 class RawReader : RequestReader {
@@ -17,20 +17,20 @@ class RawReader : RequestReader {
   explicit RawReader(const Buffer& message) : RequestReader(message) {}
 
   Result<DecodedCommand> decode(RawCommand command) {
-    ranges::Operation operation = operation_of(command);
+    Operation operation = operation_of(command);
     refuse_if(!family_.empty() && family_ != "default",
               "quorate: column families are not implemented; only \"default\" exists");
     return finish(std::move(operation));
   }
 
  private:
-  ranges::Operation operation_of(RawCommand command) {
+  Operation operation_of(RawCommand command) {
     switch (command) {
       case RawCommand::get:
-      case RawCommand::get_ttl: return with_keys<ranges::Get>(one_key());
-      case RawCommand::batch_get: return with_keys<ranges::Get>(all_keys(2));
-      case RawCommand::erase: return with_keys<ranges::Erase>(one_key());
-      case RawCommand::batch_erase: return with_keys<ranges::Erase>(all_keys(2));
+      case RawCommand::get_ttl: return with_keys<Get>(one_key());
+      case RawCommand::batch_get: return with_keys<Get>(all_keys(2));
+      case RawCommand::erase: return with_keys<Erase>(one_key());
+      case RawCommand::batch_erase: return with_keys<Erase>(all_keys(2));
       case RawCommand::put: return put();
       case RawCommand::batch_put: return batch_put();
       case RawCommand::scan: return scan();
@@ -47,20 +47,20 @@ class RawReader : RequestReader {
     return {std::move(keys)};
   }
 
-  ranges::Put put() {
+  Put put() {
     ByteView key, value;
     std::uint64_t ttl_s = 0;
     read<2, 3, 4, 5>(key, value, family_, ttl_s);
-    ranges::Put one;
+    Put one;
     one.pairs.push_back({shared(key), shared(value), ttl_s});
     return one;
   }
 
-  ranges::Put batch_put() {
+  Put batch_put() {
     std::uint64_t ttl_of_old_clients = 0;
     read<3, 4>(family_, ttl_of_old_clients);
     const std::vector<std::uint64_t> ttls = all_numbers(message_.view(), 6);
-    ranges::Put all;
+    Put all;
     for_each(2, [&](ByteView pair) {
       ByteView key, value;
       read_in<2, 3>(pair, key, value);
@@ -73,22 +73,22 @@ class RawReader : RequestReader {
   }
 
   /// A reverse scan begins at its upper bound, which is not included.
-  ranges::Scan scan() {
+  Scan scan() {
     ByteView start, end;
-    ranges::Scan wanted;
+    Scan wanted;
     read<2, 3, 4, 5, 6, 7>(start, wanted.limit, wanted.keys_only, family_, wanted.is_backward, end);
     wanted.from = shared(wanted.is_backward ? end : start);
     wanted.to = shared(wanted.is_backward ? start : end);
     return wanted;
   }
 
-  ranges::EraseRange erase_range() {
+  EraseRange erase_range() {
     ByteView from, to;
     read<2, 3, 4>(from, to, family_);
     return {shared(from), shared(to)};
   }
 
-  ranges::CompareAndSwap compare_and_swap() {
+  CompareAndSwap compare_and_swap() {
     ByteView key, value, expected;
     bool expects_nothing = false, erases = false;
     std::uint64_t ttl_s = 0;
@@ -98,7 +98,7 @@ class RawReader : RequestReader {
     return {{shared(key), shared(value), ttl_s}, expects_nothing ? std::nullopt : std::optional(shared(expected))};
   }
 
-  ranges::Checksum checksum() {
+  Checksum checksum() {
     std::uint64_t algorithm = 0;
     read<2>(algorithm);
     ByteView from, to;
@@ -111,10 +111,10 @@ class RawReader : RequestReader {
   ByteView family_;
 };
 
-std::string encode_pairs(const ranges::Reply& reply) {
+std::string encode_pairs(const Reply& reply) {
   std::string out;
   out.reserve(reply.size_bytes() + reply.pairs.size() * kPairOverhead);
-  for (const ranges::Pair& pair : reply.pairs) {
+  for (const Pair& pair : reply.pairs) {
     append_pair(out, pair.key.view(), pair.value.view());
   }
   return out;
@@ -126,8 +126,8 @@ Result<DecodedCommand> decode_command(RawCommand command, const Buffer& message)
   return RawReader(message).decode(command);
 }
 
-std::string encode_result(RawCommand command, const ranges::Reply& reply) {
-  const ranges::Pair* const pair = reply.pairs.empty() ? nullptr : &reply.pairs.front();
+std::string encode_result(RawCommand command, const Reply& reply) {
+  const Pair* const pair = reply.pairs.empty() ? nullptr : &reply.pairs.front();
   codec::FieldWriter out;
   switch (command) {
     case RawCommand::put:
@@ -140,7 +140,7 @@ std::string encode_result(RawCommand command, const ranges::Reply& reply) {
     case RawCommand::get: pair == nullptr ? out.flag(4, true) : out.bytes(3, pair->value.view()); break;
     case RawCommand::get_ttl: pair == nullptr ? out.flag(4, true) : out.number(3, pair->ttl_s); break;
     case RawCommand::compare_and_swap:
-      out.flag(3, reply.verdict == ranges::Verdict::done);
+      out.flag(3, reply.code == ReplyCode::done);
       pair == nullptr ? out.flag(4, true) : out.bytes(5, pair->value.view());
       break;
     case RawCommand::checksum:
@@ -157,4 +157,4 @@ std::optional<std::string> encode_failure(RawCommand command, std::string_view t
   return codec::FieldWriter().bytes(2, text).take();
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

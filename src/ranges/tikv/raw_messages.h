@@ -8,14 +8,14 @@
 #include "base/result.h"
 #include "ranges/tikv/command.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 /// The keys and values share the block of `message`. The text of an error is for the client.
 [[nodiscard]] Result<DecodedCommand> decode_command(RawCommand command, const Buffer& message);
 
 /// The response to a command whose verdict is `done` or `mismatch`.
-[[nodiscard]] std::string encode_result(RawCommand command, const ranges::Reply& reply);
+[[nodiscard]] std::string encode_result(RawCommand command, const Reply& reply);
 /// An error that the client passes to its caller, without another attempt. Nothing if the response has no such field.
 [[nodiscard]] std::optional<std::string> encode_failure(RawCommand command, std::string_view text);
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -10,9 +10,9 @@
 
 #include "ranges/store/descriptor.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
-[[nodiscard]] std::string encode_region(const ranges::Descriptor& range);
+[[nodiscard]] std::string encode_region(const Descriptor& range);
 [[nodiscard]] std::string encode_peer(NodeId node);
 
 /// Tells the client that its request had no effect.
@@ -24,16 +24,16 @@ struct RegionError {
 // After these errors all clients try again. That is not so after server_is_busy: the Rust client gives up.
 
 /// `leader` may be none: the client then asks the other replicas, or PD.
-[[nodiscard]] RegionError not_leader(ranges::RangeId range, NodeId leader, std::string_view why);
-[[nodiscard]] RegionError region_not_found(ranges::RangeId range);
-[[nodiscard]] RegionError key_not_in_region(const ranges::Descriptor& range, ByteView key);
+[[nodiscard]] RegionError not_leader(RangeId range, NodeId leader, std::string_view reason);
+[[nodiscard]] RegionError region_not_found(RangeId range);
+[[nodiscard]] RegionError key_not_in_region(const Descriptor& range, ByteView key);
 /// `current` is not empty. Otherwise the Rust client would keep its old route.
-[[nodiscard]] RegionError epoch_not_match(std::span<const ranges::Descriptor> current);
-[[nodiscard]] RegionError store_not_match(NodeId asked, NodeId self);
-[[nodiscard]] RegionError merging(ranges::RangeId range);
-[[nodiscard]] RegionError not_ready(ranges::RangeId range, std::string_view why);
+[[nodiscard]] RegionError epoch_not_match(std::span<const Descriptor> current);
+[[nodiscard]] RegionError store_not_match(NodeId requested, NodeId self);
+[[nodiscard]] RegionError merging(RangeId range);
+[[nodiscard]] RegionError not_ready(RangeId range, std::string_view reason);
 /// The exception: the request may have had an effect. Only for one that can be repeated, and commits nothing.
-[[nodiscard]] RegionError stale_command(std::string_view why);
+[[nodiscard]] RegionError stale_command(std::string_view reason);
 
 /// For answers that have no field for an error. It is raft_entry_too_large: the only region error that all clients pass
 /// to their caller at once, with its text.
@@ -42,4 +42,4 @@ struct RegionError {
 /// Any response with a region error.
 [[nodiscard]] std::string encode_region_error(const RegionError& error);
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -2,12 +2,12 @@
 
 #include <utility>
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
-bool read_numbers(ByteView message, std::uint32_t number, std::size_t most, std::vector<std::uint64_t>& numbers) {
+bool read_numbers(ByteView message, std::uint32_t number, std::size_t max, std::vector<std::uint64_t>& numbers) {
   return for_each_number(message, number, [&](std::uint64_t value) {
     numbers.push_back(value);
-    return numbers.size() <= most;
+    return numbers.size() <= max;
   });
 }
 
@@ -27,15 +27,15 @@ std::vector<Buffer> RequestReader::all_keys(std::uint32_t number) {
 
 std::vector<std::uint64_t> RequestReader::all_numbers(ByteView part, std::uint32_t number) {
   std::vector<std::uint64_t> numbers;
-  if (!read_numbers(part, number, ranges::kMaxKeys, numbers)) {
-    refuse_if(numbers.size() <= ranges::kMaxKeys, kMalformed);
-    refuse_if(true, "quorate: a list may have " + std::to_string(ranges::kMaxKeys) + " numbers at most");
+  if (!read_numbers(part, number, kMaxKeys, numbers)) {
+    refuse_if(numbers.size() <= kMaxKeys, kMalformed);
+    refuse_if(true, "quorate: a list may have " + std::to_string(kMaxKeys) + " numbers at most");
   }
   decoded_.keys += numbers.size();
   return numbers;
 }
 
-Result<DecodedCommand> RequestReader::finish(ranges::Operation operation) {
+Result<DecodedCommand> RequestReader::finish(Operation operation) {
   constexpr std::uint64_t kApiV2 = 2;
   std::uint64_t range = 0, api = 0, store = 0;
   ByteView epoch, peer;
@@ -43,13 +43,13 @@ Result<DecodedCommand> RequestReader::finish(ranges::Operation operation) {
   read_in<2>(epoch, decoded_.request.version);
   read_in<2>(peer, store);
   refuse_if(api >= kApiV2, kNoApiV2);
-  if (!objection_.empty()) {
-    return fail(ErrorCode::invalid, std::move(objection_));
+  if (!error_text_.empty()) {
+    return fail(ErrorCode::invalid, std::move(error_text_));
   }
-  decoded_.request.range = ranges::RangeId(range);
+  decoded_.request.range = RangeId(range);
   decoded_.request.operation = std::move(operation);
   decoded_.store = NodeId(store);
   return std::move(decoded_);
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -16,7 +16,7 @@
 #include "codec/varint.h"
 #include "ranges/tikv/command.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 /// Calls `take` for each number of a repeated field, packed or not, while it returns true. False if it did not, or if
 /// the message is malformed.
@@ -39,8 +39,8 @@ template <class Take>
   return field.ok();
 }
 
-/// Appends the numbers of a repeated field. False if the message is malformed, or there are more than `most`.
-[[nodiscard]] bool read_numbers(ByteView message, std::uint32_t number, std::size_t most,
+/// Appends the numbers of a repeated field. False if the message is malformed, or there are more than `max`.
+[[nodiscard]] bool read_numbers(ByteView message, std::uint32_t number, std::size_t max,
                                 std::vector<std::uint64_t>& numbers);
 
 class RequestReader {
@@ -61,9 +61,9 @@ class RequestReader {
   template <class Take>
   std::size_t for_each(std::uint32_t number, Take take) {
     std::size_t count = 0;
-    for (codec::FieldReader field(message_.view()); objection_.empty() && field.next();) {
-      if (field.is_bytes(number) && ++count > ranges::kMaxKeys) {
-        objection_ = "quorate: a request may have " + std::to_string(ranges::kMaxKeys) + " keys at most";
+    for (codec::FieldReader field(message_.view()); error_text_.empty() && field.next();) {
+      if (field.is_bytes(number) && ++count > kMaxKeys) {
+        error_text_ = "quorate: a request may have " + std::to_string(kMaxKeys) + " keys at most";
       } else if (field.is_bytes(number)) {
         take(field.bytes());
       }
@@ -80,19 +80,19 @@ class RequestReader {
   [[nodiscard]] Buffer shared(ByteView bytes) const { return bytes.empty() ? Buffer() : message_.slice_of(bytes); }
   /// The first objection counts.
   void refuse_if(bool is_refused, std::string_view text) {
-    if (is_refused && objection_.empty()) {
-      objection_ = text;
+    if (is_refused && error_text_.empty()) {
+      error_text_ = text;
     }
   }
   /// Reads the context. The text of an error is for the client.
-  [[nodiscard]] Result<DecodedCommand> finish(ranges::Operation operation);
+  [[nodiscard]] Result<DecodedCommand> finish(Operation operation);
 
   const Buffer& message_;
   ByteView context_;
   DecodedCommand decoded_;
 
  private:
-  std::string objection_;
+  std::string error_text_;
 };
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

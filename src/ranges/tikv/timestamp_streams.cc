@@ -9,7 +9,7 @@
 #include "codec/proto_fields.h"
 #include "ranges/tikv/pd_responses.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 TimestampStreams::~TimestampStreams() {
   while (!streams_.empty()) {
@@ -39,9 +39,9 @@ void TimestampStreams::Stream::on_message(rpc::Call& /*call*/, Buffer message) {
   std::uint64_t count = 0;
   ByteView location;
   static_cast<void>(codec::read_fields<2, 3>(message.view(), count, location));
-  if (count == 0 || count > ranges::kMostTimestamps) {
+  if (count == 0 || count > kMaxTimestamps) {
     finish(rpc::Code::invalid_argument,
-           "quorate: the count of timestamps must be 1 to " + std::to_string(ranges::kMostTimestamps));
+           "quorate: the count of timestamps must be 1 to " + std::to_string(kMaxTimestamps));
   } else if (!location.empty() && location != "global") {
     finish(rpc::Code::unimplemented, "quorate: local timestamps (dc_location) are not implemented");
   } else if (call->unsent_bytes() > kMaxUnreadBytes) {
@@ -49,7 +49,7 @@ void TimestampStreams::Stream::on_message(rpc::Call& /*call*/, Buffer message) {
   } else {
     counts.push_back(static_cast<std::uint32_t>(count));
     if (ticket == 0) {
-      ask();
+      request_timestamps();
     }
     if (counts.size() >= kMaxWaiting && !std::exchange(is_paused, true)) {
       call->pause_messages();
@@ -57,40 +57,40 @@ void TimestampStreams::Stream::on_message(rpc::Call& /*call*/, Buffer message) {
   }
 }
 
-void TimestampStreams::Stream::ask() {
+void TimestampStreams::Stream::request_timestamps() {
   std::size_t requests = 0;
-  for (asked = 0; requests < counts.size() && asked + counts[requests] <= ranges::kMostTimestamps; ++requests) {
-    asked += counts[requests];
+  for (requested = 0; requests < counts.size() && requested + counts[requests] <= kMaxTimestamps; ++requests) {
+    requested += counts[requests];
   }
-  ticket = streams->context_.ranges.timestamps(asked, call->deadline(),
-                                               ranges::TimestampTo::to<&Stream::on_timestamps>(this, requests));
+  ticket = streams->context_.ranges.timestamps(requested, call->deadline(),
+                                               TimestampTo::to<&Stream::on_timestamps>(this, requests));
 }
 
 /// Each response has the last timestamp of its request.
-void TimestampStreams::Stream::on_timestamps(std::uint64_t requests, const Result<ranges::mvcc::Timestamp>& last) {
+void TimestampStreams::Stream::on_timestamps(std::uint64_t requests, const Result<mvcc::Timestamp>& last) {
   ticket = 0;
   if (!last) {
     finish(rpc::Code::unavailable, "quorate: " + last.error().text);
     return;
   }
   const std::string header = pd_header(streams->context_.cluster);
-  const auto answered = counts.begin() + static_cast<std::ptrdiff_t>(requests);
-  ranges::mvcc::Timestamp ts = *last - asked;
-  for (auto count = counts.begin(); count != answered; ++count) {
+  const auto served_end = counts.begin() + static_cast<std::ptrdiff_t>(requests);
+  mvcc::Timestamp ts = *last - requested;
+  for (auto count = counts.begin(); count != served_end; ++count) {
     ts += *count;
     codec::FieldWriter parts;
-    parts.number(1, ranges::mvcc::physical_ms_of(ts)).number(2, ranges::mvcc::logical_of(ts));
+    parts.number(1, mvcc::physical_ms_of(ts)).number(2, mvcc::logical_of(ts));
     const Buffer response =
         Buffer::adopt(header + codec::FieldWriter().number(2, *count).bytes(3, parts.take()).take());
     call->send({&response, 1});
   }
-  counts.erase(counts.begin(), answered);
+  counts.erase(counts.begin(), served_end);
   if (counts.empty() && is_closing) {
     finish(rpc::Code::ok, {});
     return;
   }
   if (!counts.empty()) {
-    ask();
+    request_timestamps();
   }
   if (counts.size() < kMaxWaiting && std::exchange(is_paused, false)) {
     call->resume_messages();
@@ -118,4 +118,4 @@ void TimestampStreams::Stream::forget() {
   streams->streams_.erase(self);
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

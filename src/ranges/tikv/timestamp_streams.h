@@ -17,7 +17,7 @@
 #include "net/rpc/server.h"
 #include "ranges/tikv/context.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 class TimestampStreams {
  public:
@@ -38,8 +38,8 @@ class TimestampStreams {
     void on_message(rpc::Call& call, Buffer message) override;
     void on_half_close(rpc::Call& call) override;
     void on_call_gone(rpc::Call& call) override;
-    void on_timestamps(std::uint64_t requests, const Result<ranges::mvcc::Timestamp>& last);
-    void ask();
+    void on_timestamps(std::uint64_t requests, const Result<mvcc::Timestamp>& last);
+    void request_timestamps();
     // These two destroy this object.
     void finish(rpc::Code code, std::string_view text);
     void forget();
@@ -48,8 +48,8 @@ class TimestampStreams {
     std::list<Stream>::iterator self;
     rpc::Call* call = nullptr;
     std::vector<std::uint32_t> counts;  ///< of the requests that wait
-    std::uint32_t asked = 0;            ///< the timestamps of `ticket`
-    ranges::Ticket ticket = 0;          ///< set while requests wait
+    std::uint32_t requested = 0;            ///< the timestamps of `ticket`
+    Ticket ticket = 0;          ///< set while requests wait
     bool is_paused = false;
     bool is_closing = false;
   };
@@ -58,4 +58,4 @@ class TimestampStreams {
   std::list<Stream> streams_;
 };
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

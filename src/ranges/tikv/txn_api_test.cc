@@ -10,12 +10,10 @@
 #include "ranges/mvcc/keys.h"
 #include "ranges/tikv/api_for_test.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
-namespace mvcc = ranges::mvcc;
 using codec::FieldWriter;
-using ranges::Verdict;
 using testing::at;
 using testing::FakeCall;
 using testing::in_batch;
@@ -30,18 +28,18 @@ std::string mutation_of(std::uint64_t op, const std::string& key) {
 }
 FieldWriter prewrite_request() { return to_range().bytes(2, mutation_of(0, "k")).bytes(3, "k").number(4, 10); }
 std::string commit_request() { return to_range().number(2, 10).bytes(3, "k").number(4, 11).take(); }
-ranges::Reply failure_with(mvcc::KeyError error) { return ranges::reply_of({.errors = {std::move(error)}}); }
+Reply failure_with(mvcc::KeyError error) { return reply_of({.errors = {std::move(error)}}); }
 
 class TikvTxnApiTest : public testing::ApiTest {
  protected:
-  TikvTxnApiTest() : ApiTest(ranges::KeySpaceKind::transactional) {}
+  TikvTxnApiTest() : ApiTest(KeySpaceKind::transactional) {}
 
-  std::string unary(const std::string& name, const std::string& request, const ranges::Reply& reply) {
+  std::string unary(const std::string& name, const std::string& request, const Reply& reply) {
     const FakeCall& made = store(name, request);
     ranges.reply(reply);
     return made.messages.at(0);
   }
-  FakeCall& streamed(std::uint32_t field, const std::string& request, const ranges::Reply& reply) {
+  FakeCall& streamed(std::uint32_t field, const std::string& request, const Reply& reply) {
     FakeCall& stream = store("BatchCommands", in_batch(1, field, request));
     ranges.reply(reply);
     loop.end_iteration();
@@ -52,7 +50,7 @@ class TikvTxnApiTest : public testing::ApiTest {
   }
   template <class Operation>
   const Operation& newest() {
-    return *ranges.asked.rbegin()->second.first.transactional<Operation>();
+    return *ranges.requested.rbegin()->second.first.transactional<Operation>();
   }
 };
 
@@ -104,24 +102,24 @@ TEST_F(TikvTxnApiTest, WhatCannotBeHonouredIsRefused) {
   EXPECT_TRUE(refusal_of("KvPessimisticLock", to_range().number(14, 1)).contains("fair locking"));
   EXPECT_TRUE(refusal_of("KvPessimisticLock", to_range().bytes(2, mutation_of(8, "k"))).contains("shared locks"));
   EXPECT_TRUE(refusal_of("KvGet", FieldWriter().bytes(1, FieldWriter().number(7, 2).take())).contains("RCCheckTS"));
-  const std::string many = FieldWriter().bytes(13, std::string(ranges::kMaxKeys + 1, '\x01')).take();
+  const std::string many = FieldWriter().bytes(13, std::string(kMaxKeys + 1, '\x01')).take();
   EXPECT_TRUE(refusal_of("KvGet", FieldWriter().bytes(1, many)).contains("at most"));
   EXPECT_TRUE(at(store("RawGet", to_range().take()).messages.at(0), {2}).at(0).contains("--tikv-raw-listen"));
   EXPECT_EQ(store("KvDeleteRange", to_range().flag(4, true).take()).messages, Texts{""});
-  EXPECT_TRUE(ranges.asked.empty());
+  EXPECT_TRUE(ranges.requested.empty());
 
   const FakeCall& fallback = streamed(kInBatchPrewrite, prewrite_request().flag(11, true).take(), {});
   EXPECT_EQ(at(fallback.messages.at(0), {1, kInBatchPrewrite}), Texts{""});
 }
 
 TEST_F(TikvTxnApiTest, ACommitWithAnUnknownOutcomeEndsInAGrpcError) {
-  const ranges::Reply unknown{.verdict = Verdict::unknown};
+  const Reply unknown{.code = ReplyCode::unknown};
   FakeCall& stream = store("BatchCommands",
                            in_batch(1, kInBatchCommit, commit_request()) + in_batch(2, kInBatchGet, to_range().take()));
   ranges.reply(unknown);
   loop.end_iteration();
   EXPECT_EQ(stream.code, rpc::Code::unavailable);
-  EXPECT_TRUE(stream.messages.empty() && ranges.asked.empty());
+  EXPECT_TRUE(stream.messages.empty() && ranges.requested.empty());
 
   EXPECT_EQ(streamed(kInBatchPrewrite, prewrite_request().flag(13, true).take(), unknown).code, rpc::Code::unavailable);
   const FakeCall& first_phase = streamed(kInBatchPrewrite, prewrite_request().take(), unknown);
@@ -130,21 +128,21 @@ TEST_F(TikvTxnApiTest, ACommitWithAnUnknownOutcomeEndsInAGrpcError) {
 }
 
 TEST_F(TikvTxnApiTest, ACommitGetsAKeyErrorOnlyIfNoCopyOfItHasCommitted) {
-  const auto has_key_error = [&](const ranges::Reply& reply) {
+  const auto has_key_error = [&](const Reply& reply) {
     const std::string response = streamed(kInBatchCommit, commit_request(), reply).messages.at(0);
     EXPECT_NE(at(response, {1, kInBatchCommit}), Texts{""});
     return !at(response, {1, kInBatchCommit, 2}).empty();
   };
   EXPECT_TRUE(has_key_error(failure_with(mvcc::LockNotFound{})));
   EXPECT_FALSE(has_key_error(failure_with(mvcc::BelowSafePoint{})));
-  ranges.members[1].health = ranges.members[2].health = ranges::NodeView::Health::down;
+  ranges.members[1].health = ranges.members[2].health = NodeView::Health::down;
   ranges.members.push_back({.id = NodeId(4)});
   ranges.members.push_back({.id = NodeId(5)});
-  EXPECT_FALSE(has_key_error({.verdict = Verdict::unavailable}));
+  EXPECT_FALSE(has_key_error({.code = ReplyCode::unavailable}));
 }
 
 TEST_F(TikvTxnApiTest, OnlyAPrewriteThatAskedForOnePhaseLearnsOfItsCommit) {
-  const ranges::Reply committed = ranges::reply_of({.commit_ts = 15});
+  const Reply committed = reply_of({.commit_ts = 15});
   EXPECT_EQ(at(unary("KvPrewrite", prewrite_request().flag(13, true).take(), committed), {4}), Texts{"15"});
   EXPECT_EQ(unary("KvPrewrite", prewrite_request().take(), committed), "");
 }
@@ -152,21 +150,21 @@ TEST_F(TikvTxnApiTest, OnlyAPrewriteThatAskedForOnePhaseLearnsOfItsCommit) {
 TEST_F(TikvTxnApiTest, OnlyClientGoCanBeToldThatThereIsNoOutcomeYet) {
   const std::string request = to_range().bytes(2, "k").flag(8, true).take();
   store("KvCheckTxnStatus", request);
-  EXPECT_FALSE(newest<mvcc::CheckStatus>().is_for_pessimistic_lock);
+  EXPECT_FALSE(newest<mvcc::CheckTxnStatus>().is_for_pessimistic_lock);
   store("BatchCommands", in_batch(1, kInBatchStatus, request));
-  EXPECT_TRUE(newest<mvcc::CheckStatus>().is_for_pessimistic_lock);
+  EXPECT_TRUE(newest<mvcc::CheckTxnStatus>().is_for_pessimistic_lock);
 }
 
 TEST_F(TikvTxnApiTest, AMissingPrimaryIsRolledBackForTheRustClientAfterThreeSeconds) {
   for (const std::uint64_t age_ms : {3000U, 3001U}) {
     store("KvCheckTxnStatus", to_range().bytes(2, "k").number(3, 10).number(5, age_ms << 18).take());
-    EXPECT_EQ(newest<mvcc::CheckStatus>().rolls_back_if_missing, age_ms > 3000);
+    EXPECT_EQ(newest<mvcc::CheckTxnStatus>().rolls_back_if_missing, age_ms > 3000);
   }
 }
 
 TEST_F(TikvTxnApiTest, TheErrorsOfAScanAreInItsPairs) {
   const Buffer key = Buffer::copy_of("k");
-  ranges::Reply rows = ranges::reply_of({.errors = {mvcc::Locked{{.key = key, .start_ts = 7}}},
+  Reply rows = reply_of({.errors = {mvcc::Locked{{.key = key, .start_ts = 7}}},
                                          .rows = {{.key = Buffer::copy_of("j")}, {.key = key, .is_locked = true}}});
   const std::string response = unary("KvScan", to_range().take(), rows);
   EXPECT_EQ(at(response, {2, 2}), (Texts{"j", "k"}));
@@ -179,7 +177,7 @@ TEST_F(TikvTxnApiTest, TheErrorsOfAScanAreInItsPairs) {
 TEST_F(TikvTxnApiTest, WaitingRequestsShareTheNextBatchOfTimestamps) {
   const auto count = [](std::uint64_t n) { return FieldWriter().number(2, n).take(); };
   FakeCall& stream = call("/pdpb.PD/Tso", count(1));
-  for (const std::uint32_t n : {2U, 3U, ranges::kMostTimestamps}) {
+  for (const std::uint32_t n : {2U, 3U, kMaxTimestamps}) {
     api.on_message(stream, Buffer::copy_of(count(n)));
   }
   EXPECT_EQ(ranges.give(mvcc::timestamp_at(50)), 1U);
@@ -197,12 +195,12 @@ TEST_F(TikvTxnApiTest, WaitingRequestsShareTheNextBatchOfTimestamps) {
   EXPECT_EQ(call("/pdpb.PD/Tso", count(0)).code, rpc::Code::invalid_argument);
 }
 
-TEST_F(TikvTxnApiTest, ClientsLearnTheSafePointAndWhetherTheirHoldCounts) {
-  ranges.state = {.fence = 30, .safe_point = 20, .holds = {{.name = "backup", .at = 40}}};
-  const auto lowest_after = [&](mvcc::Timestamp at_ts, mvcc::Timestamp answer) {
-    const FakeCall& hold = call("/pdpb.PD/UpdateServiceGCSafePoint", FieldWriter().number(4, at_ts).take());
-    ranges.give(answer);
-    return at(hold.messages.at(0), {4});
+TEST_F(TikvTxnApiTest, ClientsLearnTheSafePointAndWhetherTheirServiceSafePointCounts) {
+  ranges.state = {.txn_safe_point = 30, .safe_point = 20, .service_safe_points = {{.name = "backup", .at = 40}}};
+  const auto lowest_after = [&](mvcc::Timestamp at_ts, mvcc::Timestamp response) {
+    const FakeCall& service_safe_point = call("/pdpb.PD/UpdateServiceGCSafePoint", FieldWriter().number(4, at_ts).take());
+    ranges.give(response);
+    return at(service_safe_point.messages.at(0), {4});
   };
   EXPECT_EQ(lowest_after(50, 50), Texts{"40"});
   EXPECT_EQ(lowest_after(25, 30), Texts{"30"});
@@ -220,14 +218,14 @@ TEST_F(TikvTxnApiTest, RangesBeginOnlyAtEncodedKeys) {
 TEST_F(TikvTxnApiTest, AnIntervalIsDestroyedRangeByRangeAlsoAfterASplit) {
   const FakeCall& destroy = store("UnsafeDestroyRange", FieldWriter().bytes(2, "a").bytes(3, "x").take());
   std::string steps;
-  for (const Verdict verdict : {Verdict::done, Verdict::other_version, Verdict::done, Verdict::done, Verdict::done}) {
+  for (const ReplyCode code : {ReplyCode::done, ReplyCode::version_mismatch, ReplyCode::done, ReplyCode::done, ReplyCode::done}) {
     const mvcc::EraseRange step = newest<mvcc::EraseRange>();
     steps += std::string(step.from.view()) + std::string(step.to.view()) + " ";
-    if (verdict == Verdict::other_version) {
+    if (code == ReplyCode::version_mismatch) {
       ranges.add(2, "g", "k");
       ranges.add(4, "k", "p");
     }
-    ranges.reply({.verdict = verdict});
+    ranges.reply({.code = code});
     loop.pass(std::chrono::seconds(1));
   }
   EXPECT_EQ(steps, "ag gp gk kp px ");
@@ -235,4 +233,4 @@ TEST_F(TikvTxnApiTest, AnIntervalIsDestroyedRangeByRangeAlsoAfterASplit) {
 }
 
 }  // namespace
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

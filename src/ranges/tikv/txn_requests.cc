@@ -13,10 +13,9 @@
 #include "ranges/mvcc/timestamp.h"
 #include "ranges/tikv/request_reader.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
-namespace mvcc = ranges::mvcc;
 
 /// kvrpcpb.Op.
 enum class WireOp : std::uint64_t { put = 0, erase = 1, lock = 2, insert = 4, pessimistic_lock = 5, check_absent = 6 };
@@ -206,10 +205,10 @@ class TxnReader : RequestReader {
   /// For a pessimistic lock the answer may be "no outcome yet". The Rust client takes that for a rollback, and rolls
   /// back the transaction's other keys. So for that client the primary must really be rolled back.
   /// It also fails at TxnNotFound, and never asks for the rollback of a missing primary. So we do that after its TTL.
-  mvcc::CheckStatus check_status() {
+  mvcc::CheckTxnStatus check_status() {
     constexpr std::uint64_t kUsualTtlMs = 3000;
     ByteView primary;
-    mvcc::CheckStatus wanted;
+    mvcc::CheckTxnStatus wanted;
     read<2, 3, 4, 5, 6, 8, 9>(primary, wanted.start_ts, wanted.caller_start_ts, wanted.current_ts,
                               wanted.rolls_back_if_missing, wanted.is_for_pessimistic_lock, wanted.verifies_primary);
     wanted.primary = shared(primary);
@@ -219,16 +218,16 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  mvcc::Heartbeat heartbeat() {
+  mvcc::TxnHeartbeat heartbeat() {
     ByteView primary;
-    mvcc::Heartbeat wanted;
+    mvcc::TxnHeartbeat wanted;
     read<2, 3, 4, 5>(primary, wanted.start_ts, wanted.ttl_ms, wanted.min_commit_ts);
     wanted.primary = shared(primary);
     return wanted;
   }
 
-  mvcc::Resolve resolve() {
-    mvcc::Resolve wanted{.keys = all_keys(5)};
+  mvcc::ResolveLock resolve() {
+    mvcc::ResolveLock wanted{.keys = all_keys(5)};
     mvcc::Outcome only;
     read<2, 3>(only.start_ts, only.commit_ts);
     if (only.start_ts != 0) {
@@ -253,11 +252,11 @@ class TxnReader : RequestReader {
 
   // ---- pessimistic locks
 
-  mvcc::LockKeys lock_keys() {
+  mvcc::PessimisticLock lock_keys() {
     ByteView primary;
     std::int64_t wait_ms = 0;
     bool is_forced = false, is_fair = false;
-    mvcc::LockKeys wanted;
+    mvcc::PessimisticLock wanted;
     read<3, 4, 5, 6, 8, 9, 10, 11, 12, 13, 14>(primary, wanted.start_ts, wanted.ttl_ms, wanted.for_update_ts, wait_ms,
                                                is_forced, wanted.returns_values, wanted.min_commit_ts,
                                                wanted.checks_existence, wanted.only_if_exists, is_fair);
@@ -277,8 +276,8 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  mvcc::Unlock unlock() {
-    mvcc::Unlock wanted{.keys = all_keys(4)};
+  mvcc::PessimisticRollback unlock() {
+    mvcc::PessimisticRollback wanted{.keys = all_keys(4)};
     read<2, 3>(wanted.start_ts, wanted.for_update_ts);
     return wanted;
   }
@@ -292,4 +291,4 @@ Result<DecodedCommand> decode_command(TxnCommand command, const Buffer& message,
   return TxnReader(message, caller).decode(command);
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -6,7 +6,7 @@
 #include "base/result.h"
 #include "ranges/tikv/command.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 /// The clients draw different conclusions from the same response.
 struct Caller {
@@ -17,4 +17,4 @@ struct Caller {
 /// The keys and values share the block of `message`. The text of an error is for the client.
 [[nodiscard]] Result<DecodedCommand> decode_command(TxnCommand command, const Buffer& message, Caller caller);
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

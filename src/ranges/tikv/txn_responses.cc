@@ -9,10 +9,9 @@
 #include "ranges/tikv/pair_writer.h"
 #include "ranges/tikv/regions.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 namespace {
 
-namespace mvcc = ranges::mvcc;
 using codec::FieldWriter;
 
 /// kvrpcpb.LockInfo.
@@ -181,4 +180,4 @@ std::string encode_failure(TxnCommand command, std::string_view text) {
                                             : with_key_error(command, abort_error(text));
 }
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -12,11 +12,11 @@
 #include "ranges/mvcc/reply.h"
 #include "ranges/tikv/command.h"
 
-namespace quorate::tikv {
+namespace quorate::ranges::tikv {
 
 /// The response to a command whose verdict is `done` or `mismatch`. See DecodedCommand::can_commit.
-[[nodiscard]] std::string encode_result(TxnCommand command, const ranges::mvcc::Reply& reply, bool can_commit);
+[[nodiscard]] std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can_commit);
 /// An error that the client passes to its caller, without another attempt.
 [[nodiscard]] std::string encode_failure(TxnCommand command, std::string_view text);
 
-}  // namespace quorate::tikv
+}  // namespace quorate::ranges::tikv

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "ranges/store/descriptor.h"
-#include "ranges/transactions/footprint.h"
+#include "ranges/transactions/read_set.h"
 
 namespace quorate::ranges {
 

@@ -44,7 +44,7 @@ TEST(Latches, NoteEveryReadThatACommitCouldChange) {
   EXPECT_EQ(read_ts_after(mvcc::Get{{key}, {20}}), 20U);
   EXPECT_EQ(read_ts_after(mvcc::Get{{key}, {10}}), 20U);
   EXPECT_EQ(read_ts_after(mvcc::Get{{key}, {mvcc::kLatest}}), 20U);
-  EXPECT_EQ(read_ts_after(mvcc::LockKeys{.keys = {{key}}, .start_ts = 5, .for_update_ts = 30}), 30U);
+  EXPECT_EQ(read_ts_after(mvcc::PessimisticLock{.keys = {{key}}, .start_ts = 5, .for_update_ts = 30}), 30U);
   EXPECT_EQ(read_ts_after(mvcc::Prewrite{.mutations = {{mvcc::Mutation::Kind::check_absent, key}}, .start_ts = 40}),
             40U);
   EXPECT_EQ(latches.read_ts("other"), 0U);

@@ -10,7 +10,7 @@ namespace quorate::ranges {
 namespace {
 
 /// The position in TransactionMessage, from 1.
-enum TransactionMessageKind : std::uint8_t { kAskTimestamps = 1, kGiveTimestamps, kBeginWait, kEndWait, kTellDeadlock };
+enum TransactionMessageKind : std::uint8_t { kTimestampRequest = 1, kTimestampResponse, kBeginWait, kEndWait, kDeadlockDetected };
 
 void write_wait(const mvcc::Wait& wait, codec::FieldWriter& out) {
   out.bytes(6,
@@ -39,10 +39,10 @@ Buffer encode_transaction_message(const TransactionMessage& message) {
   codec::FieldWriter out;
   out.number(1, message.index() + 1).number(2, call.incarnation.value()).number(3, call.ticket);
   std::visit(
-      Match{[&](const AskTimestamps& one) { out.number(4, one.count).number_if_set(5, one.floor); },
-            [&](const GiveTimestamps& one) { out.number(5, one.last); },
+      Match{[&](const TimestampRequest& one) { out.number(4, one.count).number_if_set(5, one.floor); },
+            [&](const TimestampResponse& one) { out.number(5, one.last); },
             [&](const BeginWait& one) { write_wait(one.wait, out.number(4, one.lasts_ms)); }, [](const EndWait&) {},
-            [&](const TellDeadlock& one) {
+            [&](const DeadlockDetected& one) {
               for (const mvcc::Wait& wait : one.cycle) {
                 write_wait(wait, out);
               }
@@ -59,16 +59,16 @@ std::optional<TransactionMessage> decode_transaction_message(ByteView bytes) {
   mvcc::Timestamp ts = 0;
   std::vector<mvcc::Wait> waits;
   if (!codec::read_fields<1, 2, 3, 4, 5>(bytes, kind, incarnation, call.ticket, number, ts) ||
-      !read_waits(bytes, waits) || (waits.empty() && (kind == kBeginWait || kind == kTellDeadlock))) {
+      !read_waits(bytes, waits) || (waits.empty() && (kind == kBeginWait || kind == kDeadlockDetected))) {
     return std::nullopt;
   }
   call.incarnation = Incarnation(incarnation);
   switch (kind) {
-    case kAskTimestamps: return AskTimestamps{call, static_cast<std::uint32_t>(number), ts};
-    case kGiveTimestamps: return GiveTimestamps{call, ts};
+    case kTimestampRequest: return TimestampRequest{call, static_cast<std::uint32_t>(number), ts};
+    case kTimestampResponse: return TimestampResponse{call, ts};
     case kBeginWait: return BeginWait{call, std::move(waits.front()), number};
     case kEndWait: return EndWait{call};
-    case kTellDeadlock: return TellDeadlock{call, std::move(waits)};
+    case kDeadlockDetected: return DeadlockDetected{call, std::move(waits)};
     default: return std::nullopt;
   }
 }

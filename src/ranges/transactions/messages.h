@@ -21,12 +21,12 @@ struct CallId {
   friend auto operator<=>(const CallId&, const CallId&) = default;
 };
 
-struct AskTimestamps {
+struct TimestampRequest {
   CallId call{};
   std::uint32_t count = 0;
   mvcc::Timestamp floor = 0;  ///< the timestamps are above it
 };
-struct GiveTimestamps {
+struct TimestampResponse {
   CallId call{};
   mvcc::Timestamp last = 0;
 };
@@ -39,12 +39,12 @@ struct EndWait {
   CallId call{};
 };
 /// The answer to a BeginWait that would close a cycle.
-struct TellDeadlock {
+struct DeadlockDetected {
   CallId call{};
   std::vector<mvcc::Wait> cycle{};  ///< see WaitForGraph::add()
 };
 /// The order is part of the format.
-using TransactionMessage = std::variant<AskTimestamps, GiveTimestamps, BeginWait, EndWait, TellDeadlock>;
+using TransactionMessage = std::variant<TimestampRequest, TimestampResponse, BeginWait, EndWait, DeadlockDetected>;
 
 [[nodiscard]] Buffer encode_transaction_message(const TransactionMessage& message);
 /// Nothing if it is malformed, or of an unknown kind.

@@ -7,15 +7,15 @@
 
 #include <cstdint>
 
-#include "ranges/directory/transaction_state.h"
+#include "ranges/range_table/transaction_state.h"
 #include "ranges/transactions/options.h"
 
 namespace quorate::ranges {
 
 struct SafePointPlan {
-  mvcc::Timestamp wish = 0;    ///< where it would go without holds
-  const Hold* hold = nullptr;  ///< the hold that is below `wish`, if any
-  mvcc::Timestamp fence = 0;   ///< the fence should be raised to this now; 0: it stays
+  mvcc::Timestamp target = 0;    ///< where it would go without holds
+  const ServiceSafePoint* service_safe_point = nullptr;  ///< the hold that is below `wish`, if any
+  mvcc::Timestamp txn_safe_point = 0;   ///< the fence should be raised to this now; 0: it stays
   bool is_left_to_client = false;
 };
 

@@ -10,10 +10,10 @@ namespace {
 
 struct TestRetention {
   /// The time to which the fence goes at `time_ms`; 0: it stays.
-  std::uint64_t fence_at(std::uint64_t time_ms) {
-    const mvcc::Timestamp to = plan_safe_point(state, options, time_ms).fence;
+  std::uint64_t txn_safe_point_at(std::uint64_t time_ms) {
+    const mvcc::Timestamp to = plan_safe_point(state, options, time_ms).txn_safe_point;
     if (to != 0) {
-      state.execute(RaiseFence{to, time_ms});
+      state.apply(RaiseTxnSafePoint{to, time_ms});
     }
     return mvcc::physical_ms_of(to);
   }
@@ -25,31 +25,31 @@ struct TestRetention {
 
 TEST(Retention, MovesInStepsAndStopsWhenTheClusterIsIdle) {
   TestRetention test;
-  EXPECT_EQ(test.fence_at(50'000), 40'000U);
-  EXPECT_EQ(test.fence_at(54'999), 0U);
-  EXPECT_EQ(test.fence_at(909'000), 899'000U);
-  EXPECT_EQ(test.fence_at(911'000), 900'000U);
-  EXPECT_EQ(test.fence_at(999'000), 0U);
+  EXPECT_EQ(test.txn_safe_point_at(50'000), 40'000U);
+  EXPECT_EQ(test.txn_safe_point_at(54'999), 0U);
+  EXPECT_EQ(test.txn_safe_point_at(909'000), 899'000U);
+  EXPECT_EQ(test.txn_safe_point_at(911'000), 900'000U);
+  EXPECT_EQ(test.txn_safe_point_at(999'000), 0U);
 }
 
 TEST(Retention, YieldsToAClientUntilItStopsRaisingTheSafePoint) {
   TestRetention test;
-  test.state.execute(WantSafePoint{mvcc::timestamp_at(1000), 50'000});
-  EXPECT_EQ(test.fence_at(50'000), 1000U);
-  test.state.execute(WantSafePoint{mvcc::timestamp_at(1000), 140'000});
-  EXPECT_EQ(test.fence_at(149'999), 0U);
-  EXPECT_EQ(test.fence_at(150'000), 140'000U);
+  test.state.apply(RequestSafePoint{mvcc::timestamp_at(1000), 50'000});
+  EXPECT_EQ(test.txn_safe_point_at(50'000), 1000U);
+  test.state.apply(RequestSafePoint{mvcc::timestamp_at(1000), 140'000});
+  EXPECT_EQ(test.txn_safe_point_at(149'999), 0U);
+  EXPECT_EQ(test.txn_safe_point_at(150'000), 140'000U);
   test.options.retention = {};
-  EXPECT_EQ(test.fence_at(800'000), 0U);
+  EXPECT_EQ(test.txn_safe_point_at(800'000), 0U);
 }
 
-TEST(Retention, WritesNothingWhileAHoldKeepsTheFence) {
+TEST(Retention, WritesNothingWhileAServiceSafePointBlocksGc) {
   TestRetention test;
-  test.state.execute(SetHold{{"backup", mvcc::timestamp_at(20'000), 70'000}, 20'000});
-  test.state.execute(WantSafePoint{mvcc::timestamp_at(30'000), 30'000});
-  EXPECT_EQ(test.fence_at(50'000), 20'000U);
-  EXPECT_EQ(test.fence_at(69'999), 0U);
-  EXPECT_EQ(test.fence_at(70'000), 30'000U);
+  test.state.apply(SetServiceSafePoint{{"backup", mvcc::timestamp_at(20'000), 70'000}, 20'000});
+  test.state.apply(RequestSafePoint{mvcc::timestamp_at(30'000), 30'000});
+  EXPECT_EQ(test.txn_safe_point_at(50'000), 20'000U);
+  EXPECT_EQ(test.txn_safe_point_at(69'999), 0U);
+  EXPECT_EQ(test.txn_safe_point_at(70'000), 30'000U);
 }
 
 }  // namespace

@@ -4,10 +4,10 @@
 
 #include "base/assert.h"
 #include "base/match.h"
-#include "ranges/transactions/admission.h"
-#include "ranges/transactions/collector.h"
-#include "ranges/transactions/lock_watch.h"
-#include "ranges/transactions/safe_point.h"
+#include "ranges/transactions/timestamp_check.h"
+#include "ranges/transactions/gc_worker.h"
+#include "ranges/transactions/old_lock_monitor.h"
+#include "ranges/transactions/safe_point_manager.h"
 
 namespace quorate::ranges {
 
@@ -18,54 +18,54 @@ struct Transactions::Parts final : Extension {
   Parts(const Parts&) = delete;
   Parts& operator=(const Parts&) = delete;
 
-  Ticket submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait) {
+  Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait) {
     const auto* prewrite = request.transactional<mvcc::Prewrite>();
-    if ((prewrite != nullptr && prewrite->commit_ts == 0) || request.transactional<mvcc::LockKeys>() != nullptr) {
-      lock_watch.watch(request.range);
+    if ((prewrite != nullptr && prewrite->commit_ts == 0) || request.transactional<mvcc::PessimisticLock>() != nullptr) {
+      old_lock_monitor.watch(request.range);
     }
-    return admission.submit(std::move(request), deadline, to, lock_wait);
+    return timestamp_check.submit(std::move(request), deadline, to, lock_wait);
   }
 
   // Extension
-  Ticket submit(Request request, Instant deadline, ReplyTo to) override {
+  Ticket submit(Request request, Instant deadline, ReplyCallback to) override {
     return submit(std::move(request), deadline, to, Duration());
   }
   void on_message(NodeId from, const Buffer& bytes) override {
     if (std::optional<TransactionMessage> message = decode_transaction_message(bytes.view())) {
-      std::visit(Match{[&](AskTimestamps& one) { oracle.on_ask(from, one); },
-                       [&](GiveTimestamps& one) { oracle.on_give(one); },
+      std::visit(Match{[&](TimestampRequest& one) { oracle.on_request(from, one); },
+                       [&](TimestampResponse& one) { oracle.on_response(one); },
                        [&](BeginWait& one) { lock_waits.on_begin(from, std::move(one)); },
                        [&](EndWait& one) { lock_waits.on_end(from, one); },
-                       [&](TellDeadlock& one) { lock_waits.on_deadlock(std::move(one)); }},
+                       [&](DeadlockDetected& one) { lock_waits.on_deadlock(std::move(one)); }},
                  *message);
     }
   }
   void on_registered() override {
-    on_directory_changed();  // for a state that has come from the records
+    on_range_table_changed();  // for a state that has come from the records
     oracle.on_registered();
   }
-  void on_directory_changed() override {
-    oracle.on_directory_changed();
-    lock_waits.on_directory_changed();
-    safe_point.on_directory_changed();
-    collector.on_directory_changed();
+  void on_range_table_changed() override {
+    oracle.on_range_table_changed();
+    lock_waits.on_range_table_changed();
+    safe_point.on_range_table_changed();
+    gc_worker.on_range_table_changed();
   }
   void on_range_changed(const LocalRange& range) override {
     one_phase.on_range_changed(range);
     lock_waits.on_range_changed(range);
-    collector.on_range_changed(range);
-    lock_watch.watch(range.id);
+    gc_worker.on_range_changed(range);
+    old_lock_monitor.watch(range.id);
   }
 
-  Shared shared;
-  Oracle oracle{shared};
-  OnePhase one_phase{shared, oracle};
-  LockWaits lock_waits{shared, oracle, one_phase};
-  Admission admission{shared, oracle, lock_waits};
-  Resolver resolver{shared, oracle};
-  SafePoint safe_point{shared, oracle, resolver};
-  Collector collector{shared};
-  LockWatch lock_watch{shared, oracle};
+  TransactionContext shared;
+  TimestampOracle oracle{shared};
+  OnePhaseCommitter one_phase{shared, oracle};
+  LockWaitManager lock_waits{shared, oracle, one_phase};
+  TimestampCheck timestamp_check{shared, oracle, lock_waits};
+  LockResolver resolver{shared, oracle};
+  SafePointManager safe_point{shared, oracle, resolver};
+  GcWorker gc_worker{shared};
+  OldLockMonitor old_lock_monitor{shared, oracle};
 };
 
 Transactions::Transactions(KeySpace& key_space, TransactionOptions options)
@@ -76,36 +76,36 @@ Transactions::Transactions(KeySpace& key_space, TransactionOptions options)
 Transactions::~Transactions() = default;
 
 Ticket Transactions::timestamps(std::uint32_t count, Instant deadline, TimestampTo to) {
-  return parts_->oracle.ask(count, 0, deadline, to);
+  return parts_->oracle.request_timestamps(count, 0, deadline, to);
 }
 
 Ticket Transactions::timestamp_above(mvcc::Timestamp floor, Instant deadline, TimestampTo to) {
-  return parts_->oracle.ask(1, floor, deadline, to);
+  return parts_->oracle.request_timestamps(1, floor, deadline, to);
 }
 
-Ticket Transactions::submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait) {
+Ticket Transactions::submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait) {
   return parts_->submit(std::move(request), deadline, to, lock_wait);
 }
 
 Ticket Transactions::resolve(std::vector<mvcc::Lock> locks, Instant deadline, Callback<const Result<bool>&> to) {
-  return parts_->resolver.resolve(std::move(locks), Resolver::Ends::expired, deadline, to);
+  return parts_->resolver.resolve(std::move(locks), LockResolver::Ends::expired, deadline, to);
 }
 
 Ticket Transactions::raise_safe_point(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to) {
   return parts_->safe_point.raise(safe_point, deadline, to);
 }
 
-Ticket Transactions::hold(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to) {
-  return parts_->safe_point.hold(std::move(name), at, ttl, deadline, to);
+Ticket Transactions::set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to) {
+  return parts_->safe_point.set_service_safe_point(std::move(name), at, ttl, deadline, to);
 }
 
 KeySpace& Transactions::key_space() const { return parts_->shared.key_space; }
 const TransactionOptions& Transactions::options() const { return parts_->shared.options; }
 const TransactionState& Transactions::state() const { return parts_->shared.state(); }
 SafePointStatus Transactions::status() const { return parts_->safe_point.status(); }
-NodeId Transactions::timestamp_leader() const { return parts_->shared.directory.leader(); }
+NodeId Transactions::timestamp_leader() const { return parts_->shared.range_table.leader(); }
 Duration Transactions::timestamp_lead() const { return parts_->oracle.lead(); }
-std::vector<OldLock> Transactions::old_locks() const { return parts_->lock_watch.old_locks(); }
+std::vector<OldLock> Transactions::old_locks() const { return parts_->old_lock_monitor.old_locks(); }
 TransactionCounts Transactions::counts() const { return parts_->shared.counts; }
 
 }  // namespace quorate::ranges

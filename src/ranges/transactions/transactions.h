@@ -15,33 +15,33 @@
 #include <string>
 #include <vector>
 
-#include "ranges/directory/transaction_state.h"
+#include "ranges/range_table/transaction_state.h"
 #include "ranges/service/key_space.h"
 #include "ranges/transactions/options.h"
 
 namespace quorate::ranges {
 
 /// The most timestamps of one call. They all have the same physical part.
-inline constexpr std::uint32_t kMostTimestamps = 1U << 17;
+inline constexpr std::uint32_t kMaxTimestamps = 1U << 17;
 
 /// ErrorCode::invalid: the text says what is wrong with the call. ErrorCode::busy: no leader or no majority until the
 /// deadline, too many calls, or the node stops; a change may still take effect.
 using TimestampTo = Callback<const Result<mvcc::Timestamp>&>;
 
 /// Why the safe point does not move now.
-enum class Standstill : std::uint8_t {
+enum class GcBlocker : std::uint8_t {
   none,    ///< it follows the retention, or there was no transaction since
   client,  ///< a client sets it, or must do so because there is no retention
-  hold,
+  service_safe_point,
   range,  ///< a range does not take the fence, or its old locks cannot be resolved
 };
 
 struct SafePointStatus {
   /// The cluster's time, estimated without a message. Not a timestamp for a transaction. 0: none was handed out yet.
   mvcc::Timestamp now = 0;
-  Standstill standstill = Standstill::none;
+  GcBlocker gc_blocker = GcBlocker::none;
   Duration overdue{};  ///< by so much the safe point is older than the retention and its step allow; else 0
-  std::string why{};   ///< for operators; it names the hold or the range. Empty with Standstill::none
+  std::string reason{};   ///< for operators; it names the hold or the range. Empty with GcBlocker::none
 };
 
 /// One of the locks of a range that are older than TransactionOptions::old_lock_after.
@@ -74,20 +74,20 @@ class Transactions {
   ~Transactions();
   Transactions(const Transactions&) = delete;
   Transactions& operator=(const Transactions&) = delete;
-  // It starts, shuts down and closes with the key space. KeySpace::is_answering() and abandon() cover its calls too.
+  // It starts, shuts down and closes with the key space. KeySpace::has_pending_requests() and abandon() cover its calls too.
 
   // ---- calls. They end at `deadline`, or after the node's request timeout.
-  /// On any node. The answer is the last of `count` consecutive timestamps, 1 to kMostTimestamps.
+  /// On any node. The answer is the last of `count` consecutive timestamps, 1 to kMaxTimestamps.
   Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to);
   /// On any node: one timestamp above `floor`. The cluster's time jumps there if it must. For a restore.
   Ticket timestamp_above(mvcc::Timestamp floor, Instant deadline, TimestampTo to);
   /// KeySpace::submit(), which must not be called directly; KeySpace::route() may be. In addition:
-  ///   - A request with a timestamp that the cluster has not reached yet is Verdict::invalid.
+  ///   - A request with a timestamp that the cluster has not reached yet is ReplyCode::invalid.
   ///   - A Prewrite with any `commit_ts` but 0 commits in one phase. This call chooses the timestamp.
   ///   - A Resolve or an Unlock without keys is for the whole range. It is not atomic.
-  ///   - LockKeys waits for another transaction's lock, for `lock_wait` and at most for TransactionOptions::lock_wait.
+  ///   - PessimisticLock waits for another transaction's lock, for `lock_wait` and at most for TransactionOptions::lock_wait.
   ///     Then it ends with Locked. It may also end with Deadlock.
-  Ticket submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait = {});
+  Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait = {});
   /// On any node. Commits or rolls back `locks`, as their primaries say. A transaction whose lock has expired is rolled
   /// back. The answer is true if all are gone; false if some transaction still lives: read again after a pause.
   Ticket resolve(std::vector<mvcc::Lock> locks, Instant deadline, Callback<const Result<bool>&> to);
@@ -97,7 +97,7 @@ class Transactions {
   /// On any node: PD's UpdateServiceGCSafePoint. For `ttl` the safe point does not pass `at`; so reads at `at` succeed.
   /// It replaces a hold of the same name. A `ttl` of 0 releases it. The answer is `at`; or the fence if that is
   /// greater, and then nothing has changed. Afterwards state() has the result.
-  Ticket hold(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
+  Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
 
   // ---- what this node knows
   [[nodiscard]] KeySpace& key_space() const;

@@ -7,10 +7,10 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr std::size_t kMostGraphBytes = 32U << 20;
+constexpr std::size_t kMaxGraphBytes = 32U << 20;
 constexpr std::size_t kEdgeBytes = 320;  // without its key
-constexpr std::size_t kMostSearchedEdges = 4096;
-constexpr std::size_t kMostToldWaits = 64;
+constexpr std::size_t kMaxSearchedEdges = 4096;
+constexpr std::size_t kMaxReportedWaits = 64;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ std::vector<mvcc::Wait> WaitForGraph::add(const Id& id, mvcc::Wait wait, Instant
     remove(Id(by_end_.begin()->second));
   }
   std::vector<mvcc::Wait> cycle = cycle_with(wait);
-  if (cycle.empty() && bytes_ < kMostGraphBytes) {
+  if (cycle.empty() && bytes_ < kMaxGraphBytes) {
     bytes_ += kEdgeBytes + wait.key.size();
     by_waiter_.emplace(wait.start_ts, id);
     by_end_.emplace(until, id);
@@ -45,7 +45,7 @@ std::vector<mvcc::Wait> WaitForGraph::cycle_with(const mvcc::Wait& wait) const {
   for (std::size_t next = 0; next < queue.size() && !reached_by.contains(wait.start_ts); ++next) {
     const mvcc::Timestamp waiter = queue[next];
     for (auto one = by_waiter_.lower_bound({waiter, Id()});
-         one != by_waiter_.end() && one->first == waiter && ++searched <= kMostSearchedEdges; ++one) {
+         one != by_waiter_.end() && one->first == waiter && ++searched <= kMaxSearchedEdges; ++one) {
       const mvcc::Wait& edge = edges_.at(one->second).wait;
       if (reached_by.emplace(edge.holder_ts, &edge).second && !QUORATE_INJECTED_BUG(only_deadlocks_of_two_found)) {
         queue.push_back(edge.holder_ts);
@@ -57,7 +57,7 @@ std::vector<mvcc::Wait> WaitForGraph::cycle_with(const mvcc::Wait& wait) const {
     return {};
   }
   std::vector<mvcc::Wait> cycle{wait};
-  for (const mvcc::Wait* edge = found->second; edge != nullptr && cycle.size() < kMostToldWaits;
+  for (const mvcc::Wait* edge = found->second; edge != nullptr && cycle.size() < kMaxReportedWaits;
        edge = reached_by.at(edge->start_ts)) {
     cycle.push_back(*edge);
   }

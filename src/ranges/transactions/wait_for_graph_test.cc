@@ -14,10 +14,10 @@ struct TestGraph {
   /// The cycle as it comes through a message: "1>2 2>1 ". Each wait lasts a second.
   std::string add(std::uint64_t ticket, mvcc::Timestamp waiter, mvcc::Timestamp holder) {
     const mvcc::Wait wait{waiter, holder, Buffer::adopt(">" + std::to_string(holder))};
-    const TellDeadlock tell{.cycle = graph.add(id_of(ticket), wait, now, now + std::chrono::seconds(1))};
+    const DeadlockDetected deadlock{.cycle = graph.add(id_of(ticket), wait, now, now + std::chrono::seconds(1))};
     std::string text;
-    if (const auto told = decode_transaction_message(encode_transaction_message(tell).view())) {
-      for (const mvcc::Wait& one : std::get<TellDeadlock>(*told).cycle) {
+    if (const auto reported = decode_transaction_message(encode_transaction_message(deadlock).view())) {
+      for (const mvcc::Wait& one : std::get<DeadlockDetected>(*reported).cycle) {
         text += std::to_string(one.start_ts) + std::string(one.key.view()) + " ";
       }
     }

@@ -7,10 +7,10 @@
 #include "codec/writer.h"
 #include "net/rpc/gzip.h"
 
-namespace quorate::register_api {
+namespace quorate::write_once {
 namespace {
 
-using Outcome = service::RegisterAnswer::Outcome;
+using Outcome = RegisterResponse::Outcome;
 
 constexpr Duration kTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMaxHealthChecks = 64;
@@ -67,8 +67,8 @@ void finish(rpc::Call& call, codec::Writer& writer) {
 }
 
 /// Finishes a call whose answer has no value.
-void refuse(rpc::Call& call, Outcome why) {
-  switch (why) {
+void refuse(rpc::Call& call, Outcome reason) {
+  switch (reason) {
     case Outcome::timed_out: call.finish(rpc::Code::unavailable, kNoMajority); return;
     case Outcome::busy:
       call.finish(rpc::Code::resource_exhausted, "quorate: too many requests; nothing was done");
@@ -81,7 +81,7 @@ void refuse(rpc::Call& call, Outcome why) {
 
 }  // namespace
 
-Api::Api(service::RegisterService& keys, const env::Clock& clock, std::function<std::string()> metrics,
+Api::Api(RegisterService& keys, const env::Clock& clock, std::function<std::string()> metrics,
          std::function<Version()> version)
     : keys_(keys),
       clock_(clock),
@@ -131,12 +131,12 @@ void Api::on_message(rpc::Call& call, Buffer message) {
   waiting.call = &call;
   call.owner = &waiting;
   if (call.method().id == kPropose) {
-    const Buffer wish = fields.value.empty() ? Buffer() : message.slice_of(fields.value);
-    waiting.wish = wish;
-    keys_.propose(message.slice_of(fields.key), wish, deadline,
-                  service::RegisterAnswerTo::to<&Api::on_proposed>(this, token));
+    const Buffer proposal = fields.value.empty() ? Buffer() : message.slice_of(fields.value);
+    waiting.proposal = proposal;
+    keys_.propose(message.slice_of(fields.key), proposal, deadline,
+                  RegisterCallback::to<&Api::on_proposed>(this, token));
   } else {
-    keys_.learn(message.slice_of(fields.key), deadline, service::RegisterAnswerTo::to<&Api::on_learnt>(this, token));
+    keys_.learn(message.slice_of(fields.key), deadline, RegisterCallback::to<&Api::on_learnt>(this, token));
   }
 }
 
@@ -148,39 +148,39 @@ void Api::on_call_gone(rpc::Call& call) {
 
 Api::Waiting Api::take(std::uint64_t token) { return std::move(waiting_.extract(token).mapped()); }
 
-void Api::on_proposed(std::uint64_t token, const service::RegisterAnswer& answer) {
+void Api::on_proposed(std::uint64_t token, const RegisterResponse& response) {
   const Waiting waiting = take(token);
   if (waiting.call == nullptr) {
     return;
   }
-  if (answer.outcome != Outcome::decided) {
-    refuse(*waiting.call, answer.outcome);
+  if (response.outcome != Outcome::decided) {
+    refuse(*waiting.call, response.outcome);
     return;
   }
   codec::Writer writer;
-  write_bytes(writer, 1, answer.value.view());
-  write_flag(writer, 2, answer.value == waiting.wish);
+  write_bytes(writer, 1, response.value.view());
+  write_flag(writer, 2, response.value == waiting.proposal);
   finish(*waiting.call, writer);
 }
 
-void Api::on_learnt(std::uint64_t token, const service::RegisterAnswer& answer) {
+void Api::on_learnt(std::uint64_t token, const RegisterResponse& response) {
   const Waiting waiting = take(token);
   if (waiting.call == nullptr) {
     return;
   }
-  if (answer.outcome != Outcome::decided && answer.outcome != Outcome::not_decided) {
-    refuse(*waiting.call, answer.outcome);
+  if (response.outcome != Outcome::decided && response.outcome != Outcome::not_decided) {
+    refuse(*waiting.call, response.outcome);
     return;
   }
   codec::Writer writer;
-  write_flag(writer, 1, answer.outcome == Outcome::decided);
-  write_bytes(writer, 2, answer.value.view());
+  write_flag(writer, 1, response.outcome == Outcome::decided);
+  write_bytes(writer, 2, response.value.view());
   finish(*waiting.call, writer);
 }
 
 // ---- pages ----------------------------------------------------------------------------------------------
 
-void Api::ask_majority(Duration timeout, service::RegisterAnswerTo to) {
+void Api::query_majority(Duration timeout, RegisterCallback to) {
   keys_.learn(Buffer::copy_of(kHealthKey), clock_.now() + timeout, to);
 }
 
@@ -193,13 +193,13 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
         {.content_type = "application/json", .body = "{\"quorate\":\"" + std::to_string(version_()) + "\"}"});
   } else if (path == "/metrics") {
     responder->respond(
-        rpc::packed_for(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
+        rpc::gzip_if_accepted(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
   } else if (path == "/livez") {
     responder->respond({.body = "ok\n"});
   } else if ((path == "/health" || path == "/readyz") && health_.size() < kMaxHealthChecks) {
     const std::uint64_t token = ++last_token_;
     health_[token] = std::move(responder);
-    ask_majority(kTimeout, service::RegisterAnswerTo::to<&Api::on_health>(this, token));
+    query_majority(kTimeout, RegisterCallback::to<&Api::on_health>(this, token));
   } else if (path == "/health" || path == "/readyz") {
     responder->respond({.status = 503, .body = "too many health checks wait\n"});
   } else {
@@ -207,8 +207,8 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
   }
 }
 
-void Api::on_health(std::uint64_t token, const service::RegisterAnswer& answer) {
-  const bool is_well = answer.outcome == Outcome::not_decided || answer.outcome == Outcome::decided;
+void Api::on_health(std::uint64_t token, const RegisterResponse& response) {
+  const bool is_well = response.outcome == Outcome::not_decided || response.outcome == Outcome::decided;
   const auto found = health_.find(token);
   found->second->respond({.status = is_well ? 200 : 503,
                           .content_type = "application/json",
@@ -217,4 +217,4 @@ void Api::on_health(std::uint64_t token, const service::RegisterAnswer& answer) 
   health_.erase(found);
 }
 
-}  // namespace quorate::register_api
+}  // namespace quorate::write_once

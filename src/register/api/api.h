@@ -19,19 +19,19 @@
 #include "net/rpc/server.h"
 #include "register/service/register_service.h"
 
-namespace quorate::register_api {
+namespace quorate::write_once {
 
 class Api final : public rpc::Handler, public rpc::HttpHandler {
  public:
   /// `metrics` returns the text of /metrics, and `version` the cluster's version for /version.
-  Api(service::RegisterService& keys, const env::Clock& clock, std::function<std::string()> metrics,
+  Api(RegisterService& keys, const env::Clock& clock, std::function<std::string()> metrics,
       std::function<Version()> version);
 
   /// Turns on quorate.v1.Membership/Describe, for `quorate status` and `quorate doctor`: `describe` returns its answer.
   void serve_description(std::function<std::string()> describe) { description_ = std::move(describe); }
 
   /// Reads a key that is reserved for the server, which needs a majority. Health checks use it. `to` gets the outcome.
-  void ask_majority(Duration timeout, service::RegisterAnswerTo to);
+  void query_majority(Duration timeout, RegisterCallback to);
 
   // rpc::Handler
   [[nodiscard]] const rpc::Method* find(std::string_view path) const override;
@@ -49,15 +49,15 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
     void on_call_gone(rpc::Call& /*call*/) override { call = nullptr; }
 
     rpc::Call* call = nullptr;  ///< null: its client is gone
-    Buffer wish;                ///< the proposed value
+    Buffer proposal;                ///< the proposed value
   };
 
-  void on_proposed(std::uint64_t token, const service::RegisterAnswer& answer);
-  void on_learnt(std::uint64_t token, const service::RegisterAnswer& answer);
-  void on_health(std::uint64_t token, const service::RegisterAnswer& answer);
+  void on_proposed(std::uint64_t token, const RegisterResponse& response);
+  void on_learnt(std::uint64_t token, const RegisterResponse& response);
+  void on_health(std::uint64_t token, const RegisterResponse& response);
   [[nodiscard]] Waiting take(std::uint64_t token);
 
-  service::RegisterService& keys_;
+  RegisterService& keys_;
   const env::Clock& clock_;
   std::function<std::string()> metrics_;
   std::function<Version()> version_;
@@ -71,4 +71,4 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   std::map<std::uint64_t, std::shared_ptr<rpc::HttpResponder>> health_;
 };
 
-}  // namespace quorate::register_api
+}  // namespace quorate::write_once

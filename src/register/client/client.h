@@ -1,8 +1,8 @@
 #pragma once
 // The client library for a register of write-once keys (docs/library/register.md). `quorate paxos` uses it.
 //
-//   client::RegisterClient keys({"10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"});
-//   Result<client::Decision> colour = keys.propose("colour", "red");   // blocks until a majority has decided
+//   write_once::RegisterClient keys({"10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"});
+//   Result<write_once::Decision> colour = keys.propose("colour", "red");   // blocks until a majority has decided
 //   if (colour && !colour->is_yours) { ... colour->value is the value that another client proposed ... }
 //
 // Invariants:
@@ -20,7 +20,7 @@
 #include "base/result.h"
 #include "base/time.h"
 
-namespace quorate::client {
+namespace quorate::write_once {
 
 struct Decision {
   std::string value;
@@ -45,11 +45,11 @@ class RegisterClient {
   [[nodiscard]] Result<std::optional<std::string>> learn(std::string_view key);
 
  private:
-  [[nodiscard]] Result<std::string> ask(std::string_view path, std::string_view message);
+  [[nodiscard]] Result<std::string> send_request(std::string_view path, std::string_view message);
 
   std::vector<std::string> endpoints_;
   Duration timeout_;
   std::size_t first_ = 0;  ///< the endpoint that is tried first
 };
 
-}  // namespace quorate::client
+}  // namespace quorate::write_once

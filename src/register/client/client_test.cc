@@ -5,10 +5,10 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::client {
+namespace quorate::write_once {
 namespace {
 
-TEST(RegisterClientTest, SaysWhyThereIsNoAnswer) {
+TEST(RegisterClientTest, ReportsWhyThereIsNoResponse) {
   EXPECT_EQ(RegisterClient({}).learn("k").error().code, ErrorCode::invalid);
   const Result<Decision> nowhere = RegisterClient({"nowhere"}).propose("k", "v");
   ASSERT_FALSE(nowhere);
@@ -21,4 +21,4 @@ TEST(RegisterClientTest, SaysWhyThereIsNoAnswer) {
 }
 
 }  // namespace
-}  // namespace quorate::client
+}  // namespace quorate::write_once

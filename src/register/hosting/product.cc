@@ -5,24 +5,24 @@
 #include <utility>
 
 #include "env/timer.h"
-#include "node/health/survey.h"
+#include "node/health/cluster_summary.h"
 #include "register/api/api.h"
 #include "server/listen/client_port.h"
 #include "server/members/members_port.h"
 #include "server/metrics/node_metrics.h"
 
-namespace quorate::server {
+namespace quorate::write_once {
 namespace {
 
 constexpr Duration kMajorityTimeout = std::chrono::seconds(3);
 constexpr Duration kPauseBeforeRetry = std::chrono::milliseconds(50);
 
-class HostedRegister final : public HostedService {
+class HostedRegister final : public server::HostedService {
  public:
-  explicit HostedRegister(const ServiceContext& context)
+  explicit HostedRegister(const server::ServiceContext& context)
       : context_(context),
         node_(context.node),
-        loop_(*context.home.loop),
+        loop_(*context.resources.loop),
         service_({.max_value_bytes = context.clients.max_request_bytes}, loop_, loop_),
         keys_(service_) {}
 
@@ -34,15 +34,15 @@ class HostedRegister final : public HostedService {
   }
   void start(const std::function<void()>& ready) override {
     ready_ = ready;
-    ask_majority(0);
+    query_majority(0);
   }
   [[nodiscard]] health::ServiceReport health() const override {
     return {.needs_leader = false,
             .quorum_sizes = node_.identity().quorum_sizes,
             .limits = port_->clients().reached_limits(),
-            .way_back = "its members cannot be replaced, so create a new cluster (docs/library/register.md)"};
+            .recovery_advice = "its members cannot be replaced, so create a new cluster (docs/library/register.md)"};
   }
-  [[nodiscard]] bool is_answering() const override { return service_.pending() > 0; }
+  [[nodiscard]] bool has_pending_requests() const override { return service_.pending() > 0; }
   void shut_down() override {}
   void close() override {
     retry_timer_.cancel();
@@ -51,25 +51,25 @@ class HostedRegister final : public HostedService {
   }
 
   [[nodiscard]] Status listen() override {
-    api_ = std::make_unique<register_api::Api>(service_, loop_, context_.metrics, [this] { return cluster_version(); });
+    api_ = std::make_unique<Api>(service_, loop_, context_.metrics, [this] { return cluster_version(); });
     api_->serve_description([this] {
       constexpr std::uint32_t kKeysField = 14;
-      return describe_cluster(node_, cluster_version(), codec::FieldWriter().number(kKeysField, keys_.size()));
+      return server::describe_cluster(node_, cluster_version(), codec::FieldWriter().number(kKeysField, keys_.size()));
     });
-    port_ = std::make_unique<ClientPort>(context_, *api_, *api_);
+    port_ = std::make_unique<server::ClientPort>(context_, *api_, *api_);
     return port_->listen_at_client_urls(*api_);
   }
-  void begin_to_stop() override {
+  void begin_graceful_stop() override {
     retry_timer_.cancel();
-    port_->begin_to_stop();
+    port_->begin_graceful_stop();
   }
   [[nodiscard]] bool has_clients() const override { return port_->has_clients(); }
-  void add_metrics(Metrics& metrics) const override {
-    metrics.gauge("quorate_cluster_version", kClusterVersionHelp, cluster_version());
+  void add_metrics(server::Metrics& metrics) const override {
+    metrics.gauge("quorate_cluster_version", server::kClusterVersionHelp, cluster_version());
     metrics.gauge("quorate_register_keys", "Keys whose value this member knows.", static_cast<double>(keys_.size()));
     metrics.gauge("quorate_register_pending_requests", "Requests that wait for an answer.",
                   static_cast<double>(service_.pending()));
-    add_client_metrics(metrics, port_->clients());
+    server::add_client_metrics(metrics, port_->clients());
   }
 
  private:
@@ -78,13 +78,13 @@ class HostedRegister final : public HostedService {
     return peer::lowest_version(node_.options().core.version, node_.host().links());
   }
 
-  void ask_majority(std::uint64_t) {
-    api_->ask_majority(kMajorityTimeout, service::RegisterAnswerTo::to<&HostedRegister::on_majority>(this));
+  void query_majority(std::uint64_t) {
+    api_->query_majority(kMajorityTimeout, RegisterCallback::to<&HostedRegister::on_majority>(this));
   }
 
-  void on_majority(std::uint64_t, const service::RegisterAnswer& answer) {
-    using Outcome = service::RegisterAnswer::Outcome;
-    if (answer.outcome == Outcome::decided || answer.outcome == Outcome::not_decided) {
+  void on_majority(std::uint64_t, const RegisterResponse& response) {
+    using Outcome = RegisterResponse::Outcome;
+    if (response.outcome == Outcome::decided || response.outcome == Outcome::not_decided) {
       ready_();
       return;
     }
@@ -95,26 +95,26 @@ class HostedRegister final : public HostedService {
     retry_timer_.arm(loop_.now() + kPauseBeforeRetry);
   }
 
-  const ServiceContext context_;
+  const server::ServiceContext context_;
   node::Node& node_;
-  env_posix::EventLoop& loop_;
-  service::RegisterService service_;
-  write_once::Register keys_;
-  std::unique_ptr<register_api::Api> api_;
-  std::unique_ptr<ClientPort> port_;
+  posix::EventLoop& loop_;
+  RegisterService service_;
+  Register keys_;
+  std::unique_ptr<Api> api_;
+  std::unique_ptr<server::ClientPort> port_;
   std::function<void()> ready_;
-  env::Timer retry_timer_{loop_, Callback<>::to<&HostedRegister::ask_majority>(this)};
+  env::Timer retry_timer_{loop_, Callback<>::to<&HostedRegister::query_majority>(this)};
 };
 
-class RegisterProduct final : public Product {
+class RegisterProduct final : public server::Product {
  public:
-  [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override {
+  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(const server::ServiceContext& context) override {
     return context.protocol.keeps_log() ? nullptr : std::make_unique<HostedRegister>(context);
   }
 };
 
 }  // namespace
 
-std::unique_ptr<Product> make_register_product() { return std::make_unique<RegisterProduct>(); }
+std::unique_ptr<server::Product> make_register_product() { return std::make_unique<RegisterProduct>(); }
 
-}  // namespace quorate::server
+}  // namespace quorate::write_once

@@ -6,8 +6,8 @@
 
 #include "server/product.h"
 
-namespace quorate::server {
+namespace quorate::write_once {
 
-[[nodiscard]] std::unique_ptr<Product> make_register_product();
+[[nodiscard]] std::unique_ptr<server::Product> make_register_product();
 
-}  // namespace quorate::server
+}  // namespace quorate::write_once

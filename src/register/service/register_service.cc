@@ -7,9 +7,9 @@
 
 #include "base/assert.h"
 
-namespace quorate::service {
+namespace quorate::write_once {
 
-using RegisterOutcome = RegisterAnswer::Outcome;
+using RegisterOutcome = RegisterResponse::Outcome;
 
 RegisterService::RegisterService(RegisterConfig config, const env::Clock& clock, env::Loop& loop)
     : config_(config),
@@ -19,14 +19,14 @@ RegisterService::RegisterService(RegisterConfig config, const env::Clock& clock,
                  .max_calls = config.max_pending_requests},
                 Table::OnSweep::to<&RegisterService::on_sweep>(this)) {}
 
-void RegisterService::attach(group::CellReplica& replica, const write_once::Register& keys) {
+void RegisterService::attach(group::CellReplica& replica, const Register& keys) {
   replica_ = &replica;
   keys_ = &keys;
 }
 
 // ---- requests -------------------------------------------------------------------------------------------
 
-void RegisterService::propose(Buffer key, Buffer value, Instant deadline, RegisterAnswerTo to) {
+void RegisterService::propose(Buffer key, Buffer value, Instant deadline, RegisterCallback to) {
   Table::Call* request = add({.key = key, .is_proposal = true}, value.size(), deadline, to);
   if (request == nullptr) {
     return;
@@ -39,14 +39,14 @@ void RegisterService::propose(Buffer key, Buffer value, Instant deadline, Regist
   }
 }
 
-void RegisterService::learn(Buffer key, Instant deadline, RegisterAnswerTo to) {
+void RegisterService::learn(Buffer key, Instant deadline, RegisterCallback to) {
   if (const Table::Call* request = add({.key = key}, 0, deadline, to); request != nullptr) {
     replica_->read(RequestId(request->ticket), std::move(key));
   }
 }
 
 RegisterService::Table::Call* RegisterService::add(State request, std::size_t value_bytes, Instant deadline,
-                                                   RegisterAnswerTo to) {
+                                                   RegisterCallback to) {
   QUORATE_ASSERT(replica_ != nullptr, "a service is attached before it is asked", request.key.size());
   if (request.key.empty() || request.key.size() > config_.max_key_bytes || value_bytes > config_.max_value_bytes) {
     requests_.refuse(to, {RegisterOutcome::refused, {}});
@@ -55,17 +55,17 @@ RegisterService::Table::Call* RegisterService::add(State request, std::size_t va
   return requests_.add(std::move(request), deadline, to).call;
 }
 
-void RegisterService::answer(Ticket ticket, const RegisterAnswer& answer) {
+void RegisterService::respond(Ticket ticket, const RegisterResponse& response) {
   if (const State* request = requests_.find(ticket); request != nullptr && request->is_proposal) {
     proposals_.erase({std::string(request->key.view()), ticket});
   }
-  requests_.pass(ticket, answer);
+  requests_.pass(ticket, response);
 }
 
-void RegisterService::on_sweep(std::uint64_t, Table::Call& request, CallStatus status) {
-  if (status == CallStatus::timed_out) {
-    answer(request.ticket, {RegisterOutcome::timed_out, {}});
-  } else if (status != CallStatus::pending) {
+void RegisterService::on_sweep(std::uint64_t, Table::Call& request, service::CallStatus status) {
+  if (status == service::CallStatus::timed_out) {
+    respond(request.ticket, {RegisterOutcome::timed_out, {}});
+  } else if (status != service::CallStatus::pending) {
     requests_.finish(request, {RegisterOutcome::busy, {}});
   }
 }
@@ -79,18 +79,18 @@ void RegisterService::on_decided(const Buffer& key, const Buffer& value) {
     waiting.push_back(one->second);
   }
   for (const Ticket ticket : waiting) {
-    answer(ticket, {RegisterOutcome::decided, value});
+    respond(ticket, {RegisterOutcome::decided, value});
   }
 }
 
 void RegisterService::on_read_ready(RequestId request_id) {
   if (const State* request = requests_.find(request_id.value()); request != nullptr) {
     const std::optional<Buffer> value = keys_->find(request->key.view());
-    answer(request_id.value(),
+    respond(request_id.value(),
            {value ? RegisterOutcome::decided : RegisterOutcome::not_decided, value.value_or(Buffer())});
   }
 }
 
-void RegisterService::on_refused(RequestId request_id) { answer(request_id.value(), {RegisterOutcome::busy, {}}); }
+void RegisterService::on_refused(RequestId request_id) { respond(request_id.value(), {RegisterOutcome::busy, {}}); }
 
-}  // namespace quorate::service
+}  // namespace quorate::write_once

@@ -26,9 +26,9 @@
 #include "register/store/register.h"
 #include "service/pending_calls.h"
 
-namespace quorate::service {
+namespace quorate::write_once {
 
-struct RegisterAnswer {
+struct RegisterResponse {
   enum class Outcome : std::uint8_t {
     decided,      ///< the key has `value` for ever; it may be the value of another proposer
     not_decided,  ///< only for learn(): nothing was chosen when it was called
@@ -39,7 +39,7 @@ struct RegisterAnswer {
   Outcome outcome = Outcome::decided;
   Buffer value;
 };
-using RegisterAnswerTo = Callback<const RegisterAnswer&>;
+using RegisterCallback = Callback<const RegisterResponse&>;
 
 struct RegisterConfig {
   std::size_t max_key_bytes = 4096;
@@ -47,17 +47,17 @@ struct RegisterConfig {
   std::size_t max_pending_requests = 20'000;
 };
 
-class RegisterService final : public group::CellEvents, public write_once::RegisterObserver {
+class RegisterService final : public group::CellEvents, public RegisterObserver {
  public:
   RegisterService(RegisterConfig config, const env::Clock& clock, env::Loop& loop);
 
   /// Connects the service to its replica and state machine. Call before Host::start().
-  void attach(group::CellReplica& replica, const write_once::Register& keys);
+  void attach(group::CellReplica& replica, const Register& keys);
 
   /// Proposes `value` for `key`. The answer has the chosen value, which may be another.
-  void propose(Buffer key, Buffer value, Instant deadline, RegisterAnswerTo to);
+  void propose(Buffer key, Buffer value, Instant deadline, RegisterCallback to);
   /// Reads `key` from a state that includes everything that was decided when learn() was called.
-  void learn(Buffer key, Instant deadline, RegisterAnswerTo to);
+  void learn(Buffer key, Instant deadline, RegisterCallback to);
 
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
@@ -73,18 +73,18 @@ class RegisterService final : public group::CellEvents, public write_once::Regis
     bool is_proposal = false;
   };
   /// A request's ticket is also its RequestId.
-  using Table = PendingCalls<State, RegisterAnswer>;
+  using Table = service::PendingCalls<State, RegisterResponse>;
 
   /// Null if the request is refused.
-  [[nodiscard]] Table::Call* add(State request, std::size_t value_bytes, Instant deadline, RegisterAnswerTo to);
-  void answer(Ticket ticket, const RegisterAnswer& answer);
-  void on_sweep(std::uint64_t, Table::Call& request, CallStatus status);
+  [[nodiscard]] Table::Call* add(State request, std::size_t value_bytes, Instant deadline, RegisterCallback to);
+  void respond(Ticket ticket, const RegisterResponse& response);
+  void on_sweep(std::uint64_t, Table::Call& request, service::CallStatus status);
 
   RegisterConfig config_;
   group::CellReplica* replica_ = nullptr;
-  const write_once::Register* keys_ = nullptr;
+  const Register* keys_ = nullptr;
   Table requests_;
   std::set<std::pair<std::string, Ticket>> proposals_;  ///< waiting proposals by key
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::write_once

@@ -6,13 +6,13 @@
 
 #include "testing/fakes/loop.h"
 
-namespace quorate::service {
+namespace quorate::write_once {
 namespace {
 
-using RegisterOutcome = RegisterAnswer::Outcome;
+using RegisterOutcome = RegisterResponse::Outcome;
 
 /// A replica that records its requests.
-class AskedReplica final : public group::CellReplica {
+class RecordingReplica final : public group::CellReplica {
  public:
   [[nodiscard]] bool propose(RequestId request_id, Buffer, Buffer) override {
     proposed.push_back(request_id);
@@ -29,18 +29,18 @@ class AskedReplica final : public group::CellReplica {
 class RegisterServiceTest : public ::testing::Test {
  protected:
   void SetUp() override { service_.attach(replica_, keys_); }
-  void on_answer(std::uint64_t token, const RegisterAnswer& answer) { answers_.emplace_back(token, answer); }
-  RegisterAnswerTo to_me(std::uint64_t token) {
-    return RegisterAnswerTo::to<&RegisterServiceTest::on_answer>(this, token);
+  void on_response(std::uint64_t token, const RegisterResponse& response) { responses_.emplace_back(token, response); }
+  RegisterCallback to_me(std::uint64_t token) {
+    return RegisterCallback::to<&RegisterServiceTest::on_response>(this, token);
   }
   Instant in(int milliseconds) { return loop_.now() + std::chrono::milliseconds(milliseconds); }
   static Buffer bytes(std::string_view text) { return Buffer::copy_of(text); }
 
-  storage::TestLoop loop_;
-  AskedReplica replica_;
+  fakes::TestLoop loop_;
+  RecordingReplica replica_;
   RegisterService service_{{.max_pending_requests = 3}, loop_, loop_};
-  write_once::Register keys_{service_};
-  std::vector<std::pair<std::uint64_t, RegisterAnswer>> answers_;
+  Register keys_{service_};
+  std::vector<std::pair<std::uint64_t, RegisterResponse>> responses_;
 };
 
 TEST_F(RegisterServiceTest, AllProposersGetTheDecidedValue) {
@@ -48,11 +48,11 @@ TEST_F(RegisterServiceTest, AllProposersGetTheDecidedValue) {
   service_.propose(bytes("k"), bytes("yours"), in(100), to_me(2));
   service_.propose(bytes("other"), bytes("x"), in(100), to_me(3));
   keys_.decide(bytes("k"), bytes("yours"));
-  ASSERT_EQ(answers_.size(), 2U);
-  EXPECT_EQ(answers_[0].second.value, bytes("yours"));
-  EXPECT_EQ(answers_[0].second.outcome, RegisterOutcome::decided);
+  ASSERT_EQ(responses_.size(), 2U);
+  EXPECT_EQ(responses_[0].second.value, bytes("yours"));
+  EXPECT_EQ(responses_[0].second.outcome, RegisterOutcome::decided);
   keys_.decide(bytes("k"), bytes("yours"));
-  EXPECT_EQ(answers_.size(), 2U) << "once each";
+  EXPECT_EQ(responses_.size(), 2U) << "once each";
   EXPECT_EQ(service_.pending(), 1U);
 }
 
@@ -60,26 +60,26 @@ TEST_F(RegisterServiceTest, ALearnSeesAllEarlierDecisions) {
   service_.learn(bytes("k"), in(100), to_me(1));
   service_.learn(bytes("empty"), in(100), to_me(2));
   keys_.decide(bytes("k"), bytes("v"));
-  EXPECT_TRUE(answers_.empty()) << "a decision that comes by answers nobody";
+  EXPECT_TRUE(responses_.empty()) << "a decision that comes by answers nobody";
   service_.on_read_ready(replica_.reads.at(0));
   service_.on_read_ready(replica_.reads.at(1));
-  ASSERT_EQ(answers_.size(), 2U);
-  EXPECT_EQ(answers_[0].second.value, bytes("v"));
-  EXPECT_EQ(answers_[1].second.outcome, RegisterOutcome::not_decided);
+  ASSERT_EQ(responses_.size(), 2U);
+  EXPECT_EQ(responses_[0].second.value, bytes("v"));
+  EXPECT_EQ(responses_[1].second.outcome, RegisterOutcome::not_decided);
 }
 
-TEST_F(RegisterServiceTest, EveryRequestIsAnsweredByItsDeadline) {
+TEST_F(RegisterServiceTest, EveryRequestCompletesByItsDeadline) {
   service_.propose(bytes("k"), bytes("v"), in(100), to_me(1));
   service_.learn(bytes("k"), in(50), to_me(2));
   loop_.pass(std::chrono::milliseconds(60));
-  ASSERT_EQ(answers_.size(), 1U);
-  EXPECT_EQ(answers_[0].first, 2U);
-  EXPECT_EQ(answers_[0].second.outcome, RegisterOutcome::timed_out);
+  ASSERT_EQ(responses_.size(), 1U);
+  EXPECT_EQ(responses_[0].first, 2U);
+  EXPECT_EQ(responses_[0].second.outcome, RegisterOutcome::timed_out);
   loop_.pass(std::chrono::milliseconds(60));
-  ASSERT_EQ(answers_.size(), 2U);
+  ASSERT_EQ(responses_.size(), 2U);
   keys_.decide(bytes("k"), bytes("v"));
   service_.on_read_ready(replica_.reads.at(0));
-  EXPECT_EQ(answers_.size(), 2U) << "too late";
+  EXPECT_EQ(responses_.size(), 2U) << "too late";
 }
 
 TEST_F(RegisterServiceTest, RefusalsComeInALaterLoopIteration) {
@@ -88,18 +88,18 @@ TEST_F(RegisterServiceTest, RefusalsComeInALaterLoopIteration) {
   replica_.takes = false;
   service_.propose(bytes("k"), bytes("v"), in(100), to_me(3));
   service_.learn(bytes("k"), in(100), to_me(4));
-  EXPECT_TRUE(answers_.empty());
+  EXPECT_TRUE(responses_.empty());
   loop_.end_iteration();
-  ASSERT_EQ(answers_.size(), 4U);
-  EXPECT_EQ(answers_[0].second.outcome, RegisterOutcome::refused);
-  EXPECT_EQ(answers_[1].second.outcome, RegisterOutcome::refused);
-  EXPECT_EQ(answers_[2].second.outcome, RegisterOutcome::busy) << "pushed back";
-  EXPECT_EQ(answers_[3].second.outcome, RegisterOutcome::busy) << "three wait already";
+  ASSERT_EQ(responses_.size(), 4U);
+  EXPECT_EQ(responses_[0].second.outcome, RegisterOutcome::refused);
+  EXPECT_EQ(responses_[1].second.outcome, RegisterOutcome::refused);
+  EXPECT_EQ(responses_[2].second.outcome, RegisterOutcome::busy) << "pushed back";
+  EXPECT_EQ(responses_[3].second.outcome, RegisterOutcome::busy) << "three wait already";
   replica_.takes = true;
   service_.propose(bytes("k"), bytes("v"), in(100), to_me(5));
   service_.on_refused(replica_.proposed.back());
-  EXPECT_EQ(answers_.back().second.outcome, RegisterOutcome::busy);
+  EXPECT_EQ(responses_.back().second.outcome, RegisterOutcome::busy);
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::write_once

@@ -18,7 +18,7 @@ namespace quorate::sim {
 struct CellOperation {
   std::uint32_t client = 0;
   std::uint32_t node = 0;             ///< the node that got the request
-  std::optional<std::string> wish{};  ///< the proposed value; none: a read
+  std::optional<std::string> proposal{};  ///< the proposed value; none: a read
   std::string key;
   Instant invoked{};
   Instant returned{};
@@ -36,6 +36,6 @@ struct CellOperation {
 [[nodiscard]] std::string check_cells(const std::vector<CellOperation>& history);
 
 /// One line for a scenario.
-[[nodiscard]] std::string words(const CellOperation& operation);
+[[nodiscard]] std::string describe_operation(const CellOperation& operation);
 
 }  // namespace quorate::sim

@@ -7,11 +7,11 @@ namespace {
 
 using Outcome = CellOperation::Outcome;
 
-CellOperation operation(std::optional<std::string> wish, int invoked, int returned, Outcome outcome,
+CellOperation operation(std::optional<std::string> proposal, int invoked, int returned, Outcome outcome,
                         std::string value = {}) {
   return {.client = 1,
           .node = 1,
-          .wish = std::move(wish),
+          .proposal = std::move(proposal),
           .key = "k",
           .invoked = Instant(std::chrono::milliseconds(invoked)),
           .returned = Instant(std::chrono::milliseconds(returned)),

@@ -15,7 +15,7 @@
 #include <optional>
 #include <string>
 
-#include "group/machine/cell_machine.h"
+#include "group/state_machine/cell_state_machine.h"
 
 namespace quorate::write_once {
 
@@ -26,7 +26,7 @@ class RegisterObserver {
   virtual void on_decided(const Buffer& key, const Buffer& value) = 0;
 };
 
-class Register final : public state::CellMachine {
+class Register final : public group::CellStateMachine {
  public:
   explicit Register(RegisterObserver& observer) : observer_(observer) {}
 

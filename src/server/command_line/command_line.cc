@@ -105,7 +105,7 @@ std::string describe_mistake(const CLI::App& command, const CLI::ParseError& err
 }
 
 /// Asks for a password if somebody is there to type it.
-std::string ask_for_password(const std::string& user) {
+std::string prompt_for_password(const std::string& user) {
   const char* const typed = ::isatty(STDIN_FILENO) == 0 ? nullptr : ::getpass(("Password of " + user + ": ").c_str());
   if (typed == nullptr) {
     throw CLI::ValidationError("--user " + user, "the password is missing; give --user " + user +
@@ -128,7 +128,7 @@ std::shared_ptr<client::Login> make_login(const std::string& user, const std::st
   const std::size_t colon = user.find(':');
   const std::string name = user.substr(0, colon);
   return std::make_shared<client::Login>(name,
-                                         colon == std::string::npos ? ask_for_password(name) : user.substr(colon + 1));
+                                         colon == std::string::npos ? prompt_for_password(name) : user.substr(colon + 1));
 }
 
 /// CLI11 has types such as "INT:INT in [1 - 3600]" and "TEXT:{simple,json}". Any other one is from type_name().
@@ -148,7 +148,7 @@ Parameter parameter_of(const CLI::Option& option, const std::string& name) {
   return {.name = name,
           .letter = option.get_snames().empty() ? "" : "-" + option.get_snames().front(),
           .value = option.get_items_expected_max() == 0 ? "" : value_of_option(option, name),
-          .meaning = option.get_description(),
+          .description = option.get_description(),
           .default_text = std::string(trim(option.get_default_str(), "[]")),
           .variable = option.get_envname(),
           .group = option.get_group() == "Options" ? "Flags" : option.get_group(),
@@ -223,8 +223,8 @@ void add_format_flag(CLI::App& command, std::string& format) {
   command.add_flag_callback("--json", [&format] { format = "json"; })->group("");
 }
 
-CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& meaning) {
-  return command.add_option("--consensus,--protocol", protocol, meaning);
+CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& description) {
+  return command.add_option("--consensus,--protocol", protocol, description);
 }
 
 std::string with_loopback_host(const std::string& address) {
@@ -260,7 +260,7 @@ void add_security_flags(CLI::App& command, client::Security& security) {
 }
 
 std::string nearest_name(std::string_view word, const std::vector<std::string>& names) {
-  std::size_t fewest = server::largest_typo(word) + 1;
+  std::size_t fewest = server::max_typo_distance(word) + 1;
   std::string nearest;
   for (const std::string& name : names) {
     // A prefix of at least four characters, such as "--endpoint" for "--endpoints", counts as a distance of 1.
@@ -273,11 +273,11 @@ std::string nearest_name(std::string_view word, const std::vector<std::string>& 
   return nearest;
 }
 
-std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> words) {
-  if (asks_about_usage(words)) {
-    return answer_about_usage(usage_of_app(app), words);
+std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> args) {
+  if (is_usage_query(args)) {
+    return handle_usage_request(usage_of_app(app), args);
   }
-  std::vector<std::string> reversed(words.rbegin(), words.rend());
+  std::vector<std::string> reversed(args.rbegin(), args.rend());
   try {
     app.parse(reversed);
     return std::nullopt;

@@ -19,7 +19,7 @@ inline constexpr const char* kFlagsWithoutCommand = "Flags without a command";
 /// Returns nothing if the command shall run, else the exit code: 0 after --help, 2 after a mistake. A mistake is
 /// reported in one line on stderr: the wrong word, the nearest valid one, and the --help to read. `app` has the whole
 /// name of the command, as in "quorate member". Of a flag's long names only the first is shown; all are accepted.
-[[nodiscard]] std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> words);
+[[nodiscard]] std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> args);
 
 /// For options of unsigned types, because CLI11 reads -1 as a very large number.
 [[nodiscard]] CLI::Validator whole_number();
@@ -31,7 +31,7 @@ inline constexpr const char* kFlagsWithoutCommand = "Flags without a command";
 void add_format_flag(CLI::App& command, std::string& format);
 
 /// --consensus. --protocol is accepted too.
-CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& meaning);
+CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& description);
 
 /// "127.0.0.1:7000" for "7000". Any other text stays as it is.
 [[nodiscard]] std::string with_loopback_host(const std::string& address);

@@ -66,8 +66,8 @@ const Parameter* flag_called(const Usage& usage, std::string_view word) {
 }
 
 /// A line for `word`, if it begins with the typed text.
-std::string offer_word(std::string_view typed, const std::string& word, const std::string& meaning = "") {
-  return word.starts_with(typed) ? word + (meaning.empty() ? "" : "\t" + meaning.substr(0, meaning.find(';'))) + "\n"
+std::string offer_word(std::string_view typed, const std::string& word, const std::string& description = "") {
+  return word.starts_with(typed) ? word + (description.empty() ? "" : "\t" + description.substr(0, description.find(';'))) + "\n"
                                  : "";
 }
 
@@ -92,18 +92,18 @@ std::string offer_flags(const std::string& typed, const Usage& usage) {
   }
   std::string lines;
   for (const Parameter& flag : usage.flags) {
-    lines += offer_word(typed, flag.name, flag.meaning);
+    lines += offer_word(typed, flag.name, flag.description);
   }
   return lines + offer_word(typed, "--help", "tell more");
 }
 
 }  // namespace
 
-std::string complete_words(const Usage& usage, std::span<const std::string> words) {
+std::string complete_args(const Usage& usage, std::span<const std::string> args) {
   const Parameter* flag = nullptr;  // the next word is its value
   std::size_t arguments = 0;
-  for (; words.size() > 1; words = words.subspan(1)) {
-    const std::string& word = words.front();
+  for (; args.size() > 1; args = args.subspan(1)) {
+    const std::string& word = args.front();
     const auto command = std::ranges::find(usage.commands, word, &Usage::last_word);
     if (word.starts_with('-')) {
       flag = flag_called(usage, word);
@@ -111,12 +111,12 @@ std::string complete_words(const Usage& usage, std::span<const std::string> word
     } else if (flag != nullptr) {
       flag = nullptr;
     } else if (command != usage.commands.end()) {
-      return complete_words(*command, words.subspan(1));
+      return complete_args(*command, args.subspan(1));
     } else {
       ++arguments;
     }
   }
-  const std::string& typed = words.front();
+  const std::string& typed = args.front();
   if (typed.starts_with('-')) {
     return offer_flags(typed, usage);
   }

@@ -12,7 +12,7 @@ namespace quorate {
 
 /// `words` follow the command's name; the last one is being typed, and may be empty. Each line of the result has a
 /// whole word, perhaps with a tab and its meaning. The single line ":FILE" or ":DIR" asks the shell to offer paths.
-[[nodiscard]] std::string complete_words(const Usage& usage, std::span<const std::string> words);
+[[nodiscard]] std::string complete_args(const Usage& usage, std::span<const std::string> args);
 
 /// `shell`: bash, zsh or fish.
 [[nodiscard]] std::string_view completion_script(std::string_view shell);

@@ -15,7 +15,7 @@ inline void print_line(std::string_view line) {
 }
 
 /// One line on stderr. `command`: "quorate member". Returns the exit code: 1 for a failure, 2 for wrong arguments.
-inline int complain(std::string_view command, const std::string& text, int exit_code = 1) {
+inline int print_error(std::string_view command, const std::string& text, int exit_code = 1) {
   std::fprintf(stderr, "%s: %s\n", std::string(command).c_str(), text.c_str());
   return exit_code;
 }

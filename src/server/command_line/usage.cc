@@ -17,28 +17,28 @@ std::string Parameter::title() const {
 }
 
 std::string Parameter::text() const {
-  return meaning + (default_text.empty() ? "" : " (default: " + default_text + ")") +
+  return description + (default_text.empty() ? "" : " (default: " + default_text + ")") +
          (variable.empty() ? "" : " [$" + variable + "]");
 }
 
 std::string Usage::synopsis() const {
-  std::vector<std::string> words;
+  std::vector<std::string> args;
   if (!commands.empty()) {
-    words.emplace_back(needs_command ? "COMMAND" : "[COMMAND]");
+    args.emplace_back(needs_command ? "COMMAND" : "[COMMAND]");
   }
   for (const Parameter& argument : arguments) {
     const std::string word = argument.name + (argument.repeats ? "..." : "");
-    words.push_back(argument.is_required ? word : "[" + word + "]");
+    args.push_back(argument.is_required ? word : "[" + word + "]");
   }
   for (const Parameter& flag : flags) {
     if (flag.is_required) {
-      words.push_back(flag.title());
+      args.push_back(flag.title());
     }
   }
   if (!commands.empty() || !std::ranges::all_of(flags, &Parameter::is_required)) {
-    words.emplace_back("[FLAG...]");
+    args.emplace_back("[FLAG...]");
   }
-  return join(words, " ");
+  return join(args, " ");
 }
 
 std::vector<Usage::Section> Usage::sections() const {
@@ -85,17 +85,17 @@ std::string value_of_flag(std::string_view name) {
   return "VALUE";
 }
 
-bool asks_about_usage(std::span<const std::string> words) {
-  return words.size() >= 2 && (words.front() == kCompleteWord || words.front() == kManualWord);
+bool is_usage_query(std::span<const std::string> args) {
+  return args.size() >= 2 && (args.front() == kCompleteCommand || args.front() == kManualCommand);
 }
 
-int answer_about_usage(const Usage& usage, std::span<const std::string> words) {
-  if (words.front() == kCompleteWord) {
-    std::fputs(complete_words(usage, words.subspan(1)).c_str(), stdout);
+int handle_usage_request(const Usage& usage, std::span<const std::string> args) {
+  if (args.front() == kCompleteCommand) {
+    std::fputs(complete_args(usage, args.subspan(1)).c_str(), stdout);
     return 0;
   }
-  const Status written = write_manual_pages(usage, words[1]);
-  return written ? 0 : complain("quorate manual", written.error().text);
+  const Status written = write_manual_pages(usage, args[1]);
+  return written ? 0 : print_error("quorate manual", written.error().text);
 }
 
 }  // namespace quorate

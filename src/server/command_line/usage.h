@@ -11,16 +11,16 @@
 namespace quorate {
 
 /// The typed words follow. The command prints their completions.
-inline constexpr std::string_view kCompleteWord = "__complete";
+inline constexpr std::string_view kCompleteCommand = "__complete";
 /// A folder follows. The command writes its manual pages there.
-inline constexpr std::string_view kManualWord = "__manual";
+inline constexpr std::string_view kManualCommand = "__manual";
 
 /// A flag, or an argument.
 struct Parameter {
   std::string name;      ///< "--write-out", "FILE"
   std::string letter{};  ///< "-w"
   std::string value{};   ///< "N", "FILE", "DIR", or choices: "simple|json". Empty: the flag takes none
-  std::string meaning{};
+  std::string description{};
   std::string default_text{};
   std::string variable{};  ///< of the environment
   std::string group = "Flags";
@@ -63,8 +63,8 @@ struct Usage {
 [[nodiscard]] std::string value_of_flag(std::string_view name);
 
 /// True if `words` begin with one of the hidden words above.
-[[nodiscard]] bool asks_about_usage(std::span<const std::string> words);
+[[nodiscard]] bool is_usage_query(std::span<const std::string> args);
 /// Answers such words. Returns the exit code.
-[[nodiscard]] int answer_about_usage(const Usage& usage, std::span<const std::string> words);
+[[nodiscard]] int handle_usage_request(const Usage& usage, std::span<const std::string> args);
 
 }  // namespace quorate

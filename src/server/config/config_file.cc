@@ -40,7 +40,7 @@ std::string text_of(const YAML::Node& value, const Flag* known) {
     return joined;
   }
   auto text = value.as<std::string>();
-  const bool is_nanoseconds = known != nullptr && known->form == FlagForm::duration && is_whole_number(text);
+  const bool is_nanoseconds = known != nullptr && known->type == FlagType::duration && is_whole_number(text);
   return is_nanoseconds ? text + "ns" : text;
 }
 
@@ -91,7 +91,7 @@ void add(std::vector<FileSetting>& settings, std::span<const Flag> flags, const 
 }  // namespace
 
 Result<std::vector<FileSetting>> read_config_file(const std::string& path, std::span<const Flag> flags) {
-  const std::string what = shown_flag("config-file", path) + ": ";
+  const std::string what = format_flag("config-file", path) + ": ";
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) {
     return fail(ErrorCode::invalid, what + "is a directory; name the file in it");

@@ -61,9 +61,9 @@ Status read_value(std::string_view flag, std::string_view value, std::vector<Url
   return {};
 }
 
-std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t most) {
+std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t max) {
   if (is_whole_number(value)) {
-    return bad_value(flag, value, "must be at most " + std::to_string(most));
+    return bad_value(flag, value, "must be at most " + std::to_string(max));
   }
   const bool is_time = flag == "heartbeat-interval" || flag == "election-timeout";
   const std::string unit = is_time ? " of milliseconds" : flag.ends_with("-bytes") ? " of bytes" : "";
@@ -81,10 +81,10 @@ const Flag* find_flag(std::span<const Flag> flags, std::string_view name) {
 
 const Flag* nearest_flag(std::span<const Flag> flags, std::string_view name) {
   const Flag* nearest = nullptr;
-  std::size_t least = largest_typo(name) + 1;
+  std::size_t min = max_typo_distance(name) + 1;
   for (const Flag& flag : flags) {
-    if (const std::size_t distance = edit_distance(name, flag.name); distance < least) {
-      least = distance;
+    if (const std::size_t distance = edit_distance(name, flag.name); distance < min) {
+      min = distance;
       nearest = &flag;
     }
   }
@@ -95,10 +95,10 @@ bool is_default(const Flag& flag, std::string_view value) {
   if (value == flag.default_text) {
     return true;
   }
-  switch (flag.form) {
-    case FlagForm::boolean: return parse_bool(value) == parse_bool(flag.default_text);
-    case FlagForm::duration: return parse_duration(value) == parse_duration(flag.default_text);
-    case FlagForm::text: break;
+  switch (flag.type) {
+    case FlagType::boolean: return parse_bool(value) == parse_bool(flag.default_text);
+    case FlagType::duration: return parse_duration(value) == parse_duration(flag.default_text);
+    case FlagType::text: break;
   }
   return false;
 }
@@ -121,6 +121,6 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   return row.back();
 }
 
-std::size_t largest_typo(std::string_view word) { return std::max<std::size_t>(1, word.size() / 4); }
+std::size_t max_typo_distance(std::string_view word) { return std::max<std::size_t>(1, word.size() / 4); }
 
 }  // namespace quorate::server

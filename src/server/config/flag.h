@@ -26,12 +26,12 @@ namespace quorate::server {
 
 /// The effect of a value that is not the default.
 enum class FlagEffect : std::uint8_t {
-  acts,       ///< the flag does what `meaning` says
+  supported,       ///< the flag does what `meaning` says
   no_effect,  ///< accepted but ignored, because it only tunes etcd; `meaning` says what replaces it
   refused,    ///< an error, because ignoring it would cost security or data; `meaning` says what to do instead
 };
 
-enum class FlagForm : std::uint8_t {
+enum class FlagType : std::uint8_t {
   text,
   boolean,   ///< on the command line, the flag without a value means true
   duration,  ///< in a configuration file, a whole number means nanoseconds
@@ -43,12 +43,12 @@ struct Flag {
 
   std::string name;
   std::string default_text;
-  std::string meaning;
+  std::string description;
   Setter set{};  ///< only for flags that act
-  FlagForm form = FlagForm::text;
-  FlagEffect effect = FlagEffect::acts;
+  FlagType type = FlagType::text;
+  FlagEffect effect = FlagEffect::supported;
   bool is_common = false;              ///< the short help shows it
-  bool comes_first = false;            ///< the flag sets many options, and all other flags have priority
+  bool is_preset = false;            ///< the flag sets many options, and all other flags have priority
   std::vector<std::string> choices{};  ///< of one_of()
 
   /// Returns this flag with a check: a value is refused unless `holds()` after it was set. `expected` ends the error.
@@ -70,8 +70,8 @@ using Flags = std::vector<Flag>;
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::chrono::nanoseconds& option);
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::vector<std::string>& option);
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::vector<Url>& option);
-/// `most`: the greatest number that the option can hold.
-[[nodiscard]] std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t most);
+/// `max`: the greatest number that the option can hold.
+[[nodiscard]] std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t max);
 template <std::integral Number>
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, Number& option) {
   const std::optional<Number> number = parse_number<Number>(value);
@@ -81,13 +81,13 @@ template <std::integral Number>
 
 /// A flag that sets `option`, which must outlive it.
 template <class Option>
-[[nodiscard]] Flag flag(std::string_view name, std::string_view default_text, std::string_view meaning,
+[[nodiscard]] Flag flag(std::string_view name, std::string_view default_text, std::string_view description,
                         Option& option) {
-  return {std::string(name), std::string(default_text), std::string(meaning),
+  return {std::string(name), std::string(default_text), std::string(description),
           [&option](std::string_view own, std::string_view value) { return read_value(own, value, option); },
-          std::is_same_v<Option, bool>                       ? FlagForm::boolean
-          : std::is_same_v<Option, std::chrono::nanoseconds> ? FlagForm::duration
-                                                             : FlagForm::text};
+          std::is_same_v<Option, bool>                       ? FlagType::boolean
+          : std::is_same_v<Option, std::chrono::nanoseconds> ? FlagType::duration
+                                                             : FlagType::text};
 }
 
 /// Also finds a flag by its older name with `experimental-`. Null if there is no such flag.
@@ -100,6 +100,6 @@ template <class Option>
 /// The number of letters to insert, remove or replace, or of neighbours to swap.
 [[nodiscard]] std::size_t edit_distance(std::string_view a, std::string_view b);
 /// The largest edit distance from `word` that still counts as a typo.
-[[nodiscard]] std::size_t largest_typo(std::string_view word);
+[[nodiscard]] std::size_t max_typo_distance(std::string_view word);
 
 }  // namespace quorate::server

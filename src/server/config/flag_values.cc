@@ -6,12 +6,12 @@
 
 namespace quorate::server {
 
-std::string shown_flag(std::string_view flag, std::string_view value) {
+std::string format_flag(std::string_view flag, std::string_view value) {
   return "--" + std::string(flag) + "=" + std::string(value);
 }
 
 std::unexpected<Error> bad_value(std::string_view flag, std::string_view value, std::string_view expected) {
-  return fail(ErrorCode::invalid, shown_flag(flag, value) + ": " + std::string(expected));
+  return fail(ErrorCode::invalid, format_flag(flag, value) + ": " + std::string(expected));
 }
 
 std::optional<bool> parse_bool(std::string_view text) {

@@ -11,7 +11,7 @@
 namespace quorate::server {
 
 /// "--flag=value", as in error texts.
-[[nodiscard]] std::string shown_flag(std::string_view flag, std::string_view value);
+[[nodiscard]] std::string format_flag(std::string_view flag, std::string_view value);
 [[nodiscard]] std::unexpected<Error> bad_value(std::string_view flag, std::string_view value,
                                                std::string_view expected);
 

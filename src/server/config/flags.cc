@@ -18,7 +18,7 @@ struct Setting {
 };
 
 /// The flag for an environment variable. Empty if the variable's name has lower-case letters or hyphens.
-std::string flag_of(const Variables& variables, std::string_view variable) {
+std::string flag_of(const EnvironmentVariables& variables, std::string_view variable) {
   variable.remove_prefix(variables.prefix.size());
   std::string name = lower_case(variable);
   std::ranges::replace(name, '_', '-');
@@ -37,18 +37,18 @@ Status apply_setting(const Setting& setting, std::span<const Flag> flags, Parsed
   if (flag == nullptr) {
     return unknown_flag(setting.name, flags);
   }
-  if (setting.value.empty() || (flag->effect != FlagEffect::acts && is_default(*flag, setting.value))) {
+  if (setting.value.empty() || (flag->effect != FlagEffect::supported && is_default(*flag, setting.value))) {
     return {};
   }
   if (flag->effect == FlagEffect::no_effect) {
-    parsed.without_effect.push_back(shown_flag(setting.name, setting.value) + " (" + flag->meaning + ")");
+    parsed.without_effect.push_back(format_flag(setting.name, setting.value) + " (" + flag->description + ")");
     return {};
   }
-  return flag->effect == FlagEffect::acts ? flag->set(flag->name, setting.value)
-                                          : bad_value(setting.name, setting.value, flag->meaning);
+  return flag->effect == FlagEffect::supported ? flag->set(flag->name, setting.value)
+                                          : bad_value(setting.name, setting.value, flag->description);
 }
 
-bool asks_for_help(std::string_view name) { return name == "help" || name == "h" || name == "help-all"; }
+bool is_help_flag(std::string_view name) { return name == "help" || name == "h" || name == "help-all"; }
 
 /// All commands accept --protocol. It is no variable, because scripts use ETCD_PROTOCOL for "https".
 std::string_view usual_word(std::string_view name) { return name == "protocol" ? "consensus" : name; }
@@ -70,10 +70,10 @@ Result<std::vector<Setting>> split_arguments(std::span<const std::string> argume
     word = usual_word(word);
     Setting argument{std::string(word), "true"};
     const Flag* const flag = find_flag(flags, word);
-    if (flag == nullptr && word != kFileFlag && !asks_for_help(word)) {
+    if (flag == nullptr && word != kFileFlag && !is_help_flag(word)) {
       return unknown_flag(word, flags);
     }
-    if (!asks_for_help(word) && (flag == nullptr || flag->form != FlagForm::boolean)) {
+    if (!is_help_flag(word) && (flag == nullptr || flag->type != FlagType::boolean)) {
       if (i + 1 == arguments.size()) {
         return fail(ErrorCode::invalid, "--" + argument.name + " needs a value");
       }
@@ -91,7 +91,7 @@ Result<std::vector<Setting>> settings_of_file(const std::string& path, std::span
   std::vector<Setting> settings;
   for (const FileSetting& setting : *in_file) {
     if (find_flag(flags, setting.flag) != nullptr) {
-      settings.push_back({setting.flag, setting.value, shown_flag(kFileFlag, path) + ": "});
+      settings.push_back({setting.flag, setting.value, format_flag(kFileFlag, path) + ": "});
     } else {
       const Flag* const near = nearest_flag(flags, setting.flag);
       parsed.unknown_keys.push_back(setting.flag + (near == nullptr ? "" : " (did you mean " + near->name + "?)"));
@@ -101,7 +101,7 @@ Result<std::vector<Setting>> settings_of_file(const std::string& path, std::span
 }
 
 /// The variables that no argument overrules, and then the arguments.
-std::vector<Setting> with_variables(const std::vector<Setting>& arguments, const Variables& variables,
+std::vector<Setting> with_variables(const std::vector<Setting>& arguments, const EnvironmentVariables& variables,
                                     std::span<const Flag> flags, ParsedFlags& parsed) {
   std::vector<Setting> settings;
   for (const auto& [variable, value] : variables.values) {
@@ -120,8 +120,8 @@ std::vector<Setting> with_variables(const std::vector<Setting>& arguments, const
 
 }  // namespace
 
-Variables variables_of(std::string_view prefix, const char* const* environment) {
-  Variables variables{std::string(prefix)};
+EnvironmentVariables read_environment(std::string_view prefix, const char* const* environment) {
+  EnvironmentVariables variables{std::string(prefix)};
   for (; *environment != nullptr; ++environment) {
     const std::string_view entry = *environment;
     const std::size_t equals = entry.find('=');
@@ -133,7 +133,7 @@ Variables variables_of(std::string_view prefix, const char* const* environment) 
 }
 
 Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std::string> arguments,
-                                const Variables& variables) {
+                                const EnvironmentVariables& variables) {
   ParsedFlags parsed;
   Result<std::vector<Setting>> settings = split_arguments(arguments, flags);
   QUORATE_TRY(settings);
@@ -152,11 +152,11 @@ Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std
     settings = with_variables(*settings, variables, flags, parsed);
   } else {
     for (const Setting& argument : *settings) {
-      parsed.overruled.push_back("--" + argument.name);
+      parsed.overridden.push_back("--" + argument.name);
     }
     for (const auto& [variable, value] : variables.values) {
       if (find_flag(flags, flag_of(variables, variable)) != nullptr) {
-        parsed.overruled.push_back(variable);
+        parsed.overridden.push_back(variable);
       }
     }
     settings = settings_of_file(file, flags, parsed);
@@ -164,7 +164,7 @@ Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std
   }
   std::ranges::stable_partition(*settings, [flags](const Setting& setting) {
     const Flag* const flag = find_flag(flags, setting.name);
-    return flag != nullptr && flag->comes_first;
+    return flag != nullptr && flag->is_preset;
   });
   for (const Setting& setting : *settings) {
     if (const Status applied = apply_setting(setting, flags, parsed); !applied) {
@@ -180,7 +180,7 @@ std::string short_help(std::span<const Flag> flags) {
     if (flag.is_common) {
       std::string line = "  --" + flag.name;
       line.resize(std::max<std::size_t>(line.size() + 1, 33), ' ');
-      help += line + flag.meaning + "\n";
+      help += line + flag.description + "\n";
     }
   }
   return help + "\n  --help-all                     every flag with its default\n";
@@ -192,12 +192,12 @@ std::string long_help(std::span<const Flag> flags) {
     for (const Flag& flag : flags) {
       if (flag.effect == effect) {
         lines += "--" + flag.name + (flag.default_text.empty() ? "" : " (" + flag.default_text + ")") + "\n    " +
-                 flag.meaning + "\n";
+                 flag.description + "\n";
       }
     }
     return lines.empty() ? lines : head + lines;
   };
-  return part(FlagEffect::acts, "") +
+  return part(FlagEffect::supported, "") +
          "--config-file\n    YAML file with flags as keys; all other flags and variables are then ignored\n" +
          part(FlagEffect::no_effect, "\nAccepted without effect, since they only tune etcd:\n\n") +
          part(FlagEffect::refused, "\nRefused, because ignoring them would cost security or data:\n\n");

@@ -16,13 +16,13 @@
 namespace quorate::server {
 
 /// The variables of a program: ETCD_DATA_DIR stands for --data-dir if the prefix is "ETCD_".
-struct Variables {
+struct EnvironmentVariables {
   std::string prefix{};
   std::map<std::string, std::string, std::less<>> values{};  ///< by the whole name
 };
 
 /// `environment`: "NAME=value", null at the end.
-[[nodiscard]] Variables variables_of(std::string_view prefix, const char* const* environment);
+[[nodiscard]] EnvironmentVariables read_environment(std::string_view prefix, const char* const* environment);
 
 struct ParsedFlags {
   bool help = false;
@@ -32,12 +32,12 @@ struct ParsedFlags {
   std::vector<std::string> without_effect;     ///< "--flag=value (what replaces it)"
   std::vector<std::string> unknown_variables;  ///< names
   std::vector<std::string> unknown_keys;       ///< keys in the configuration file, perhaps with a suggested correction
-  std::vector<std::string> overruled;          ///< flags and variables that are ignored because of the file
+  std::vector<std::string> overridden;          ///< flags and variables that are ignored because of the file
 };
 
 /// Calls the setters of `flags`. `arguments`: without program name and sub-command.
 [[nodiscard]] Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std::string> arguments,
-                                              const Variables& variables = {});
+                                              const EnvironmentVariables& variables = {});
 
 /// One line for each common flag.
 [[nodiscard]] std::string short_help(std::span<const Flag> flags);

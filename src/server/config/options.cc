@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "consensus/protocols/protocols.h"
 #include "server/config/flag_values.h"
-#include "server/config/same_place.h"
+#include "server/config/same_address.h"
 #include "server/data/unused_directory.h"
 
 namespace quorate::server {
@@ -18,13 +18,13 @@ Status check_timing(const ReplicationOptions& options) {
     return fail(ErrorCode::invalid, "--heartbeat-interval=0: must be at least 1 (milliseconds)");
   }
   if (options.election_ms / 5 < options.heartbeat_ms) {
-    return fail(ErrorCode::invalid, shown_flag("election-timeout", std::to_string(options.election_ms)) +
+    return fail(ErrorCode::invalid, format_flag("election-timeout", std::to_string(options.election_ms)) +
                                         " must be at least 5 times --heartbeat-interval=" +
                                         std::to_string(options.heartbeat_ms) + " (milliseconds)");
   }
   if (options.election_ms > 50'000) {
     return fail(ErrorCode::invalid,
-                shown_flag("election-timeout", std::to_string(options.election_ms)) + " is too long: at most 50000 ms");
+                format_flag("election-timeout", std::to_string(options.election_ms)) + " is too long: at most 50000 ms");
   }
   return {};
 }
@@ -82,7 +82,7 @@ Status check_cluster(const MemberOptions& options) {
   }
   const std::string both = "--initial-cluster has " + options.name + "=" + urls_text(self->peer_urls) +
                            " but --initial-advertise-peer-urls=" + urls_text(options.advertise_peer_urls);
-  const Result<bool> agree = are_same_places(self->peer_urls, options.advertise_peer_urls);
+  const Result<bool> agree = are_same_addresses(self->peer_urls, options.advertise_peer_urls);
   if (!agree) {
     return fail(agree.error().code, both + ": " + agree.error().text);
   }
@@ -100,7 +100,7 @@ Status complete_join(MemberOptions& member) {
     return {};
   }
   member.initial_cluster_state = "existing";
-  return has_begun(member.data_dir) ||
+  return is_bootstrapped(member.data_dir) ||
                  (member.initial_cluster.size() == 1 && !member.server_file && !member.force_new_cluster)
              ? Status()
              : fail(ErrorCode::invalid,
@@ -123,15 +123,15 @@ Status complete_options(MemberOptions& member) {
   if (!member.join.empty()) {
     QUORATE_TRY(complete_join(member));
   }
-  if (const std::string objection = protocols::objection_to(member.consensus);
-      !member.consensus.empty() && !objection.empty()) {
-    return bad_value("consensus", member.consensus, objection);
+  if (const std::string problem = protocols::validate_name(member.consensus);
+      !member.consensus.empty() && !problem.empty()) {
+    return bad_value("consensus", member.consensus, problem);
   }
   QUORATE_TRY(check_peer_urls(member.advertise_peer_urls));
   for (const InitialMember& initial : member.initial_cluster) {
     QUORATE_TRY(check_peer_urls(initial.peer_urls));
   }
-  return member.has_restored_data || has_begun(member.data_dir) ? Status() : check_cluster(member);
+  return member.has_restored_data || is_bootstrapped(member.data_dir) ? Status() : check_cluster(member);
 }
 
 Status complete_options(ServerOptions& options) {

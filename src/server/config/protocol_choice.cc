@@ -9,7 +9,7 @@
 namespace quorate::server {
 
 Result<const consensus::Protocol*> choose_protocol(const MemberOptions& options) {
-  const Result<std::optional<env_posix::StoredIdentity>> stored = env_posix::DataDirectory::look(options.data_dir);
+  const Result<std::optional<posix::StoredIdentity>> stored = posix::DataDirectory::look(options.data_dir);
   QUORATE_TRY(stored);
   if (!stored->has_value()) {
     return options.consensus.empty() ? &protocols::default_protocol() : protocols::find(options.consensus);

@@ -16,7 +16,7 @@ class ProtocolChoiceTest : public ::testing::Test {
   ~ProtocolChoiceTest() override { std::filesystem::remove_all(options_.data_dir); }
 
   void make_directory(std::string protocol) {
-    const auto made = env_posix::DataDirectory::open(options_.data_dir, {ClusterId(1), NodeId(1), std::move(protocol)},
+    const auto made = posix::DataDirectory::open(options_.data_dir, {ClusterId(1), NodeId(1), std::move(protocol)},
                                                      {.members = {{NodeId(1), "http://a:1"}}});
     ASSERT_TRUE(made.has_value()) << made.error().text;
   }

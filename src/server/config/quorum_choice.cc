@@ -14,21 +14,21 @@ namespace {
 constexpr const char* kPhase1 = "--phase-1-quorum=";
 constexpr const char* kPhase2 = "--phase-2-quorum=";
 
-struct Asked {
+struct QuorumFlag {
   const char* flag;
   std::optional<std::uint32_t> size;
 };
 
-std::array<Asked, 2> asked_for(const MemberOptions& options) {
-  return {Asked{kPhase1, options.phase_1_quorum}, Asked{kPhase2, options.phase_2_quorum}};
+std::array<QuorumFlag, 2> quorum_flags(const MemberOptions& options) {
+  return {QuorumFlag{kPhase1, options.phase_1_quorum}, QuorumFlag{kPhase2, options.phase_2_quorum}};
 }
 
 /// The given flags, as text.
 std::string given(const MemberOptions& options) {
   std::string text;
-  for (const Asked& asked : asked_for(options)) {
-    if (asked.size) {
-      text += (text.empty() ? "" : " ") + (asked.flag + std::to_string(*asked.size));
+  for (const QuorumFlag& requested : quorum_flags(options)) {
+    if (requested.size) {
+      text += (text.empty() ? "" : " ") + (requested.flag + std::to_string(*requested.size));
     }
   }
   return text;
@@ -36,13 +36,13 @@ std::string given(const MemberOptions& options) {
 
 std::string names_of_those_that_take_sizes() {
   std::vector<const consensus::Protocol*> list;
-  std::ranges::copy_if(protocols::all(), std::back_inserter(list), &consensus::Protocol::takes_quorum_sizes);
+  std::ranges::copy_if(protocols::all(), std::back_inserter(list), &consensus::Protocol::supports_quorum_sizes);
   return protocols::names(list);
 }
 
 /// Only some protocols allow a size for each phase.
 Status check_protocol(const MemberOptions& options, const consensus::Protocol& protocol) {
-  if (protocol.takes_quorum_sizes() || given(options).empty()) {
+  if (protocol.supports_quorum_sizes() || given(options).empty()) {
     return {};
   }
   return fail(ErrorCode::invalid, given(options) + ": " + std::string(protocol.name()) +
@@ -62,9 +62,9 @@ Result<quorum::PhaseSizes> sizes_of_new_cluster(const MemberOptions& options, co
   QUORATE_TRY(check_protocol(options, protocol));
   const quorum::PhaseSizes sizes{options.phase_1_quorum.value_or(0), options.phase_2_quorum.value_or(0)};
   const std::string members = std::to_string(voters) + (voters == 1 ? " member" : " members") + " of --initial-cluster";
-  for (const Asked& asked : asked_for(options)) {
-    if (asked.size.value_or(0) > voters) {
-      return fail(ErrorCode::invalid, asked.flag + std::to_string(*asked.size) + " is more than the " + members +
+  for (const QuorumFlag& requested : quorum_flags(options)) {
+    if (requested.size.value_or(0) > voters) {
+      return fail(ErrorCode::invalid, requested.flag + std::to_string(*requested.size) + " is more than the " + members +
                                           ": such a quorum can never answer");
     }
   }
@@ -78,17 +78,17 @@ Result<quorum::PhaseSizes> sizes_of_new_cluster(const MemberOptions& options, co
   return sizes;
 }
 
-Status check_sizes_kept(const MemberOptions& options, const consensus::Protocol& protocol, quorum::PhaseSizes kept,
+Status check_stored_sizes(const MemberOptions& options, const consensus::Protocol& protocol, quorum::PhaseSizes stored,
                         const std::string& whose) {
   QUORATE_TRY(check_protocol(options, protocol));
-  const std::string those = whose + " whose quorum sizes are " + kept.text() + " (phase 1 and phase 2)";
-  if (options.phase_1_quorum.value_or(kept.phase_1) != kept.phase_1 ||
-      options.phase_2_quorum.value_or(kept.phase_2) != kept.phase_2) {
+  const std::string those = whose + " whose quorum sizes are " + stored.text() + " (phase 1 and phase 2)";
+  if (options.phase_1_quorum.value_or(stored.phase_1) != stored.phase_1 ||
+      options.phase_2_quorum.value_or(stored.phase_2) != stored.phase_2) {
     return fail(ErrorCode::foreign, those + ", and " + given(options) +
                                         " asks for others; a cluster keeps the sizes with which it was created: leave "
                                         "the flags out, or create another cluster with an empty --data-dir");
   }
-  if (!kept.are_majorities() && !protocol.takes_quorum_sizes()) {
+  if (!stored.are_majorities() && !protocol.supports_quorum_sizes()) {
     return fail(ErrorCode::foreign, those + ", which " + std::string(protocol.name()) +
                                         " does not have; start this node with that cluster's --consensus");
   }

@@ -20,7 +20,7 @@ namespace quorate::server {
 /// Checks the flags against the sizes `kept` of an existing cluster. A missing flag always matches. `whose` is used in
 /// the error: "data directory 'd' belongs to a cluster". ErrorCode::invalid: see sizes_of_new_cluster().
 /// ErrorCode::foreign: flags or protocol do not match.
-[[nodiscard]] Status check_sizes_kept(const MemberOptions& options, const consensus::Protocol& protocol,
-                                      quorum::PhaseSizes kept, const std::string& whose);
+[[nodiscard]] Status check_stored_sizes(const MemberOptions& options, const consensus::Protocol& protocol,
+                                      quorum::PhaseSizes stored, const std::string& whose);
 
 }  // namespace quorate::server

@@ -122,7 +122,7 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
       flag("peer-cert-allowed-hostname", "", "names or addresses of which a member's certificate must have one",
            peer.allowed_hostnames),
       Flag{"peer-skip-client-san-verification", "false", "accept any certificate of the authority for any member",
-           skip_address, FlagForm::boolean},
+           skip_address, FlagType::boolean},
       flag("peer-auto-tls", "false", "encrypt the links between members without checking who the others are",
            peers.is_automatic),
       flag("self-signed-cert-validity", "1", "years that the certificates of --auto-tls and --peer-auto-tls are valid",

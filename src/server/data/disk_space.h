@@ -12,7 +12,7 @@ namespace quorate::server {
 /// The space that this process may still use on the file system of the data or of the log, whichever has less. Local
 /// file systems answer from memory, so this does not block the loop.
 [[nodiscard]] inline health::DiskReport disk_space_of(const std::string& data_dir) {
-  health::DiskReport least;
+  health::DiskReport min;
   for (const std::string& path : {data_dir, data_dir + "/log"}) {  // --wal-dir may be on another disk
     struct statvfs found{};
     if (::statvfs(path.c_str(), &found) != 0) {
@@ -20,11 +20,11 @@ namespace quorate::server {
     }
     const health::DiskReport space{.free_bytes = found.f_bavail * found.f_frsize,
                                    .total_bytes = found.f_blocks * found.f_frsize};
-    if (least.total_bytes == 0 || space.free_bytes < least.free_bytes) {
-      least = space;
+    if (min.total_bytes == 0 || space.free_bytes < min.free_bytes) {
+      min = space;
     }
   }
-  return least;
+  return min;
 }
 
 }  // namespace quorate::server

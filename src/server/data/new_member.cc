@@ -14,7 +14,7 @@
 #include "group/host/restored_log.h"
 #include "server/config/protocol_choice.h"
 #include "server/config/quorum_choice.h"
-#include "server/data/log_location.h"
+#include "server/data/wal_directory.h"
 #include "server/members/join.h"
 #include "wal/log.h"
 
@@ -29,7 +29,7 @@ constexpr std::size_t kBatchBytes = 4U << 20;
 constexpr std::uint64_t kSegmentBytes = 8U << 20;
 
 /// Writes records to the engine in batches. The meta record, which makes them a valid state, is written last.
-class EngineSink final : public state::RecordSink {
+class EngineSink final : public group::RecordSink {
  public:
   explicit EngineSink(env::RecordStore& records) : records_(records) {}
   Status put(Buffer key, Buffer value) override {
@@ -49,24 +49,24 @@ class EngineSink final : public state::RecordSink {
 };
 
 /// A data directory that is being created: its loop, engine and log.
-class NewDirectory final : storage::LogEvents {
+class NewDirectory final : wal::LogEvents {
  public:
   explicit NewDirectory(std::string path) : path_(std::move(path)) {}
 
   Result<ClusterId> fill(const MemberPlan& plan, std::span<const NewGroup> groups) {
-    Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+    Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
     QUORATE_TRY(loop);
     loop_ = std::move(*loop);
-    const env_posix::DataIdentity who{.cluster = plan.identity.cluster,
+    const posix::DataIdentity who{.cluster = plan.identity.cluster,
                                       .member = plan.identity.self,
                                       .protocol = std::string(plan.protocol->name()),
                                       .restored = plan.restored == 0 ? 1 : plan.restored,
                                       .quorum_sizes = plan.identity.quorum_sizes};
-    const Result<env_posix::DataDirectory> directory =
-        env_posix::DataDirectory::open(path_, who, origin_of(plan.identity));
+    const Result<posix::DataDirectory> directory =
+        posix::DataDirectory::open(path_, who, origin_of(plan.identity));
     QUORATE_TRY(directory);
-    const Result<env_posix::Descriptor> log_lock =
-        settle_log_location(path_, plan.options->wal_dir, directory->birth());
+    const Result<posix::Descriptor> log_lock =
+        prepare_wal_directory(path_, plan.options->wal_dir, directory->data_dir_id());
     QUORATE_TRY(log_lock);
     QUORATE_TRY(write_records(groups));
     QUORATE_TRY(write_log(plan.identity, groups));
@@ -87,11 +87,11 @@ class NewDirectory final : storage::LogEvents {
   }
 
   Status write_records(std::span<const NewGroup> groups) {
-    engine_rocksdb::EngineHooks hooks;
-    hooks.post = [poster = loop_->shared_poster()](std::function<void()> work) { poster->post(std::move(work)); };
-    hooks.failed = [this](const Error& why) { end(std::unexpected(why)); };
+    env::EngineHooks hooks;
+    hooks.post = [task_runner = loop_->shared_task_runner()](std::function<void()> work) { task_runner->post(std::move(work)); };
+    hooks.failed = [this](const Error& reason) { end(std::unexpected(reason)); };
     const Result<std::unique_ptr<env::RecordStore>> records =
-        engine_rocksdb::open_rocksdb_store(path_ + "/engine", {}, std::move(hooks));
+        env::open_rocksdb_store(path_ + "/engine", {}, std::move(hooks));
     QUORATE_TRY(records);
     EngineSink sink(**records);
     for (const NewGroup& group : groups) {
@@ -104,12 +104,12 @@ class NewDirectory final : storage::LogEvents {
   }
 
   Status write_log(const ClusterIdentity& identity, std::span<const NewGroup> groups) {
-    const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path_, *loop_);
+    const Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(path_, *loop_);
     QUORATE_TRY(files);
-    env_posix::SystemEntropy entropy;
-    storage::Recovery recovery;
-    const Result<std::unique_ptr<storage::Log>> log =
-        storage::Log::open(**files, *loop_, *loop_, entropy, "log", {.segment_bytes = kSegmentBytes}, recovery);
+    posix::SystemEntropy entropy;
+    wal::Recovery recovery;
+    const Result<std::unique_ptr<wal::Log>> log =
+        wal::Log::open(**files, *loop_, *loop_, entropy, "log", {.segment_bytes = kSegmentBytes}, recovery);
     QUORATE_TRY(log);
     (*log)->set_events(this);
     consensus::Membership membership = identity.first_membership();
@@ -118,7 +118,7 @@ class NewDirectory final : storage::LogEvents {
       last_group_ = group.group;
       last_write_ = WriteSeq(group.later.size() + 1);
       (*log)->append(group.group, WriteSeq(1),
-                     group::restored_log(membership, group.protocol->cores.state_behind(group::kRestoredEntry)));
+                     group::restored_log(membership, group.protocol->cores.state_after_snapshot(group::kRestoredEntry)));
       for (std::size_t i = 0; i < group.later.size(); ++i) {
         (*log)->append(group.group, WriteSeq(i + 2), {group::restored_command(i + 1, group.later[i])});
       }
@@ -132,7 +132,7 @@ class NewDirectory final : storage::LogEvents {
   }
 
   const std::string path_;
-  std::unique_ptr<env_posix::EventLoop> loop_;
+  std::unique_ptr<posix::EventLoop> loop_;
   GroupId last_group_;
   WriteSeq last_write_;
   Status outcome_;
@@ -176,7 +176,7 @@ Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<Clust
     QUORATE_TRY(sizes);
     given->quorum_sizes = *sizes;
   }
-  Result<ClusterIdentity> identity = given ? std::move(*given) : found_cluster(options, **protocol);
+  Result<ClusterIdentity> identity = given ? std::move(*given) : bootstrap_cluster(options, **protocol);
   QUORATE_TRY(identity);
   return MemberPlan{&options, *protocol, std::move(*identity), 0};
 }
@@ -197,7 +197,7 @@ Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup
   Result<ClusterId> cluster = NewDirectory(unfinished).fill(plan, groups);
   if (cluster && ::rename(unfinished.c_str(), target.c_str()) != 0) {
     cluster =
-        std::unexpected(env_posix::system_error("rename '" + unfinished + "' to '" + target.string() + "'", errno));
+        std::unexpected(posix::system_error("rename '" + unfinished + "' to '" + target.string() + "'", errno));
   }
   if (!cluster) {
     remove_unfinished(unfinished);

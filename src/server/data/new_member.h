@@ -18,7 +18,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "consensus/contract/protocol.h"
-#include "group/machine/record_sink.h"
+#include "group/state_machine/record_sink.h"
 #include "server/config/options.h"
 #include "server/members/identity.h"
 
@@ -34,8 +34,8 @@ struct MemberPlan {
 struct NewGroup {
   GroupId group;
   const consensus::Protocol* protocol = nullptr;
-  /// Writes the state at group::kRestoredEntry, in the space of state::kFirstGeneration.
-  std::function<Status(state::RecordSink&)> write_records;
+  /// Writes the state at group::kRestoredEntry, in the space of group::kFirstGeneration.
+  std::function<Status(group::RecordSink&)> write_records;
   /// Commands that the group executes after that state, in order.
   std::vector<Buffer> later{};
   std::vector<quorum::VoterWeight> weights{};  ///< the weights of the group's voters; empty: majorities decide

@@ -13,7 +13,7 @@
 #include "env/posix/loop.h"
 #include "env/rocksdb/store.h"
 #include "server/data/disk_space.h"
-#include "server/data/unchanged_files.h"
+#include "server/data/dry_run_file_system.h"
 #include "server/data/unused_directory.h"
 #include "wal/log.h"
 
@@ -23,37 +23,37 @@ namespace {
 namespace fs = std::filesystem;
 
 /// Reads the log as a start would.
-Result<storage::Recovery> recover_unchanged(const std::string& path) {
-  Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+Result<wal::Recovery> recover_dry_run(const std::string& path) {
+  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   QUORATE_TRY(loop);
-  const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path, **loop);
+  const Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(path, **loop);
   QUORATE_TRY(files);
-  UnchangedFiles unchanged(**files);
-  env_posix::SystemEntropy entropy;
-  storage::Recovery recovery;
-  const storage::LogOptions options{.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration)};
-  const Result<std::unique_ptr<storage::Log>> log =
-      storage::Log::open(unchanged, **loop, **loop, entropy, "log", options, recovery);
+  DryRunFileSystem unchanged(**files);
+  posix::SystemEntropy entropy;
+  wal::Recovery recovery;
+  const wal::LogOptions options{.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration)};
+  const Result<std::unique_ptr<wal::Log>> log =
+      wal::Log::open(unchanged, **loop, **loop, entropy, "log", options, recovery);
   QUORATE_TRY(log);
   return recovery;
 }
 
 Status read_log(StoppedDirectory& found) {
-  const Result<storage::Recovery> recovered = recover_unchanged(found.path);
+  const Result<wal::Recovery> recovered = recover_dry_run(found.path);
   QUORATE_TRY(recovered);
-  const storage::Recovery& recovery = *recovered;
+  const wal::Recovery& recovery = *recovered;
   if (!recovery.damage_is_repaired) {
     found.log_damage = recovery.damage;
   }
   if (!recovery.groups.empty()) {
-    const storage::RecoveredGroup& first = recovery.groups.front();
+    const wal::RecoveredGroup& first = recovery.groups.front();
     found.last_entry = !first.entries.empty() ? first.entries.back().id : std::max(first.discarded, first.lost_end);
   }
   return {};
 }
 
 /// Notes files that the directory's owner may be unable to open, for example after a start as another user.
-void look_at_names(StoppedDirectory& found) {
+void inspect_files(StoppedDirectory& found) {
   struct stat directory{};
   if (::stat(found.path.c_str(), &directory) != 0) {
     return;
@@ -66,7 +66,7 @@ void look_at_names(StoppedDirectory& found) {
       found.old_records.push_back(name);
     }
     if (::stat(at->path().c_str(), &file) == 0 && file.st_uid != directory.st_uid &&
-        (name == "lock" || env_posix::is_node_data_name(name))) {
+        (name == "lock" || posix::is_node_data_name(name))) {
       found.foreign_files.push_back(name);
     }
   }
@@ -75,7 +75,7 @@ void look_at_names(StoppedDirectory& found) {
 }
 
 Status check_is_free(const std::string& path) {
-  const Result<std::string> user = env_posix::DataDirectory::process_using(path);
+  const Result<std::string> user = posix::DataDirectory::process_using(path);
   QUORATE_TRY(user);
   return user->empty() ? Status()
                        : fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user +
@@ -85,12 +85,12 @@ Status check_is_free(const std::string& path) {
 }  // namespace
 
 std::optional<std::vector<GroupId>> groups_in_log(const std::string& path) {
-  const Result<storage::Recovery> recovery = recover_unchanged(path);
+  const Result<wal::Recovery> recovery = recover_dry_run(path);
   if (!recovery || recovery->groups.empty() || (recovery->lost_frames && recovery->groups.size() == 1)) {
     return std::nullopt;
   }
   std::vector<GroupId> groups;
-  for (const storage::RecoveredGroup& group : recovery->groups) {
+  for (const wal::RecoveredGroup& group : recovery->groups) {
     if (!group.is_removed) {
       groups.push_back(group.group);
     }
@@ -98,11 +98,11 @@ std::optional<std::vector<GroupId>> groups_in_log(const std::string& path) {
   return groups;
 }
 
-Result<StoppedDirectory> look_at_stopped(const std::string& path) {
+Result<StoppedDirectory> inspect_stopped_directory(const std::string& path) {
   QUORATE_TRY(check_is_free(path));
   StoppedDirectory found{.path = path, .space = disk_space_of(path)};
-  look_at_names(found);
-  Result<std::optional<env_posix::StoredIdentity>> identity = env_posix::DataDirectory::look(path);
+  inspect_files(found);
+  Result<std::optional<posix::StoredIdentity>> identity = posix::DataDirectory::look(path);
   if (!identity) {
     if (identity.error().code == ErrorCode::io) {
       return std::unexpected(identity.error());
@@ -131,7 +131,7 @@ Result<StoppedDirectory> look_at_stopped(const std::string& path) {
   }
   found.log = read_log(found);
   if (fs::exists(path + "/engine", error)) {
-    found.records = engine_rocksdb::check_rocksdb_files(path + "/engine");
+    found.records = env::check_rocksdb_files(path + "/engine");
   }
   QUORATE_TRY(check_is_free(path));  // a node that has started meanwhile changes what was read
   return found;

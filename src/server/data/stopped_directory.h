@@ -20,7 +20,7 @@ namespace quorate::server {
 
 struct StoppedDirectory {
   std::string path;
-  std::optional<env_posix::StoredIdentity> identity;  ///< none: see `identity_status`
+  std::optional<posix::StoredIdentity> identity;  ///< none: see `identity_status`
   Status identity_status;                             ///< not_found: there is no identity
   bool is_empty = false;                              ///< no member has ever used it
   Status log;                                         ///< the error with which a node would refuse to start
@@ -34,7 +34,7 @@ struct StoppedDirectory {
 
 /// Errors say why the directory cannot be examined. not_found: there is none. busy: a process uses it. io: it cannot be
 /// read.
-[[nodiscard]] Result<StoppedDirectory> look_at_stopped(const std::string& path);
+[[nodiscard]] Result<StoppedDirectory> inspect_stopped_directory(const std::string& path);
 
 /// The groups of which the log has data, by id. None if the log is missing, or too damaged to tell.
 [[nodiscard]] std::optional<std::vector<GroupId>> groups_in_log(const std::string& path);

@@ -16,17 +16,17 @@ namespace {
 bool holds_frame(const std::filesystem::path& segment) {
   std::array<char, 16> first{};
   std::ifstream file(segment, std::ios::binary);
-  file.seekg(static_cast<std::streamoff>(storage::kSegmentHeaderBytes));
+  file.seekg(static_cast<std::streamoff>(wal::kSegmentHeaderBytes));
   file.read(first.data(), first.size());
   return std::ranges::any_of(first, [](char byte) { return byte != 0; });
 }
 
 }  // namespace
 
-bool has_begun(const std::string& data_dir) {
+bool is_bootstrapped(const std::string& data_dir) {
   std::error_code error;
   return std::filesystem::exists(data_dir + "/identity", error) && !is_unused(data_dir) &&
-         !env_posix::DataDirectory::has_lost_marker(data_dir);
+         !posix::DataDirectory::has_lost_marker(data_dir);
 }
 
 bool has_run(const std::string& data_dir) {

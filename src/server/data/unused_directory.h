@@ -13,7 +13,7 @@ namespace quorate::server {
 [[nodiscard]] bool is_unused(const std::string& data_dir);
 
 /// True if the directory has an identity that it keeps, whatever the flags for a new cluster say.
-[[nodiscard]] bool has_begun(const std::string& data_dir);
+[[nodiscard]] bool is_bootstrapped(const std::string& data_dir);
 
 /// True if the directory has files that a node creates only after its log.
 [[nodiscard]] bool has_run(const std::string& data_dir);

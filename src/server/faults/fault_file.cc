@@ -15,20 +15,20 @@ DevFaults DevFaults::read(const std::string& path) {
   return {.link = line.contains("link"), .disk = line.contains("disk")};
 }
 
-FaultFile::FaultFile(std::string path, NodeHome& home, env::Transport& peers, EventLog& log)
-    : path_(std::move(path)), home_(home), log_(log), transport_(peers) {
-  look(0);
+FaultFile::FaultFile(std::string path, NodeResources& resources, env::Transport& peers, EventLog& log)
+    : path_(std::move(path)), resources_(resources), log_(log), transport_(peers) {
+  poll(0);
 }
 
-void FaultFile::look(std::uint64_t) {
+void FaultFile::poll(std::uint64_t) {
   constexpr Duration kInterval = std::chrono::milliseconds(100);
   if (const DevFaults wanted = DevFaults::read(path_); wanted != faults_) {
     faults_ = wanted;
-    transport_.set_cut(faults_.link);
-    home_.files->delay_writes(faults_.disk ? Duration(kDiskDelay) : Duration());
+    transport_.set_partitioned(faults_.link);
+    resources_.files->delay_writes(faults_.disk ? Duration(kDiskDelay) : Duration());
     log_.warn(kChanged, {{"faults", faults_.text()}, {"change", std::to_string(++changes_)}});
   }
-  timer_.arm(home_.loop->now() + kInterval);
+  timer_.arm(resources_.loop->now() + kInterval);
 }
 
 }  // namespace quorate::server

@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "env/timer.h"
-#include "server/data/node_home.h"
-#include "server/faults/cuttable_transport.h"
+#include "server/data/node_resources.h"
+#include "server/faults/partitionable_transport.h"
 
 namespace quorate::server {
 
@@ -39,21 +39,21 @@ class FaultFile {
   static constexpr std::chrono::milliseconds kDiskDelay{600};
 
   /// The references outlive this object.
-  FaultFile(std::string path, NodeHome& home, env::Transport& peers, EventLog& log);
+  FaultFile(std::string path, NodeResources& resources, env::Transport& peers, EventLog& log);
 
   /// The node uses this in place of `peers`.
   [[nodiscard]] env::Transport& transport() { return transport_; }
 
  private:
-  void look(std::uint64_t);
+  void poll(std::uint64_t);
 
   const std::string path_;
-  NodeHome& home_;
+  NodeResources& resources_;
   EventLog& log_;
-  CuttableTransport transport_;
+  PartitionableTransport transport_;
   DevFaults faults_;
   std::uint64_t changes_ = 0;  ///< in each line of the log, which would leave out an equal line
-  env::Timer timer_{*home_.loop, Callback<>::to<&FaultFile::look>(this)};
+  env::Timer timer_{*resources_.loop, Callback<>::to<&FaultFile::poll>(this)};
 };
 
 }  // namespace quorate::server

@@ -36,7 +36,7 @@ bool is_from_own_origin(const rpc::HttpRequest& request) {
   const std::string_view origin = request.header("origin");
   const std::size_t scheme_end = origin.find("://");
   return origin.empty() ||
-         (scheme_end != std::string_view::npos && is_same_word(origin.substr(scheme_end + 3), request.header("host")));
+         (scheme_end != std::string_view::npos && equals_ignore_case(origin.substr(scheme_end + 3), request.header("host")));
 }
 
 std::string in_quotes(std::string_view text) {
@@ -60,7 +60,7 @@ class WithHeaders final : public rpc::HttpResponder {
   void add(std::string piece) override { next_->add(std::move(piece)); }
   void end() override { next_->end(); }
   void abort() override { next_->abort(); }
-  void let_last() override { next_->let_last(); }
+  void set_long_lived() override { next_->set_long_lived(); }
   [[nodiscard]] std::size_t unsent_bytes() const override { return next_->unsent_bytes(); }
 
  private:
@@ -90,7 +90,7 @@ void BrowserAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
     return;
   }
   const std::string_view origin = request.header("origin");
-  if (rpc::asks_for_websocket(request)) {
+  if (rpc::is_websocket_upgrade(request)) {
     // A browser lets every page read a WebSocket, whatever headers it has. So the server must refuse.
     if (!is_from_own_origin(request) && !allows(options_.cors, origin)) {
       responder->respond(

@@ -11,7 +11,7 @@ namespace quorate::server {
 namespace {
 
 constexpr std::size_t kMaxClientConnections = 10'000;
-constexpr std::size_t kMaxPageReaders = 256;
+constexpr std::size_t kMaxMonitoringConnections = 256;
 
 }  // namespace
 
@@ -19,7 +19,7 @@ ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc
                        ConnectionMaker own_protocol)
     : options_(context.clients),
       data_dir_(context.member.data_dir),
-      loop_(*context.home.loop),
+      loop_(*context.resources.loop),
       log_(context.log),
       memory_(context.client_memory),
       browsers_(options_, http, log_),
@@ -29,24 +29,24 @@ ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc
             return connection ? std::move(connection) : rpc::Connection::make(limits, handler, browsers_, output);
           },
           loop_, loop_, kMaxClientConnections, &memory_),
-      transport_(std::make_unique<env_posix::TcpTransport>(loop_)) {}
+      transport_(std::make_unique<posix::TcpTransport>(loop_)) {}
 
 ClientPort::~ClientPort() = default;
 
 bool ClientPort::has_clients() const {
-  return clients_.connection_count() > 0 || (readers_ != nullptr && readers_->connection_count() > 0);
+  return clients_.connection_count() > 0 || (monitoring_clients_ != nullptr && monitoring_clients_->connection_count() > 0);
 }
 
-Status ClientPort::listen_at_client_urls(rpc::HttpHandler& pages) {
+Status ClientPort::listen_at_client_urls(rpc::HttpHandler& monitoring) {
   QUORATE_TRY(listen(options_.listen_urls));
   QUORATE_TRY(listen(options_.http_urls));
-  return listen_for_pages(options_.metrics_urls, pages);
+  return listen_for_monitoring(options_.metrics_urls, monitoring);
 }
 
-Status ClientPort::listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandler& pages) {
-  readers_ = std::make_unique<ClientListener>(client_limits_of(options_), no_calls_, pages, loop_, loop_,
-                                              kMaxPageReaders, &memory_);
-  return listen(urls, *readers_);
+Status ClientPort::listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring) {
+  monitoring_clients_ = std::make_unique<ClientListener>(client_limits_of(options_), no_grpc_, monitoring, loop_, loop_,
+                                              kMaxMonitoringConnections, &memory_);
+  return listen(urls, *monitoring_clients_);
 }
 
 Status ClientPort::open_tls() {
@@ -62,10 +62,10 @@ Status ClientPort::open_tls() {
 Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients) {
   QUORATE_TRY(open_tls());
   for (const Url& url : urls) {
-    if (options_.skips_long_sockets && url.is_unix() && url.host.size() > env_posix::kMaxSocketPathBytes) {
+    if (options_.skips_long_sockets && url.is_unix() && url.host.size() > posix::kMaxSocketPathBytes) {
       log_.warn("etcd's API is off, because the path of its socket is too long",
                 {{"path", url.host},
-                 {"most bytes", std::to_string(env_posix::kMaxSocketPathBytes)},
+                 {"most bytes", std::to_string(posix::kMaxSocketPathBytes)},
                  {"next",
                   "for `quorate member` and others, name a shorter one: --listen-client-urls=unix:///PATH "
                   "--advertise-client-urls=unix:///PATH"}});
@@ -93,14 +93,14 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
   return {};
 }
 
-void ClientPort::begin_to_stop() {
+void ClientPort::begin_graceful_stop() {
   transport_.reset();
   if (tls_ != nullptr) {
     tls_->stop_accepting();
   }
   clients_.shut_down();
-  if (readers_ != nullptr) {
-    readers_->shut_down();
+  if (monitoring_clients_ != nullptr) {
+    monitoring_clients_->shut_down();
   }
 }
 

@@ -12,7 +12,7 @@
 #include "server/hosted_service.h"
 #include "server/listen/browser_access.h"
 #include "server/listen/client_listener.h"
-#include "server/listen/no_calls.h"
+#include "server/listen/unimplemented_handler.h"
 #include "server/logging/event_log.h"
 
 namespace quorate::server {
@@ -30,11 +30,11 @@ class ClientPort {
   /// may be in `urls` both with and without TLS: the first byte of a client decides.
   [[nodiscard]] Status listen(const std::vector<Url>& urls) { return listen(urls, clients_); }
   /// Listens at --listen-client-urls and --listen-client-http-urls, and serves `pages` at --listen-metrics-urls.
-  [[nodiscard]] Status listen_at_client_urls(rpc::HttpHandler& pages);
+  [[nodiscard]] Status listen_at_client_urls(rpc::HttpHandler& monitoring);
   /// Serves only `pages` at `urls`, to everybody. Such URLs often have no TLS, even if other URLs need a certificate.
-  [[nodiscard]] Status listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandler& pages);
+  [[nodiscard]] Status listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring);
   /// Accepts no more connections, and sends GOAWAY to those that exist.
-  void begin_to_stop();
+  void begin_graceful_stop();
 
   /// The listener of the ports that listen() has opened.
   [[nodiscard]] const ClientListener& clients() const { return clients_; }
@@ -46,15 +46,15 @@ class ClientPort {
 
   const ClientOptions& options_;
   const std::string& data_dir_;
-  env_posix::EventLoop& loop_;
+  posix::EventLoop& loop_;
   EventLog& log_;
   rpc::ClientMemory& memory_;
-  NoCalls no_calls_;
+  UnimplementedHandler no_grpc_;
   BrowserAccess browsers_;
   std::unique_ptr<tls::TlsTransport> tls_;  ///< outlives the connections; null until listen()
   ClientListener clients_;
-  std::unique_ptr<ClientListener> readers_;  ///< the listener of listen_for_pages()
-  std::unique_ptr<env_posix::TcpTransport> transport_;
+  std::unique_ptr<ClientListener> monitoring_clients_;  ///< the listener of listen_for_monitoring()
+  std::unique_ptr<posix::TcpTransport> transport_;
 };
 
 }  // namespace quorate::server

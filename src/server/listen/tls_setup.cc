@@ -4,12 +4,12 @@
 #include <string>
 #include <utility>
 
-#include "net/tls/certificate_maker.h"
+#include "net/tls/certificate_generator.h"
 
 namespace quorate::server {
 namespace {
 
-Result<std::unique_ptr<tls::TlsTransport>> make_transport(tls::Settings settings, env_posix::EventLoop& loop,
+Result<std::unique_ptr<tls::TlsTransport>> make_transport(tls::Settings settings, posix::EventLoop& loop,
                                                           env::Transport& below, tls::Reports reports) {
   Result<std::unique_ptr<tls::Credentials>> credentials = tls::Credentials::load(std::move(settings));
   QUORATE_TRY(credentials);
@@ -29,7 +29,7 @@ Result<tls::Settings> with_own_certificate(const TlsOptions& options, const std:
       request.hosts.push_back(url.host);
     }
   }
-  QUORATE_TRY(tls::keep_self_signed(directory, request));
+  QUORATE_TRY(tls::ensure_self_signed(directory, request));
   settings.cert_file = directory + "/cert.pem";
   settings.key_file = directory + "/key.pem";
   settings.verify_server = false;
@@ -64,21 +64,21 @@ void warn_of_unused_settings(const tls::Settings& settings, const std::vector<Ur
 
 }  // namespace
 
-TlsTransportOrError add_tls(tls::Settings settings, env_posix::EventLoop& loop, env::Transport& below, EventLog& log,
+TlsTransportOrError add_tls(tls::Settings settings, posix::EventLoop& loop, env::Transport& below, EventLog& log,
                             std::string_view rejection, std::function<void()> rejected) {
   const auto on_rejected = [&log, rejection, count = std::move(rejected)](std::string_view remote,
-                                                                          std::string_view why) {
+                                                                          std::string_view reason) {
     count();
-    log.warn(rejection, {{"remote-addr", std::string(remote)}, {"error", std::string(why)}});
+    log.warn(rejection, {{"remote-addr", std::string(remote)}, {"error", std::string(reason)}});
   };
-  const auto on_bad_files = [&log](std::string_view why) {
-    log.warn("changed certificate files cannot be used; the earlier ones stay", {{"error", std::string(why)}});
+  const auto on_bad_files = [&log](std::string_view reason) {
+    log.warn("changed certificate files cannot be used; the earlier ones stay", {{"error", std::string(reason)}});
   };
   return make_transport(std::move(settings), loop, below, {.rejected = on_rejected, .bad_files = on_bad_files});
 }
 
 TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir,
-                                   env_posix::EventLoop& loop, env::Transport& below, EventLog& log,
+                                   posix::EventLoop& loop, env::Transport& below, EventLog& log,
                                    std::function<void()> rejected) {
   warn_of_unused_settings(options.tls.settings, options.listen_urls, "client-url", "--client-cert-auth", log);
   const auto settings = with_own_certificate(options.tls, data_dir + "/fixtures/client", options.listen_urls);
@@ -86,7 +86,7 @@ TlsTransportOrError add_client_tls(const ClientOptions& options, const std::stri
   return add_tls(*settings, loop, below, log, "rejected connection on client endpoint", std::move(rejected));
 }
 
-TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir, env_posix::EventLoop& loop,
+TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir, posix::EventLoop& loop,
                                  env::Transport& below, EventLog& log) {
   if (!options.plain_addresses.accepts_tls) {
     warn_of_unused_settings(options.tls.settings, options.listen_urls, "peer-url", "--peer-client-cert-auth", log);
@@ -101,7 +101,7 @@ TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& 
   return made;
 }
 
-TlsTransportOrError add_tls_to_join(const PeerOptions& options, env_posix::EventLoop& loop, env::Transport& below) {
+TlsTransportOrError add_tls_to_join(const PeerOptions& options, posix::EventLoop& loop, env::Transport& below) {
   tls::Settings settings = for_peers(options.tls.settings);
   settings.verify_server = !options.tls.is_automatic || settings.has_certificate();
   TlsTransportOrError made =

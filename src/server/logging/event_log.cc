@@ -55,12 +55,12 @@ struct EventLog::Lines {
   LogFormat format = LogFormat::json;  ///< automatic: for people, on a terminal
   struct Repeat {
     std::chrono::steady_clock::time_point written;
-    std::uint64_t left_out = 0;
+    std::uint64_t suppressed = 0;
   };
   std::map<std::string, Repeat, std::less<>> repeats;
 
-  /// True if the line must be written now. `left_out` is the number of suppressed lines since the last one.
-  bool admit(const std::string& line, std::uint64_t& left_out) {
+  /// True if the line must be written now. `suppressed` is the number of suppressed lines since the last one.
+  bool admit(const std::string& line, std::uint64_t& suppressed) {
     const auto now = std::chrono::steady_clock::now();
     if (repeats.size() > kRememberedLines) {
       repeats.clear();
@@ -70,10 +70,10 @@ struct EventLog::Lines {
       return true;
     }
     if (now - it->second.written < kRepeatInterval) {
-      ++it->second.left_out;
+      ++it->second.suppressed;
       return false;
     }
-    left_out = it->second.left_out;
+    suppressed = it->second.suppressed;
     it->second = Repeat{now, 0};
     return true;
   }
@@ -111,12 +111,12 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
   for (const Field& field : fields) {
     add(field.first, field.second);
   }
-  std::uint64_t left_out = 0;
-  if (!lines_->admit(std::string(message) + text, left_out)) {
+  std::uint64_t suppressed = 0;
+  if (!lines_->admit(std::string(message) + text, suppressed)) {
     return;
   }
-  if (left_out > 0) {
-    add("repeated", std::to_string(left_out));
+  if (suppressed > 0) {
+    add("repeated", std::to_string(suppressed));
   }
   const auto now = std::chrono::time_point_cast<std::chrono::microseconds>(std::chrono::system_clock::now());
   const auto micros = now.time_since_epoch().count() % 1'000'000;

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "node/surroundings.h"
+#include "node/node_context.h"
 #include "server/logging/log_outputs.h"
 
 namespace quorate::server {
@@ -57,7 +57,7 @@ class EventLog {
   }
 
   /// Writes a notice of the node's pure parts.
-  void tell(const node::Notice& notice) {
+  void log_notice(const node::Notice& notice) {
     using node::Severity;
     const Severity severity = notice.severity;
     write_line(severity == Severity::error     ? Level::error

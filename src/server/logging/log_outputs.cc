@@ -21,7 +21,7 @@ Result<std::shared_ptr<spdlog::sinks::sink>> open_file_sink(const std::string& p
   try {
     return std::make_shared<spdlog::sinks::basic_file_sink_st>(path);
   } catch (const spdlog::spdlog_ex& error) {
-    return fail(ErrorCode::invalid, shown_flag("log-outputs", path) + ": " + error.what());
+    return fail(ErrorCode::invalid, format_flag("log-outputs", path) + ": " + error.what());
   }
 }
 

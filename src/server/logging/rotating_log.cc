@@ -116,7 +116,7 @@ Status RotatingLog::open_file() {
   if (const fs::path directory = fs::path(path_).parent_path(); !directory.empty()) {
     fs::create_directories(directory, ignored);
   }
-  env_posix::Descriptor opened(::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  posix::Descriptor opened(::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   struct stat about{};
   if (!opened.is_open() || ::fstat(opened.get(), &about) != 0) {
     return fail(ErrorCode::io, "cannot open log file '" + path_ + "': " + std::strerror(errno));

@@ -38,9 +38,9 @@ class RotatingLog final : public spdlog::sinks::base_sink<spdlog::details::null_
 
   const std::string path_;
   const LogRotation rotation_;
-  env_posix::Descriptor file_;
+  posix::Descriptor file_;
   std::uint64_t size_ = 0;
-  env_posix::WorkerThread worker_{"log-rotation"};
+  posix::WorkerThread worker_{"log-rotation"};
 };
 
 }  // namespace quorate::server

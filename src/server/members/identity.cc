@@ -28,29 +28,29 @@ std::uint64_t short_sha1(std::string_view bytes) {
 }  // namespace
 
 Result<ClusterIdentity> identify(const MemberOptions& options) {
-  std::vector<node::Founder> founders;
+  std::vector<node::BootstrapMember> initial_members;
   std::set<std::string> all_urls;
   for (const InitialMember& initial : options.initial_cluster) {
-    founders.push_back(
+    initial_members.push_back(
         {initial.name, url_texts(initial.peer_urls), initial.votes, initial.weight_group, initial.weight});
-    for (const std::string& url : founders.back().peer_urls) {
+    for (const std::string& url : initial_members.back().peer_urls) {
       if (!all_urls.insert(url).second) {
         return fail(ErrorCode::invalid,
                     "--initial-cluster has the peer URL " + url + " twice; each member needs its own");
       }
     }
   }
-  return node::founded_identity(founders, options.name, options.initial_cluster_token, short_sha1);
+  return node::bootstrapped_identity(initial_members, options.name, options.initial_cluster_token, short_sha1);
 }
 
-ClusterIdentity identity_of(const env_posix::StoredIdentity& stored, const MemberOptions& options) {
+ClusterIdentity identity_of(const posix::StoredIdentity& stored, const MemberOptions& options) {
   ClusterIdentity identity{.cluster = stored.who.cluster,
                            .self = stored.who.member,
                            .members = {},
                            .quorum_sizes = stored.who.quorum_sizes,
                            .weights = stored.origin.weights,
-                           .founded = stored.origin.kind == env_posix::DataOrigin::Kind::founded};
-  for (const env_posix::DataOrigin::Member& member : stored.origin.members) {
+                           .bootstrapped = stored.origin.kind == posix::DataOrigin::Kind::bootstrapped};
+  for (const posix::DataOrigin::Member& member : stored.origin.members) {
     std::vector<std::string> urls = copies_of(split_items(member.urls));
     std::string name = name_of(urls, options);
     identity.members.push_back({member.node, std::move(name), std::move(urls), member.votes});
@@ -58,10 +58,10 @@ ClusterIdentity identity_of(const env_posix::StoredIdentity& stored, const Membe
   return identity;
 }
 
-env_posix::DataOrigin origin_of(const ClusterIdentity& identity) {
-  using Kind = env_posix::DataOrigin::Kind;
-  env_posix::DataOrigin origin{
-      .kind = identity.founded ? Kind::founded : Kind::joined, .members = {}, .weights = identity.weights};
+posix::DataOrigin origin_of(const ClusterIdentity& identity) {
+  using Kind = posix::DataOrigin::Kind;
+  posix::DataOrigin origin{
+      .kind = identity.bootstrapped ? Kind::bootstrapped : Kind::joined, .members = {}, .weights = identity.weights};
   for (const MemberIdentity& member : identity.members) {
     origin.members.push_back({member.id, join(member.peer_urls, ","), member.votes});
   }

@@ -18,10 +18,10 @@ using node::MemberIdentity;
 [[nodiscard]] Result<ClusterIdentity> identify(const MemberOptions& options);
 
 /// The identity that is stored in the data directory.
-[[nodiscard]] ClusterIdentity identity_of(const env_posix::StoredIdentity& stored, const MemberOptions& options);
+[[nodiscard]] ClusterIdentity identity_of(const posix::StoredIdentity& stored, const MemberOptions& options);
 
 /// The part that a new data directory stores.
-[[nodiscard]] env_posix::DataOrigin origin_of(const ClusterIdentity& identity);
+[[nodiscard]] posix::DataOrigin origin_of(const ClusterIdentity& identity);
 
 /// "group 0: server.1 has 3, server.2 has 1; group 1: ..."; "majorities" if there are no weights.
 [[nodiscard]] std::string weights_text(const ClusterIdentity& identity);

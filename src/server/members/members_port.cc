@@ -13,7 +13,7 @@
 #include "node/health/rules.h"
 #include "node/member_group.h"
 #include "server/listen/client_port.h"
-#include "server/members/stop_calls.h"
+#include "server/members/can_stop.h"
 #include "server/metrics/node_metrics.h"
 #include "server/serve.h"
 
@@ -46,11 +46,11 @@ std::optional<service::MemberChange> read_member_change(ChangeKind kind, ByteVie
   return fields.ok() ? std::optional(std::move(change)) : std::nullopt;
 }
 
-std::pair<rpc::Code, std::string_view> refusal_of(const service::Answer& answer) {
+std::pair<rpc::Code, std::string_view> refusal_of(const service::Response& response) {
   using service::Outcome;
   constexpr rpc::Code kRefused = rpc::Code::failed_precondition;
-  switch (answer.outcome) {
-    case Outcome::member_is_needed: return {kRefused, answer.body.view()};
+  switch (response.outcome) {
+    case Outcome::member_is_needed: return {kRefused, response.body.view()};
     case Outcome::bad_member_change: return {rpc::Code::invalid_argument, "this change of the members is not possible"};
     case Outcome::member_not_found: return {rpc::Code::not_found, "member not found"};
     case Outcome::peer_url_exists: return {kRefused, "another member has this peer URL"};
@@ -66,12 +66,12 @@ std::pair<rpc::Code, std::string_view> refusal_of(const service::Answer& answer)
   }
 }
 
-class MembersPort final : public ServiceFront, private rpc::Handler, private rpc::HttpHandler {
+class MembersPort final : public ServiceFrontend, private rpc::Handler, private rpc::HttpHandler {
  public:
   explicit MembersPort(const ServiceContext& context) : context_(context), port_(context, *this, *this) {}
 
   [[nodiscard]] Status listen() override { return port_.listen_at_client_urls(*this); }
-  void begin_to_stop() override { port_.begin_to_stop(); }
+  void begin_graceful_stop() override { port_.begin_graceful_stop(); }
   [[nodiscard]] bool has_clients() const override { return port_.has_clients(); }
   void add_metrics(Metrics& metrics) const override {
     metrics.gauge("quorate_cluster_version", kClusterVersionHelp, cluster_version());
@@ -85,7 +85,7 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
     rpc::Call* call = nullptr;  ///< null: its client is gone
   };
 
-  [[nodiscard]] service::ClusterMembers& members() const { return context_.node.roster().members(); }
+  [[nodiscard]] service::ClusterMembers& members() const { return context_.node.member_sync().members(); }
   [[nodiscard]] Version cluster_version() const {
     return context_.node.host().replica(node::MemberGroup::kGroup).cluster_version();
   }
@@ -115,7 +115,7 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
       waiting.call = &call;
       call.owner = &waiting;
       members().change(std::move(*change), call.deadline(),
-                       service::AnswerTo::to<&MembersPort::on_changed>(this, last_number_));
+                       service::ResponseCallback::to<&MembersPort::on_changed>(this, last_number_));
     } else {
       call.finish(rpc::Code::invalid_argument,
                   "quorate: the request is malformed, or a peer URL is not http(s)://HOST:PORT");
@@ -126,12 +126,12 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
       call.owner->on_call_gone(call);
     }
   }
-  void on_changed(std::uint64_t number, const service::Answer& answer) {
+  void on_changed(std::uint64_t number, const service::Response& response) {
     rpc::Call* const call = waiting_.extract(number).mapped().call;
-    if (call != nullptr && answer.outcome == service::Outcome::ok) {
+    if (call != nullptr && response.outcome == service::Outcome::ok) {
       succeed(*call, "");
     } else if (call != nullptr) {
-      const auto [code, text] = refusal_of(answer);
+      const auto [code, text] = refusal_of(response);
       call->finish(code, "quorate: " + std::string(text));
     }
   }
@@ -142,27 +142,27 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
   }
 
   /// Empty if this member serves.
-  [[nodiscard]] std::string why_not_ready() const {
+  [[nodiscard]] std::string not_ready_reason() const {
     const health::NodeReport report = context_.node.health().report();
-    std::string why = report.not_ready;
+    std::string reason = report.not_ready;
     for (const health::ServiceCheck& check : health::check_services(report)) {
-      why = why.empty() && !check.failure.empty() ? check.service + ": " + check.failure : why;
+      reason = reason.empty() && !check.failure.empty() ? check.service + ": " + check.failure : reason;
     }
-    return why;
+    return reason;
   }
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override {
     const std::string path = request.target.substr(0, request.target.find('?'));
     if (path == "/metrics") {
-      responder->respond(rpc::packed_for(
+      responder->respond(rpc::gzip_if_accepted(
           request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = context_.metrics()}));
     } else if (path == "/can-stop") {
-      serve_can_stop_page(context_.node, std::move(responder));
+      serve_can_stop(context_.node, std::move(responder));
     } else if (path == "/health" || path == "/readyz") {
-      const std::string why = why_not_ready();
+      const std::string reason = not_ready_reason();
       responder->respond(
-          {.status = why.empty() ? 200 : 503,
+          {.status = reason.empty() ? 200 : 503,
            .content_type = "application/json",
-           .body = json::Object().text("health", json::boolean(why.empty())).text("reason", why).done()});
+           .body = json::Object().text("health", json::boolean(reason.empty())).text("reason", reason).done()});
     } else {
       responder->respond(path == "/livez" ? rpc::HttpResponse{.body = "ok\n"}
                                           : rpc::HttpResponse{.status = 404, .body = "404 page not found\n"});
@@ -177,14 +177,14 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
 
 }  // namespace
 
-std::unique_ptr<ServiceFront> make_members_port(const ServiceContext& context) {
+std::unique_ptr<ServiceFrontend> make_members_port(const ServiceContext& context) {
   return std::make_unique<MembersPort>(context);
 }
 
 std::string describe_cluster(const node::Node& node, Version cluster_version, codec::FieldWriter own_fields) {
   const health::NodeReport report = node.health().report();
   const health::ServiceReport& first = report.services.front();
-  const service::PublishedMembers published = node.roster().published();
+  const service::PublishedMembers published = node.member_sync().published();
   codec::FieldWriter response;
   response.number(1, first.leader.value()).number(2, first.commit.value()).flag(3, first.leader == report.self);
   for (const auto& [field, nodes] : {std::pair(4U, first.membership.voters), {5U, first.membership.outgoing_voters}}) {

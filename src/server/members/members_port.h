@@ -13,7 +13,7 @@
 
 namespace quorate::server {
 
-[[nodiscard]] std::unique_ptr<ServiceFront> make_members_port(const ServiceContext& context);
+[[nodiscard]] std::unique_ptr<ServiceFrontend> make_members_port(const ServiceContext& context);
 
 /// An encoded quorate.v1.DescribeResponse (proto/quorate/membership.proto), without the node's history. `own_fields`:
 /// further fields of its message Node.

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "env/transport.h"
-#include "server/config/same_place.h"
+#include "server/config/same_address.h"
 
 namespace quorate::server {
 namespace {
@@ -14,10 +14,10 @@ namespace {
 std::string find_name(const std::vector<std::string>& urls, const MemberOptions& options) {
   std::string name = name_of(urls, options);
   for (auto url = urls.begin(); name.empty() && url != urls.end(); ++url) {
-    const Result<Url> told = parse_url("initial-cluster", *url);
+    const Result<Url> reported = parse_url("initial-cluster", *url);
     const auto member = std::ranges::find_if(options.initial_cluster, [&](const InitialMember& initial) {
-      return told && std::ranges::any_of(initial.peer_urls,
-                                         [&](const Url& own) { return is_same_place(own, *told).value_or(false); });
+      return reported && std::ranges::any_of(initial.peer_urls,
+                                         [&](const Url& own) { return is_same_address(own, *reported).value_or(false); });
     });
     name = member == options.initial_cluster.end() ? "" : member->name;
   }
@@ -26,19 +26,19 @@ std::string find_name(const std::vector<std::string>& urls, const MemberOptions&
 
 }  // namespace
 
-Result<MembersResponse> read_members_response(const peer::Inquiry::Outcome& outcome, const MemberOptions& options) {
-  if (!outcome.answer) {
-    return std::unexpected(outcome.answer.error());
+Result<MembersResponse> read_members_response(const peer::MembersQuery::Outcome& outcome, const MemberOptions& options) {
+  if (!outcome.response) {
+    return std::unexpected(outcome.response.error());
   }
   codec::UnknownField unknown;
-  const std::optional<group::MembersAnswer> answer = group::decode_members_answer(outcome.answer->view(), &unknown);
-  if (!answer) {
+  const std::optional<group::MembersReply> response = group::decode_members_reply(outcome.response->view(), &unknown);
+  if (!response) {
     return fail(ErrorCode::io,
-                unknown.is_there() ? "tells its members with " + unknown.text() : "does not answer as a Quorate node");
+                unknown.is_present() ? "tells its members with " + unknown.text() : "does not answer as a Quorate node");
   }
   const auto name_at = [&options](const std::vector<std::string>& urls) { return find_name(urls, options); };
-  return MembersResponse{host_and_port(outcome.address), node::joined_identity(*answer, options.name, name_at),
-                         answer->standing};
+  return MembersResponse{host_and_port(outcome.address), node::joined_identity(*response, options.name, name_at),
+                         response->join_status};
 }
 
 std::string host_and_port(std::string_view address) {

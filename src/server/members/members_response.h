@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "group/host/member_url_book.h"
-#include "net/peer/inquiry.h"
+#include "group/host/member_url_table.h"
+#include "net/peer/members_query.h"
 #include "server/config/options.h"
 #include "server/members/identity.h"
 
@@ -15,11 +15,11 @@ namespace quorate::server {
 struct MembersResponse {
   std::string by;            ///< the address of that member
   ClusterIdentity identity;  ///< `self` is none if no member has the peer URLs of this node
-  group::Standing standing = group::Standing::unknown;
+  group::JoinStatus join_status = group::JoinStatus::unknown;
 };
 
 /// An error's text is meant to follow the member's address.
-[[nodiscard]] Result<MembersResponse> read_members_response(const peer::Inquiry::Outcome& outcome,
+[[nodiscard]] Result<MembersResponse> read_members_response(const peer::MembersQuery::Outcome& outcome,
                                                             const MemberOptions& options);
 
 /// An address of env::Transport, for people.

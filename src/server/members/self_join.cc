@@ -96,10 +96,10 @@ class SelfJoin {
 
   /// ErrorCode::io and ErrorCode::busy: try again.
   [[nodiscard]] Result<ClusterIdentity> attempt() {
-    Result<ClusterIdentity> identity = look();
+    Result<ClusterIdentity> identity = fetch_identity();
     if (identity && identity->self.is_none()) {
       QUORATE_TRY(change("/quorate.v1.Membership/AddLearner", with_own_urls({}, 1)));
-      identity = look();
+      identity = fetch_identity();
     }
     QUORATE_TRY(identity);
     if (identity->self.is_none()) {
@@ -124,16 +124,16 @@ class SelfJoin {
   [[nodiscard]] Status call(std::string_view path, const std::string& request, int timeout_ms, Accepts accepts) {
     std::string failures;
     for (auto endpoint = endpoints_.begin(); endpoint != endpoints_.end(); ++endpoint) {
-      const Result<std::string> answer = client::call_node(*endpoint, path, request, timeout_ms, security_);
-      if (answer && accepts(*answer)) {
+      const Result<std::string> response = client::call_node(*endpoint, path, request, timeout_ms, security_);
+      if (response && accepts(*response)) {
         std::rotate(endpoints_.begin(), endpoint, endpoint + 1);
         return {};
       }
-      if (!answer && lacks_rights(answer.error())) {
+      if (!response && lacks_rights(response.error())) {
         return fail(ErrorCode::invalid, "--join needs the role root, as in ETCDCTL_USER=root:PASSWORD; " +
-                                            answer.error().text.substr(0, answer.error().text.find(';')));
+                                            response.error().text.substr(0, response.error().text.find(';')));
       }
-      failures += (failures.empty() ? "" : "; ") + (answer ? *endpoint + " is not ready" : answer.error().text);
+      failures += (failures.empty() ? "" : "; ") + (response ? *endpoint + " is not ready" : response.error().text);
     }
     return fail(ErrorCode::io, failures);
   }
@@ -144,10 +144,10 @@ class SelfJoin {
   }
 
   /// Asks the peer ports too, before anything is changed. So a node that cannot reach them leaves no member behind.
-  [[nodiscard]] Result<ClusterIdentity> look() {
+  [[nodiscard]] Result<ClusterIdentity> fetch_identity() {
     std::vector<DescribedMember> members;
-    QUORATE_TRY(call("/quorate.v1.Membership/Describe", "", kDescribeTimeoutMs, [&members](const std::string& answer) {
-      members = read_described_members(answer);
+    QUORATE_TRY(call("/quorate.v1.Membership/Describe", "", kDescribeTimeoutMs, [&members](const std::string& response) {
+      members = read_described_members(response);
       return !members.empty();
     }));
     const std::string_view scheme = security_.insecure_transport ? "http" : "https";  // calls carry a password
@@ -164,7 +164,7 @@ class SelfJoin {
         }
       }
     }
-    return ask_peers(addresses, members);
+    return query_peers(addresses, members);
   }
 
   /// `member` has started.
@@ -181,15 +181,15 @@ class SelfJoin {
   }
 
   /// Prefers an answer that has this node. Only `described` says whether that member has started.
-  [[nodiscard]] Result<ClusterIdentity> ask_peers(const std::vector<std::string>& addresses,
+  [[nodiscard]] Result<ClusterIdentity> query_peers(const std::vector<std::string>& addresses,
                                                   const std::vector<DescribedMember>& described) const {
     Result<ClusterIdentity> best = fail(ErrorCode::io, "no member has started");
-    for (const peer::Inquiry::Outcome& outcome : ask_for_members(addresses, server_.peers)) {
-      const Result<MembersResponse> told = read_members_response(outcome, own_);
-      if (!told && !best) {
-        best = fail(ErrorCode::io, "no peer port answers: " + host_and_port(outcome.address) + " " + told.error().text);
-      } else if (told && (!best || best->self.is_none())) {
-        best = told->identity;
+    for (const peer::MembersQuery::Outcome& outcome : query_members(addresses, server_.peers)) {
+      const Result<MembersResponse> reply = read_members_response(outcome, own_);
+      if (!reply && !best) {
+        best = fail(ErrorCode::io, "no peer port answers: " + host_and_port(outcome.address) + " " + reply.error().text);
+      } else if (reply && (!best || best->self.is_none())) {
+        best = reply->identity;
       }
     }
     if (best && !best->self.is_none()) {
@@ -210,7 +210,7 @@ class SelfJoin {
 
 }  // namespace
 
-Result<ClusterIdentity> join_by_itself(const ServerOptions& server, NodeId earlier, EventLog& log) {
+Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, EventLog& log) {
   SelfJoin joining(server, earlier);
   const auto deadline = std::chrono::steady_clock::now() + kTimeToJoin;
   for (std::string reported;; std::this_thread::sleep_for(kPauseBetweenJoins)) {

@@ -16,6 +16,6 @@
 namespace quorate::server {
 
 /// Blocking: tries for a minute. `earlier`: the id from an earlier attempt that left an empty log; may be none.
-[[nodiscard]] Result<ClusterIdentity> join_by_itself(const ServerOptions& server, NodeId earlier, EventLog& log);
+[[nodiscard]] Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, EventLog& log);
 
 }  // namespace quorate::server

@@ -13,9 +13,9 @@ namespace {
 
 const auto kProcessBegan = std::chrono::steady_clock::now();
 
-std::string figures_as_json(const ServiceLoad::Figures& figures) {
+std::string counters_as_json(const ServiceLoad::Counters& counters) {
   json::Object out;
-  for (const auto& [name, value] : figures) {
+  for (const auto& [name, value] : counters) {
     out.number(name, value);
   }
   return out.done();
@@ -33,8 +33,8 @@ std::string service_load_as_json(const ServiceLoad& service) {
       .number("errors", service.errors)
       .add("latencies", latencies.done())
       .number("latency_sum_us", service.latency_sum_us)
-      .add("own", figures_as_json(service.own))
-      .add("shared", figures_as_json(service.shared))
+      .add("own", counters_as_json(service.own))
+      .add("shared", counters_as_json(service.shared))
       .done();
 }
 
@@ -50,7 +50,7 @@ void ServiceLoad::add_latencies(const Histogram& times) {
   latency_sum_us += times.sum() / 1000;
 }
 
-ProcessUse ProcessUse::read() {
+ProcessUsage ProcessUsage::read() {
   std::uint64_t virtual_pages = 0;
   std::uint64_t resident_pages = 0;
   std::ifstream("/proc/self/statm") >> virtual_pages >> resident_pages;
@@ -63,7 +63,7 @@ ProcessUse ProcessUse::read() {
           .virtual_bytes = virtual_pages * page_bytes};
 }
 
-std::string load_as_json(const ProcessUse& process, std::span<const ServiceLoad> services) {
+std::string load_as_json(const ProcessUsage& process, std::span<const ServiceLoad> services) {
   return json::Object()
       .number("uptime_ms", process.uptime / std::chrono::milliseconds(1))
       .number("cpu_ms", process.cpu / std::chrono::milliseconds(1))

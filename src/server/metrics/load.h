@@ -17,14 +17,14 @@ namespace quorate::server {
 inline constexpr std::string_view kLoadCall = "node/load";
 
 struct ServiceLoad {
-  using Figures = std::map<std::string, std::uint64_t>;
+  using Counters = std::map<std::string, std::uint64_t>;
 
   std::string name;
   std::string protocol;
   std::uint64_t requests = 0;
   std::uint64_t errors = 0;
-  Figures own{};                                      ///< figures of this member, which the page adds up: "connections"
-  Figures shared{};                                   ///< figures of the cluster, which all members report: "sessions"
+  Counters own{};                                      ///< figures of this member, which the page adds up: "connections"
+  Counters shared{};                                   ///< figures of the cluster, which all members report: "sessions"
   std::map<std::int64_t, std::uint64_t> latencies{};  ///< requests by an upper bound of their time, in microseconds
   std::int64_t latency_sum_us = 0;
 
@@ -33,15 +33,15 @@ struct ServiceLoad {
 };
 
 /// The resources that this process uses.
-struct ProcessUse {
+struct ProcessUsage {
   Duration uptime{};
   Duration cpu{};
   std::uint64_t resident_bytes = 0;
   std::uint64_t virtual_bytes = 0;
 
-  [[nodiscard]] static ProcessUse read();
+  [[nodiscard]] static ProcessUsage read();
 };
 
-[[nodiscard]] std::string load_as_json(const ProcessUse& process, std::span<const ServiceLoad> services);
+[[nodiscard]] std::string load_as_json(const ProcessUsage& process, std::span<const ServiceLoad> services);
 
 }  // namespace quorate::server

@@ -87,7 +87,7 @@ void Metrics::histogram(std::string_view name, std::string_view help, const Hist
 }
 
 void Metrics::add_process() {
-  const ProcessUse use = ProcessUse::read();
+  const ProcessUsage use = ProcessUsage::read();
   const std::uint64_t descriptors = count_open_descriptors();
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);

@@ -6,30 +6,30 @@
 namespace quorate::server {
 namespace {
 
-void add_disk(Metrics& metrics, const NodeFigures& figures) {
+void add_disk(Metrics& metrics, const NodeMetricSources& sources) {
   metrics.histogram("etcd_disk_wal_fsync_duration_seconds", "The latency distributions of fsync called by WAL.",
-                    figures.write_times.syncs, kNsPerSecond);
+                    sources.write_times.syncs, kNsPerSecond);
   metrics.histogram("etcd_disk_wal_write_duration_seconds", "The latency distributions of write called by WAL.",
-                    figures.write_times.writes, kNsPerSecond);
+                    sources.write_times.writes, kNsPerSecond);
   metrics.histogram("etcd_disk_backend_commit_duration_seconds",
-                    "The latency distributions of commit called by backend.", figures.flush_times, kNsPerSecond);
+                    "The latency distributions of commit called by backend.", sources.flush_times, kNsPerSecond);
   metrics.counter("quorate_log_syncs_on_loop_total", "Log syncs that ran on the event loop instead of the sync thread.",
-                  static_cast<double>(figures.files.syncs_on_loop.load()));
+                  static_cast<double>(sources.files.syncs_on_loop.load()));
   metrics.gauge("etcd_disk_wal_write_bytes_total", "Total number of bytes written in WAL.",
-                static_cast<double>(figures.log.bytes_written));
-  metrics.counter("quorate_log_frames_total", "Frames written to the log.", static_cast<double>(figures.log.frames));
+                static_cast<double>(sources.log.bytes_written));
+  metrics.counter("quorate_log_frames_total", "Frames written to the log.", static_cast<double>(sources.log.frames));
   metrics.gauge("quorate_log_damaged_places", "Damaged places in the log, found at start.",
-                static_cast<double>(figures.damaged_places));
+                static_cast<double>(sources.damaged_places));
   metrics.gauge("quorate_groups_in_repair", "Groups whose replica on this member waits for repair by other members.",
-                static_cast<double>(figures.groups_in_repair));
+                static_cast<double>(sources.groups_in_repair));
   metrics.gauge("quorate_log_live_segments", "Log segments that are still needed.",
-                static_cast<double>(figures.log.live_segments));
+                static_cast<double>(sources.log.live_segments));
 }
 
-void add_network(Metrics& metrics, const NodeFigures& figures) {
-  const std::string self = hex(figures.self.value());
+void add_network(Metrics& metrics, const NodeMetricSources& sources) {
+  const std::string self = hex(sources.self.value());
   std::uint64_t late_heartbeats = 0;
-  for (const peer::LinkStatus& link : figures.links) {
+  for (const peer::LinkStatus& link : sources.links) {
     const std::string peer = hex(link.node.value());
     const Metrics::Labels to = {{"To", peer}};
     const Metrics::Labels from = {{"From", peer}};
@@ -42,7 +42,7 @@ void add_network(Metrics& metrics, const NodeFigures& figures) {
     metrics.counter("etcd_network_peer_received_bytes_total", "The total number of bytes received from peers.",
                     static_cast<double>(link.received_bytes), from);
     // Also counts heartbeats that were not sent: without a link, one is lost in each interval.
-    const auto lost_heartbeats = static_cast<std::uint64_t>(link.unreachable / figures.heartbeat_interval);
+    const auto lost_heartbeats = static_cast<std::uint64_t>(link.unreachable / sources.heartbeat_interval);
     metrics.counter("etcd_network_peer_sent_failures_total", "The total number of send failures from peers.",
                     static_cast<double>(link.dropped_frames + lost_heartbeats), to);
     metrics.counter("etcd_network_peer_received_failures_total", "The total number of receive failures from peers.",
@@ -65,15 +65,15 @@ void add_network(Metrics& metrics, const NodeFigures& figures) {
 
 }  // namespace
 
-void add_node_metrics(Metrics& metrics, const NodeFigures& figures) {
-  metrics.gauge("quorate_version", "Version of Quorate's formats that this member uses.", figures.version);
+void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources) {
+  metrics.gauge("quorate_version", "Version of Quorate's formats that this member uses.", sources.version);
   metrics.gauge("quorate_heartbeat_interval_seconds", "The flag --heartbeat-interval of this member.",
-                std::chrono::duration<double>(figures.heartbeat_interval).count());
+                std::chrono::duration<double>(sources.heartbeat_interval).count());
   metrics.gauge("quorate_election_timeout_seconds", "The flag --election-timeout of this member.",
-                std::chrono::duration<double>(figures.election_timeout).count());
-  add_disk(metrics, figures);
-  add_network(metrics, figures);
-  for (const auto& [name, count] : figures.traces.by_name()) {
+                std::chrono::duration<double>(sources.election_timeout).count());
+  add_disk(metrics, sources);
+  add_network(metrics, sources);
+  for (const auto& [name, count] : sources.traces.by_name()) {
     metrics.counter("quorate_trace_total", "How often each trace point was passed.", static_cast<double>(count),
                     {{"trace_point", std::string(name)}});
   }

@@ -20,13 +20,13 @@ inline constexpr std::string_view kClusterVersionHelp =
     "The version of Quorate's formats and commands that all members know.";
 
 /// The figures of every node.
-struct NodeFigures {
+struct NodeMetricSources {
   NodeId self;
   Version version = 0;  ///< the version that this node runs as
   std::vector<peer::LinkStatus> links;
-  storage::LogStats log;
-  const env_posix::FileStats& files;
-  const env_posix::WriteTimes& write_times;  ///< write times of the log
+  wal::LogStats log;
+  const posix::FileStats& files;
+  const posix::WriteTimes& write_times;  ///< write times of the log
   const Histogram& flush_times;              ///< flush times of the record store
   Duration heartbeat_interval{};
   Duration election_timeout{};
@@ -35,7 +35,7 @@ struct NodeFigures {
   const TraceCounts& traces;
 };
 
-void add_node_metrics(Metrics& metrics, const NodeFigures& figures);
+void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources);
 /// The connections of the front end that serves the client URLs.
 void add_client_metrics(Metrics& metrics, const ClientListener& clients);
 void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory);

@@ -75,13 +75,13 @@ std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownF
   return is_read && is_sound(change) ? std::optional(std::move(change)) : std::nullopt;
 }
 
-Buffer encode_member_answer(NodeId node) {
+Buffer encode_member_response(NodeId node) {
   codec::Writer writer;
   writer.u64(node.value());
   return writer.take_buffer();
 }
 
-NodeId read_member_answer(ByteView body) {
+NodeId read_member_response(ByteView body) {
   codec::Reader reader(body);
   return NodeId(reader.u64());
 }

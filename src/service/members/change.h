@@ -63,7 +63,7 @@ struct MemberChange {
 [[nodiscard]] std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
 /// The body of a successful answer: the changed member, or none for `set` and `follow`.
-[[nodiscard]] Buffer encode_member_answer(NodeId node);
-[[nodiscard]] NodeId read_member_answer(ByteView body);
+[[nodiscard]] Buffer encode_member_response(NodeId node);
+[[nodiscard]] NodeId read_member_response(ByteView body);
 
 }  // namespace quorate::service

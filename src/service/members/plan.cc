@@ -258,10 +258,10 @@ Outcome plan_following_with_weights(const MemberChange& change, const MemberView
     target.weights = now.weights;
     return Outcome::ok;
   }
-  const auto answer_of = [&view](NodeId node) {
-    return view.is_linked(node) ? quorum::Answer::granted : quorum::Answer::rejected;
+  const auto vote_of = [&view](NodeId node) {
+    return view.is_linked(node) ? quorum::Vote::granted : quorum::Vote::rejected;
   };
-  return quorum::outcome_of({target.voters, {}, target.weights}, answer_of) == quorum::Outcome::won
+  return quorum::outcome_of({target.voters, {}, target.weights}, vote_of) == quorum::Outcome::won
              ? Outcome::ok
              : Outcome::unhealthy_cluster;
 }
@@ -323,7 +323,7 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
 }
 
 /// A removed voter may be switched off at once. So `group` must have a quorum without it, or be able to remove its vote
-/// first. In the second case the answer waits for that removal (members.h).
+/// first. In the second case the answer waits for that removal (member_changer.h).
 bool is_safe_for(const FollowingGroup& group, const Membership& target, const MemberView& view) {
   if (group.status.leader.is_none()) {
     return false;
@@ -368,8 +368,8 @@ bool has_quorum(const FollowingGroup& group, const std::function<bool(NodeId)>& 
     };
     return is_enough(members.voters) && (!members.is_joint() || is_enough(members.outgoing_voters));
   }
-  const auto answer_of = [&](NodeId node) { return counts(node) ? quorum::Answer::granted : quorum::Answer::rejected; };
-  return quorum::outcome_of({members.voters, members.outgoing_voters, members.weights}, answer_of) ==
+  const auto vote_of = [&](NodeId node) { return counts(node) ? quorum::Vote::granted : quorum::Vote::rejected; };
+  return quorum::outcome_of({members.voters, members.outgoing_voters, members.weights}, vote_of) ==
          quorum::Outcome::won;
 }
 
@@ -411,9 +411,9 @@ NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& v
 MemberPlan plan_member_change(const MemberChange& change, const MemberView& view) {
   MemberPlan plan{.refusal = Outcome::ok, .target = view.membership, .member_urls = {}};
   plan.refusal = plan_target(change, view, plan.target);
-  if (std::optional<std::string> why = plan.refusal == Outcome::ok ? find_need(plan.target, view) : std::nullopt) {
+  if (std::optional<std::string> reason = plan.refusal == Outcome::ok ? find_need(plan.target, view) : std::nullopt) {
     plan.refusal = Outcome::member_is_needed;
-    plan.why = std::move(*why);
+    plan.reason = std::move(*reason);
   }
   if (plan.refusal == Outcome::ok && !is_safe_for_other_groups(plan.target, view)) {
     plan.refusal = Outcome::unhealthy_cluster;

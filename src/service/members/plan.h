@@ -14,7 +14,7 @@
 #include "consensus/contract/core.h"
 #include "consensus/contract/entry.h"
 #include "consensus/quorum/phase_sizes.h"
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/members/change.h"
 #include "service/node_groups.h"
 
@@ -42,7 +42,7 @@ struct MemberPlan {
   bool is_unsafe_for_other_group = false;  ///< the only reason for the refusal; that group may be ready in a moment
   consensus::Membership target;
   std::vector<consensus::MemberUrls> member_urls;  ///< the URLs of all members before or after the change, ascending
-  std::string why{};                               ///< only for Outcome::member_is_needed
+  std::string reason{};                               ///< only for Outcome::member_is_needed
 };
 
 /// True if `group` has the members of the group that it follows, as far as possible. A group with weights keeps its

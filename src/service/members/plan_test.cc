@@ -94,7 +94,7 @@ TEST_F(MemberPlanTest, AServiceKeepsTheMembersThatItNeedsAndTakesAnyLearner) {
     return node == NodeId(9) || node.is_none() ? std::optional<std::string>("why") : std::nullopt;
   };
   EXPECT_EQ(refusal(learner), Outcome::ok);
-  EXPECT_EQ(plan(of(Kind::remove, 9)).why, "why");
+  EXPECT_EQ(plan(of(Kind::remove, 9)).reason, "why");
   EXPECT_EQ(refusal({.kind = Kind::replace, .node = NodeId(5), .urls = "http://e:1", .replaced = NodeId(9)}),
             Outcome::member_is_needed);
   EXPECT_EQ(refusal({.kind = Kind::set, .voters = {NodeId(1)}}), Outcome::member_is_needed);

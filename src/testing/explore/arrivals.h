@@ -8,21 +8,21 @@
 #include <span>
 #include <vector>
 
-#include "testing/explore/mail.h"
+#include "testing/explore/inbox_table.h"
 #include "testing/explore/step_table.h"
 
 namespace quorate::explore {
 
 class ArrivalTable {
  public:
-  ArrivalTable(StepTable& steps, const MailTable& mail) : steps_(steps), mail_(mail) {}
+  ArrivalTable(StepTable& steps, const InboxTable& inbox) : steps_(steps), inbox_(inbox) {}
 
   struct Arrival {
     std::uint32_t packet = 0;
     std::uint32_t row = 0;  ///< the step's row in the table
   };
   /// The messages that change the replica or get an answer. Valid until the next call.
-  [[nodiscard]] std::span<const Arrival> of(std::uint32_t replica, std::uint32_t mail);
+  [[nodiscard]] std::span<const Arrival> of(std::uint32_t replica, std::uint32_t inbox);
 
  private:
   struct List {
@@ -31,7 +31,7 @@ class ArrivalTable {
   };
 
   StepTable& steps_;
-  const MailTable& mail_;
+  const InboxTable& inbox_;
   NumberMap list_by_pair_;  ///< by replica and mail
   std::vector<List> lists_;
   std::vector<Arrival> arrivals_;

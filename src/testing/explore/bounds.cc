@@ -51,15 +51,15 @@ std::vector<Bounds> all_bounds() {
        .campaigners = 2,
        .targets = {voters({n1, n2, n3}), voters({n2, n3, n4})},
        .max_states = 60'000'000,
-       .first_look = 2'000'000},
-      {.name = "rest",
-       .may_rest = true,
+       .bfs_states = 2'000'000},
+      {.name = "quiesce",
+       .may_quiesce = true,
        .budget = {.elections = 1, .proposals = 1, .heartbeats = 1},
        .targets = {},
        .max_states = 20'000'000},
-      {.name = "blank",
-       .may_rest = true,
-       .returns_blank = true,
+      {.name = "uninitialized",
+       .may_quiesce = true,
+       .returns_uninitialized = true,
        .budget = {.elections = 1, .proposals = 1, .crashes = 1},
        .entries_per_message = 1,
        .targets = {},
@@ -106,14 +106,14 @@ Budget Budget::unpacked(std::uint32_t bits) {
 
 std::size_t Model::campaigners() const {
   const bool stand_for_all =
-      bounds.reduced && protocol.cores.node_ids_decide && protocol.cores.keeps_log() && bounds.targets.empty();
+      bounds.reduced && protocol.cores.node_ids_break_ties && protocol.cores.keeps_log() && bounds.targets.empty();
   return stand_for_all ? std::min<std::size_t>(bounds.campaigners, bounds.budget.elections) : bounds.campaigners;
 }
 
 std::optional<Bounds> bounds_named(std::string_view name, const consensus::CoreFactory& protocol) {
   std::vector<Bounds> known = protocol.keeps_log() ? all_bounds() : bounds_of_cells();
   for (Bounds& bounds : known) {
-    if (bounds.name == name && (!bounds.may_rest || protocol.ids_identify_prefix)) {
+    if (bounds.name == name && (!bounds.may_quiesce || protocol.ids_identify_prefix)) {
       const bool is_wide = protocol.keeps_log() && !protocol.ids_identify_prefix && bounds.name == "medium";
       bounds.budget.proposals = is_wide ? 1 : bounds.budget.proposals;
       return std::move(bounds);

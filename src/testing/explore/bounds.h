@@ -38,9 +38,9 @@ struct Bounds {
   /// of n1 has that change.
   bool begins_with_change = false;
   /// The cores may rest. They know from their start that all links are up.
-  bool may_rest = false;
+  bool may_quiesce = false;
   /// A crash removes the replica and adds it again: it has the same incarnation, its term and its vote, but no log.
-  bool returns_blank = false;
+  bool returns_uninitialized = false;
   Budget budget;
   std::size_t campaigners = kMaxNodes;  ///< only the first `campaigners` nodes have election timeouts
   std::size_t crashing = 0;             ///< the only node that may crash, 1 is the first; 0: any may
@@ -50,7 +50,7 @@ struct Bounds {
   /// The search ends unfinished if it needs more worlds.
   std::uint64_t max_states = 0;
   /// The number of worlds in the first, breadth-first search. A bug found there already has a shortest history.
-  std::uint64_t first_look = 200'000;
+  std::uint64_t bfs_states = 200'000;
   /// Skips schedules that other schedules cover (README.md). Turned off only to compare the results.
   bool reduced = true;
 };

@@ -12,7 +12,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 namespace {
 
 /// A replica that has lost an entry still counts for it, as long as it votes for no log without that entry.
-bool answers_for(const Replica& replica, EntryId id) {
+bool counts_for(const Replica& replica, EntryId id) {
   if (replica.durable.has(id)) {
     return true;
   }
@@ -20,34 +20,34 @@ bool answers_for(const Replica& replica, EntryId id) {
 }
 
 bool is_durable_on_majority(EntryId id, const Membership& membership, Replicas replicas) {
-  const auto answer_of = [&](NodeId node) {
-    const bool has = node.value() <= replicas.size() && answers_for(*replicas[node.value() - 1], id);
-    return has ? quorum::Answer::granted : quorum::Answer::none;
+  const auto vote_of = [&](NodeId node) {
+    const bool has = node.value() <= replicas.size() && counts_for(*replicas[node.value() - 1], id);
+    return has ? quorum::Vote::granted : quorum::Vote::none;
   };
   const quorum::Voters voters{membership.voters, membership.outgoing_voters};
-  return quorum::outcome_of(voters, answer_of) == quorum::Outcome::won;
+  return quorum::outcome_of(voters, vote_of) == quorum::Outcome::won;
 }
 
-class Judge {
+class ObservationChecker {
  public:
-  Judge(const Replica& replica, Replicas replicas, bool ids_identify_prefix, History& history)
+  ObservationChecker(const Replica& replica, Replicas replicas, bool ids_identify_prefix, History& history)
       : replica_(replica), replicas_(replicas), ids_identify_prefix_(ids_identify_prefix), history_(history) {}
 
-  std::string operator()(const RuleBroken& broken) const { return broken.words; }
+  std::string operator()(const InvariantViolated& broken) const { return broken.text; }
 
-  std::string operator()(const LeadTaken& lead) const {
+  std::string operator()(const BecameLeader& lead) const {
     auto& leaders = history_.leaders;
     const auto at = std::ranges::lower_bound(leaders, lead.term, {}, &std::pair<Term, NodeId>::first);
     if (at != leaders.end() && at->first == lead.term) {
       return at->second == replica_.id ? ""
-                                       : "election safety: " + words(at->second) + " and " + words(replica_.id) +
-                                             " both lead term " + words(lead.term.value());
+                                       : "election safety: " + to_text(at->second) + " and " + to_text(replica_.id) +
+                                             " both lead term " + to_text(lead.term.value());
     }
     leaders.insert(at, {lead.term, replica_.id});
     for (const History::Decided& decided : history_.decided) {
       if (decided.term < lead.term && !replica_.written.has(decided.entry.id)) {
-        return "leader completeness: " + words(replica_.id) + " leads term " + words(lead.term.value()) + " without " +
-               words(decided.entry.id) + ", decided in term " + words(decided.term.value());
+        return "leader completeness: " + to_text(replica_.id) + " leads term " + to_text(lead.term.value()) + " without " +
+               to_text(decided.entry.id) + ", decided in term " + to_text(decided.term.value());
       }
     }
     return "";
@@ -57,7 +57,7 @@ class Judge {
     for (LogIndex at = reached.before.next(); at <= reached.up_to; at = at.next()) {
       const Entry* entry = replica_.written.find(at);
       if (entry == nullptr) {
-        return "state-machine safety: " + words(replica_.id) + " decides " + words(at.value()) +
+        return "state-machine safety: " + to_text(replica_.id) + " decides " + to_text(at.value()) +
                ", which is not in its log";
       }
       std::string broken = at.value() <= history_.decided.size() ? compare(*entry, history_.decided[at.value() - 1])
@@ -77,17 +77,17 @@ class Judge {
     }
     return known->second == decided.value ? ""
                                           : "one value per cell: " + decided.cell + " was decided as " + known->second +
-                                                " and " + words(replica_.id) + " has " + decided.value;
+                                                " and " + to_text(replica_.id) + " has " + decided.value;
   }
 
   std::string operator()(const ReadServed& served) const {
     const auto at = find(served.request_id);
     if (at == history_.reads.end()) {
-      return "reads: " + words(replica_.id) + " answers a read that nobody requested";
+      return "reads: " + to_text(replica_.id) + " answers a read that nobody requested";
     }
     if (served.index < at->must_include) {
-      return "linearizable reads: " + words(replica_.id) + " serves a read at " + words(served.index.value()) +
-             " that was requested when " + words(at->must_include.value()) + " was decided";
+      return "linearizable reads: " + to_text(replica_.id) + " serves a read at " + to_text(served.index.value()) +
+             " that was requested when " + to_text(at->must_include.value()) + " was decided";
     }
     history_.reads.erase(at);
     return "";
@@ -111,8 +111,8 @@ class Judge {
     if (known.entry == entry) {
       return "";
     }
-    return "state-machine safety: index " + words(entry.id.index.value()) + " was decided as " + words({known.entry}) +
-           " and " + words(replica_.id) + " decides " + words({entry});
+    return "state-machine safety: index " + to_text(entry.id.index.value()) + " was decided as " + to_text({known.entry}) +
+           " and " + to_text(replica_.id) + " decides " + to_text({entry});
   }
 
   /// Records the first decision at an index. If a step decides several entries, only the last is checked, because it
@@ -123,11 +123,11 @@ class Judge {
       return "";
     }
     if (ids_identify_prefix_ && reached.leads && entry.id.term != reached.term) {
-      return "own-term commit: " + words(replica_.id) + " leads term " + words(reached.term.value()) + " and decides " +
-             words(entry.id) + " by counting";
+      return "own-term commit: " + to_text(replica_.id) + " leads term " + to_text(reached.term.value()) + " and decides " +
+             to_text(entry.id) + " by counting";
     }
     if (!is_durable_on_majority(entry.id, replica_.core->status().membership, replicas_)) {
-      return "commit durable on a majority: " + words(replica_.id) + " decides " + words(entry.id) +
+      return "commit durable on a majority: " + to_text(replica_.id) + " decides " + to_text(entry.id) +
              ", but crashes may remove it from a majority";
     }
     return "";
@@ -141,8 +141,8 @@ class Judge {
 
 }  // namespace
 
-std::string check_note(const Note& note, NodeId node, Replicas replicas, bool ids_identify_prefix, History& history) {
-  return std::visit(Judge(*replicas[node.value() - 1], replicas, ids_identify_prefix, history), note);
+std::string check_observation(const Observation& observation, NodeId node, Replicas replicas, bool ids_identify_prefix, History& history) {
+  return std::visit(ObservationChecker(*replicas[node.value() - 1], replicas, ids_identify_prefix, history), observation);
 }
 
 std::string check_log_matching(NodeId node, Replicas replicas) {
@@ -154,8 +154,8 @@ std::string check_log_matching(NodeId node, Replicas replicas) {
       const Entry& own = replica.written.log[at - 1];
       is_shared |= theirs.id == own.id;
       if (is_shared && !(theirs == own)) {
-        return "log matching: " + words(replica.id) + " and " + words(other->id) +
-               " share a later entry and differ at " + words(std::uint64_t{at});
+        return "log matching: " + to_text(replica.id) + " and " + to_text(other->id) +
+               " share a later entry and differ at " + to_text(std::uint64_t{at});
       }
     }
   }

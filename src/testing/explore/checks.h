@@ -22,7 +22,7 @@ using Replicas = std::span<const Replica* const>;
 /// identify prefixes.
 /// I-05: an entry is durable on a majority when it is first decided.
 /// L-01, L-02, linearizable reads: a read includes everything that any node had decided when the read was requested.
-[[nodiscard]] std::string check_note(const Note& note, NodeId node, Replicas replicas, bool ids_identify_prefix,
+[[nodiscard]] std::string check_observation(const Observation& observation, NodeId node, Replicas replicas, bool ids_identify_prefix,
                                      History& history);
 
 /// I-12, log matching (paper, figure 3): two logs that share an entry are equal up to it.

@@ -5,10 +5,10 @@
 
 namespace quorate::explore {
 
-void CombinedSteps::start(const World& world) {
-  world_ = world;
+void CombinedSteps::start(const State& state) {
+  state_ = state;
   node_ = 0;
-  quiet_.assign(1, {.replica = world.replicas[0], .budget = world.budget, .last = {}});
+  invisible_.assign(1, {.replica = state.replicas[0], .budget = state.budget, .last = {}});
   at_ = 0;
   transitions_ = 0;
   list();
@@ -20,16 +20,16 @@ bool CombinedSteps::next() {
       continue;
     }
     const Action& action = actions_[action_++];
-    end_ = world_;
-    end_.replicas[node_] = quiet_[at_].replica;
-    end_.budget = quiet_[at_].budget;
-    Outcome outcome = carry_out(tables_, action, end_);
+    end_ = state_;
+    end_.replicas[node_] = invisible_[at_].replica;
+    end_.budget = invisible_[at_].budget;
+    Outcome outcome = apply_action(tables_, action, end_);
     transitions_ += outcome.change != Outcome::Change::none ? 1 : 0;
-    if (!outcome.violation.empty() || outcome.change == Outcome::Change::noticed) {
+    if (!outcome.violation.empty() || outcome.change == Outcome::Change::visible) {
       violation_ = std::move(outcome.violation);
       return true;
     }
-    if (outcome.change == Outcome::Change::quiet) {
+    if (outcome.change == Outcome::Change::invisible) {
       add(action);
     }
   }
@@ -38,19 +38,19 @@ bool CombinedSteps::next() {
 
 std::vector<Action> CombinedSteps::steps() const {
   std::vector<Action> steps{actions_[action_ - 1]};
-  for (std::size_t at = at_; at != 0; at = quiet_[at].before) {
-    steps.push_back(quiet_[at].last);
+  for (std::size_t at = at_; at != 0; at = invisible_[at].before) {
+    steps.push_back(invisible_[at].last);
   }
   std::ranges::reverse(steps);
   return steps;
 }
 
 bool CombinedSteps::go_to_next_list() {
-  if (++at_ == quiet_.size()) {
+  if (++at_ == invisible_.size()) {
     if (++node_ == tables_.steps.model().bounds.nodes) {
       return false;
     }
-    quiet_.assign(1, {.replica = world_.replicas[node_], .budget = world_.budget, .last = {}});
+    invisible_.assign(1, {.replica = state_.replicas[node_], .budget = state_.budget, .last = {}});
     at_ = 0;
   }
   list();
@@ -58,10 +58,10 @@ bool CombinedSteps::go_to_next_list() {
 }
 
 void CombinedSteps::list() {
-  World world = world_;
-  world.replicas[node_] = quiet_[at_].replica;
-  world.budget = quiet_[at_].budget;
-  list_actions(tables_, world, node_, actions_);
+  State state = state_;
+  state.replicas[node_] = invisible_[at_].replica;
+  state.budget = invisible_[at_].budget;
+  list_actions(tables_, state, node_, actions_);
   action_ = 0;
 }
 
@@ -69,10 +69,10 @@ void CombinedSteps::add(const Action& last) {
   const std::uint32_t replica = end_.replicas[node_];
   const std::uint32_t budget = end_.budget.packed();
   const bool is_known = std::ranges::any_of(
-      quiet_, [&](const Quiet& one) { return one.replica == replica && one.budget.packed() == budget; });
+      invisible_, [&](const InvisibleState& one) { return one.replica == replica && one.budget.packed() == budget; });
   if (!is_known) {
-    quiet_.push_back(
-        {.replica = replica, .budget = end_.budget, .steps = quiet_[at_].steps + 1, .before = at_, .last = last});
+    invisible_.push_back(
+        {.replica = replica, .budget = end_.budget, .steps = invisible_[at_].steps + 1, .before = at_, .last = last});
   }
 }
 

@@ -2,7 +2,7 @@
 // Lists the successors of a world. Each is reached by a combined step: some quiet steps of one node, followed by one
 // step that others can notice.
 //
-// A quiet step (world.h) of one node and any step of another lead to the same world in either order. A quiet step also
+// A quiet step (state.h) of one node and any step of another lead to the same world in either order. A quiet step also
 // disables no other step. So every history can be reordered: each node takes its quiet steps right before its next
 // noticed step. The worlds between these steps need not be stored. If the search is not reduced, steps are not
 // combined.
@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "testing/explore/world.h"
+#include "testing/explore/state.h"
 
 namespace quorate::explore {
 
@@ -20,25 +20,25 @@ class CombinedSteps {
  public:
   explicit CombinedSteps(Tables& tables) : tables_(tables) {}
 
-  void start(const World& world);
+  void start(const State& state);
   /// Goes to the next combined step. False if there is none.
   bool next();
 
   // The current combined step.
-  [[nodiscard]] const World& end() const { return end_; }
+  [[nodiscard]] const State& end() const { return end_; }
   [[nodiscard]] const std::string& violation() const { return violation_; }  ///< empty: none
   [[nodiscard]] std::vector<Action> steps() const;
-  [[nodiscard]] std::size_t length() const { return quiet_[at_].steps + 1; }
+  [[nodiscard]] std::size_t length() const { return invisible_[at_].steps + 1; }
   /// Number of steps that led to another world, since start().
   [[nodiscard]] std::uint64_t transitions() const { return transitions_; }
 
  private:
   /// A state that the node can reach by quiet steps.
-  struct Quiet {
+  struct InvisibleState {
     std::uint32_t replica = 0;
     Budget budget;
     std::size_t steps = 0;
-    std::size_t before = 0;  ///< index in quiet_
+    std::size_t before = 0;  ///< index in invisible_
     Action last;
   };
 
@@ -47,13 +47,13 @@ class CombinedSteps {
   void add(const Action& last);
 
   Tables& tables_;
-  World world_;
+  State state_;
   std::uint8_t node_ = 0;
-  std::vector<Quiet> quiet_;  ///< states of this node; the first is its state in `world_`
+  std::vector<InvisibleState> invisible_;  ///< states of this node; the first is its state in `state_`
   std::size_t at_ = 0;
-  std::vector<Action> actions_;  ///< the actions of quiet_[at_]
+  std::vector<Action> actions_;  ///< the actions of invisible_[at_]
   std::size_t action_ = 0;       ///< the next index in actions_
-  World end_;
+  State end_;
   std::string violation_;
   std::uint64_t transitions_ = 0;
 };

@@ -14,7 +14,7 @@ using consensus::Membership;
 namespace {
 
 std::string list(const std::vector<NodeId>& nodes) {
-  return "{" + join(nodes, " ", [](NodeId node) { return words(node); }) + "}";
+  return "{" + join(nodes, " ", [](NodeId node) { return to_text(node); }) + "}";
 }
 
 std::string content(const Entry& entry) {
@@ -24,27 +24,27 @@ std::string content(const Entry& entry) {
     case EntryKind::configuration: break;
   }
   const std::optional<Membership> membership = consensus::decode_membership(entry.payload.view());
-  return membership ? "members " + words(*membership) : "members that cannot be read";
+  return membership ? "members " + to_text(*membership) : "members that cannot be read";
 }
 
 }  // namespace
 
-std::string words(NodeId node) { return "n" + std::to_string(node.value()); }
+std::string to_text(NodeId node) { return "n" + std::to_string(node.value()); }
 
-std::string words(EntryId id) { return std::to_string(id.index.value()) + "@" + std::to_string(id.term.value()); }
+std::string to_text(EntryId id) { return std::to_string(id.index.value()) + "@" + std::to_string(id.term.value()); }
 
-std::string words(const std::vector<Entry>& log) {
+std::string to_text(const std::vector<Entry>& log) {
   std::string text;
   for (const Entry& entry : log) {
     if (entry.id.index.is_none()) {
       continue;
     }
-    text += (text.empty() ? "" : ", ") + words(entry.id) + " " + content(entry);
+    text += (text.empty() ? "" : ", ") + to_text(entry.id) + " " + content(entry);
   }
   return "[" + text + "]";
 }
 
-std::string words(const Membership& membership) {
+std::string to_text(const Membership& membership) {
   return list(membership.voters) + (membership.is_joint() ? " jointly with " + list(membership.outgoing_voters) : "");
 }
 

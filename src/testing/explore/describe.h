@@ -9,12 +9,12 @@
 
 namespace quorate::explore {
 
-[[nodiscard]] inline std::string words(std::string text) { return text; }
-[[nodiscard]] inline std::string words(std::uint64_t number) { return std::to_string(number); }
-[[nodiscard]] std::string words(NodeId node);
+[[nodiscard]] inline std::string to_text(std::string text) { return text; }
+[[nodiscard]] inline std::string to_text(std::uint64_t number) { return std::to_string(number); }
+[[nodiscard]] std::string to_text(NodeId node);
 /// index@term
-[[nodiscard]] std::string words(EntryId id);
-[[nodiscard]] std::string words(const std::vector<consensus::Entry>& log);
-[[nodiscard]] std::string words(const consensus::Membership& membership);
+[[nodiscard]] std::string to_text(EntryId id);
+[[nodiscard]] std::string to_text(const std::vector<consensus::Entry>& log);
+[[nodiscard]] std::string to_text(const consensus::Membership& membership);
 
 }  // namespace quorate::explore

@@ -60,7 +60,7 @@ History History::renamed(const Permutation& names) const {
   return other;
 }
 
-std::uint32_t HistoryTable::keep(History history) {
+std::uint32_t HistoryTable::intern(History history) {
   std::uint32_t& number = by_hash_.at(history.hash());
   if (number == NumberMap::kNone) {
     number = static_cast<std::uint32_t>(histories_.size());

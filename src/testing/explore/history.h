@@ -39,10 +39,10 @@ struct History {
 
 class HistoryTable {
  public:
-  HistoryTable() { (void)keep(History()); }
+  HistoryTable() { (void)intern(History()); }
 
   /// The empty history has number 0.
-  [[nodiscard]] std::uint32_t keep(History history);
+  [[nodiscard]] std::uint32_t intern(History history);
   [[nodiscard]] const History& at(std::uint32_t number) const { return histories_[number]; }
   [[nodiscard]] std::size_t size() const { return histories_.size(); }
 

@@ -30,7 +30,7 @@ CoreConfig config_of(const Model& model, NodeId id, Incarnation incarnation) {
   config.check_quorum = false;
   // Later messages carry the commit index. A separate commit notification needs a timer, which the budget limits.
   config.commit_notice_delay = model.bounds.budget.heartbeats > 0 ? config.heartbeat_interval : Duration::max();
-  config.may_rest = model.bounds.may_rest;
+  config.may_quiesce = model.bounds.may_quiesce;
   config.max_entries_per_message = model.bounds.entries_per_message;
   return config;
 }
@@ -48,7 +48,7 @@ std::string check_sends(const Replica& replica, const std::vector<Effect>& emitt
     if (const auto* write = std::get_if<Persist>(&effect); write != nullptr && holds_state(*write)) {
       state = write->write_seq;
     } else if (const auto* send = std::get_if<Send>(&effect); send != nullptr && send->after < state) {
-      return "durable before revealed: " + words(replica.id) + " sends to " + words(send->to) +
+      return "durable before revealed: " + to_text(replica.id) + " sends to " + to_text(send->to) +
              " although a crash may lose its term or vote";
     }
   }
@@ -56,16 +56,16 @@ std::string check_sends(const Replica& replica, const std::vector<Effect>& emitt
 }
 
 /// With all links up, a replica may be without a timer only if its group has nothing left to do, as far as it knows.
-std::string check_rest(const Replica& replica) {
+std::string check_quiescence(const Replica& replica) {
   const CoreStatus status = replica.core->status();
   if (replica.is_armed(status.role == Role::leader ? TimerKind::heartbeat : TimerKind::election)) {
     return "";
   }
   const auto has_all = [&](const MemberProgress& other) { return other.match == status.last && !other.is_in_repair; };
-  const bool is_done = status.is_resting && !status.leader.is_none() && status.loss.kind == Loss::Kind::none &&
+  const bool is_done = status.is_quiesced && !status.leader.is_none() && status.loss.kind == Loss::Kind::none &&
                        std::ranges::all_of(replica.core->progress(), has_all) &&
                        (status.role != Role::leader || status.commit == status.last);
-  return is_done ? "" : "rest: " + words(replica.id) + " has no timer, although its group has work left";
+  return is_done ? "" : "quiescence: " + to_text(replica.id) + " has no timer, although its group has work left";
 }
 
 class Step {
@@ -83,10 +83,10 @@ class Step {
     std::vector<Effect> ready;
     replica_.core->take_effects(effects);
     if (std::string broken = check_sends(replica_, effects); !broken.empty()) {
-      result_.notes.emplace_back(RuleBroken{std::move(broken)});
+      result_.observations.emplace_back(InvariantViolated{std::move(broken)});
     }
     replica_.executor.admit(effects, ready);
-    carry_out(ready);
+    apply_action(ready);
     if (!model_.protocol.cores.keeps_log()) {
       take_outcomes();
     }
@@ -120,7 +120,7 @@ class Step {
     }
     std::vector<Effect> ready;
     replica_.executor.confirm(write.write_seq, ready);
-    carry_out(ready);
+    apply_action(ready);
     give(Persisted{write.write_seq});
   }
 
@@ -129,8 +129,8 @@ class Step {
   void expire_election_timer() {
     say("its election timer runs out");
     const CoreStatus before = replica_.core->status();
-    constexpr int kAtMost = 3;
-    for (int i = 0; i < kAtMost && replica_.is_armed(TimerKind::election); ++i) {
+    constexpr int kLimit = 3;
+    for (int i = 0; i < kLimit && replica_.is_armed(TimerKind::election); ++i) {
       fire(TimerKind::election);
       const CoreStatus now = replica_.core->status();
       if (now.term != before.term || now.role != before.role) {
@@ -142,7 +142,7 @@ class Step {
   /// Takes the first effects of a new core.
   void begin() {
     take_effects();
-    for (std::size_t n = 1; model_.bounds.may_rest && n <= model_.bounds.nodes; ++n) {
+    for (std::size_t n = 1; model_.bounds.may_quiesce && n <= model_.bounds.nodes; ++n) {
       if (NodeId(n) != replica_.id) {
         give(PeerUp{NodeId(n), Incarnation(1)});
       }
@@ -163,18 +163,18 @@ class Step {
   template <class... Parts>
   void say(const Parts&... parts) {
     if (scenario_ != nullptr) {
-      scenario_->push_back(words(replica_.id) + ": " + (words(parts) + ...));
+      scenario_->push_back(to_text(replica_.id) + ": " + (to_text(parts) + ...));
     }
   }
 
-  void tell_arrival(const Packet& packet) {
+  void print_arrival(const Packet& packet) {
     if (scenario_ != nullptr) {
-      say("<- ", packet.from, " ", packet_words(packet));
+      say("<- ", packet.from, " ", format_packet(packet));
     }
   }
 
  private:
-  void carry_out(const std::vector<Effect>& effects) {
+  void apply_action(const std::vector<Effect>& effects) {
     for (const Effect& effect : effects) {
       std::visit([this](const auto& one) { on(one); }, effect);
     }
@@ -194,7 +194,7 @@ class Step {
   void on(const Persist& write) {
     replica_.written.apply(write);
     replica_.unconfirmed.push_back(write);
-    say("writes, unsynced: ", model_.protocol.cores.keeps_log() ? words(replica_.written.log) : describe_cell(write));
+    say("writes, unsynced: ", model_.protocol.cores.keeps_log() ? to_text(replica_.written.log) : describe_cell(write));
   }
 
   void on(const Send& send) {
@@ -209,7 +209,7 @@ class Step {
       }
     }
     if (scenario_ != nullptr) {
-      say("-> ", send.to, " ", packet_words(packet));
+      say("-> ", send.to, " ", format_packet(packet));
     }
     if (send.to.value() <= model_.bounds.nodes) {
       packet.seal();
@@ -220,7 +220,7 @@ class Step {
   void on(const Commit& commit) {
     say("decides up to ", commit.up_to.value());
     const CoreStatus status = replica_.core->status();
-    result_.notes.emplace_back(DecidedUpTo{
+    result_.observations.emplace_back(DecidedUpTo{
         .before = replica_.commit, .up_to = commit.up_to, .term = status.term, .leads = status.role == Role::leader});
     replica_.commit = commit.up_to;
   }
@@ -230,7 +230,7 @@ class Step {
     const std::string value(chosen.value.view());
     say("knows that ", cell + " is " + value);
     replica_.decided.try_emplace(cell, value);
-    result_.notes.emplace_back(DecidedCell{cell, value});
+    result_.observations.emplace_back(DecidedCell{cell, value});
   }
 
   void on(const ServeRead& served) { note_served(served.request_id, served.index); }
@@ -238,7 +238,7 @@ class Step {
 
   void note_served(RequestId request_id, LogIndex index) {
     say("serves the read at ", index.value());
-    result_.notes.emplace_back(ReadServed{request_id, index});
+    result_.observations.emplace_back(ReadServed{request_id, index});
   }
 
   void on(const Dropped& dropped) { note_dropped(dropped.request_id); }
@@ -246,7 +246,7 @@ class Step {
 
   void note_dropped(RequestId request_id) {
     say("refuses the request");
-    result_.notes.emplace_back(ReadDropped{request_id});
+    result_.observations.emplace_back(ReadDropped{request_id});
   }
 
   void on(const SetTimer& timer) { replica_.arm(timer.kind, true); }
@@ -257,9 +257,9 @@ class Step {
     const char* verb = change.to == Role::leader ? "leads term "
                        : campaigns               ? "campaigns in term "
                                                  : "follows in term ";
-    say(verb, change.term.value(), ": ", std::string(change.why));
+    say(verb, change.term.value(), ": ", std::string(change.reason));
     if (change.to == Role::leader) {
-      result_.notes.emplace_back(LeadTaken{change.term});
+      result_.observations.emplace_back(BecameLeader{change.term});
     }
   }
 
@@ -277,9 +277,9 @@ class Step {
     return text;
   }
 
-  [[nodiscard]] std::string packet_words(const Packet& packet) const {
+  [[nodiscard]] std::string format_packet(const Packet& packet) const {
     return model_.protocol.describe_message(packet.message.view()) +
-           (packet.entries.empty() ? "" : " " + words(packet.entries));
+           (packet.entries.empty() ? "" : " " + to_text(packet.entries));
   }
 
   const Model& model_;
@@ -319,7 +319,7 @@ Disk disk_after_crash(const Replica& replica, std::size_t kept) {
 
 Replica after_crash(const Model& model, const Replica& replica, std::size_t kept) {
   Disk disk = disk_after_crash(replica, kept);
-  if (!model.bounds.returns_blank) {
+  if (!model.bounds.returns_uninitialized) {
     return new_incarnation(model, replica.id, replica.incarnation.next(), std::move(disk));
   }
   const std::vector<Entry> log = std::exchange(disk.log, {});
@@ -350,7 +350,7 @@ void act(const Model& model, const StepInput& input, const Packet* packet, const
       break;
     case InputKind::deliver:
       QUORATE_ASSERT(packet != nullptr, "a delivery has a packet", input.argument);
-      step.tell_arrival(*packet);
+      step.print_arrival(*packet);
       step.give(Receive{.from = packet->from, .message = packet->message.view(), .entries = packet->entries});
       break;
     case InputKind::confirm:
@@ -374,7 +374,7 @@ void act(const Model& model, const StepInput& input, const Packet* packet, const
       break;
     case InputKind::crash:
       step.say("crashes; of ", std::uint64_t{replica.unconfirmed.size()}, " unsynced writes its disk kept ",
-               std::uint64_t{input.argument}, model.bounds.returns_blank ? "; returns without its log" : "; restarts");
+               std::uint64_t{input.argument}, model.bounds.returns_uninitialized ? "; returns without its log" : "; restarts");
       step.begin();
       break;
   }
@@ -404,8 +404,8 @@ StepResult take_step(const Model& model, const Replica& replica, const StepInput
   while (model.bounds.reduced && !result.next.disk_hangs && !result.next.unconfirmed.empty()) {
     step.confirm_one();
   }
-  if (std::string broken = model.bounds.may_rest ? check_rest(result.next) : ""; !broken.empty()) {
-    result.notes.emplace_back(RuleBroken{std::move(broken)});
+  if (std::string broken = model.bounds.may_quiesce ? check_quiescence(result.next) : ""; !broken.empty()) {
+    result.observations.emplace_back(InvariantViolated{std::move(broken)});
   }
   seal(model, result.next);
   return result;

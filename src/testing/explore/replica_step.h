@@ -36,7 +36,7 @@ struct StepInput {
 };
 
 // The events of a step that the rules need, in order.
-struct LeadTaken {
+struct BecameLeader {
   Term term;
 };
 /// A replica in `term` has decided the entries after `before`, up to `up_to`.
@@ -60,15 +60,15 @@ struct ReadDropped {
   RequestId request_id;
 };
 /// The step broke a rule that one replica alone can break.
-struct RuleBroken {
-  std::string words;
+struct InvariantViolated {
+  std::string text;
 };
-using Note = std::variant<LeadTaken, DecidedUpTo, DecidedCell, ReadServed, ReadDropped, RuleBroken>;
+using Observation = std::variant<BecameLeader, DecidedUpTo, DecidedCell, ReadServed, ReadDropped, InvariantViolated>;
 
 struct StepResult {
   Replica next;  ///< sealed
   std::vector<Packet> sent;
-  std::vector<Note> notes;
+  std::vector<Observation> observations;
 };
 
 /// A first incarnation with an empty disk.

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "testing/explore/combined_steps.h"
-#include "testing/explore/scenario.h"
-#include "testing/explore/seen.h"
+#include "testing/explore/counterexample.h"
+#include "testing/explore/visited_set.h"
 #include "testing/explore/symmetry.h"
-#include "testing/explore/waiting.h"
-#include "testing/explore/world.h"
+#include "testing/explore/frontier.h"
+#include "testing/explore/state.h"
 
 namespace quorate::explore {
 
@@ -30,25 +30,25 @@ class Search {
         tables_(model),
         symmetry_(tables_),
         combined_(tables_),
-        seen_(tables_.mail,
+        visited_(tables_.inbox,
               {.nodes = model.bounds.nodes, .keeps_all = !model.bounds.reduced, .shortest = order == Order::by_events}),
-        waiting_(model.bounds.nodes) {}
+        frontier_(model.bounds.nodes) {}
 
   Result run() {
     std::vector<Action> how;
-    World world = beginning(tables_, how);
-    symmetry_.normalise(world);
-    bool goes_on = enter(world, {.events = static_cast<std::uint16_t>(how.size())});
+    State state = initial_state(tables_, how);
+    symmetry_.normalise(state);
+    bool goes_on = enter(state, {.events = static_cast<std::uint16_t>(how.size())});
     std::uint32_t number = 0;
-    while (goes_on && !is_found(waiting_.lowest_rank()) && waiting_.pop(world, number)) {
-      goes_on = !seen_.is_kept(number) || (expand(world, number) && report());
+    while (goes_on && !is_found(frontier_.lowest_rank()) && frontier_.pop(state, number)) {
+      goes_on = !visited_.is_kept(number) || (expand(state, number) && report());
     }
     result_.exhausted = goes_on && !found_;
     if (found_) {
-      tell();
+      record_counterexample();
     }
-    result_.reached.states = seen_.size();
-    result_.reached.frontier = waiting_.size();
+    result_.reached.states = visited_.size();
+    result_.reached.frontier = frontier_.size();
     result_.steps_run = tables_.steps.steps();
     result_.replicas = tables_.steps.replicas();
     return std::move(result_);
@@ -70,15 +70,15 @@ class Search {
   /// Returns false if the search must end.
   bool report() {
     constexpr std::uint64_t kEvery = 8192;
-    result_.reached.states = seen_.size();
-    result_.reached.frontier = waiting_.size();
+    result_.reached.states = visited_.size();
+    result_.reached.frontier = frontier_.size();
     return ++expanded_ % kEvery != 0 || progress_(result_.reached);
   }
 
   /// Returns false if the search must end.
-  bool expand(const World& world, std::uint32_t number) {
-    const std::size_t events = seen_.origin(number).events;
-    combined_.start(world);
+  bool expand(const State& state, std::uint32_t number) {
+    const std::size_t events = visited_.origin(number).events;
+    combined_.start(state);
     for (std::uint16_t step = 0; combined_.next(); ++step) {
       const std::size_t events_after = events + combined_.length();
       if (!combined_.violation().empty()) {
@@ -87,7 +87,7 @@ class Search {
         }
         continue;
       }
-      World next = combined_.end();
+      State next = combined_.end();
       symmetry_.normalise(next);
       if (!enter(next, {number, step, static_cast<std::uint16_t>(events_after)})) {
         return false;
@@ -98,34 +98,34 @@ class Search {
   }
 
   /// Returns false if there is no room for another world.
-  bool enter(const World& world, const Seen::Origin& origin) {
-    const std::uint32_t number = seen_.insert(world, origin);
+  bool enter(const State& state, const VisitedSet::Origin& origin) {
+    const std::uint32_t number = visited_.insert(state, origin);
     if (number == NumberMap::kNone) {
       return true;
     }
     result_.reached.depth = std::max<std::uint64_t>(result_.reached.depth, origin.events);
-    waiting_.push(world, number, rank_of(world, origin));
-    return seen_.size() < max_states_;
+    frontier_.push(state, number, rank_of(state, origin));
+    return visited_.size() < max_states_;
   }
 
-  [[nodiscard]] std::size_t rank_of(const World& world, const Seen::Origin& origin) const {
+  [[nodiscard]] std::size_t rank_of(const State& state, const VisitedSet::Origin& origin) const {
     if (order_ == Order::by_events) {
       return origin.events;
     }
     std::size_t rank = 0;
     for (std::size_t n = 0; n < model_.bounds.nodes; ++n) {
-      rank += tables_.steps.replica(world.replicas[n]).rank;
+      rank += tables_.steps.replica(state.replicas[n]).rank;
     }
     return rank;
   }
 
-  void tell() {
+  void record_counterexample() {
     std::vector<std::uint16_t> path{found_->step};
-    for (std::uint32_t at = found_->parent; at != 0; at = seen_.origin(at).parent) {
-      path.push_back(seen_.origin(at).step);
+    for (std::uint32_t at = found_->parent; at != 0; at = visited_.origin(at).parent) {
+      path.push_back(visited_.origin(at).step);
     }
     std::ranges::reverse(path);
-    Scenario scenario = tell_scenario(tables_, symmetry_, path);
+    Counterexample scenario = build_counterexample(tables_, symmetry_, path);
     result_.scenario = std::move(scenario.lines);
     result_.violation = std::move(scenario.violation);
     result_.events = found_->events;
@@ -138,8 +138,8 @@ class Search {
   Tables tables_;
   Symmetry symmetry_;
   CombinedSteps combined_;
-  Seen seen_;
-  Waiting waiting_;
+  VisitedSet visited_;
+  Frontier frontier_;
   std::optional<Found> found_;
   std::uint64_t expanded_ = 0;
   Result result_;
@@ -149,8 +149,8 @@ class Search {
 
 Result search(const Model& model, const OnProgress& progress) {
   const std::uint64_t limit = model.bounds.max_states;
-  Result first = Search(model, progress, Order::by_events, std::min(model.bounds.first_look, limit)).run();
-  if (!first.violation.empty() || first.exhausted || limit <= model.bounds.first_look) {
+  Result first = Search(model, progress, Order::by_events, std::min(model.bounds.bfs_states, limit)).run();
+  if (!first.violation.empty() || first.exhausted || limit <= model.bounds.bfs_states) {
     first.is_shortest = true;
     return first;
   }
@@ -159,9 +159,9 @@ Result search(const Model& model, const OnProgress& progress) {
     return found;
   }
   const OnProgress shortens = [&progress](const Progress& now) {
-    Progress told = now;
-    told.shortens = true;
-    return progress(told);
+    Progress reported = now;
+    reported.shortens = true;
+    return progress(reported);
   };
   Result shortest = Search(model, shortens, Order::by_events, limit).run();
   if (shortest.violation.empty()) {

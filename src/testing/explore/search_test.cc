@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "consensus/prefix_log/describe.h"
-#include "consensus/prefix_log/hard_state.h"
+#include "consensus/replicated_log/describe.h"
+#include "consensus/replicated_log/hard_state.h"
 #include "consensus/raft/raft.h"
 
 namespace quorate::explore {
@@ -25,32 +25,32 @@ Result searched(const CoreFactory& factory, Budget budget, bool reduced) {
 }
 
 /// Raft with one injected mistake.
-class Spoilt final : public Core {
+class BuggyCore final : public Core {
  public:
-  using Habit = void (*)(std::vector<Effect>&);
+  using Bug = void (*)(std::vector<Effect>&);
 
-  Spoilt(std::unique_ptr<Core> core, Habit habit) : core_(std::move(core)), habit_(habit) {}
+  BuggyCore(std::unique_ptr<Core> core, Bug bug) : core_(std::move(core)), bug_(bug) {}
 
   void step(Instant now, const Input& input) override { core_->step(now, input); }
   void take_effects(std::vector<Effect>& out) override {
     core_->take_effects(out);
-    habit_(out);
+    bug_(out);
   }
   [[nodiscard]] CoreStatus status() const override { return core_->status(); }
   [[nodiscard]] std::unique_ptr<Core> clone() const override {
-    return std::make_unique<Spoilt>(core_->clone(), habit_);
+    return std::make_unique<BuggyCore>(core_->clone(), bug_);
   }
   void hash_into(Hasher& hasher) const override { core_->hash_into(hasher); }
 
  private:
   std::unique_ptr<Core> core_;
-  Habit habit_;
+  Bug bug_;
 };
 
-CoreFactory spoilt(Spoilt::Habit habit) {
+CoreFactory buggy(BuggyCore::Bug bug) {
   CoreFactory factory = raft::protocol().cores;
-  factory.make = [habit](const CoreConfig& config, PersistedState state) -> std::unique_ptr<Core> {
-    return std::make_unique<Spoilt>(raft::protocol().cores.make(config, std::move(state)), habit);
+  factory.make = [bug](const CoreConfig& config, PersistedState state) -> std::unique_ptr<Core> {
+    return std::make_unique<BuggyCore>(raft::protocol().cores.make(config, std::move(state)), bug);
   };
   return factory;
 }
@@ -101,11 +101,11 @@ TEST(SearchTest, RaftIsCleanWithACrash) {
   EXPECT_GT(found.reached.states, 1000U);
 }
 
-TEST(SearchTest, RaftIsCleanWithRestAndABlankReplica) {
+TEST(SearchTest, RaftIsCleanWithQuiescenceAndAnUninitializedReplica) {
   for (const Budget budget : {Budget{.elections = 1, .heartbeats = 1}, Budget{.elections = 1, .crashes = 1}}) {
     Model model = model_of(raft::protocol().cores, budget, true);
-    model.bounds.may_rest = true;
-    model.bounds.returns_blank = true;
+    model.bounds.may_quiesce = true;
+    model.bounds.returns_uninitialized = true;
     const Result found = search(model, [](const Progress&) { return true; });
     EXPECT_TRUE(found.exhausted) << found.violation;
   }
@@ -113,7 +113,7 @@ TEST(SearchTest, RaftIsCleanWithRestAndABlankReplica) {
 
 TEST(SearchTest, FindsAMessageBeforeItsStateIsDurable) {  // I-02
   for (const bool reduced : {true, false}) {
-    const Result found = searched(spoilt(&speak_before_durable), {.elections = 1}, reduced);
+    const Result found = searched(buggy(&speak_before_durable), {.elections = 1}, reduced);
     EXPECT_TRUE(found.violation.starts_with("durable before revealed")) << found.violation;
     EXPECT_FALSE(found.exhausted);
     EXPECT_EQ(found.events, 1U);
@@ -121,28 +121,28 @@ TEST(SearchTest, FindsAMessageBeforeItsStateIsDurable) {  // I-02
 }
 
 TEST(SearchTest, FindsTwoLeadersOfATermAfterAForgottenVote) {  // I-10
-  const Result found = searched(spoilt(&forget_votes), {.elections = 2, .crashes = 1}, true);
+  const Result found = searched(buggy(&forget_votes), {.elections = 2, .crashes = 1}, true);
   EXPECT_TRUE(found.violation.starts_with("election safety")) << found.violation;
   EXPECT_TRUE(found.is_shortest);
-  const Result whole = searched(spoilt(&forget_votes), {.elections = 2, .crashes = 1}, false);
+  const Result whole = searched(buggy(&forget_votes), {.elections = 2, .crashes = 1}, false);
   EXPECT_TRUE(whole.violation.starts_with("election safety")) << whole.violation;
 }
 
 TEST(SearchTest, DescribesAViolationAsAScenario) {
-  const Result found = searched(spoilt(&forget_votes), {.elections = 2, .crashes = 1}, true);
+  const Result found = searched(buggy(&forget_votes), {.elections = 2, .crashes = 1}, true);
   ASSERT_FALSE(found.scenario.empty());
   EXPECT_TRUE(found.scenario.front().starts_with("1.")) << found.scenario.front();
   EXPECT_TRUE(found.scenario.front().ends_with("its election timer runs out")) << found.scenario.front();
-  const auto tells = [&](std::string_view words) {
+  const auto is_verbose = [&](std::string_view words) {
     return std::ranges::any_of(found.scenario, [&](const std::string& line) { return line.contains(words); });
   };
   const std::string first_leader = found.violation.substr(std::string_view("election safety: ").size(), 2);
-  EXPECT_TRUE(tells(first_leader + ": leads term 1")) << "scenario and verdict use the same names";
-  EXPECT_TRUE(tells("crashes; of "));
-  EXPECT_TRUE(tells("<- n"));
+  EXPECT_TRUE(is_verbose(first_leader + ": leads term 1")) << "scenario and verdict use the same names";
+  EXPECT_TRUE(is_verbose("crashes; of "));
+  EXPECT_TRUE(is_verbose("<- n"));
   const std::string other_leader = found.violation.substr(std::string_view("election safety: n1 and ").size(), 2);
-  EXPECT_TRUE(tells(other_leader + ": leads term 1"));
-  EXPECT_EQ(found.scenario, searched(spoilt(&forget_votes), {.elections = 2, .crashes = 1}, true).scenario);
+  EXPECT_TRUE(is_verbose(other_leader + ": leads term 1"));
+  EXPECT_EQ(found.scenario, searched(buggy(&forget_votes), {.elections = 2, .crashes = 1}, true).scenario);
 }
 
 TEST(SearchTest, SaysUnfinishedAtALimit) {
@@ -150,7 +150,7 @@ TEST(SearchTest, SaysUnfinishedAtALimit) {
   model.bounds.max_states = 500;
   EXPECT_FALSE(search(model, [](const Progress&) { return true; }).exhausted);
   model.bounds.max_states = 2'000'000;
-  model.bounds.first_look = 0;
+  model.bounds.bfs_states = 0;
   EXPECT_FALSE(search(model, [](const Progress&) { return false; }).exhausted);
 }
 

@@ -27,10 +27,10 @@ bool is_log_changed(const Replica& before, const Replica& after) {
 
 }  // namespace
 
-StepTable::StepTable(const Model& model) : model_(model), notes_(1) {
+StepTable::StepTable(const Model& model) : model_(model), observations_(1) {
   QUORATE_ASSERT(model.bounds.nodes <= kMaxNodes, "explored clusters are small", model.bounds.nodes, kMaxNodes);
   for (std::size_t n = 1; n <= model.bounds.nodes; ++n) {
-    const std::uint32_t number = keep(first_incarnation(model, NodeId(n)), {});
+    const std::uint32_t number = intern(first_incarnation(model, NodeId(n)), {});
     QUORATE_ASSERT(number == n - 1, "first incarnations have the first numbers", number, n);
   }
 }
@@ -46,14 +46,14 @@ std::uint32_t StepTable::step(std::uint32_t replica, const StepInput& input) {
   Row row{.first_sent = static_cast<std::uint32_t>(sent_.size()),
           .sent_count = static_cast<std::uint32_t>(result.sent.size()),
           .log_changed = is_log_changed(replicas_[replica], result.next)};
-  row.next = keep(std::move(result.next), {replica, input});
+  row.next = intern(std::move(result.next), {replica, input});
   for (std::uint32_t place = 0; place < row.sent_count; ++place) {
     row.receivers = static_cast<std::uint8_t>(row.receivers | 1U << (result.sent[place].to.value() - 1));
-    sent_.push_back(keep(std::move(result.sent[place]), {replica, input, place}));
+    sent_.push_back(intern(std::move(result.sent[place]), {replica, input, place}));
   }
-  if (!result.notes.empty()) {
-    row.notes = static_cast<std::uint32_t>(notes_.size());
-    notes_.push_back(std::move(result.notes));
+  if (!result.observations.empty()) {
+    row.observations = static_cast<std::uint32_t>(observations_.size());
+    observations_.push_back(std::move(result.observations));
   }
   const auto number = static_cast<std::uint32_t>(rows_.size());
   row_by_step_.at(key_of(replica, input)) = number;
@@ -73,7 +73,7 @@ bool StepTable::ignores(std::uint32_t replica, std::uint32_t packet) {
   return true;
 }
 
-std::uint32_t StepTable::keep(Replica&& replica, const Origin& origin) {
+std::uint32_t StepTable::intern(Replica&& replica, const Origin& origin) {
   std::uint32_t& number = replica_by_hash_.at(replica.hash);
   if (number == NumberMap::kNone) {
     number = static_cast<std::uint32_t>(replicas_.size());
@@ -83,7 +83,7 @@ std::uint32_t StepTable::keep(Replica&& replica, const Origin& origin) {
   return number;
 }
 
-std::uint32_t StepTable::keep(Packet&& packet, const Origin& origin) {
+std::uint32_t StepTable::intern(Packet&& packet, const Origin& origin) {
   std::uint32_t& number = packet_by_hash_.at(packet.hash);
   if (number == NumberMap::kNone) {
     number = static_cast<std::uint32_t>(packets_.size());

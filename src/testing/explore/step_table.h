@@ -27,7 +27,7 @@ class StepTable {
     std::uint32_t next = 0;        ///< the number of the replica after the step
     std::uint32_t first_sent = 0;  ///< see sent()
     std::uint32_t sent_count = 0;
-    std::uint32_t notes = 0;     ///< see notes()
+    std::uint32_t observations = 0;     ///< see observations()
     std::uint8_t receivers = 0;  ///< one bit per node, by index
     bool log_changed = false;    ///< the durable content changed, or something was written
   };
@@ -46,7 +46,7 @@ class StepTable {
   [[nodiscard]] std::span<const std::uint32_t> sent(const Row& row) const {
     return std::span(sent_).subspan(row.first_sent, row.sent_count);
   }
-  [[nodiscard]] const std::vector<Note>& notes(const Row& row) const { return notes_[row.notes]; }
+  [[nodiscard]] const std::vector<Observation>& observations(const Row& row) const { return observations_[row.observations]; }
   /// True if the packet has no effect on this replica, now or later.
   [[nodiscard]] bool ignores(std::uint32_t replica, std::uint32_t packet);
 
@@ -59,8 +59,8 @@ class StepTable {
   [[nodiscard]] std::size_t steps() const { return rows_.size(); }
 
  private:
-  [[nodiscard]] std::uint32_t keep(Replica&& replica, const Origin& origin);
-  [[nodiscard]] std::uint32_t keep(Packet&& packet, const Origin& origin);
+  [[nodiscard]] std::uint32_t intern(Replica&& replica, const Origin& origin);
+  [[nodiscard]] std::uint32_t intern(Packet&& packet, const Origin& origin);
 
   const Model& model_;
   std::deque<Replica> replicas_;
@@ -72,7 +72,7 @@ class StepTable {
   NumberMap row_by_step_;  ///< by replica and input
   std::deque<Row> rows_;
   std::vector<std::uint32_t> sent_;
-  std::deque<std::vector<Note>> notes_;  ///< 0: none
+  std::deque<std::vector<Observation>> observations_;  ///< 0: none
 };
 
 }  // namespace quorate::explore

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "testing/explore/permutation.h"
-#include "testing/explore/world.h"
+#include "testing/explore/state.h"
 
 namespace quorate::explore {
 
@@ -23,32 +23,32 @@ class Symmetry {
   explicit Symmetry(Tables& tables);
 
   /// Replaces `world` by the kept world of its family. Returns the renaming.
-  const Permutation& normalise(World& world);
+  const Permutation& normalise(State& state);
   /// The same action in the renamed world.
   [[nodiscard]] Action renamed(const Action& action, const Permutation& names);
 
  private:
   /// The results of one renaming, by number. kNone: not known yet.
-  struct Twins {
+  struct RenameCache {
     Permutation names;
     std::vector<std::uint32_t> replicas;
     std::vector<std::uint32_t> packets;
-    std::vector<std::uint32_t> mail;
+    std::vector<std::uint32_t> inbox;
     std::vector<std::uint32_t> histories;
   };
 
-  [[nodiscard]] std::uint32_t replica(Twins& twins, std::uint32_t number);
-  [[nodiscard]] std::uint32_t packet(Twins& twins, std::uint32_t number);
-  [[nodiscard]] std::uint32_t mail(Twins& twins, std::uint32_t number);
-  [[nodiscard]] std::uint32_t history(Twins& twins, std::uint32_t number);
-  [[nodiscard]] StepInput input(Twins& twins, const StepInput& input);
-  void rename_replicas(Twins& twins, const World& world, World& out);
-  void rename_rest(Twins& twins, const World& world, World& out);
+  [[nodiscard]] std::uint32_t replica(RenameCache& cache, std::uint32_t number);
+  [[nodiscard]] std::uint32_t packet(RenameCache& cache, std::uint32_t number);
+  [[nodiscard]] std::uint32_t inbox(RenameCache& cache, std::uint32_t number);
+  [[nodiscard]] std::uint32_t history(RenameCache& cache, std::uint32_t number);
+  [[nodiscard]] StepInput input(RenameCache& cache, const StepInput& input);
+  void rename_replicas(RenameCache& cache, const State& state, State& out);
+  void rename_rest(RenameCache& cache, const State& state, State& out);
 
   Tables& tables_;
-  std::vector<Twins> twins_;  ///< the first one changes nothing
-  World other_;
-  World best_;
+  std::vector<RenameCache> caches_;  ///< the first one changes nothing
+  State other_;
+  State best_;
 };
 
 }  // namespace quorate::explore

@@ -4,7 +4,7 @@
 
 #include "consensus/raft/raft.h"
 #include "testing/explore/combined_steps.h"
-#include "testing/explore/seen.h"
+#include "testing/explore/visited_set.h"
 #include "testing/explore/symmetry.h"
 
 namespace quorate::explore {
@@ -15,12 +15,12 @@ Model raft_model() {
           .bounds = {.name = "tiny", .budget = {.elections = 2, .crashes = 1}, .targets = {}}};
 }
 
-World after_election_of(Tables& tables, const Model& model, std::uint8_t node) {
-  World world = first_incarnations(model);
-  const Outcome outcome = carry_out(tables, {.node = node, .input = {.kind = InputKind::election}}, world);
+State after_election_of(Tables& tables, const Model& model, std::uint8_t node) {
+  State state = first_incarnations(model);
+  const Outcome outcome = apply_action(tables, {.node = node, .input = {.kind = InputKind::election}}, state);
   EXPECT_EQ(outcome.violation, "");
-  EXPECT_EQ(outcome.change, Outcome::Change::noticed);
-  return world;
+  EXPECT_EQ(outcome.change, Outcome::Change::visible);
+  return state;
 }
 
 TEST(BudgetTest, IsEqualAfterPackingAndUnpacking) {
@@ -43,39 +43,39 @@ TEST(SymmetryTest, WorldsThatDifferInTheFirstCandidateAreOne) {
   const Model model = raft_model();
   Tables tables(model);
   Symmetry symmetry(tables);
-  World first = after_election_of(tables, model, 0);
+  State first = after_election_of(tables, model, 0);
   symmetry.normalise(first);
   for (std::uint8_t node = 1; node < 3; ++node) {
-    World other = after_election_of(tables, model, node);
+    State other = after_election_of(tables, model, node);
     symmetry.normalise(other);
     EXPECT_EQ(first.replicas, other.replicas);
-    EXPECT_EQ(first.mail, other.mail);
+    EXPECT_EQ(first.inbox, other.inbox);
   }
 }
 
-TEST(MailTest, ASetWithMorePacketsContainsTheSmallerOne) {
+TEST(InboxTest, ASetWithMorePacketsContainsTheSmallerOne) {
   const Model model = raft_model();
   Tables tables(model);
-  const World world = after_election_of(tables, model, 0);
-  EXPECT_EQ(tables.mail.all(world.mail[1]).size(), 1U) << "one vote is asked of each other node";
-  EXPECT_EQ(world.mail[0], 0U);
-  EXPECT_TRUE(tables.mail.is_part(0, world.mail[1]));
-  EXPECT_FALSE(tables.mail.is_part(world.mail[1], 0));
+  const State state = after_election_of(tables, model, 0);
+  EXPECT_EQ(tables.inbox.all(state.inbox[1]).size(), 1U) << "one vote is asked of each other node";
+  EXPECT_EQ(state.inbox[0], 0U);
+  EXPECT_TRUE(tables.inbox.is_subset(0, state.inbox[1]));
+  EXPECT_FALSE(tables.inbox.is_subset(state.inbox[1], 0));
 }
 
 TEST(SeenTest, AWorldWithMoreMessagesCoversOneWithFewer) {
   const Model model = raft_model();
   Tables tables(model);
-  World more = after_election_of(tables, model, 0);
-  World fewer = more;
-  fewer.mail[1] = 0;
-  Seen seen(tables.mail, {.nodes = 3});
-  EXPECT_EQ(seen.insert(fewer, {}), 0U);
-  EXPECT_EQ(seen.insert(more, {}), 1U);
-  EXPECT_FALSE(seen.is_kept(0));
-  EXPECT_EQ(seen.insert(fewer, {}), NumberMap::kNone);
-  EXPECT_EQ(seen.insert(more, {}), NumberMap::kNone);
-  Seen all(tables.mail, {.nodes = 3, .keeps_all = true});
+  State more = after_election_of(tables, model, 0);
+  State fewer = more;
+  fewer.inbox[1] = 0;
+  VisitedSet visited(tables.inbox, {.nodes = 3});
+  EXPECT_EQ(visited.insert(fewer, {}), 0U);
+  EXPECT_EQ(visited.insert(more, {}), 1U);
+  EXPECT_FALSE(visited.is_kept(0));
+  EXPECT_EQ(visited.insert(fewer, {}), NumberMap::kNone);
+  EXPECT_EQ(visited.insert(more, {}), NumberMap::kNone);
+  VisitedSet all(tables.inbox, {.nodes = 3, .keeps_all = true});
   EXPECT_EQ(all.insert(more, {}), 0U);
   EXPECT_EQ(all.insert(fewer, {}), 1U) << "without reductions each counts";
 }
@@ -83,35 +83,35 @@ TEST(SeenTest, AWorldWithMoreMessagesCoversOneWithFewer) {
 TEST(SeenTest, ALaterWorldDoesNotCoverAnEarlierOneInASearchForAShortestHistory) {
   const Model model = raft_model();
   Tables tables(model);
-  const World world = after_election_of(tables, model, 0);
-  Seen seen(tables.mail, {.nodes = 3, .shortest = true});
-  EXPECT_EQ(seen.insert(world, {.events = 5}), 0U);
-  EXPECT_EQ(seen.insert(world, {.events = 6}), NumberMap::kNone);
-  EXPECT_EQ(seen.insert(world, {.events = 4}), 1U);
-  EXPECT_FALSE(seen.is_kept(0));
+  const State state = after_election_of(tables, model, 0);
+  VisitedSet visited(tables.inbox, {.nodes = 3, .shortest = true});
+  EXPECT_EQ(visited.insert(state, {.events = 5}), 0U);
+  EXPECT_EQ(visited.insert(state, {.events = 6}), NumberMap::kNone);
+  EXPECT_EQ(visited.insert(state, {.events = 4}), 1U);
+  EXPECT_FALSE(visited.is_kept(0));
 }
 
 /// Delivers all messages that have an effect on node `to`.
-void hear_all(Tables& tables, std::uint8_t to, World& world) {
+void hear_all(Tables& tables, std::uint8_t to, State& state) {
   std::vector<Action> actions;
-  list_actions(tables, world, to, actions);
+  list_actions(tables, state, to, actions);
   for (const Action& action : actions) {
     if (action.input.kind == InputKind::deliver) {
-      EXPECT_EQ(carry_out(tables, {.node = to, .input = action.input}, world).violation, "");
+      EXPECT_EQ(apply_action(tables, {.node = to, .input = action.input}, state).violation, "");
     }
   }
 }
 
-TEST(MailTest, DropsPacketsThatANodeWillIgnore) {
+TEST(InboxTest, DropsPacketsThatANodeWillIgnore) {
   const Model model = raft_model();
   Tables tables(model);
-  World world = after_election_of(tables, model, 0);
-  hear_all(tables, 1, world);
-  hear_all(tables, 2, world);
-  EXPECT_EQ(tables.mail.all(world.mail[0]).size(), 2U) << "two votes";
+  State state = after_election_of(tables, model, 0);
+  hear_all(tables, 1, state);
+  hear_all(tables, 2, state);
+  EXPECT_EQ(tables.inbox.all(state.inbox[0]).size(), 2U) << "two votes";
   const Action again{.node = 0, .input = {.kind = InputKind::election}};
-  EXPECT_EQ(carry_out(tables, again, world).change, Outcome::Change::noticed);
-  EXPECT_TRUE(tables.mail.all(world.mail[0]).empty()) << "votes of a past term";
+  EXPECT_EQ(apply_action(tables, again, state).change, Outcome::Change::visible);
+  EXPECT_TRUE(tables.inbox.all(state.inbox[0]).empty()) << "votes of a past term";
 }
 
 TEST(CombinedStepsTest, CombinesQuietStepsWithTheNextNoticedOne) {
@@ -119,11 +119,11 @@ TEST(CombinedStepsTest, CombinesQuietStepsWithTheNextNoticedOne) {
   model.bounds.nodes = 5;
   model.bounds.budget.crashes = 0;  // else its disk may hang before
   Tables tables(model);
-  World world = after_election_of(tables, model, 0);
-  hear_all(tables, 1, world);
-  hear_all(tables, 2, world);
+  State state = after_election_of(tables, model, 0);
+  hear_all(tables, 1, state);
+  hear_all(tables, 2, state);
   CombinedSteps combined(tables);
-  combined.start(world);
+  combined.start(state);
   bool is_led = false;
   while (combined.next()) {
     EXPECT_EQ(combined.violation(), "");

@@ -19,7 +19,7 @@
 
 #include "env/files.h"
 
-namespace quorate::storage {
+namespace quorate::fakes {
 
 /// The content of a disk. Copying the struct copies the disk.
 struct TestDisk {
@@ -278,4 +278,4 @@ class TestFiles final : public env::FileSystem {
   std::deque<std::function<void()>> work_;
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::fakes

@@ -17,7 +17,7 @@
 #include "env/entropy.h"
 #include "env/loop.h"
 
-namespace quorate::storage {
+namespace quorate::fakes {
 
 class TestLoop final : public env::Loop, public env::Clock {
  public:
@@ -84,4 +84,4 @@ class TestEntropy final : public env::Entropy {
   std::mt19937_64 generator_;
 };
 
-}  // namespace quorate::storage
+}  // namespace quorate::fakes

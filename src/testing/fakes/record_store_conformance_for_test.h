@@ -17,7 +17,7 @@
 
 #include "env/record_store.h"
 
-namespace quorate::storage {
+namespace quorate::fakes {
 
 /// A record store under test, with functions to kill it and to run its callbacks.
 class ConformanceSubject {
@@ -192,7 +192,7 @@ class ConformanceRun {
     const std::shared_ptr<env::RecordCursor> cursor = subject_.store().select(std::move(selection));
     write_batch();
     std::string got;
-    for (; random_() % 16 != 0 && cursor->is_at_hand() && cursor->valid(); cursor->next()) {
+    for (; random_() % 16 != 0 && cursor->is_cached() && cursor->valid(); cursor->next()) {
       got.append(cursor->key()).append(cursor->value());
     }
     do {
@@ -274,4 +274,4 @@ inline void check_conformance(ConformanceSubject& subject, std::uint64_t seed, i
   ConformanceRun(subject, seed).run(steps);
 }
 
-}  // namespace quorate::storage
+}  // namespace quorate::fakes

@@ -13,7 +13,7 @@ namespace quorate::play {
 
 inline constexpr std::string_view kImpossible = "This is not possible now.";
 
-[[nodiscard]] inline std::vector<std::string> words_of(std::string_view text) {
+[[nodiscard]] inline std::vector<std::string> tokenize(std::string_view text) {
   return copies_of(split_items(text, ' '));
 }
 

@@ -58,16 +58,16 @@ void LockClient::keep_connected(std::uint64_t) {
   }
   ensemble_.schedule(kPingInterval, Callback<>::to<&LockClient::keep_connected>(this));
   if (connection_ != nullptr) {
-    ask(znode::Operation::ping, {});
-  } else if (const sim::Machine& machine = ensemble_.machine(server_); machine.is_member()) {
-    connection_ = &machine.tree().connect({zxid_, kSessionTimeoutMs, session_.id, session_.password},
+    send_request(zookeeper::tree::Operation::ping, {});
+  } else if (const sim::SimHost& host = ensemble_.host(server_); host.is_member()) {
+    connection_ = &host.tree().connect({zxid_, kSessionTimeoutMs, session_.id, session_.password},
                                           {{"ip", "10.0.0.1"}}, *this);
   } else {
-    on_closed(service::ZnodeClosed::unavailable);
+    on_closed(zookeeper::DisconnectReason::unavailable);
   }
 }
 
-void LockClient::on_connected(const service::ZnodeSession& session) {
+void LockClient::on_connected(const zookeeper::ZnodeSession& session) {
   is_connected_ = true;
   if (std::exchange(session_, session).id == 0) {
     announce();
@@ -77,29 +77,29 @@ void LockClient::on_connected(const service::ZnodeSession& session) {
 
 void LockClient::announce() {
   for (const char* folder : {"/locks", "/config", "/services", "/services/payment"}) {
-    ask(znode::Operation::create, sim::create_body(folder, sim::kPersistent));
+    send_request(zookeeper::tree::Operation::create, sim::create_body(folder, sim::kPersistent));
   }
-  ask(znode::Operation::create, sim::create_body(kConfigPath, sim::kPersistent, "pg://db1"));
-  ask(znode::Operation::create, sim::create_body(own_path(), sim::kEphemeral, "host" + name() + ":80"));
+  send_request(zookeeper::tree::Operation::create, sim::create_body(kConfigPath, sim::kPersistent, "pg://db1"));
+  send_request(zookeeper::tree::Operation::create, sim::create_body(own_path(), sim::kEphemeral, "host" + name() + ":80"));
 }
 
 void LockClient::on_server_ends(std::uint32_t server) {
   if (server == server_) {
-    on_closed(service::ZnodeClosed::unavailable);
+    on_closed(zookeeper::DisconnectReason::unavailable);
   }
 }
 
-void LockClient::on_closed(service::ZnodeClosed why) {
+void LockClient::on_closed(zookeeper::DisconnectReason reason) {
   connection_ = nullptr;
   is_connected_ = is_looking_ = false;
   server_ = server_ % kLockServers + 1;
-  if (why == service::ZnodeClosed::session_expired) {
+  if (reason == zookeeper::DisconnectReason::session_expired) {
     session_ = {};
     state_ = State::idle;
   }
 }
 
-void LockClient::ask(znode::Operation operation, std::string body, Purpose purpose) {
+void LockClient::send_request(zookeeper::tree::Operation operation, std::string body, Purpose purpose) {
   if (is_connected_) {
     connection_->submit(std::to_underlying(purpose), std::to_underlying(operation), Buffer::adopt(std::move(body)));
   }
@@ -111,27 +111,27 @@ void LockClient::look_at_lock() { ensemble_.schedule(kClientDelay, Callback<>::t
 
 void LockClient::send_look(std::uint64_t) {
   if (is_connected_ && state_ != State::idle && !std::exchange(is_looking_, true)) {
-    ask(znode::Operation::get_data, sim::path_body(kLockPath, true), Purpose::look);
+    send_request(zookeeper::tree::Operation::get_data, sim::path_body(kLockPath, true), Purpose::look);
   }
 }
 
-void LockClient::on_answer(const service::ZnodeAnswer& answer) {
-  zxid_ = std::max(zxid_, answer.zxid);
-  if (answer.xid != std::to_underlying(Purpose::look)) {
+void LockClient::on_response(const zookeeper::ZnodeResponse& response) {
+  zxid_ = std::max(zxid_, response.zxid);
+  if (response.xid != std::to_underlying(Purpose::look)) {
     return;
   }
   is_looking_ = false;
-  const bool is_taken = answer.error == znode::ErrorCode::ok;
-  const bool is_own = is_taken && codec::JuteReader(answer.body.view()).string() == name();
+  const bool is_taken = response.error == zookeeper::tree::ErrorCode::ok;
+  const bool is_own = is_taken && zookeeper::tree::JuteReader(response.body.view()).string() == name();
   if (state_ == State::releases && is_own) {
-    ask(znode::Operation::erase, sim::delete_body(kLockPath));
+    send_request(zookeeper::tree::Operation::erase, sim::delete_body(kLockPath));
   } else if (state_ == State::releases) {
     state_ = State::idle;
   } else if (is_taken) {
     state_ = is_own ? State::holds : State::waits;
   } else {
     state_ = State::asks;
-    ask(znode::Operation::create, sim::create_body(kLockPath, sim::kEphemeral, name()));
+    send_request(zookeeper::tree::Operation::create, sim::create_body(kLockPath, sim::kEphemeral, name()));
     look_at_lock();
   }
 }

@@ -18,7 +18,7 @@ inline constexpr std::uint32_t kLockServers = 3;
 inline constexpr std::string_view kLockPath = "/locks/resource_1";
 inline constexpr std::string_view kConfigPath = "/config/database_url";
 
-class LockClient final : private service::ZnodeClient {
+class LockClient final : private zookeeper::ZnodeClient {
  public:
   /// `number` counts from 1. It is also the first server that the client tries.
   LockClient(sim::Ensemble& ensemble, std::uint32_t number);
@@ -43,22 +43,22 @@ class LockClient final : private service::ZnodeClient {
   void announce();
   void look_at_lock();
   void send_look(std::uint64_t);
-  void ask(znode::Operation operation, std::string body, Purpose purpose = Purpose::other);
+  void send_request(zookeeper::tree::Operation operation, std::string body, Purpose purpose = Purpose::other);
 
-  // service::ZnodeClient
-  void on_connected(const service::ZnodeSession& session) override;
-  void on_answer(const service::ZnodeAnswer& answer) override;
-  [[nodiscard]] bool takes_answers() const override { return true; }
-  void on_event(const service::ZnodeEvent& /*event*/) override { look_at_lock(); }
-  void on_closed(service::ZnodeClosed why) override;
+  // zookeeper::ZnodeClient
+  void on_connected(const zookeeper::ZnodeSession& session) override;
+  void on_response(const zookeeper::ZnodeResponse& response) override;
+  [[nodiscard]] bool accepts_responses() const override { return true; }
+  void on_event(const zookeeper::ZnodeEvent& /*event*/) override { look_at_lock(); }
+  void on_closed(zookeeper::DisconnectReason reason) override;
 
   sim::Ensemble& ensemble_;
   const std::uint32_t number_;
   std::uint32_t server_;
   State state_ = State::idle;
-  service::ZnodeSession session_;
+  zookeeper::ZnodeSession session_;
   std::int64_t zxid_ = 0;
-  service::ZnodeConnection* connection_ = nullptr;
+  zookeeper::ZnodeConnection* connection_ = nullptr;
   bool is_connected_ = false;
   bool is_looking_ = false;  ///< at most one look is under way, so the lock is never deleted twice
 };

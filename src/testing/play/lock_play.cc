@@ -11,37 +11,37 @@ namespace quorate::play {
 LockPlay::LockPlay(const consensus::CoreFactory& cores)
     : ServicePlay(cores), ensemble_(settings_, sim::Random(1), result_) {
   for (std::uint32_t number = 1; number <= kLockServers; ++number) {
-    sim::Machine& machine = ensemble_.machine(number);
-    machine.install("n" + std::to_string(number));
-    ensemble_.servers.push_back({machine.name(), machine.urls()});
+    sim::SimHost& host = ensemble_.host(number);
+    host.install("n" + std::to_string(number));
+    ensemble_.servers.push_back({host.name(), host.urls()});
   }
   for (std::uint32_t number = 1; number <= kLockServers; ++number) {
-    ensemble_.machine(number).start();
+    ensemble_.host(number).start();
   }
-  const auto serves = [](const sim::Machine& one) { return one.is_member() && one.tree().stats().is_serving; };
-  ensemble_.run_until(std::chrono::minutes(1), [&] { return ensemble_.machines(serves).size() == kLockServers; });
+  const auto serves = [](const sim::SimHost& one) { return one.is_member() && one.tree().stats().is_serving; };
+  ensemble_.run_until(std::chrono::minutes(1), [&] { return ensemble_.hosts(serves).size() == kLockServers; });
   for (std::uint32_t number = 1; number <= kLockServers; ++number) {
     clients_.emplace_back(ensemble_, number);
   }
   ensemble_.run_for(std::chrono::seconds(3));
 }
 
-bool LockPlay::do_action(const std::vector<std::string>& words) {
-  if (const auto client = std::ranges::find(clients_, words[1], &LockClient::name); client != clients_.end()) {
-    return client->act(words[0]);
+bool LockPlay::do_action(const std::vector<std::string>& tokens) {
+  if (const auto client = std::ranges::find(clients_, tokens[1], &LockClient::name); client != clients_.end()) {
+    return client->act(tokens[0]);
   }
-  const NodeId node = node_of(words[1]);
+  const NodeId node = node_of(tokens[1]);
   if (node.is_none() || node.value() > kLockServers) {
     return false;
   }
-  sim::Machine& machine = ensemble_.machine(static_cast<std::uint32_t>(node.value()));
-  if (words[0] == "crash" && machine.is_started()) {
+  sim::SimHost& host = ensemble_.host(static_cast<std::uint32_t>(node.value()));
+  if (tokens[0] == "crash" && host.is_started()) {
     for (LockClient& client : clients_) {
-      client.on_server_ends(machine.index());
+      client.on_server_ends(host.index());
     }
-    machine.crash();
-  } else if (words[0] == "restart" && !machine.is_started()) {
-    machine.start();
+    host.crash();
+  } else if (tokens[0] == "restart" && !host.is_started()) {
+    host.start();
   } else {
     return false;
   }
@@ -51,7 +51,7 @@ bool LockPlay::do_action(const std::vector<std::string>& words) {
 std::string LockPlay::scene() {
   std::vector<std::string> servers;
   for (std::uint32_t number = 1; number <= kLockServers; ++number) {
-    servers.push_back(describe_server(ensemble_.machine(number)));
+    servers.push_back(describe_server(ensemble_.host(number)));
   }
   return json::Object()
       .add("servers", json::list(servers))
@@ -59,20 +59,20 @@ std::string LockPlay::scene() {
       .done();
 }
 
-std::string LockPlay::describe_server(const sim::Machine& machine) const {
+std::string LockPlay::describe_server(const sim::SimHost& host) const {
   json::Object object;
-  object.flag("up", machine.is_member());
-  if (!machine.is_member()) {
+  object.flag("up", host.is_member());
+  if (!host.is_member()) {
     return object.done();
   }
   json::Object znodes;
-  const auto add_znode = [&](std::string_view path) { znodes.text(path, machine.tree().data_of(path).value_or("")); };
+  const auto add_znode = [&](std::string_view path) { znodes.text(path, host.tree().data_of(path).value_or("")); };
   add_znode(kLockPath);
   for (const LockClient& client : clients_) {
     add_znode(client.own_path());
   }
   add_znode(kConfigPath);
-  const service::ZnodeStats stats = machine.tree().stats();
+  const zookeeper::ZnodeStats stats = host.tree().stats();
   return object.text("role", stats.is_leader    ? "leader"
                              : stats.has_leader ? "follower"
                                                 : "looking")

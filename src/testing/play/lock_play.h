@@ -21,8 +21,8 @@ class LockPlay final : public ServicePlay {
  private:
   [[nodiscard]] sim::DataCenter& world() override { return ensemble_; }
   [[nodiscard]] std::string scene() override;
-  [[nodiscard]] bool do_action(const std::vector<std::string>& words) override;
-  [[nodiscard]] std::string describe_server(const sim::Machine& machine) const;
+  [[nodiscard]] bool do_action(const std::vector<std::string>& tokens) override;
+  [[nodiscard]] std::string describe_server(const sim::SimHost& host) const;
 
   std::deque<LockClient> clients_;  ///< they outlive their connections, which belong to the servers
   sim::Ensemble ensemble_;

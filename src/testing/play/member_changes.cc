@@ -71,7 +71,7 @@ NodeId MemberChanges::next_node(const scenarios::Cluster& cluster) const {
   return change ? change->node : NodeId();
 }
 
-NodeId MemberChanges::go_on(scenarios::Cluster& cluster) {
+NodeId MemberChanges::advance(scenarios::Cluster& cluster) {
   const std::optional<Change> change = next(cluster);
   if (!change) {
     return {};

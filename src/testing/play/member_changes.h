@@ -22,10 +22,10 @@ class MemberChanges {
   void add(std::vector<NodeId> nodes) { joining_.push_back(std::move(nodes)); }
   /// False if no node leads, or if `node` is no member or the last voter.
   [[nodiscard]] bool remove(const scenarios::Cluster& cluster, NodeId node);
-  /// The node for which go_on() can do something now, or none.
+  /// The node for which advance() can do something now, or none.
   [[nodiscard]] NodeId next_node(const scenarios::Cluster& cluster) const;
   /// Asks the leader for the next change. Returns a node whose removal is committed, or none.
-  [[nodiscard]] NodeId go_on(scenarios::Cluster& cluster);
+  [[nodiscard]] NodeId advance(scenarios::Cluster& cluster);
   [[nodiscard]] bool is_removed(NodeId node) const { return removed_.contains(node); }
 
  private:

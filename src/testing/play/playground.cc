@@ -28,15 +28,15 @@ constexpr std::uint64_t kIdsOfOneCluster = 1'000'000;
 }  // namespace
 
 Playground::Playground(const consensus::Protocol& protocol, std::uint64_t seed, std::uint64_t nodes)
-    : transcript_(protocol), dice_(seed) {
+    : transcript_(protocol), random_(seed) {
   QUORATE_ASSERT(nodes >= 1 && nodes <= kMaxNodes, "a playground has few nodes", nodes);
   (void)transcript_.run("nodes " + std::to_string(nodes) + " manual");
-  own_cluster().law = this;
+  own_cluster().checker = this;
   is_free_ = true;
 }
 
 Playground::Playground(const consensus::Protocol& protocol, const EmbeddedText& scenario)
-    : transcript_(protocol), dice_(1) {
+    : transcript_(protocol), random_(1) {
   std::istringstream lines{std::string(scenario.text)};
   for (std::string line; std::getline(lines, line);) {
     if (!line.starts_with("  ")) {
@@ -82,15 +82,15 @@ void Playground::note_flights() {
 
 Duration Playground::departure_of(const scenarios::Packet& packet) const {
   const bool waits = is_serial_ && !packet.entries.empty() && cluster().unconfirmed(packet.from) > 0;
-  return waits ? now_ + timing_.most_sync : now_;
+  return waits ? now_ + timing_.max_sync : now_;
 }
 
 Duration Playground::draw(Duration min, Duration max) {
-  return min + Duration(dice_.roll(static_cast<std::uint64_t>((max - min).count()) + 1));
+  return min + Duration(random_.uniform(static_cast<std::uint64_t>((max - min).count()) + 1));
 }
 
 Duration Playground::travel_time(NodeId from, NodeId to) {
-  return draw(timing_.least_travel, timing_.most_travel) * (slow_.contains({from, to}) ? kSlowFactor : 1);
+  return draw(timing_.min_travel, timing_.max_travel) * (slow_.contains({from, to}) ? kSlowFactor : 1);
 }
 
 bool Playground::exists(NodeId node) const { return std::ranges::count(cluster().node_ids(), node) != 0; }
@@ -164,15 +164,15 @@ void Playground::expand(std::string command) {
   if (scenarios::is_quiet(command)) {
     command.erase(0, command.find(' ') + 1);
   }
-  const std::vector<std::string> words = words_of(command);
-  const std::string& verb = words.front();
+  const std::vector<std::string> tokens = tokenize(command);
+  const std::string& verb = tokens.front();
   if (verb == "status" || verb == "network" || verb == "timers") {
     return;  // these commands only print
   }
   if (verb == "nodes" || verb == "node" || verb == "preload" || verb == "forgive") {
     (void)transcript_.run(command);
     if (verb == "nodes") {
-      own_cluster().law = this;
+      own_cluster().checker = this;
       events_.clear();
       flights_.clear();
       first_id_ += kIdsOfOneCluster;
@@ -180,12 +180,12 @@ void Playground::expand(std::string command) {
   } else if (verb == "settle") {
     settles_ = true;
   } else if (verb == "deliver") {
-    const std::string link = words[1];
+    const std::string link = tokens[1];
     const auto waiting =
         static_cast<std::uint64_t>(std::ranges::count_if(own_cluster().network, [&](const scenarios::Packet& packet) {
           return name_of(packet.from) + "->" + name_of(packet.to) == link;
         }));
-    const std::uint64_t count = words.size() > 2 ? std::min(number_of(words[2]), waiting) : waiting;
+    const std::uint64_t count = tokens.size() > 2 ? std::min(number_of(tokens[2]), waiting) : waiting;
     commands_.insert(commands_.end(), count, "deliver " + link + " 1");
   } else {
     commands_.push_back(command);
@@ -241,7 +241,7 @@ bool Playground::step_free() {
     const Event due = *event;
     events_.erase(event);
     now_ = std::max(now_, due.at);
-    carry_out(due);
+    handle_event(due);
   } else {
     return false;
   }
@@ -272,10 +272,10 @@ void Playground::arrive(std::uint64_t id) {
   own_cluster().deliver(static_cast<std::size_t>(packet - own_cluster().network.begin()));
 }
 
-void Playground::carry_out(const Event& event) {
+void Playground::handle_event(const Event& event) {
   switch (event.kind) {
     case Event::Kind::timer:
-      begin_step("fire " + name_of(event.node) + " " + std::string(scenarios::timer_words(event.timer)));
+      begin_step("fire " + name_of(event.node) + " " + std::string(scenarios::format_timer(event.timer)));
       own_cluster().fire(event.node, event.timer);
       break;
     case Event::Kind::sync:
@@ -294,7 +294,7 @@ void Playground::carry_out(const Event& event) {
       break;
     case Event::Kind::members:
       begin_step("members " + name_of(event.node));
-      if (const NodeId removed = members_.go_on(own_cluster()); !removed.is_none() && cluster().is_alive(removed)) {
+      if (const NodeId removed = members_.advance(own_cluster()); !removed.is_none() && cluster().is_alive(removed)) {
         stop(removed, false);
       }
       break;
@@ -315,7 +315,7 @@ void Playground::schedule_work() {
     const std::size_t writes = own_cluster().is_alive(node) ? own_cluster().unconfirmed(node) : 0;
     if (writes > 0 && !hanging_.contains(node) && !is_planned(Event::Kind::sync, node)) {
       events_.push_back({.kind = Event::Kind::sync,
-                         .at = now_ + draw(timing_.least_sync, timing_.most_sync),
+                         .at = now_ + draw(timing_.min_sync, timing_.max_sync),
                          .node = node,
                          .writes = writes});
     }

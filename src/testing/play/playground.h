@@ -47,7 +47,7 @@ struct Flight {
   std::vector<std::string> commands{};
 };
 
-class Playground : private scenarios::Law {
+class Playground : private scenarios::InvariantChecker {
  public:
   /// `nodes`: 1 to kMaxNodes.
   Playground(const consensus::Protocol& protocol, std::uint64_t seed, std::uint64_t nodes);
@@ -121,7 +121,7 @@ class Playground : private scenarios::Law {
   bool step_free();
   void start_all();
   void arrive(std::uint64_t id);
-  void carry_out(const Event& event);
+  void handle_event(const Event& event);
   void schedule_work();
   void start(NodeId node);
   void stop(NodeId node, bool loses_power);
@@ -129,7 +129,7 @@ class Playground : private scenarios::Law {
   void lose_messages(NodeId one, NodeId other);
 
   // ---- a person's actions
-  [[nodiscard]] bool do_action(const std::vector<std::string>& words);
+  [[nodiscard]] bool do_action(const std::vector<std::string>& tokens);
   [[nodiscard]] bool do_plain_action(const std::string& verb);
   [[nodiscard]] bool do_client_action(const std::string& verb, NodeId node, const std::vector<std::string>& commands);
   [[nodiscard]] bool do_node_action(const std::string& verb, NodeId node);
@@ -150,7 +150,7 @@ class Playground : private scenarios::Law {
   [[nodiscard]] bool exists(NodeId node) const;
 
   scenarios::Transcript transcript_;
-  scenarios::Dice dice_;
+  scenarios::Random random_;
   std::deque<std::string> script_;    ///< remaining lines of the scenario
   std::deque<std::string> commands_;  ///< the current command, split into small steps
   bool settles_ = false;              ///< the current command is "settle"

@@ -15,7 +15,7 @@ using scenarios::name_of;
 
 namespace {
 
-constexpr std::size_t kMostWritesAtOnce = 8;
+constexpr std::size_t kMaxWritesAtOnce = 8;
 constexpr std::uint64_t kLatestWaitUs = 100'000'000'000;
 
 }  // namespace
@@ -26,39 +26,39 @@ void Playground::act(const std::string& action) {
   if (takes_over) {
     become_free();
   }
-  const std::vector<std::string> words = words_of(action);
-  if (words.empty() || own_cluster().node_ids().empty() || !do_action(words)) {
+  const std::vector<std::string> tokens = tokenize(action);
+  if (tokens.empty() || own_cluster().node_ids().empty() || !do_action(tokens)) {
     say({}, std::string(kImpossible));
   }
   end_step();
 }
 
-bool Playground::do_action(const std::vector<std::string>& words) {
-  const std::string& verb = words.front();
-  if (words.size() == 1) {
+bool Playground::do_action(const std::vector<std::string>& tokens) {
+  const std::string& verb = tokens.front();
+  if (tokens.size() == 1) {
     return do_plain_action(verb);
   }
-  if (verb == "add" && words.size() == 2) {
-    return add_members(number_of(words[1]));
+  if (verb == "add" && tokens.size() == 2) {
+    return add_members(number_of(tokens[1]));
   }
-  if (verb == "wait" && words.size() == 2) {
-    step_.at = now_ = std::max<Duration>(now_, std::chrono::microseconds(std::min(number_of(words[1]), kLatestWaitUs)));
+  if (verb == "wait" && tokens.size() == 2) {
+    step_.at = now_ = std::max<Duration>(now_, std::chrono::microseconds(std::min(number_of(tokens[1]), kLatestWaitUs)));
     return true;
   }
-  if (verb == "drop" && words.size() == 2) {
-    return drop(number_of(words[1]));
+  if (verb == "drop" && tokens.size() == 2) {
+    return drop(number_of(tokens[1]));
   }
-  const NodeId node = node_of(words[1]);
+  const NodeId node = node_of(tokens[1]);
   if (!exists(node)) {
     return false;
   }
-  if (words.size() == 2) {
+  if (tokens.size() == 2) {
     return do_node_action(verb, node);
   }
   if (verb == "write" || verb == "queue") {
-    return do_client_action(verb, node, {words.begin() + 2, words.end()});
+    return do_client_action(verb, node, {tokens.begin() + 2, tokens.end()});
   }
-  const NodeId other = words.size() == 3 ? node_of(words[2]) : NodeId();
+  const NodeId other = tokens.size() == 3 ? node_of(tokens[2]) : NodeId();
   return exists(other) && other != node && do_link_action(verb, node, other);
 }
 
@@ -76,7 +76,7 @@ bool Playground::do_plain_action(const std::string& verb) {
 }
 
 bool Playground::do_client_action(const std::string& verb, NodeId node, const std::vector<std::string>& commands) {
-  if (!cluster().is_alive(node) || commands.size() > kMostWritesAtOnce) {
+  if (!cluster().is_alive(node) || commands.size() > kMaxWritesAtOnce) {
     return false;
   }
   if (verb == "write") {

@@ -43,7 +43,7 @@ void take_steps(Playground& playground, int count) {
 std::string name(NodeId node) { return scenarios::name_of(node); }
 
 /// Everything that happened, as text.
-std::string told(Playground& playground, int steps) {
+std::string reported(Playground& playground, int steps) {
   std::string text;
   for (int i = 0; i < steps && playground.step(); ++i) {
     text += std::to_string(playground.last_step().at.count()) + " " + playground.last_step().cause + "\n";
@@ -58,19 +58,19 @@ TEST(Playground, EqualSeedsAndActionsGiveEqualRuns) {
   for (const consensus::Protocol* protocol : protocols::all()) {
     Playground one(*protocol, 7, 5);
     Playground other(*protocol, 7, 5);
-    EXPECT_EQ(told(one, 300), told(other, 300));
+    EXPECT_EQ(reported(one, 300), reported(other, 300));
     for (Playground* playground : {&one, &other}) {
       playground->act("write n1 x");
       playground->act("power n2");
     }
-    EXPECT_EQ(told(one, 300), told(other, 300));
+    EXPECT_EQ(reported(one, 300), reported(other, 300));
     Playground third(*protocol, 8, 5);
     ASSERT_TRUE(third.step());
     third.act("write n1 x");
     Playground fourth(*protocol, 9, 5);
     ASSERT_TRUE(fourth.step());
     fourth.act("write n1 x");
-    EXPECT_NE(told(third, 300), told(fourth, 300));
+    EXPECT_NE(reported(third, 300), reported(fourth, 300));
   }
 }
 
@@ -178,11 +178,11 @@ TEST(Playground, RandomActionsBreakNoRule) {
   for (const consensus::Protocol* protocol : protocols::all()) {
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
       Playground playground(*protocol, seed, 3);
-      scenarios::Dice dice(seed);
+      scenarios::Random random(seed);
       for (int i = 0; i < 60; ++i) {
-        take_steps(playground, static_cast<int>(dice.roll(30)));
-        std::string action = actions[dice.roll(actions.size())];
-        std::ranges::replace(action, '#', static_cast<char>('1' + dice.roll(4)));
+        take_steps(playground, static_cast<int>(random.uniform(30)));
+        std::string action = actions[random.uniform(actions.size())];
+        std::ranges::replace(action, '#', static_cast<char>('1' + random.uniform(4)));
         playground.act(action);
       }
       EXPECT_EQ(playground.cluster().violations(), std::vector<std::string>()) << protocol->name() << " " << seed;

@@ -18,7 +18,7 @@ using RangeServer = ranges::simulated::Server;
 
 constexpr std::array kRangeServers = {NodeId(1), NodeId(2), NodeId(3), NodeId(4), NodeId(5)};
 constexpr std::size_t kValueBytes = 200;
-constexpr std::size_t kMostWaitingKeys = 52;
+constexpr std::size_t kMaxWaitingKeys = 52;
 constexpr Duration kPutRetry = std::chrono::milliseconds(200);
 
 ranges::KeySpaceOptions small_ranges(const consensus::CoreFactory& cores, NodeId node) {
@@ -32,27 +32,27 @@ ranges::KeySpaceOptions small_ranges(const consensus::CoreFactory& cores, NodeId
 
 bool is_letter(const std::string& key) { return key.size() == 1 && key[0] >= 'a' && key[0] <= 'z'; }
 
-std::string describe_replica(const RangeServer& server, const ranges::RangeMachine& machine) {
-  const ranges::Descriptor& range = machine.state().descriptor;
-  const consensus::CoreStatus status = *server.status_of(machine.range());
+std::string describe_replica(const RangeServer& server, const ranges::RangeStateMachine& state_machine) {
+  const ranges::Descriptor& range = state_machine.state().descriptor;
+  const consensus::CoreStatus status = *server.status_of(state_machine.range());
   const auto key_of = [](const ranges::Pair& pair) { return pair.key.view(); };
   return json::Object()
-      .number("range", machine.range().value())
+      .number("range", state_machine.range().value())
       .number("version", range.version)
       .text("start", range.start)
       .text("end", range.end)
       .text("role", consensus::name_of(status.role))
       .number("term", status.term.value())
-      .text("keys", join(ranges::simulated::stored_pairs(machine), "", key_of))
+      .text("keys", join(ranges::simulated::stored_pairs(state_machine), "", key_of))
       .done();
 }
 
 std::string describe_range_server(const RangeServer* server) {
   std::vector<std::string> replicas;
   if (server->is_running()) {
-    for (const ranges::RangeMachine* machine : server->machines()) {
-      if (!machine->state().is_blank()) {
-        replicas.push_back(describe_replica(*server, *machine));
+    for (const ranges::RangeStateMachine* state_machine : server->state_machines()) {
+      if (!state_machine->state().is_uninitialized()) {
+        replicas.push_back(describe_replica(*server, *state_machine));
       }
     }
   }
@@ -84,7 +84,7 @@ class RangePlay::Client {
   explicit Client(Servers& servers) : servers_(servers) {}
 
   [[nodiscard]] bool put(std::span<const std::string> keys) {
-    if (!std::ranges::all_of(keys, is_letter) || waiting_.size() + keys.size() > kMostWaitingKeys) {
+    if (!std::ranges::all_of(keys, is_letter) || waiting_.size() + keys.size() > kMaxWaitingKeys) {
       return false;
     }
     if (waiting_.empty()) {
@@ -95,7 +95,7 @@ class RangePlay::Client {
   }
 
   void on_server_ends(NodeId server) {
-    if (is_asking_ && server == server_) {
+    if (is_requesting_ && server == server_) {
       send_after(kPutRetry);
     }
   }
@@ -110,7 +110,7 @@ class RangePlay::Client {
 
  private:
   void send_after(Duration delay) {
-    is_asking_ = false;
+    is_requesting_ = false;
     servers_.schedule(delay, Callback<>::to<&Client::send>(this));
   }
 
@@ -123,19 +123,19 @@ class RangePlay::Client {
       return;
     }
     server_ = view->leader;
-    is_asking_ = true;
+    is_requesting_ = true;
     ranges::Put put;
     put.pairs.push_back({Buffer::copy_of(waiting_.front()), Buffer::adopt(std::string(kValueBytes, 'v')), 0});
     servers_.server(server_).key_space().submit({view->descriptor->id, view->descriptor->version, std::move(put)},
-                                                Instant::max(), ranges::ReplyTo::to<&Client::on_reply>(this));
+                                                Instant::max(), ranges::ReplyCallback::to<&Client::on_reply>(this));
   }
 
   void on_reply(std::uint64_t, const ranges::Reply& reply) {
-    if (reply.verdict != ranges::Verdict::done) {
+    if (reply.code != ranges::ReplyCode::done) {
       send_after(kPutRetry);
       return;
     }
-    is_asking_ = false;
+    is_requesting_ = false;
     done_ = waiting_.front();
     waiting_.pop_front();
     if (!waiting_.empty()) {
@@ -147,7 +147,7 @@ class RangePlay::Client {
   std::deque<std::string> waiting_;  ///< the first key is under way
   std::string done_;                 ///< the last key that was confirmed
   NodeId server_;                    ///< it got the last request
-  bool is_asking_ = false;
+  bool is_requesting_ = false;
 };
 
 RangePlay::RangePlay(const consensus::CoreFactory& cores)
@@ -168,19 +168,19 @@ std::string RangePlay::scene() {
       .done();
 }
 
-bool RangePlay::do_action(const std::vector<std::string>& words) {
-  if (words[0] == "put") {
-    return client_->put(std::span(words).subspan(1));
+bool RangePlay::do_action(const std::vector<std::string>& tokens) {
+  if (tokens[0] == "put") {
+    return client_->put(std::span(tokens).subspan(1));
   }
-  const NodeId node = node_of(words[1]);
+  const NodeId node = node_of(tokens[1]);
   if (std::ranges::count(kRangeServers, node) == 0) {
     return false;
   }
   RangeServer& server = servers_->server(node);
-  if (words[0] == "crash" && server.is_running()) {
+  if (tokens[0] == "crash" && server.is_running()) {
     servers_->end(server, false);
     client_->on_server_ends(node);
-  } else if (words[0] == "restart" && !server.is_running()) {
+  } else if (tokens[0] == "restart" && !server.is_running()) {
     servers_->start(server);
   } else {
     return false;

@@ -24,7 +24,7 @@ class RangePlay final : public ServicePlay {
 
   [[nodiscard]] sim::DataCenter& world() override;
   [[nodiscard]] std::string scene() override;
-  [[nodiscard]] bool do_action(const std::vector<std::string>& words) override;
+  [[nodiscard]] bool do_action(const std::vector<std::string>& tokens) override;
 
   std::unique_ptr<Servers> servers_;
   std::unique_ptr<Client> client_;

@@ -36,9 +36,9 @@ bool ServicePlay::step() {
 }
 
 void ServicePlay::act(const std::string& action) {
-  const std::vector<std::string> words = words_of(action);
+  const std::vector<std::string> tokens = tokenize(action);
   action_ = action;
-  was_possible_ = words.size() >= 2 && do_action(words);
+  was_possible_ = tokens.size() >= 2 && do_action(tokens);
 }
 
 std::string ServicePlay::describe(std::uint64_t number) {

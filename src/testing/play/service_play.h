@@ -30,7 +30,7 @@ class ServicePlay {
   /// A JSON object.
   [[nodiscard]] virtual std::string scene() = 0;
   /// False if the action is impossible. There are at least two words.
-  [[nodiscard]] virtual bool do_action(const std::vector<std::string>& words) = 0;
+  [[nodiscard]] virtual bool do_action(const std::vector<std::string>& tokens) = 0;
 
   sim::RunSettings settings_;
   sim::RunResult result_;

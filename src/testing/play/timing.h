@@ -8,24 +8,24 @@
 namespace quorate::play {
 
 struct Timing {
-  Duration least_travel;
-  Duration most_travel;
+  Duration min_travel;
+  Duration max_travel;
   Duration between_messages;  ///< the shortest gap on one link
-  Duration least_sync;
-  Duration most_sync;
+  Duration min_sync;
+  Duration max_sync;
 };
 
-inline constexpr Timing kRandomTiming{.least_travel = std::chrono::milliseconds(3),
-                                      .most_travel = std::chrono::milliseconds(5),
+inline constexpr Timing kRandomTiming{.min_travel = std::chrono::milliseconds(3),
+                                      .max_travel = std::chrono::milliseconds(5),
                                       .between_messages = std::chrono::microseconds(100),
-                                      .least_sync = std::chrono::milliseconds(1),
-                                      .most_sync = std::chrono::milliseconds(3)};
+                                      .min_sync = std::chrono::milliseconds(1),
+                                      .max_sync = std::chrono::milliseconds(3)};
 
 /// Round figures of one data centre, so that a person can add them up.
-inline constexpr Timing kSteadyTiming{.least_travel = std::chrono::microseconds(500),
-                                      .most_travel = std::chrono::microseconds(500),
+inline constexpr Timing kSteadyTiming{.min_travel = std::chrono::microseconds(500),
+                                      .max_travel = std::chrono::microseconds(500),
                                       .between_messages = {},
-                                      .least_sync = std::chrono::milliseconds(1),
-                                      .most_sync = std::chrono::milliseconds(1)};
+                                      .min_sync = std::chrono::milliseconds(1),
+                                      .max_sync = std::chrono::milliseconds(1)};
 
 }  // namespace quorate::play

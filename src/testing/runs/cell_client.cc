@@ -13,13 +13,13 @@ using Outcome = CellOperation::Outcome;
 
 constexpr std::uint64_t kKeysAtOnce = 3;
 
-Outcome outcome_of(const CellOperation& operation, service::RegisterAnswer::Outcome outcome) {
+Outcome outcome_of(const CellOperation& operation, write_once::RegisterResponse::Outcome outcome) {
   switch (outcome) {
-    case service::RegisterAnswer::Outcome::decided: return Outcome::decided;
-    case service::RegisterAnswer::Outcome::not_decided: return Outcome::not_decided;
-    case service::RegisterAnswer::Outcome::timed_out: return operation.wish ? Outcome::unknown : Outcome::refused;
-    case service::RegisterAnswer::Outcome::busy:
-    case service::RegisterAnswer::Outcome::refused: return Outcome::refused;
+    case write_once::RegisterResponse::Outcome::decided: return Outcome::decided;
+    case write_once::RegisterResponse::Outcome::not_decided: return Outcome::not_decided;
+    case write_once::RegisterResponse::Outcome::timed_out: return operation.proposal ? Outcome::unknown : Outcome::refused;
+    case write_once::RegisterResponse::Outcome::busy:
+    case write_once::RegisterResponse::Outcome::refused: return Outcome::refused;
   }
   return Outcome::unknown;
 }
@@ -27,7 +27,7 @@ Outcome outcome_of(const CellOperation& operation, service::RegisterAnswer::Outc
 }  // namespace
 
 CellClient::CellClient(std::uint32_t number, const WorkloadSettings& settings, Cluster& cluster, Random random,
-                       std::map<GroupId, CellField>& fields, std::uint32_t groups)
+                       std::map<GroupId, SharedCells>& fields, std::uint32_t groups)
     : number_(number),
       settings_(settings),
       cluster_(cluster),
@@ -41,7 +41,7 @@ void CellClient::think() {
   cluster_.queue().schedule(cluster_.now() + pause, Owner{}, Callback<>::to<&CellClient::next>(this));
 }
 
-std::string CellClient::random_key(const CellField& field) {
+std::string CellClient::random_key(const SharedCells& field) {
   const bool looks_back = field.first_key > 1 && random_.chance(1, 8);
   return "k" + std::to_string(looks_back ? random_.between(1, field.first_key - 1)
                                          : field.first_key + random_.between(0, kKeysAtOnce - 1));
@@ -58,22 +58,22 @@ void CellClient::next(std::uint64_t) {
   }
   const GroupId group(random_.between(1, groups_));
   std::string key = random_key(fields_[group]);
-  std::optional<std::string> wish;
+  std::optional<std::string> proposal;
   if (random_.chance(2, 3)) {
-    wish = "v" + std::to_string(number_) + "." + std::to_string(sequence_ + 1);
+    proposal = "v" + std::to_string(number_) + "." + std::to_string(sequence_ + 1);
     if (settings_.value_bytes_max > 0) {
-      wish->append(random_.between(0, settings_.value_bytes_max), 'x');
+      proposal->append(random_.between(0, settings_.value_bytes_max), 'x');
     }
   }
-  ask(node, group, std::move(key), std::move(wish));
+  send_request(node, group, std::move(key), std::move(proposal));
 }
 
-void CellClient::ask(std::uint32_t node, GroupId group, std::string key, std::optional<std::string> wish) {
+void CellClient::send_request(std::uint32_t node, GroupId group, std::string key, std::optional<std::string> proposal) {
   QUORATE_ASSERT(!current_, "one operation at a time", number_);
   group_ = group;
   current_ = CellOperation{.client = number_,
                            .node = node,
-                           .wish = std::move(wish),
+                           .proposal = std::move(proposal),
                            .key = std::move(key),
                            .invoked = cluster_.now(),
                            .outcome = Outcome::unknown,
@@ -89,26 +89,26 @@ void CellClient::ask(std::uint32_t node, GroupId group, std::string key, std::op
 void CellClient::submit() {
   Node& node = cluster_.node(current_->node);
   const Instant deadline = node.now() + settings_.request_timeout;
-  const auto to = service::RegisterAnswerTo::to<&CellClient::on_answer>(this, sequence_);
-  service::RegisterService& keys = node.register_service(group_);
-  if (current_->wish) {
-    keys.propose(Buffer::copy_of(current_->key), Buffer::copy_of(*current_->wish), deadline, to);
+  const auto to = write_once::RegisterCallback::to<&CellClient::on_response>(this, sequence_);
+  write_once::RegisterService& keys = node.register_service(group_);
+  if (current_->proposal) {
+    keys.propose(Buffer::copy_of(current_->key), Buffer::copy_of(*current_->proposal), deadline, to);
   } else {
     keys.learn(Buffer::copy_of(current_->key), deadline, to);
   }
 }
 
-void CellClient::on_answer(std::uint64_t number, const service::RegisterAnswer& answer) {
+void CellClient::on_response(std::uint64_t number, const write_once::RegisterResponse& response) {
   if (!current_ || number != sequence_) {
     return;
   }
-  current_->value = std::string(answer.value.view());
-  finish(outcome_of(*current_, answer.outcome));
+  current_->value = std::string(response.value.view());
+  finish(outcome_of(*current_, response.outcome));
 }
 
 void CellClient::on_process_ended(std::uint32_t node) {
   if (current_ && current_->node == node) {
-    finish(current_->wish ? Outcome::unknown : Outcome::refused);
+    finish(current_->proposal ? Outcome::unknown : Outcome::refused);
   }
 }
 
@@ -117,7 +117,7 @@ void CellClient::finish(Outcome outcome) {
   current_->returned = cluster_.now();
   last_outcome_ = outcome;
   acknowledged_ += outcome == Outcome::decided || outcome == Outcome::not_decided ? 1 : 0;
-  CellField& field = fields_[group_];
+  SharedCells& field = fields_[group_];
   if (outcome == Outcome::decided && current_->key == "k" + std::to_string(field.first_key) && !stopping_) {
     ++field.first_key;
   }

@@ -20,7 +20,7 @@
 namespace quorate::sim {
 
 /// Shared by the clients of one group.
-struct CellField {
+struct SharedCells {
   std::vector<CellOperation> history;
   std::uint64_t first_key = 1;  ///< keys before it are decided; clients only read them now and then
 };
@@ -28,13 +28,13 @@ struct CellField {
 class CellClient {
  public:
   CellClient(std::uint32_t number, const WorkloadSettings& settings, Cluster& cluster, Random random,
-             std::map<GroupId, CellField>& fields, std::uint32_t groups);
+             std::map<GroupId, SharedCells>& fields, std::uint32_t groups);
 
   void start() { think(); }
   /// Finishes the current operation and starts no other.
   void stop_starting() { stopping_ = true; }
   /// Starts one last operation at `node`: proposes `wish` if it is set, else reads.
-  void ask(std::uint32_t node, GroupId group, std::string key, std::optional<std::string> wish);
+  void send_request(std::uint32_t node, GroupId group, std::string key, std::optional<std::string> proposal);
 
   [[nodiscard]] bool is_idle() const { return !current_; }
   /// How the last operation ended.
@@ -48,15 +48,15 @@ class CellClient {
   void next(std::uint64_t);
   void think();
   void submit();
-  void on_answer(std::uint64_t number, const service::RegisterAnswer& answer);
+  void on_response(std::uint64_t number, const write_once::RegisterResponse& response);
   void finish(CellOperation::Outcome outcome);
-  [[nodiscard]] std::string random_key(const CellField& field);
+  [[nodiscard]] std::string random_key(const SharedCells& field);
 
   std::uint32_t number_;
   const WorkloadSettings& settings_;
   Cluster& cluster_;
   Random random_;
-  std::map<GroupId, CellField>& fields_;
+  std::map<GroupId, SharedCells>& fields_;
   std::uint32_t groups_;
   std::optional<CellOperation> current_;
   GroupId group_;               ///< the group of the current operation

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "testing/runs/cell_client.h"
-#include "testing/runs/run_frame.h"
+#include "testing/runs/run_base.h"
 
 namespace quorate::sim {
 namespace {
@@ -13,9 +13,9 @@ using Outcome = CellOperation::Outcome;
 
 constexpr std::uint64_t kLastKeys = 12;  ///< keys of each group that are read at the end
 
-class CellRun final : public RunFrame {
+class CellRun final : public RunBase {
  public:
-  explicit CellRun(const RunSettings& settings) : RunFrame(settings) {
+  explicit CellRun(const RunSettings& settings) : RunBase(settings) {
     for (std::uint32_t i = 1; i <= settings_.workload.clients; ++i) {
       clients_.push_back(std::make_unique<CellClient>(i, settings_.workload, cluster_, random_.split("client"), fields_,
                                                       settings_.nodes.group_count));
@@ -27,8 +27,8 @@ class CellRun final : public RunFrame {
     for (const auto& client : clients_) {
       client->start();
     }
-    tell("the safety phase begins");
-    schedule_look();
+    log_event("the safety phase begins");
+    schedule_replica_checks();
     faults_.start(Instant(settings_.safety_phase));
     run_until(Instant(settings_.safety_phase));
     liveness_phase();
@@ -37,7 +37,7 @@ class CellRun final : public RunFrame {
   }
 
  private:
-  void tell_clients_of_end(std::uint32_t node) override {
+  void notify_clients_of_end(std::uint32_t node) override {
     for (const auto& client : clients_) {
       client->on_process_ended(node);
     }
@@ -47,8 +47,8 @@ class CellRun final : public RunFrame {
       return;
     }
     for (const auto& [group, field] : fields_) {
-      for (std::size_t& told = told_operations_[group]; told < field.history.size(); ++told) {
-        tell("group " + std::to_string(group.value()) + ": " + words(field.history[told]));
+      for (std::size_t& reported = printed_operations_[group]; reported < field.history.size(); ++reported) {
+        log_event("group " + std::to_string(group.value()) + ": " + describe_operation(field.history[reported]));
       }
     }
   }
@@ -70,7 +70,7 @@ class CellRun final : public RunFrame {
       return;
     }
     decide_all(bound);
-    if (result_.violation.empty() && !run_until(bound, [this] { return all_whole(); })) {
+    if (result_.violation.empty() && !run_until(bound, [this] { return all_repaired(); })) {
       fail_run("V-11: a node that lost its memory does not vote again long after the faults were repaired");
     }
     compare_registers();
@@ -85,9 +85,9 @@ class CellRun final : public RunFrame {
       for (std::uint64_t key = end > kLastKeys ? end - kLastKeys : 1; key < end; ++key) {
         const std::string name = "k" + std::to_string(key);
         const auto proposer = static_cast<std::uint32_t>(key % cluster_.node_count() + 1);
-        ask_until_decided(client, proposer, group, name, "last " + name, bound);
+        retry_until_decided(client, proposer, group, name, "last " + name, bound);
         for (std::uint32_t node = 1; node <= cluster_.node_count() && result_.violation.empty(); ++node) {
-          ask_until_decided(client, node, group, name, std::nullopt, bound);
+          retry_until_decided(client, node, group, name, std::nullopt, bound);
         }
         if (!result_.violation.empty()) {
           return;
@@ -96,10 +96,10 @@ class CellRun final : public RunFrame {
     }
   }
 
-  void ask_until_decided(CellClient& client, std::uint32_t node, GroupId group, const std::string& key,
-                         const std::optional<std::string>& wish, Instant bound) {
+  void retry_until_decided(CellClient& client, std::uint32_t node, GroupId group, const std::string& key,
+                         const std::optional<std::string>& proposal, Instant bound) {
     while (true) {
-      client.ask(node, group, key, wish);
+      client.send_request(node, group, key, proposal);
       if (!run_until(bound, [&] { return client.is_idle(); })) {
         fail_run("V-11: " + key + " of group " + std::to_string(group.value()) + " is not decided through n" +
                  std::to_string(node) + " within the time limit after the faults were repaired");
@@ -117,7 +117,7 @@ class CellRun final : public RunFrame {
     }
   }
 
-  [[nodiscard]] bool all_whole() {
+  [[nodiscard]] bool all_repaired() {
     for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
       for (std::uint32_t i = 1; i <= settings_.nodes.group_count; ++i) {
         const consensus::CoreStatus status = cluster_.node(node).host().status(GroupId(i));
@@ -167,11 +167,11 @@ class CellRun final : public RunFrame {
     for (const auto& client : clients_) {
       result_.acknowledged += client->acknowledged();
     }
-    sum_up();
+    finalize_result();
   }
 
-  std::map<GroupId, CellField> fields_;
-  std::map<GroupId, std::size_t> told_operations_;
+  std::map<GroupId, SharedCells> fields_;
+  std::map<GroupId, std::size_t> printed_operations_;
   std::vector<std::unique_ptr<CellClient>> clients_;
 };
 

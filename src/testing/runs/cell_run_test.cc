@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/protocols/each_protocol_for_test.h"
-#include "testing/runs/search.h"
+#include "testing/runs/search_stats.h"
 
 namespace quorate::sim {
 namespace {
@@ -14,13 +14,13 @@ class CellRuns : public testing::TestWithParam<const consensus::Protocol*> {};
 INSTANTIATE_TEST_SUITE_P(All, CellRuns, protocols::each_of_cells(), protocols::name_of_case);
 
 TEST_P(CellRuns, AreCleanAndTheSameAgain) {
-  Search search;
+  SearchStats search;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     const RunResult result = run(default_settings(seed, GetParam()->cores));
     EXPECT_EQ(result.violation, "") << "quorate sim --protocol " << GetParam()->name() << " --seed " << seed;
     search.add(result);
   }
-  EXPECT_TRUE(search.not_clean({}, false).empty()) << search.not_clean({}, false).front();
+  EXPECT_TRUE(search.coverage_gaps({}, false).empty()) << search.coverage_gaps({}, false).front();
   const RunSettings settings = default_settings(7, GetParam()->cores);
   EXPECT_EQ(run(settings).trace_hash, run(settings).trace_hash);
 }

@@ -25,22 +25,22 @@ constexpr GroupId kFirstSum(1'000'000);
 constexpr GroupId kSecondSum(1'000'001);
 
 /// A service and its state machine. The one record has the applied index and the sum.
-class Sum final : public service::ReplicatedService, private service::ServiceState, private state::StateMachine {
+class Sum final : public service::ReplicatedService, private service::ServiceState, private group::StateMachine {
  public:
   explicit Sum(const service::GroupContext& at)
       : records_(at.records),
-        parts_(at.config, at.group, at.self, at.incarnation, at.clock, at.loop, at.traces, *this) {}
+        context_(at.config, at.group, at.self, at.incarnation, at.clock, at.loop, at.traces, *this) {}
 
-  state::StateMachine& machine() override { return *this; }
+  group::StateMachine& state_machine() override { return *this; }
   group::GroupEvents& events() override { return engine_; }
   void attach(group::Replica& replica) override { engine_.attach(replica); }
-  service::Ticket execute(Buffer command, Instant deadline, service::AnswerTo to) {
+  Ticket propose(Buffer command, Instant deadline, service::ResponseCallback to) {
     return engine_.write(1, std::move(command), deadline, to);
   }
-  service::Ticket change_members(service::MemberChange change, Instant deadline, service::AnswerTo to) override {
+  Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) override {
     return engine_.change_members(std::move(change), deadline, to);
   }
-  void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
+  void abandon(Ticket ticket) override { engine_.abandon(ticket); }
   std::size_t pending() const override { return engine_.pending(); }
   void shut_down() override { engine_.shut_down(); }
 
@@ -48,11 +48,11 @@ class Sum final : public service::ReplicatedService, private service::ServiceSta
   using Sums = std::map<LogIndex, std::uint64_t>;  ///< the sum at each applied index
 
   static Sums decode(ByteView record) {
-    const std::vector<std::string_view> words = split(record, ' ');
-    return {{LogIndex(*parse_number(words[0])), *parse_number(words[1])}};
+    const std::vector<std::string_view> tokens = split(record, ' ');
+    return {{LogIndex(*parse_number(tokens[0])), *parse_number(tokens[1])}};
   }
   Buffer key() const {
-    return Buffer::adopt(std::string(state::RecordSpace{parts_.group, generation_}.first().view()) + "sum");
+    return Buffer::adopt(std::string(group::RecordSpace{context_.group, generation_}.first().view()) + "sum");
   }
 
   std::optional<Version> first_version_of(std::uint8_t, ByteView) const override { return 0; }
@@ -62,15 +62,15 @@ class Sum final : public service::ReplicatedService, private service::ServiceSta
     sums_ = decode(records_.get_blocking(key().view())->value_or(Buffer::copy_of("0 0")).view());
     return applied();
   }
-  state::Execution apply(const EntryId& id, const Buffer& bytes, state::Work& work, Callback<>) override {
-    const state::Command command = *state::decode_command(bytes.view());
+  group::WorkStatus apply(const EntryId& id, const Buffer& bytes, group::Work& work, Callback<>) override {
+    const group::Command command = *group::decode_command(bytes.view());
     work.spend(1);
     skip(id.index);
     sums_[id.index] += *parse_number(command.request);
     if (service::Request* request = engine_.on_applied(command.header.request)) {
       engine_.complete(*request, {.body = Buffer::adopt(std::to_string(sums_[id.index]))});
     }
-    return state::Execution::done;
+    return group::WorkStatus::done;
   }
   void skip(LogIndex index) override { sums_.emplace(index, sums_.rbegin()->second); }
   LogIndex applied() const override { return sums_.rbegin()->first; }
@@ -93,8 +93,8 @@ class Sum final : public service::ReplicatedService, private service::ServiceSta
   void hash_into(Hasher& hasher) const override { hasher.add(sums_.rbegin()->second); }
 
   env::RecordStore& records_;
-  service::Parts parts_;
-  service::RequestEngine engine_{parts_};
+  service::EngineContext context_;
+  service::RequestEngine engine_{context_};
   Generation generation_, restored_generation_;
   Sums sums_, restored_;
 };
@@ -105,11 +105,11 @@ struct Sums final : node::Service {
   [[nodiscard]] std::string name() const override { return "sums"; }
   [[nodiscard]] Status open() override { return add(kFirstSum); }
   [[nodiscard]] health::ServiceReport health() const override { return {}; }
-  [[nodiscard]] bool is_answering() const override { return false; }
+  [[nodiscard]] bool has_pending_requests() const override { return false; }
   void shut_down() override {}
 
   Status add(GroupId group) {
-    sums[group] = std::make_unique<Sum>(node.place_of({.id = group}));
+    sums[group] = std::make_unique<Sum>(node.group_context_of({.id = group}));
     return node.start_following_group(*this, {.id = group}, *sums[group]);
   }
   void on_removed(std::uint64_t group) { sums.erase(GroupId(group)); }
@@ -127,14 +127,14 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
           transport(test.network_.transport(owner)),
           records(*directory.records, env, env, env) {}
     void on_notice(const node::Notice& /*notice*/) override {}
-    void on_failed(const Error& why) override { failure = why.text; }
-    void on_removed(std::string_view /*why*/) override { is_removed = true; }
+    void on_failed(const Error& reason) override { failure = reason.text; }
+    void on_removed(std::string_view /*reason*/) override { is_removed = true; }
 
     const Owner owner;
     ClockBehaviour clock;
     NodeEnv env;
     std::unique_ptr<env::Transport> transport;
-    storage::MemoryRecordStore records;
+    env::MemoryRecordStore records;
     std::unique_ptr<node::Node> node;
     Sums* sums = nullptr;
     std::string failure;
@@ -155,7 +155,7 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
 
   static std::string urls_of(std::uint32_t index) { return "http://" + Network::address_of(index); }
   Process& at(std::uint32_t index) { return *servers_[index].process; }
-  service::ClusterMembers& members_at(std::uint32_t index) { return at(index).node->roster().members(); }
+  service::ClusterMembers& members_at(std::uint32_t index) { return at(index).node->member_sync().members(); }
 
   /// Servers 1 to 3 are the founders.
   Status start(std::uint32_t index) {
@@ -166,7 +166,7 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
     directory.disk->set_owner(owner);
     server.process = std::make_unique<Process>(*this, owner, directory);
     Process& process = *server.process;
-    node::NodeOptions options{.identity = {.cluster = ClusterId(7), .self = NodeId(index), .founded = index <= 3},
+    node::NodeOptions options{.identity = {.cluster = ClusterId(7), .self = NodeId(index), .bootstrapped = index <= 3},
                               .published = {"n" + std::to_string(index), {"http://clients"}},
                               .cores = GetParam()->cores,
                               .host = host_config_of(settings_, 1),
@@ -178,7 +178,7 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
     options.core.version = options.service.version = options.host.mesh.version = server.version;
     options.service.steady_link_after = settings_.core.election_timeout;
     options.host.log_tail_entries = 2;  // so a new member gets snapshots
-    options.host.mesh.instance = {directory.incarnation, directory.birth, process.env.next()};
+    options.host.mesh.instance = {directory.incarnation, directory.data_dir_id, process.env.next()};
     options.host.mesh.listen_addresses = {Network::address_of(index)};
     process.node =
         std::make_unique<node::Node>(std::move(options),
@@ -224,16 +224,16 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
   }
 
   /// Makes a request, and returns its answer.
-  service::Answer await(const std::function<void(service::AnswerTo)>& ask) {
-    answer_.reset();
-    ask(service::AnswerTo::to<&NodeWithoutProduct::on_answer>(this));
-    run_until([this] { return answer_.has_value(); });
-    return answer_.value_or(service::Answer{.outcome = service::Outcome::timed_out});
+  service::Response await(const std::function<void(service::ResponseCallback)>& invoke) {
+    response_.reset();
+    invoke(service::ResponseCallback::to<&NodeWithoutProduct::on_response>(this));
+    run_until([this] { return response_.has_value(); });
+    return response_.value_or(service::Response{.outcome = service::Outcome::timed_out});
   }
-  void on_answer(std::uint64_t, const service::Answer& answer) { answer_ = answer; }
+  void on_response(std::uint64_t, const service::Response& response) { response_ = response; }
   std::string add(std::uint32_t index, const char* number, GroupId group = kFirstSum) {
     Sum& sum = *at(index).sums->sums.at(group);
-    return std::string(await([&](auto to) { sum.execute(Buffer::copy_of(number), Instant::max(), to); }).body.view());
+    return std::string(await([&](auto to) { sum.propose(Buffer::copy_of(number), Instant::max(), to); }).body.view());
   }
   service::Outcome change(std::uint32_t index, ChangeKind kind, std::uint32_t member) {
     const service::MemberChange wanted{
@@ -248,7 +248,7 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
   Network network_{queue_, random_.split("network")};
   std::deque<Server> servers_;
   std::uint32_t processes_ = 0;
-  std::optional<service::Answer> answer_;
+  std::optional<service::Response> response_;
 };
 INSTANTIATE_TEST_SUITE_P(All, NodeWithoutProduct, protocols::each_ordered(), protocols::name_of_case);
 

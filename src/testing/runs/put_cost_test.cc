@@ -41,40 +41,40 @@ class PutCostTest : public ::testing::TestWithParam<const consensus::Protocol*>,
   }
 
   void trace(const TraceEvent&) override {}
-  void on_events(std::uint32_t, GroupId, std::int64_t, std::span<const kv::Event>) override {}
+  void on_events(std::uint32_t, GroupId, std::int64_t, std::span<const etcd::store::Event>) override {}
   void on_replaced(std::uint32_t, GroupId, std::int64_t) override {}
   void on_role(std::uint32_t node, GroupId, const consensus::RoleChanged& change) override {
     leader_ = change.to == consensus::Role::leader ? node : leader_;
   }
-  void on_core_start(const ReplicaName&, const consensus::PersistedState&) override {}
-  void on_core_effect(const ReplicaName&, const consensus::Effect&, const consensus::Core&) override {}
-  void on_core_durable(const ReplicaName&, WriteSeq) override {}
-  void on_node_stopped(std::uint32_t, const Error& why) override { FAIL() << why.text; }
+  void on_core_start(const ReplicaId&, const consensus::PersistedState&) override {}
+  void on_core_effect(const ReplicaId&, const consensus::Effect&, const consensus::Core&) override {}
+  void on_core_durable(const ReplicaId&, WriteSeq) override {}
+  void on_node_stopped(std::uint32_t, const Error& reason) override { FAIL() << reason.text; }
 
   /// Puts one key after the other until `puts_left_` are done.
   void begin_put() {
-    ++asked_;
+    ++requested_;
     (void)cluster_.node(leader_)
         .service(kMeasuredGroup)
-        .put(put_request("k" + std::to_string(asked_), std::string(256, 'v')),
+        .put(put_request("k" + std::to_string(requested_), std::string(256, 'v')),
              cluster_.node(leader_).now() + std::chrono::seconds(60),
-             service::AnswerTo::to<&PutCostTest::on_answer>(this));
+             service::ResponseCallback::to<&PutCostTest::on_response>(this));
   }
-  void on_answer(std::uint64_t, const service::Answer& answer) {
-    EXPECT_EQ(answer.outcome, service::Outcome::ok);
-    ++answered_;
-    if (asked_ < wanted_) {
+  void on_response(std::uint64_t, const service::Response& response) {
+    EXPECT_EQ(response.outcome, service::Outcome::ok);
+    ++completed_;
+    if (requested_ < wanted_) {
       begin_put();
     }
   }
   /// The time of one put, from request to answer.
   void put() {
-    wanted_ = asked_ + 1;
+    wanted_ = requested_ + 1;
     begin_put();
-    run_until_answered();
+    run_until_response();
   }
-  void run_until_answered() {
-    while (answered_ < wanted_) {
+  void run_until_response() {
+    while (completed_ < wanted_) {
       cluster_.step(Instant::max());
     }
   }
@@ -109,7 +109,7 @@ class PutCostTest : public ::testing::TestWithParam<const consensus::Protocol*>,
 
   const NodeSettings settings_;
   std::uint32_t leader_ = 0;
-  std::uint64_t asked_ = 0, answered_ = 0, wanted_ = 0;
+  std::uint64_t requested_ = 0, completed_ = 0, wanted_ = 0;
   Cluster cluster_;
 };
 INSTANTIATE_TEST_SUITE_P(All, PutCostTest, protocols::each_ordered(), protocols::name_of_case);
@@ -119,13 +119,13 @@ INSTANTIATE_TEST_SUITE_P(All, PutCostTest, protocols::each_ordered(), protocols:
 TEST_P(PutCostTest, ACommitTakesExactlyTwoMilliseconds) {
   const Instant received = cluster_.now();
   const LogIndex before = commit();
-  wanted_ = asked_ + 1;
+  wanted_ = requested_ + 1;
   begin_put();
   while (commit() == before) {
     cluster_.step(Instant::max());
   }
   EXPECT_EQ(cluster_.now() - received, milliseconds(2));
-  run_until_answered();
+  run_until_response();
   EXPECT_EQ(cluster_.now() - received, milliseconds(2)) << "execution and answer take no time of their own";
 }
 
@@ -144,11 +144,11 @@ TEST_P(PutCostTest, AThousandInFlightShareSyncsAndMessages) {
   constexpr std::uint64_t kPuts = 10'000;
   const std::vector<std::uint64_t> before = syncs();
   const std::uint64_t sent = chunks();
-  wanted_ = asked_ + kPuts;
+  wanted_ = requested_ + kPuts;
   for (std::uint64_t i = 0; i < kInFlight; ++i) {
     begin_put();
   }
-  run_until_answered();
+  run_until_response();
   for (std::uint32_t node = 0; node < cluster_.node_count(); ++node) {
     EXPECT_LE((syncs()[node] - before[node]) * 50, kPuts) << "at least 50 records a sync, n" << node + 1;
   }
@@ -156,7 +156,7 @@ TEST_P(PutCostTest, AThousandInFlightShareSyncsAndMessages) {
 }
 
 /// The second follower's disk is slow, so no commit needs it.
-class FreshFollowerTest : public PutCostTest, public service::WatchSink {
+class FreshFollowerTest : public PutCostTest, public etcd::WatchSink {
  protected:
   static constexpr int kPutsOfLoad = 30;
 
@@ -166,11 +166,11 @@ class FreshFollowerTest : public PutCostTest, public service::WatchSink {
     pass(std::chrono::seconds(1));
   }
   [[nodiscard]] bool can_take() const override { return true; }
-  void on_events(service::WatcherId, std::int64_t, std::span<const service::WatchEvent>) override {}
+  void on_events(etcd::WatcherId, std::int64_t, std::span<const etcd::WatchEvent>) override {}
   using PutCostTest::on_events;
-  void on_compacted(service::WatcherId, std::int64_t) override {}
-  void on_progress(service::WatcherId, std::int64_t) override {}
-  void on_read(std::uint64_t, const service::Answer&) {}
+  void on_compacted(etcd::WatcherId, std::int64_t) override {}
+  void on_progress(etcd::WatcherId, std::int64_t) override {}
+  void on_read(std::uint64_t, const service::Response&) {}
 
   [[nodiscard]] std::uint32_t follower(std::uint32_t number) const { return (leader_ - 1 + number) % 3 + 1; }
   void pass(Duration time) {
@@ -181,7 +181,7 @@ class FreshFollowerTest : public PutCostTest, public service::WatchSink {
     (void)cluster_.node(node)
         .service(kMeasuredGroup)
         .range(range_request("k1", "", 0, /*serializable=*/true), Instant::max(),
-               service::AnswerTo::to<&FreshFollowerTest::on_read>(this));
+               service::ResponseCallback::to<&FreshFollowerTest::on_read>(this));
   }
   /// How many of `puts` puts in a row the node does not know as committed, one hop after their answers.
   int late_commits(std::uint32_t node, int puts = kPutsOfLoad) {
@@ -216,8 +216,8 @@ TEST_P(FreshFollowerTest, ASerializableReadEndsTheDelaysOfItsFollowerForAWhile) 
 }
 
 TEST_P(FreshFollowerTest, AWatcherEndsThemForAsLongAsItExists) {
-  service::WatchHub& watches = cluster_.node(follower(2)).service(kMeasuredGroup).watches();
-  const service::WatcherId watcher = watches.create({.key = Buffer::copy_of("other"), .range_end = {}}, *this);
+  etcd::WatchHub& watches = cluster_.node(follower(2)).service(kMeasuredGroup).watches();
+  const etcd::WatcherId watcher = watches.create({.key = Buffer::copy_of("other"), .range_end = {}}, *this);
   pass(std::chrono::seconds(125));
   EXPECT_EQ(late_commits(follower(2)), 0);
   watches.cancel(watcher);

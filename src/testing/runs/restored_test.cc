@@ -27,7 +27,7 @@ TEST_P(RestoredRuns, ContinueAfterTheBackup) {
 
 TEST_P(RestoredRuns, NoticeADamagedBackup) {
   RunSettings begun = settings("none");
-  begun.beginning = std::make_shared<Beginning>(Beginning{.backup = {.file = "no backup"}, .history = {}, .at = {}});
+  begun.restore_point = std::make_shared<RestorePoint>(RestorePoint{.backup = {.file = "no backup"}, .history = {}, .at = {}});
   EXPECT_NE(run(begun).violation.find("the backup"), std::string::npos);
 }
 

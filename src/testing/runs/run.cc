@@ -11,7 +11,7 @@
 #include "etcd/sim/watcher.h"
 #include "testing/runs/cell_run.h"
 #include "testing/runs/ensemble/ensemble_run.h"
-#include "testing/runs/run_frame.h"
+#include "testing/runs/run_base.h"
 #include "testing/runs/znode_run.h"
 #include "testing/sim/restored_node.h"
 
@@ -19,15 +19,15 @@ namespace quorate::sim {
 namespace {
 
 constexpr Duration kWatchersCatchUp = std::chrono::milliseconds(300);
-constexpr Duration kLeaseLookInterval = std::chrono::milliseconds(50);
+constexpr Duration kLeaseCheckInterval = std::chrono::milliseconds(50);
 constexpr Duration kReviveInterval = std::chrono::milliseconds(40);
 constexpr Duration kRestoredPhase = std::chrono::milliseconds(60);
 constexpr std::uint32_t kRestoredClients = 2;
 
 /// A run of a protocol with a log and the key-value store.
-class Run final : public RunFrame {
+class Run final : public RunBase {
  public:
-  explicit Run(const RunSettings& settings) : RunFrame(settings) {
+  explicit Run(const RunSettings& settings) : RunBase(settings) {
     for (std::uint32_t i = 1; i <= settings_.workload.clients; ++i) {
       clients_.push_back(std::make_unique<Client>(settings_.workload.first_client + i, settings_.workload, cluster_,
                                                   random_.split("client"), histories_, settings_.nodes.group_count));
@@ -39,8 +39,8 @@ class Run final : public RunFrame {
   }
 
   RunResult carry_out() {
-    if (settings_.beginning != nullptr) {
-      begin_restored(*settings_.beginning);
+    if (settings_.restore_point != nullptr) {
+      begin_restored(*settings_.restore_point);
     }
     const Instant end_of_safety = cluster_.now() + settings_.safety_phase;
     start_nodes();
@@ -50,28 +50,28 @@ class Run final : public RunFrame {
     for (const auto& watcher : watchers_) {
       watcher->start();
     }
-    tell("the safety phase begins");
-    schedule_looks();
+    log_event("the safety phase begins");
+    schedule_checks();
     faults_.start(end_of_safety);
     run_until(end_of_safety);
     liveness_phase();
     finish();
     if (backup_ && result_.violation.empty()) {
-      go_on_restored();
+      run_restored();
     }
     return std::move(result_);
   }
 
   // ---- calls from the cluster -------------------------------------------------------------------------------
-  void on_events(std::uint32_t node, GroupId group, std::int64_t revision, std::span<const kv::Event> events) override {
+  void on_events(std::uint32_t node, GroupId group, std::int64_t revision, std::span<const etcd::store::Event> events) override {
     if (histories_[group].applied_at.try_emplace(revision, cluster_.now()).second) {
       note_leases(group, events);
     }
-    RunFrame::on_events(node, group, revision, events);
+    RunBase::on_events(node, group, revision, events);
   }
 
  private:
-  void tell_clients_of_end(std::uint32_t node) override {
+  void notify_clients_of_end(std::uint32_t node) override {
     for (const auto& client : clients_) {
       client->on_process_ended(node);
     }
@@ -84,33 +84,33 @@ class Run final : public RunFrame {
       return;
     }
     for (const auto& [group, history] : histories_) {
-      for (std::size_t& told = told_operations_[group]; told < history.operations.size(); ++told) {
-        timeline_->on_operation(group, history.operations[told]);
+      for (std::size_t& reported = printed_operations_[group]; reported < history.operations.size(); ++reported) {
+        timeline_->on_operation(group, history.operations[reported]);
       }
     }
   }
 
-  void schedule_looks() {
-    schedule_look();
+  void schedule_checks() {
+    schedule_replica_checks();
     cluster_.queue().schedule(cluster_.now() + kReviveInterval, Owner{}, Callback<>::to<&Run::revive_watchers>(this));
   }
 
   /// The history continues after the backup.
-  void begin_restored(const Beginning& beginning) {
-    tell("a new cluster, restored from the backup");
-    const Result<backup::Figures> held = cluster_.restore_all(beginning.backup.file);
+  void begin_restored(const RestorePoint& restore_point) {
+    log_event("a new cluster, restored from the backup");
+    const Result<etcd::backup::ImportStats> held = cluster_.restore_all(restore_point.backup.file);
     if (!held) {
       fail_run("the backup cannot be restored: " + held.error().text, "a backup");
       return;
     }
-    if (held->revision < beginning.backup.least_revision) {
+    if (held->revision < restore_point.backup.min_revision) {
       fail_run("the backup ends at revision " + std::to_string(held->revision) + ", and revision " +
-                   std::to_string(beginning.backup.least_revision) + " was executed when it was asked for",
+                   std::to_string(restore_point.backup.min_revision) + " was executed when it was asked for",
                "a backup");
     }
-    cluster_.queue().advance_to(beginning.at);
-    histories_[kRestoredGroup] = history_until(beginning.history, held->revision);
-    for (const auto& [revision, changes] : histories_[kRestoredGroup].trail) {
+    cluster_.queue().advance_to(restore_point.at);
+    histories_[kRestoredGroup] = history_until(restore_point.history, held->revision);
+    for (const auto& [revision, changes] : histories_[kRestoredGroup].changelog) {
       for (const Change& change : changes) {
         note_lease(kRestoredGroup, change);
       }
@@ -118,15 +118,15 @@ class Run final : public RunFrame {
   }
 
   /// The cluster is lost. Checks whether a cluster that is restored from its backup continues correctly.
-  void go_on_restored() {
+  void run_restored() {
     RunSettings restored = settings_;
     restored.nodes.group_count = 1;
     restored.safety_phase = kRestoredPhase;
     restored.workload.first_client += settings_.workload.clients;
     restored.workload.clients = kRestoredClients;
     restored.faults = FaultSchedule();
-    restored.beginning = std::make_shared<Beginning>(
-        Beginning{.backup = *backup_, .history = histories_[backup_->group], .at = cluster_.now()});
+    restored.restore_point = std::make_shared<RestorePoint>(
+        RestorePoint{.backup = *backup_, .history = histories_[backup_->group], .at = cluster_.now()});
     const RunResult result = Run(restored).carry_out();
     result_.was_restored = true;
     result_.events += result.events;
@@ -146,8 +146,8 @@ class Run final : public RunFrame {
   }
 
   /// Records the keys that are attached to a lease.
-  void note_leases(GroupId group, std::span<const kv::Event> events) {
-    for (const kv::Event& event : events) {
+  void note_leases(GroupId group, std::span<const etcd::store::Event> events) {
+    for (const etcd::store::Event& event : events) {
       note_lease(group, change_of(event));
     }
   }
@@ -195,7 +195,7 @@ class Run final : public RunFrame {
   bool wait_for_leases() {
     const Instant bound =
         cluster_.now() + std::chrono::seconds(settings_.workload.lease_ttl_seconds) + settings_.liveness_bound;
-    while (run_until(cluster_.now() + kLeaseLookInterval)) {
+    while (run_until(cluster_.now() + kLeaseCheckInterval)) {
       if (leased_.empty()) {
         return true;
       }
@@ -285,17 +285,17 @@ class Run final : public RunFrame {
         result_.unknown += op.outcome == OperationOutcome::unknown ? 1 : 0;
       }
       for (const WatchRecord& watch : history.watches) {
-        result_.watch_events += watch.told.size();
+        result_.watch_events += watch.reported.size();
       }
     }
     for (const auto& client : clients_) {
       result_.acknowledged += client->acknowledged();
     }
-    sum_up();
+    finalize_result();
   }
 
   std::set<std::pair<GroupId, std::string>> leased_;  ///< keys that are attached to a lease
-  std::map<GroupId, std::size_t> told_operations_;
+  std::map<GroupId, std::size_t> printed_operations_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::unique_ptr<Watcher>> watchers_;
 };
@@ -360,10 +360,10 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
   if (random.chance(1, 2)) {
     settings.workload.leases_until = Instant(settings.safety_phase * 3 / 4);
   }
-  if (factory.takes_quorum_sizes && settings.nodes.node_count == 5 && random.chance(1, 2)) {
+  if (factory.supports_quorum_sizes && settings.nodes.node_count == 5 && random.chance(1, 2)) {
     settings.nodes.core.quorum_sizes = {.phase_1 = 4, .phase_2 = 2};
   }
-  if (factory.takes_weights && settings.nodes.node_count == 5 && random.chance(1, 2)) {
+  if (factory.supports_weights && settings.nodes.node_count == 5 && random.chance(1, 2)) {
     settings.nodes.weights = draw_weights(settings.nodes.node_count, random);
   }
   if (random.chance(1, 2)) {  // the log is kept for lagging members; in the else branch they soon need a snapshot
@@ -376,7 +376,7 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
   }
   settings.nodes.mix = {.versions = true, .flags = factory.keeps_log()};
   if (random.chance(1, 4)) {  // commands are executed in many slices, which differ between the nodes
-    settings.nodes.execution_slice_work = random.between(1, 20);
+    settings.nodes.apply_slice_work = random.between(1, 20);
   }
   return settings;
 }
@@ -389,8 +389,8 @@ RunResult run(const RunSettings& settings) {
     return run_ensemble(settings);
   }
   if (settings.services == Services::znode) {
-    ZnodeFigures figures;
-    return run_znodes(settings, figures);
+    ZnodeRunStats stats;
+    return run_znodes(settings, stats);
   }
   return settings.nodes.factory.keeps_log() ? Run(settings).carry_out() : run_cells(settings);
 }

@@ -15,14 +15,14 @@
 #include "testing/runs/timeline.h"
 #include "testing/sim/backup_reader.h"
 #include "testing/sim/cluster.h"
-#include "testing/sim/faults/faults.h"
+#include "testing/sim/faults/fault_injector.h"
 #include "testing/sim/history.h"
 #include "testing/world/run_result.h"
 
 namespace quorate::sim {
 
 /// The start of a restored cluster: the backup, and the history until then.
-struct Beginning {
+struct RestorePoint {
   Backup backup;
   History history;  ///< history of its group
   Instant at;       ///< when the lost cluster ended
@@ -52,13 +52,13 @@ struct RunSettings {
   /// Time limit after healing: every node must take a write, and all replicas must become equal.
   Duration liveness_bound = std::chrono::seconds(4);
   std::optional<FaultSchedule> faults;         ///< if set, replaces the faults that the seed draws
-  std::shared_ptr<const Beginning> beginning;  ///< null: an empty cluster
-  const Scenario* scenario = nullptr;          ///< prints what happens; not owned
+  std::shared_ptr<const RestorePoint> restore_point;  ///< null: an empty cluster
+  const TimelinePrinter* scenario = nullptr;          ///< prints what happens; not owned
   /// Called for every fault that has happened. Put these events into `faults` to repeat them in another run.
   std::function<void(const FaultEvent&)> on_fault;
 
   /// Empty if the run prints nothing.
-  [[nodiscard]] scenarios::Lanes::Print print() const { return scenario == nullptr ? nullptr : scenario->print; }
+  [[nodiscard]] scenarios::SequenceDiagram::Print print() const { return scenario == nullptr ? nullptr : scenario->print; }
 };
 
 /// The default settings of a run with this protocol's cores.

@@ -39,47 +39,47 @@ TEST(ShrinkTest, KeepsExactlyWhatTheFailureNeeds) {
   const RunSettings large = large_run();
   const FaultEvent first = (*large.faults)[3];
   const FaultEvent second = (*large.faults)[11];
-  int asked = 0;
-  const RunSettings least = shrink(large, [&](const RunSettings& run) {
-    ++asked;
+  int requested = 0;
+  const RunSettings min = shrink(large, [&](const RunSettings& run) {
+    ++requested;
     return has(run, first) && has(run, second) && run.workload.clients >= 3 && run.nodes.group_count >= 2 &&
            run.watchers >= 1 && run.nodes.mix.flags;
   });
-  ASSERT_EQ(least.faults->size(), 2U);
-  EXPECT_EQ((*least.faults)[0].at, milliseconds(320)) << "times are rounded";
-  EXPECT_EQ((*least.faults)[1].at, milliseconds(1040));
-  EXPECT_EQ(least.workload.clients, 3U);
-  EXPECT_EQ(least.nodes.group_count, 2U);
-  EXPECT_EQ(least.watchers, 1U);
-  EXPECT_EQ(least.nodes.mix, (MixSettings{.versions = false, .flags = true}));
-  EXPECT_LT(least.safety_phase, milliseconds(1040 + 10));
-  EXPECT_LT(asked, 200);
+  ASSERT_EQ(min.faults->size(), 2U);
+  EXPECT_EQ((*min.faults)[0].at, milliseconds(320)) << "times are rounded";
+  EXPECT_EQ((*min.faults)[1].at, milliseconds(1040));
+  EXPECT_EQ(min.workload.clients, 3U);
+  EXPECT_EQ(min.nodes.group_count, 2U);
+  EXPECT_EQ(min.watchers, 1U);
+  EXPECT_EQ(min.nodes.mix, (MixSettings{.versions = false, .flags = true}));
+  EXPECT_LT(min.safety_phase, milliseconds(1040 + 10));
+  EXPECT_LT(requested, 200);
 }
 
 /// With fewer clients only another variant of the run fails.
 TEST(ShrinkTest, TriesOtherVariants) {
-  const RunSettings least = shrink(large_run(), [](const RunSettings& run) {
+  const RunSettings min = shrink(large_run(), [](const RunSettings& run) {
     return run.workload.clients >= 5 || (run.workload.clients >= 2 && run.variant % 4 == 3);
   });
-  EXPECT_EQ(least.workload.clients, 2U);
-  EXPECT_EQ(least.variant, 3U);
+  EXPECT_EQ(min.workload.clients, 2U);
+  EXPECT_EQ(min.variant, 3U);
 }
 
 TEST(ShrinkTest, KeepsNothingIfNothingIsNeeded) {
-  const RunSettings least = shrink(large_run(), [](const RunSettings&) { return true; });
-  EXPECT_TRUE(least.faults->empty());
-  EXPECT_EQ(least.workload.clients, 1U);
-  EXPECT_EQ(least.nodes.group_count, 1U);
-  EXPECT_EQ(least.watchers, 0U);
-  EXPECT_EQ(least.safety_phase, milliseconds(0));
+  const RunSettings min = shrink(large_run(), [](const RunSettings&) { return true; });
+  EXPECT_TRUE(min.faults->empty());
+  EXPECT_EQ(min.workload.clients, 1U);
+  EXPECT_EQ(min.nodes.group_count, 1U);
+  EXPECT_EQ(min.watchers, 0U);
+  EXPECT_EQ(min.safety_phase, milliseconds(0));
 }
 
 TEST(ShrinkTest, KeepsAllIfAllIsNeededOrTimeIsUp) {
   const RunSettings large = large_run();
-  const RunSettings least = shrink(large, [](const RunSettings&) { return false; });
-  EXPECT_EQ(least.faults, large.faults);
-  EXPECT_EQ(least.safety_phase, large.safety_phase);
-  EXPECT_EQ(least.workload.clients, large.workload.clients);
+  const RunSettings min = shrink(large, [](const RunSettings&) { return false; });
+  EXPECT_EQ(min.faults, large.faults);
+  EXPECT_EQ(min.safety_phase, large.safety_phase);
+  EXPECT_EQ(min.workload.clients, large.workload.clients);
 }
 
 /// Some faults matter only together or in pairs. The result still fails, and no single fault can be removed.
@@ -91,10 +91,10 @@ TEST(ShrinkTest, NoSingleFaultCanBeRemovedFromTheResult) {
     }
     return crashes >= 2 || run.faults->size() >= 15;
   };
-  const RunSettings least = shrink(large_run(), fails);
-  EXPECT_TRUE(fails(least));
-  for (std::size_t i = 0; i < least.faults->size(); ++i) {
-    RunSettings without = least;
+  const RunSettings min = shrink(large_run(), fails);
+  EXPECT_TRUE(fails(min));
+  for (std::size_t i = 0; i < min.faults->size(); ++i) {
+    RunSettings without = min;
     without.faults->erase(without.faults->begin() + static_cast<std::ptrdiff_t>(i));
     EXPECT_FALSE(fails(without)) << i;
   }
@@ -107,13 +107,13 @@ INSTANTIATE_TEST_SUITE_P(All, RunsOfEachProtocol, protocols::each_ordered(), pro
 TEST_P(RunsOfEachProtocol, RepeatTheirRecordedFaults) {
   for (const std::uint64_t seed : {1U, 2U, 3U, 7U}) {
     RunSettings settings = default_settings(seed, GetParam()->cores);
-    FaultSchedule struck;
-    settings.on_fault = [&](const FaultEvent& event) { struck.push_back(event); };
+    FaultSchedule injected;
+    settings.on_fault = [&](const FaultEvent& event) { injected.push_back(event); };
     const RunResult drawn = run(settings);
-    settings.faults = parse_faults(to_text(struck));
+    settings.faults = parse_faults(to_text(injected));
     ASSERT_TRUE(settings.faults.has_value());
-    EXPECT_EQ(*settings.faults, struck);
-    struck.clear();
+    EXPECT_EQ(*settings.faults, injected);
+    injected.clear();
     const RunResult given = run(settings);
     EXPECT_EQ(given.faults, drawn.faults) << "seed " << seed;
     EXPECT_EQ(given.leader_changes, drawn.leader_changes) << "seed " << seed;
@@ -128,7 +128,7 @@ TEST_P(RunsOfEachProtocol, AreTheSameWithAPrintedScenario) {
   RunSettings settings = default_settings(7, GetParam()->cores);
   const RunResult quiet = run(settings);
   std::size_t lines = 0;
-  const Scenario scenario{.describe_message = [](ByteView) { return std::string("message"); },
+  const TimelinePrinter scenario{.describe_message = [](ByteView) { return std::string("message"); },
                           .describe_state = [](ByteView) { return std::string("state"); },
                           .print = [&](std::string_view) { ++lines; }};
   settings.scenario = &scenario;

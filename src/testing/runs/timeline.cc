@@ -6,8 +6,8 @@ namespace quorate::sim {
 namespace {
 
 using scenarios::NodeEvent;
-using scenarios::persist_words;
-using scenarios::words;
+using scenarios::format_persist;
+using scenarios::to_text;
 
 constexpr std::size_t kTimeWidth = 12;
 
@@ -19,7 +19,7 @@ std::vector<NodeId> node_ids(std::uint32_t count) {
   return ids;
 }
 
-std::string time_words(Instant at) {
+std::string format_time(Instant at) {
   const auto microseconds = at.time_since_epoch().count() / 1000;
   std::string decimals = std::to_string(1000 + microseconds % 1000).substr(1);
   std::string text = std::to_string(microseconds / 1000) + "." + decimals + " ms";
@@ -27,7 +27,7 @@ std::string time_words(Instant at) {
   return text + "  ";
 }
 
-std::string kind_words(const Operation& op) {
+std::string format_kind(const Operation& op) {
   const std::string range = op.key + (op.end.empty() ? "" : ".." + op.end);
   const std::string argument = std::to_string(op.argument);
   switch (op.kind) {
@@ -46,14 +46,14 @@ std::string kind_words(const Operation& op) {
   return "?";
 }
 
-std::string outcome_words(const Operation& op) {
+std::string format_outcome(const Operation& op) {
   switch (op.outcome) {
     case OperationOutcome::refused: return "without effect";
     case OperationOutcome::unknown: return "outcome unknown";
     case OperationOutcome::ok: break;
   }
   std::string text = "ok at revision " + std::to_string(op.revision);
-  for (const KeyValue& kv : op.answer.kvs) {
+  for (const KeyValue& kv : op.response.kvs) {
     text += " " + kv.key + "=" + kv.value.substr(0, 12) + "@" + std::to_string(kv.mod_revision);
   }
   return text;
@@ -79,47 +79,47 @@ void Timeline::Kept::apply(const consensus::Persist& write) {
   }
 }
 
-Timeline::Timeline(const Scenario& scenario, std::uint32_t nodes, std::uint32_t groups)
-    : scenario_(scenario), groups_(groups), lanes_(node_ids(nodes), scenario.print) {
-  lanes_.draw_legend();
+Timeline::Timeline(const TimelinePrinter& scenario, std::uint32_t nodes, std::uint32_t groups)
+    : scenario_(scenario), groups_(groups), diagram_(node_ids(nodes), scenario.print) {
+  diagram_.draw_legend();
   if (groups_ > 1) {
-    lanes_.say("lanes show the roles in group 1 of " + std::to_string(groups_));
+    diagram_.say("lanes show the roles in group 1 of " + std::to_string(groups_));
   }
-  lanes_.say("");
+  diagram_.say("");
   set_time(Instant());
 }
 
-void Timeline::set_time(Instant now) { when_ = time_words(now); }
+void Timeline::set_time(Instant now) { when_ = format_time(now); }
 
-std::string Timeline::group_words(GroupId group) const {
+std::string Timeline::format_group(GroupId group) const {
   return groups_ == 1 ? "" : "[g" + std::to_string(group.value()) + "] ";
 }
 
-void Timeline::tell(NodeEvent::Kind kind, const ReplicaName& replica, std::string text, NodeId other) {
-  lanes_.draw({.kind = kind,
+void Timeline::log_event(NodeEvent::Kind kind, const ReplicaId& replica, std::string text, NodeId other) {
+  diagram_.draw({.kind = kind,
                .node = NodeId(replica.node),
                .other = other,
-               .text = group_words(replica.group) + std::move(text)},
+               .text = format_group(replica.group) + std::move(text)},
               when_);
 }
 
-void Timeline::say(const std::string& text) { lanes_.draw({.text = text}, when_); }
+void Timeline::say(const std::string& text) { diagram_.draw({.text = text}, when_); }
 
-void Timeline::on_core_start(const ReplicaName& replica, const consensus::PersistedState& state) {
+void Timeline::on_core_start(const ReplicaId& replica, const consensus::PersistedState& state) {
   Kept& kept = kept_[replica];
   kept = {.state = state.state, .base = state.discarded, .log = {}};
   for (const consensus::PersistedState::Slot& slot : state.log) {
     kept.log[slot.id.index] = slot.id.term;
   }
   writes_.erase(replica);
-  tell(NodeEvent::Kind::began, replica, "starts; its disk holds " + kept_words(replica));
+  log_event(NodeEvent::Kind::began, replica, "starts; its disk holds " + format_disk(replica));
 }
 
-void Timeline::on_core_effect(const ReplicaName& replica, const consensus::Effect& effect) {
+void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect) {
   if (const auto* write = std::get_if<consensus::Persist>(&effect)) {
-    tell(NodeEvent::Kind::wrote, replica,
+    log_event(NodeEvent::Kind::wrote, replica,
          "writes (" + std::to_string(write->write_seq.value()) +
-             "): " + persist_words(*write, scenario_.describe_state, scenario_.describe_cell));
+             "): " + format_persist(*write, scenario_.describe_state, scenario_.describe_cell));
     writes_[replica].push_back(*write);
   } else if (const auto* send = std::get_if<consensus::Send>(&effect)) {
     std::string text = scenario_.describe_message(send->message.view());
@@ -134,31 +134,31 @@ void Timeline::on_core_effect(const ReplicaName& replica, const consensus::Effec
         writes_[replica].front().write_seq <= send->after) {
       text += ", after write " + std::to_string(send->after.value());
     }
-    tell(NodeEvent::Kind::sent, replica, std::move(text), send->to);
+    log_event(NodeEvent::Kind::sent, replica, std::move(text), send->to);
   } else if (const auto* commit = std::get_if<consensus::Commit>(&effect)) {
-    tell(NodeEvent::Kind::said, replica, "commits " + std::to_string(commit->up_to.value()));
+    log_event(NodeEvent::Kind::said, replica, "commits " + std::to_string(commit->up_to.value()));
   } else if (const auto* change = std::get_if<consensus::RoleChanged>(&effect)) {
     const bool shows = groups_ == 1 || replica.group == GroupId(1);
-    lanes_.draw({.kind = shows ? NodeEvent::Kind::role : NodeEvent::Kind::said,
+    diagram_.draw({.kind = shows ? NodeEvent::Kind::role : NodeEvent::Kind::said,
                  .node = NodeId(replica.node),
                  .role = change->to,
-                 .text = group_words(replica.group) + std::string(name_of(change->to)) + " in term " +
+                 .text = format_group(replica.group) + std::string(name_of(change->to)) + " in term " +
                          std::to_string(change->term.value()) +
                          (change->leader.is_none() ? "" : ", leader " + scenarios::name_of(change->leader)) + ": " +
-                         std::string(change->why)},
+                         std::string(change->reason)},
                 when_);
   } else if (const auto* point = std::get_if<consensus::Trace>(&effect)) {
-    tell(NodeEvent::Kind::trace_pointed, replica,
+    log_event(NodeEvent::Kind::trace_point, replica,
          std::string(point->event.name) + " " + std::to_string(point->event.a) + " " + std::to_string(point->event.b));
   }
 }
 
-void Timeline::on_core_chosen(const ReplicaName& replica, const consensus::Chosen& chosen) {
-  tell(NodeEvent::Kind::said, replica,
+void Timeline::on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen) {
+  log_event(NodeEvent::Kind::said, replica,
        "knows that " + std::string(chosen.cell.view()) + " is " + std::string(chosen.value.view()));
 }
 
-void Timeline::on_core_receive(const ReplicaName& replica, const consensus::Receive& receive) {
+void Timeline::on_core_receive(const ReplicaId& replica, const consensus::Receive& receive) {
   std::string text = scenario_.describe_message(receive.message);
   if (text.empty()) {
     return;
@@ -167,60 +167,60 @@ void Timeline::on_core_receive(const ReplicaName& replica, const consensus::Rece
     text += ", with " + std::to_string(receive.entries.front().id.index.value()) + ".." +
             std::to_string(receive.entries.back().id.index.value());
   }
-  tell(NodeEvent::Kind::arrived, replica, std::move(text), receive.from);
+  log_event(NodeEvent::Kind::arrived, replica, std::move(text), receive.from);
 }
 
-void Timeline::on_core_durable(const ReplicaName& replica, WriteSeq write_seq) {
+void Timeline::on_core_durable(const ReplicaId& replica, WriteSeq write_seq) {
   std::deque<consensus::Persist>& writes = writes_[replica];
   while (!writes.empty() && writes.front().write_seq <= write_seq) {
     kept_[replica].apply(writes.front());
     writes.pop_front();
   }
-  tell(NodeEvent::Kind::durable, replica, "write " + std::to_string(write_seq.value()) + " is durable");
+  log_event(NodeEvent::Kind::durable, replica, "write " + std::to_string(write_seq.value()) + " is durable");
 }
 
-void Timeline::on_events(const ReplicaName& replica, std::int64_t revision, std::span<const kv::Event> events) {
+void Timeline::on_events(const ReplicaId& replica, std::int64_t revision, std::span<const etcd::store::Event> events) {
   std::string text = "executes revision " + std::to_string(revision) + ":";
-  for (const kv::Event& event : events) {
+  for (const etcd::store::Event& event : events) {
     const Change change = change_of(event);
     text += change.is_erase ? " delete " + change.key : " put " + change.key + " = " + change.value.substr(0, 12);
   }
-  tell(NodeEvent::Kind::said, replica, std::move(text));
+  log_event(NodeEvent::Kind::said, replica, std::move(text));
 }
 
 void Timeline::on_fault(Fault fault, std::uint32_t node) {
-  lanes_.draw({.node = NodeId(node), .text = "FAULT " + std::string(fault_name(fault))}, when_);
+  diagram_.draw({.node = NodeId(node), .text = "FAULT " + std::string(fault_name(fault))}, when_);
 }
 
 void Timeline::on_process_ended(std::uint32_t node) {
   for (const auto& [replica, kept] : kept_) {
     if (replica.node == node) {
-      tell(NodeEvent::Kind::ended, replica, "stops; its disk keeps at least " + kept_words(replica));
+      log_event(NodeEvent::Kind::ended, replica, "stops; its disk keeps at least " + format_disk(replica));
     }
   }
 }
 
 void Timeline::on_operation(GroupId group, const Operation& operation) {
-  std::string asked_at = time_words(operation.invoked);
-  asked_at = asked_at.substr(asked_at.find_first_not_of(' '));
-  asked_at.erase(asked_at.find_last_not_of(' ') + 1);
-  say("client " + std::to_string(operation.client) + " asked n" + std::to_string(operation.node) + " at " + asked_at +
-      ": " + group_words(group) + kind_words(operation) + " -> " + outcome_words(operation));
+  std::string requested_at = format_time(operation.invoked);
+  requested_at = requested_at.substr(requested_at.find_first_not_of(' '));
+  requested_at.erase(requested_at.find_last_not_of(' ') + 1);
+  say("client " + std::to_string(operation.client) + " asked n" + std::to_string(operation.node) + " at " + requested_at +
+      ": " + format_group(group) + format_kind(operation) + " -> " + format_outcome(operation));
 }
 
-void Timeline::tell_disks() {
-  lanes_.flush();
+void Timeline::print_disks() {
+  diagram_.flush();
   for (const auto& [replica, kept] : kept_) {
-    lanes_.say("disk of n" + std::to_string(replica.node) + ": " + group_words(replica.group) + kept_words(replica));
+    diagram_.say("disk of n" + std::to_string(replica.node) + ": " + format_group(replica.group) + format_disk(replica));
   }
 }
 
 /// "term 2 vote n3, log [..7@1] 8..20@1 21@2"
-std::string Timeline::kept_words(const ReplicaName& replica) {
+std::string Timeline::format_disk(const ReplicaId& replica) {
   const Kept& kept = kept_[replica];
   std::string text = scenario_.describe_state(kept.state.view()) + ", log";
   if (!kept.base.index.is_none()) {
-    text += " [.." + words(kept.base) + "]";
+    text += " [.." + to_text(kept.base) + "]";
   }
   for (auto first = kept.log.begin(); first != kept.log.end();) {
     auto last = first;
@@ -229,7 +229,7 @@ std::string Timeline::kept_words(const ReplicaName& replica) {
       last = next++;
     }
     text += " " + (first == last ? "" : std::to_string(first->first.value()) + "..") +
-            words(EntryId{last->first, last->second});
+            to_text(EntryId{last->first, last->second});
     first = next;
   }
   return text;

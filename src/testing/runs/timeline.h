@@ -12,40 +12,40 @@
 #include <string>
 
 #include "testing/scenarios/describe.h"
-#include "testing/scenarios/lanes.h"
+#include "testing/scenarios/sequence_diagram.h"
 #include "testing/sim/history.h"
 #include "testing/world/schedule.h"
-#include "testing/world/watched_core.h"
+#include "testing/world/observed_core.h"
 
 namespace quorate::sim {
 
 /// Provided by the caller: functions that describe the protocol's data, and a function that receives the lines.
-struct Scenario {
+struct TimelinePrinter {
   /// An empty text means a routine message, which is not printed.
   std::function<std::string(ByteView message)> describe_message;
-  scenarios::StateWords describe_state;
-  scenarios::CellWords describe_cell;
-  scenarios::Lanes::Print print;
+  scenarios::StateFormatter describe_state;
+  scenarios::CellFormatter describe_cell;
+  scenarios::SequenceDiagram::Print print;
 };
 
 class Timeline {
  public:
-  Timeline(const Scenario& scenario, std::uint32_t nodes, std::uint32_t groups);
+  Timeline(const TimelinePrinter& scenario, std::uint32_t nodes, std::uint32_t groups);
 
   /// Sets the time of what follows.
   void set_time(Instant now);
-  void on_core_start(const ReplicaName& replica, const consensus::PersistedState& state);
-  void on_core_effect(const ReplicaName& replica, const consensus::Effect& effect);
-  void on_core_chosen(const ReplicaName& replica, const consensus::Chosen& chosen);
-  void on_core_receive(const ReplicaName& replica, const consensus::Receive& receive);
-  void on_core_durable(const ReplicaName& replica, WriteSeq write_seq);
-  void on_events(const ReplicaName& replica, std::int64_t revision, std::span<const kv::Event> events);
+  void on_core_start(const ReplicaId& replica, const consensus::PersistedState& state);
+  void on_core_effect(const ReplicaId& replica, const consensus::Effect& effect);
+  void on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen);
+  void on_core_receive(const ReplicaId& replica, const consensus::Receive& receive);
+  void on_core_durable(const ReplicaId& replica, WriteSeq write_seq);
+  void on_events(const ReplicaId& replica, std::int64_t revision, std::span<const etcd::store::Event> events);
   void on_fault(Fault fault, std::uint32_t node);
   void on_process_ended(std::uint32_t node);
   void on_operation(GroupId group, const Operation& operation);
   void say(const std::string& text);
   /// Prints the durable content of every disk.
-  void tell_disks();
+  void print_disks();
 
  private:
   /// The content of a replica's disk: the terms of its log, and its small state.
@@ -55,16 +55,16 @@ class Timeline {
     std::map<LogIndex, Term> log;
     void apply(const consensus::Persist& write);
   };
-  [[nodiscard]] std::string kept_words(const ReplicaName& replica);
-  [[nodiscard]] std::string group_words(GroupId group) const;
-  void tell(scenarios::NodeEvent::Kind kind, const ReplicaName& replica, std::string text, NodeId other = {});
+  [[nodiscard]] std::string format_disk(const ReplicaId& replica);
+  [[nodiscard]] std::string format_group(GroupId group) const;
+  void log_event(scenarios::NodeEvent::Kind kind, const ReplicaId& replica, std::string text, NodeId other = {});
 
-  Scenario scenario_;
+  TimelinePrinter scenario_;
   std::uint32_t groups_;
-  scenarios::Lanes lanes_;
+  scenarios::SequenceDiagram diagram_;
   std::string when_;
-  std::map<ReplicaName, std::deque<consensus::Persist>> writes_;  ///< the writes that are not durable yet
-  std::map<ReplicaName, Kept> kept_;
+  std::map<ReplicaId, std::deque<consensus::Persist>> writes_;  ///< the writes that are not durable yet
+  std::map<ReplicaId, Kept> kept_;
 };
 
 }  // namespace quorate::sim

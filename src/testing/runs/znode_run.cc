@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "testing/runs/run_frame.h"
+#include "testing/runs/run_base.h"
 #include "zookeeper/sim/client.h"
 
 namespace quorate::sim {
@@ -15,27 +15,27 @@ constexpr Duration kSafetyPhase = std::chrono::seconds(6);
 constexpr Duration kVersionInterval = std::chrono::milliseconds(50);
 const GroupId kGroup(1);
 
-class ZnodeRun final : public RunFrame {
+class ZnodeRun final : public RunBase {
  public:
-  explicit ZnodeRun(const RunSettings& settings) : RunFrame(settings) {
-    const ZnodeTestClient::Surroundings around{
+  explicit ZnodeRun(const RunSettings& settings) : RunBase(settings) {
+    const ZnodeTestClient::Dependencies deps{
         .cluster = cluster_,
-        .witness = witness_,
+        .history = history_,
         .fail = [this](std::string_view id, const std::string& what) { fail_run(std::string(id) + ": " + what); },
         .on_lock = [this](const ZnodeTestClient& holder) { check_lock(holder); }};
     for (std::uint32_t number = 1; number <= settings_.workload.clients; ++number) {
       clients_.push_back(
-          std::make_unique<ZnodeTestClient>(around, number, random_.split("client " + std::to_string(number))));
+          std::make_unique<ZnodeTestClient>(deps, number, random_.split("client " + std::to_string(number))));
     }
   }
 
-  RunResult carry_out(ZnodeFigures& figures) {
+  RunResult carry_out(ZnodeRunStats& run_stats) {
     start_nodes();
     for (const auto& client : clients_) {
       client->start();
     }
-    tell("the safety phase begins");
-    schedule_look();
+    log_event("the safety phase begins");
+    schedule_replica_checks();
     spread_cluster_version(0);
     faults_.start(Instant(settings_.safety_phase));
     run_until(Instant(settings_.safety_phase));
@@ -43,20 +43,20 @@ class ZnodeRun final : public RunFrame {
       liveness_phase();
     }
     for (const auto& client : clients_) {
-      figures.writes += client->acknowledged();
-      figures.events += client->events();
-      figures.read_only += client->read_only();
-      figures.locks += client->locks();
-      figures.sessions_lost += client->sessions_lost();
-      result_.acknowledged += client->answered();
+      run_stats.writes += client->acknowledged();
+      run_stats.events += client->events();
+      run_stats.read_only += client->read_only();
+      run_stats.locks += client->locks();
+      run_stats.sessions_lost += client->sessions_lost();
+      result_.acknowledged += client->completed();
       result_.watch_events += client->events();
     }
-    sum_up();
+    finalize_result();
     return std::move(result_);
   }
 
  private:
-  void tell_clients_of_end(std::uint32_t node) override {
+  void notify_clients_of_end(std::uint32_t node) override {
     for (const auto& client : clients_) {
       client->on_process_ended(node);
     }
@@ -115,28 +115,28 @@ class ZnodeRun final : public RunFrame {
     }
     std::map<LogIndex, std::uint64_t> hashes;
     for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-      const state::StateMachine& machine = cluster_.node(node).replicated_service(kGroup).machine();
+      const group::StateMachine& state_machine = cluster_.node(node).replicated_service(kGroup).state_machine();
       Hasher hasher;
-      machine.hash_into(hasher);
-      if (hashes.try_emplace(machine.applied(), hasher.value()).first->second != hasher.value() ||
+      state_machine.hash_into(hasher);
+      if (hashes.try_emplace(state_machine.applied(), hasher.value()).first->second != hasher.value() ||
           stats_of(node).ephemerals != 0) {
         fail_run("ZK-6: n" + std::to_string(node) + " has another tree than a node before it, or ephemeral nodes " +
                  "without a session");
       }
     }
   }
-  [[nodiscard]] service::ZnodeStats stats_of(std::uint32_t node) {
-    return static_cast<service::ZnodeService&>(cluster_.node(node).replicated_service(kGroup)).stats();
+  [[nodiscard]] zookeeper::ZnodeStats stats_of(std::uint32_t node) {
+    return static_cast<zookeeper::ZnodeService&>(cluster_.node(node).replicated_service(kGroup)).stats();
   }
 
   Random version_random_ = random_.split("cluster version");
-  ZnodeWitness witness_;
+  ZnodeHistory history_;
   std::vector<std::unique_ptr<ZnodeTestClient>> clients_;
 };
 
 /// Each incarnation of a node may have different flags. Only the leader's flags decide what a write does. A session's
 /// timeout comes from the server that its client connected to.
-void mix_flags(service::ZnodeConfig& config, Random& random) {
+void mix_flags(zookeeper::ZnodeConfig& config, Random& random) {
   config.allows_ttl = random.chance(1, 2);
   config.enforces_quota = random.chance(1, 2);
   config.skips_acl = random.chance(1, 2);
@@ -156,21 +156,21 @@ RunSettings znode_settings(std::uint64_t seed, consensus::CoreFactory factory) {
   return settings;
 }
 
-RunResult run_znodes(RunSettings settings, ZnodeFigures& figures) {
+RunResult run_znodes(RunSettings settings, ZnodeRunStats& run_stats) {
   settings.nodes.make_service = [random = std::make_shared<Random>(settings.seed),
                                  saves = random_of_option(settings.nodes, "saves put off"),
                                  mixes = settings.nodes.mix.flags](const service::GroupContext& context) mutable {
-    service::ZnodeConfig config;
+    zookeeper::ZnodeConfig config;
     static_cast<service::ServiceConfig&>(config) = context.config;
     config.entropy = random.get();
     config.min_session_timeout = std::chrono::milliseconds(100);
-    config.most_saves_put_off = saves && saves->chance(2, 3) ? static_cast<std::uint32_t>(saves->between(1, 32)) : 0;
+    config.max_deferred_saves = saves && saves->chance(2, 3) ? static_cast<std::uint32_t>(saves->between(1, 32)) : 0;
     if (mixes) {
       mix_flags(config, *random);
     }
-    return service::ZnodeService::make(config, context);
+    return zookeeper::ZnodeService::make(config, context);
   };
-  return ZnodeRun(settings).carry_out(figures);
+  return ZnodeRun(settings).carry_out(run_stats);
 }
 
 }  // namespace quorate::sim

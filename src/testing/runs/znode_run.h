@@ -21,7 +21,7 @@ namespace quorate::sim {
 [[nodiscard]] RunSettings znode_settings(std::uint64_t seed, consensus::CoreFactory factory);
 
 /// Counts of the situations that the clients of one or more runs have met.
-struct ZnodeFigures {
+struct ZnodeRunStats {
   std::uint64_t writes = 0;
   std::uint64_t events = 0;
   std::uint64_t read_only = 0;  ///< answers of servers without a leader
@@ -29,7 +29,7 @@ struct ZnodeFigures {
   std::uint64_t sessions_lost = 0;
 };
 
-/// Adds to `figures`.
-[[nodiscard]] RunResult run_znodes(RunSettings settings, ZnodeFigures& figures);
+/// Adds to `run_stats`.
+[[nodiscard]] RunResult run_znodes(RunSettings settings, ZnodeRunStats& run_stats);
 
 }  // namespace quorate::sim

@@ -12,7 +12,7 @@ INSTANTIATE_TEST_SUITE_P(All, ZnodeRuns, protocols::each_ordered(), protocols::n
 
 TEST_P(ZnodeRuns, GiveClientsWhatZooKeeperPromises) {
   constexpr std::uint64_t kRuns = 20;
-  ZnodeFigures sum;
+  ZnodeRunStats sum;
   std::uint64_t with_batches = 0;
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     const RunResult result = run_znodes(znode_settings(seed, GetParam()->cores), sum);

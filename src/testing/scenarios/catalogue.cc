@@ -5,7 +5,7 @@
 #include <sstream>
 #include <utility>
 
-#include "testing/scenarios/lanes.h"
+#include "testing/scenarios/sequence_diagram.h"
 #include "testing/scenarios/transcript.h"
 
 namespace quorate::scenarios {
@@ -27,13 +27,13 @@ bool names(std::string_view text, std::string_view id) {
 }
 
 /// Describes one scenario: comments as they are, commands, and then the events in lanes.
-class Telling {
+class ScenarioPrinter {
  public:
-  Telling(const consensus::Protocol& protocol, const Lanes::Print& print) : print_(print), transcript_(protocol) {}
+  ScenarioPrinter(const consensus::Protocol& protocol, const SequenceDiagram::Print& print) : print_(print), transcript_(protocol) {}
 
   /// Prints the disks that have changed, then a comment line of the scenario.
   void comment(const std::string& line) {
-    if (lanes_) {
+    if (diagram_) {
       show_disks();
     }
     print_(line);
@@ -41,33 +41,33 @@ class Telling {
 
   void command(const std::string& command) {
     const std::vector<NodeEvent> happened = transcript_.run(command);
-    if (!lanes_ || command.starts_with("nodes ")) {
+    if (!diagram_ || command.starts_with("nodes ")) {
       flush();
       print_("> " + command);
-      lanes_.emplace(transcript_.cluster().node_ids(), print_);
+      diagram_.emplace(transcript_.cluster().node_ids(), print_);
       disks_.clear();
-      lanes_->draw_legend();
-      lanes_->draw_header();
+      diagram_->draw_legend();
+      diagram_->draw_header();
       return;
     }
-    lanes_->say("> " + command);
+    diagram_->say("> " + command);
     for (const NodeEvent& event : happened) {
       if (is_quiet(command)) {
-        lanes_->note(event);
+        diagram_->note(event);
       } else {
-        lanes_->draw(event);
+        diagram_->draw(event);
       }
     }
-    lanes_->flush();
+    diagram_->flush();
   }
 
   /// Prints the disks that have changed since they were last shown.
   void show_disks() {
     flush();
     for (const NodeId node : transcript_.cluster().node_ids()) {
-      std::string words = transcript_.cluster().disk_words(node);
-      if (const std::string before = std::exchange(disks_[node], words); before != words) {
-        print_("disk of " + name_of(node) + ": " + words);
+      std::string content = transcript_.cluster().format_disk(node);
+      if (const std::string before = std::exchange(disks_[node], content); before != content) {
+        print_("disk of " + name_of(node) + ": " + content);
       }
     }
   }
@@ -80,14 +80,14 @@ class Telling {
 
  private:
   void flush() {
-    if (lanes_) {
-      lanes_->flush();
+    if (diagram_) {
+      diagram_->flush();
     }
   }
 
-  const Lanes::Print& print_;
+  const SequenceDiagram::Print& print_;
   Transcript transcript_;
-  std::optional<Lanes> lanes_;
+  std::optional<SequenceDiagram> diagram_;
   std::map<NodeId, std::string> disks_;  ///< the text that was last shown for each disk
 };
 
@@ -119,18 +119,18 @@ std::vector<EmbeddedText> find_scenarios(std::string_view name_or_id, std::strin
   return found;
 }
 
-bool tell_scenario(const consensus::Protocol& protocol, const EmbeddedText& scenario,
+bool build_counterexample(const consensus::Protocol& protocol, const EmbeddedText& scenario,
                    const std::function<void(std::string_view)>& print) {
-  Telling telling(protocol, print);
+  ScenarioPrinter printer(protocol, print);
   std::istringstream lines{std::string(scenario.text)};
   for (std::string line; std::getline(lines, line);) {
     if (line.starts_with("> ")) {
-      telling.command(line.substr(2));
+      printer.command(line.substr(2));
     } else if (!line.starts_with("  ")) {
-      telling.comment(line);
+      printer.comment(line);
     }
   }
-  const std::vector<std::string> problems = telling.end();
+  const std::vector<std::string> problems = printer.end();
   for (const std::string& problem : problems) {
     print("VIOLATION " + problem);
   }

@@ -26,7 +26,7 @@ namespace quorate::scenarios {
 /// Plays the scenario with the protocol's cores and draws it with one lane per node. Returns false if a rule was
 /// broken, or if the events differ from the text. If the scenario belongs to another protocol, only its schedule is
 /// used.
-[[nodiscard]] bool tell_scenario(const consensus::Protocol& protocol, const EmbeddedText& scenario,
+[[nodiscard]] bool build_counterexample(const consensus::Protocol& protocol, const EmbeddedText& scenario,
                                  const std::function<void(std::string_view)>& print);
 
 }  // namespace quorate::scenarios

@@ -9,14 +9,14 @@
 namespace quorate::scenarios {
 namespace {
 
-std::vector<std::string> told(const EmbeddedText& scenario, bool expected = true) {
+std::vector<std::string> reported(const EmbeddedText& scenario, bool expected = true) {
   std::vector<std::string> lines;
   const consensus::Protocol* protocol = protocols::find(scenario.folder);
   if (protocol == nullptr) {
     ADD_FAILURE() << scenario.name << " is a scenario of " << scenario.folder << ", which is no protocol";
     return {""};
   }
-  EXPECT_EQ(tell_scenario(*protocol, scenario, [&](std::string_view line) { lines.emplace_back(line); }), expected)
+  EXPECT_EQ(build_counterexample(*protocol, scenario, [&](std::string_view line) { lines.emplace_back(line); }), expected)
       << scenario.name;
   return lines;
 }
@@ -29,7 +29,7 @@ TEST(catalogue, events_are_as_written) {
     if (protocols::find(scenario.folder) == nullptr) {
       continue;  // it shows what none of these protocols does, and has a test of its own
     }
-    EXPECT_EQ(told(scenario).back(), "as recorded; no rule was broken") << scenario.name;
+    EXPECT_EQ(reported(scenario).back(), "as recorded; no rule was broken") << scenario.name;
     EXPECT_GT(title_of(scenario).size(), 10U) << scenario.name;
   }
 }
@@ -60,7 +60,7 @@ TEST(catalogue, title_is_the_first_sentence) {
 
 /// The election timeline with five nodes: requests for votes, what arrived, what each disk keeps, why roles change.
 TEST(catalogue, scenarios_show_messages_disks_and_reasons_for_roles) {
-  const std::vector<std::string> lines = told(find_scenarios("article_timeline").at(0));
+  const std::vector<std::string> lines = reported(find_scenarios("article_timeline").at(0));
   EXPECT_TRUE(has(lines, "*     |     |     |     |     n1 stops; its disk keeps term 1 vote n1, log 1@1 no-op"));
   EXPECT_TRUE(has(lines, "      |     o     |     |     n3 -> n1 n2 n4 n5: vote? in term 2, last 1@1"));
   EXPECT_TRUE(has(lines, "      |     o-----+----->     n5 gets from n3: vote? in term 2, last 1@1"));
@@ -69,9 +69,9 @@ TEST(catalogue, scenarios_show_messages_disks_and_reasons_for_roles) {
 }
 
 TEST(catalogue, say_so_when_something_else_happens) {
-  EXPECT_EQ(told({"raft", "x", "> nodes 1\n> start\n> status n1\n  n1 leader\n"}, false).back(),
+  EXPECT_EQ(reported({"raft", "x", "> nodes 1\n> start\n> status n1\n  n1 leader\n"}, false).back(),
             "DIFFERENT from the recorded run");
-  const std::vector<std::string> lines = told({"raft", "x", "> nodes 1\n> dance n1\n"}, false);
+  const std::vector<std::string> lines = reported({"raft", "x", "> nodes 1\n> dance n1\n"}, false);
   EXPECT_TRUE(has(lines, "VIOLATION unknown command: dance n1"));
   EXPECT_EQ(lines.back(), "a rule was broken");
 }

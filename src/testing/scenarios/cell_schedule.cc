@@ -7,12 +7,12 @@ namespace quorate::scenarios {
 using consensus::Loss;
 using consensus::TimerKind;
 
-CellSchedule::CellSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words, Quorums quorums)
-    : dice_(seed),
-      cluster_(protocol, words),
-      count_(dice_.roll(3) == 0 ? 5 : 3),
-      cells_(1 + dice_.roll(3)),
-      quorum_sizes_(roll_quorum_sizes(quorums, count_, dice_)) {
+CellSchedule::CellSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool records_text, Quorums quorums)
+    : random_(seed),
+      cluster_(protocol, records_text),
+      count_(random_.uniform(3) == 0 ? 5 : 3),
+      cells_(1 + random_.uniform(3)),
+      quorum_sizes_(draw_quorum_sizes(quorums, count_, random_)) {
   Cluster::Options options;
   options.core.quorum_sizes = quorum_sizes_;
   options.manual_disk = true;
@@ -27,38 +27,38 @@ CellSchedule::CellSchedule(const consensus::Protocol& protocol, std::uint64_t se
 
 void CellSchedule::run(int steps) {
   // In some clusters faults are rare, in others they are frequent.
-  const std::uint64_t peace = 1 + dice_.roll(4);
+  const std::uint64_t fault_rarity = 1 + random_.uniform(4);
   for (int i = 0; i < steps && cluster_.violations().empty(); ++i) {
-    const std::uint64_t die = dice_.roll(100);
-    act(die >= 84 && dice_.roll(peace) != 0 ? die % 84 : die);
+    const std::uint64_t choice = random_.uniform(100);
+    act(choice >= 84 && random_.uniform(fault_rarity) != 0 ? choice % 84 : choice);
     // New cells are started while old ones are still undecided.
-    if (cluster_.decided().size() >= first_cell_ + cells_ - 1 && dice_.roll(8) == 0) {
+    if (cluster_.decided().size() >= first_cell_ + cells_ - 1 && random_.uniform(8) == 0) {
       ++first_cell_;
     }
   }
 }
 
-void CellSchedule::act(std::uint64_t die) {
+void CellSchedule::act(std::uint64_t choice) {
   const NodeId node = any_node();
-  if (die < 55) {
+  if (choice < 55) {
     if (!cluster_.network.empty()) {
-      cluster_.deliver(dice_.roll(3) == 0 ? dice_.roll(cluster_.network.size()) : 0);  // mostly in order, sometimes any
+      cluster_.deliver(random_.uniform(3) == 0 ? random_.uniform(cluster_.network.size()) : 0);  // mostly in order, sometimes any
     }
-  } else if (die < 72) {
-    cluster_.persist(node, 1 + dice_.roll(2));
-  } else if (die < 78) {
-    ask();
-  } else if (die < 84) {
+  } else if (choice < 72) {
+    cluster_.persist(node, 1 + random_.uniform(2));
+  } else if (choice < 78) {
+    send_request();
+  } else if (choice < 84) {
     for (const TimerKind kind : {TimerKind::retry, TimerKind::heartbeat, TimerKind::election}) {
       if (cluster_.is_armed(node, kind)) {
         cluster_.fire(node, kind);
       }
     }
-  } else if (die < 93) {
-    change_network(die);
-  } else if (die < 98) {
+  } else if (choice < 93) {
+    change_network(choice);
+  } else if (choice < 98) {
     end_or_begin_incarnation(node);
-  } else if (die < 99) {
+  } else if (choice < 99) {
     for (const NodeId each : cluster_.node_ids()) {  // all lose power
       if (cluster_.is_alive(each)) {
         crash(each);
@@ -72,35 +72,35 @@ void CellSchedule::act(std::uint64_t die) {
   }
 }
 
-void CellSchedule::ask() {
+void CellSchedule::send_request() {
   const NodeId node = any_node();
-  if (dice_.roll(3) == 0) {
+  if (random_.uniform(3) == 0) {
     cluster_.read(node, any_cell());
     return;
   }
   std::vector<std::string> proposals;  // cells that are proposed together are one write
-  for (std::uint64_t i = 0; i <= dice_.roll(2); ++i) {
+  for (std::uint64_t i = 0; i <= random_.uniform(2); ++i) {
     proposals.push_back(any_cell() + "=v" + std::to_string(++proposals_));
   }
   cluster_.propose(node, proposals);
 }
 
-void CellSchedule::change_network(std::uint64_t die) {
-  if (cluster_.network.empty() && die < 91) {
+void CellSchedule::change_network(std::uint64_t choice) {
+  if (cluster_.network.empty() && choice < 91) {
     return;
   }
-  if (die < 88) {
-    cluster_.network.erase(cluster_.network.begin() + static_cast<std::ptrdiff_t>(dice_.roll(cluster_.network.size())));
-  } else if (die < 91) {
+  if (choice < 88) {
+    cluster_.network.erase(cluster_.network.begin() + static_cast<std::ptrdiff_t>(random_.uniform(cluster_.network.size())));
+  } else if (choice < 91) {
     if (cluster_.network.size() < 200) {
-      cluster_.network.push_back(cluster_.network[dice_.roll(cluster_.network.size())]);
+      cluster_.network.push_back(cluster_.network[random_.uniform(cluster_.network.size())]);
     }
   } else if (!cluster_.cut_links.empty()) {
     cluster_.cut_links.clear();
   } else {
     // Cuts off one node, or one direction of one connection.
     const NodeId node = any_node();
-    const bool whole = dice_.roll(2) == 0;
+    const bool whole = random_.uniform(2) == 0;
     for (const NodeId other : cluster_.node_ids()) {
       if (whole || other == any_node()) {
         cluster_.cut_links.insert({node, other});
@@ -116,7 +116,7 @@ void CellSchedule::crash(NodeId node) {
   if (!is_unsure(node)) {
     uncertain_.erase(node);
   }
-  cluster_.crash(node, dice_.roll(3));
+  cluster_.crash(node, random_.uniform(3));
 }
 
 void CellSchedule::end_or_begin_incarnation(NodeId node) {
@@ -125,7 +125,7 @@ void CellSchedule::end_or_begin_incarnation(NodeId node) {
     return;
   }
   crash(node);
-  if (dice_.roll(4) == 0) {
+  if (random_.uniform(4) == 0) {
     damage(node);
   }
 }
@@ -146,7 +146,7 @@ void CellSchedule::damage(NodeId node) {
       return;
     }
   }
-  cluster_.damage_cells(node, dice_.roll(2) == 0 ? std::string() : any_cell());
+  cluster_.damage_cells(node, random_.uniform(2) == 0 ? std::string() : any_cell());
 }
 
 void CellSchedule::restart(NodeId node) {
@@ -157,7 +157,7 @@ void CellSchedule::restart(NodeId node) {
   // while a node is damaged.
   const bool is_anybody_damaged = std::ranges::any_of(
       cluster_.node_ids(), [this](NodeId each) { return cluster_.loss_of(each).kind != Loss::Kind::none; });
-  if (!is_anybody_damaged && dice_.roll(12) == 0) {
+  if (!is_anybody_damaged && random_.uniform(12) == 0) {
     uncertain_.insert(node);
   }
   cluster_.start(node, uncertain_.contains(node));
@@ -194,7 +194,7 @@ std::string CellSchedule::heal() {
   }
   std::string text = "not healed:";
   for (const NodeId node : cluster_.node_ids()) {
-    text += "\n" + cluster_.status_words(node);
+    text += "\n" + cluster_.format_status(node);
   }
   return cluster_.violations().empty() ? text : std::string();
 }

@@ -18,7 +18,7 @@ namespace quorate::scenarios {
 class CellSchedule {
  public:
   /// With `words`, the cluster records every event as text.
-  CellSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words,
+  CellSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool records_text,
                Quorums quorums = Quorums::majorities);
 
   void run(int steps);
@@ -28,11 +28,11 @@ class CellSchedule {
   [[nodiscard]] Cluster& cluster() { return cluster_; }
 
  private:
-  NodeId any_node() { return NodeId(1 + dice_.roll(count_)); }
-  std::string any_cell() { return "k" + std::to_string(first_cell_ + dice_.roll(cells_)); }
-  void act(std::uint64_t die);
-  void ask();
-  void change_network(std::uint64_t die);
+  NodeId any_node() { return NodeId(1 + random_.uniform(count_)); }
+  std::string any_cell() { return "k" + std::to_string(first_cell_ + random_.uniform(cells_)); }
+  void act(std::uint64_t choice);
+  void send_request();
+  void change_network(std::uint64_t choice);
   void end_or_begin_incarnation(NodeId node);
   void crash(NodeId node);
   void damage(NodeId node);
@@ -40,7 +40,7 @@ class CellSchedule {
   [[nodiscard]] bool is_unsure(NodeId node) const;
   [[nodiscard]] bool is_healthy() const;
 
-  Dice dice_;
+  Random random_;
   Cluster cluster_;
   std::uint64_t count_;
   std::uint64_t cells_;

@@ -11,7 +11,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 // ---- words ----------------------------------------------------------------------------------------------
 
-std::string Cluster::status_words(NodeId id) const {
+std::string Cluster::format_status(NodeId id) const {
   const Node& node = nodes_.at(id);
   if (!node.core) {
     return name_of(id) + " is down";
@@ -19,19 +19,19 @@ std::string Cluster::status_words(NodeId id) const {
   const CoreStatus status = node.core->status();
   if (!protocol_.keeps_log()) {
     return name_of(id) + " " + std::string(name_of(status.role)) + (status.uncertain_tail ? ", memory uncertain" : "") +
-           std::string(loss_words(status.loss)) + ", " + node.written.cells_words(protocol_.describe_cell);
+           std::string(format_loss(status.loss)) + ", " + node.written.format_cells(protocol_.describe_cell);
   }
-  return name_of(id) + " " + std::string(name_of(status.role)) + ", term " + words(status.term) + ", leader " +
+  return name_of(id) + " " + std::string(name_of(status.role)) + ", term " + to_text(status.term) + ", leader " +
          (status.leader.is_none() ? "none" : name_of(status.leader)) + ", commit " +
          std::to_string(status.commit.value()) + ", minimum match " + std::to_string(status.min_match.value()) +
-         (status.uncertain_tail ? ", tail uncertain" : "") + std::string(loss_words(status.loss)) +
-         (status.is_resting ? ", rests, " : ", ") + node.written.log_words();
+         (status.uncertain_tail ? ", tail uncertain" : "") + std::string(format_loss(status.loss)) +
+         (status.is_quiesced ? ", quiesced, " : ", ") + node.written.format_log();
 }
 
 std::string Cluster::describe_message(const Packet& packet) const {
   std::string text = protocol_.describe_message(packet.message.view());
   for (std::size_t i = 0; i < packet.entries.size(); ++i) {
-    text += (i == 0 ? ": " : ", ") + words(packet.entries[i]);
+    text += (i == 0 ? ": " : ", ") + to_text(packet.entries[i]);
   }
   return text;
 }
@@ -42,7 +42,7 @@ std::string Cluster::request_id_name(RequestId request_id) const {
 }
 
 void Cluster::say(NodeId node, std::string text, NodeEvent::Kind kind, NodeId other, Role role) {
-  if (records_words_) {
+  if (records_text_) {
     node_events_.push_back({.kind = kind, .node = node, .other = other, .role = role, .text = std::move(text)});
   }
 }
@@ -52,10 +52,10 @@ void Cluster::violation(std::string what) {
   violations_.push_back(std::move(what));
 }
 
-std::string Cluster::disk_words(NodeId id) const {
+std::string Cluster::format_disk(NodeId id) const {
   const Disk& disk = nodes_.at(id).durable;
   return protocol_.describe_state(disk.state.view()) + ", " +
-         (protocol_.keeps_log() ? disk.log_words() : disk.cells_words(protocol_.describe_cell));
+         (protocol_.keeps_log() ? disk.format_log() : disk.format_cells(protocol_.describe_cell));
 }
 
 // ---- disks and nodes ------------------------------------------------------------------------------------
@@ -87,7 +87,7 @@ void Cluster::start(NodeId id, bool uncertain_tail) {
   state.loss = node.loss;
   node.commit = state.applied;
   node.applied = state.applied;
-  say(id, "starts; its disk holds " + disk_words(id), NodeEvent::Kind::began);
+  say(id, "starts; its disk holds " + format_disk(id), NodeEvent::Kind::began);
   node.core = make_core(protocol_.cores, node.options.core, std::move(state));
   run_effects(id, node);
 }
@@ -103,7 +103,7 @@ void Cluster::crash(NodeId id, std::size_t kept) {
   node.written = node.durable;
   node.timers.clear();
   node.core.reset();
-  say(id, "stops; its disk keeps " + disk_words(id), NodeEvent::Kind::ended);
+  say(id, "stops; its disk keeps " + format_disk(id), NodeEvent::Kind::ended);
 }
 
 void Cluster::damage(NodeId id, LogIndex keep, bool forgets) {
@@ -119,10 +119,10 @@ void Cluster::damage(NodeId id, LogIndex keep, bool forgets) {
   }
   node.written = disk;
   std::erase_if(network, [id](const Packet& packet) { return packet.from == id; });
-  say(id, "its disk is damaged; what is left: " + disk_words(id));
+  say(id, "its disk is damaged; what is left: " + format_disk(id));
 }
 
-void Cluster::make_blank(NodeId id, bool keeps_members) {
+void Cluster::make_uninitialized(NodeId id, bool owns_membership) {
   persist(id);
   crash(id);
   Node& node = nodes_.at(id);
@@ -130,11 +130,11 @@ void Cluster::make_blank(NodeId id, bool keeps_members) {
   if (std::pair(last.term, last.index) > std::pair(node.loss.end.term, node.loss.end.index)) {
     node.loss = {std::max(node.loss.kind, Loss::Kind::tail), last};
   }
-  Disk blank;
-  blank.state = node.durable.state;
-  node.durable = node.written = blank;
+  Disk uninitialized;
+  uninitialized.state = node.durable.state;
+  node.durable = node.written = uninitialized;
   CoreConfig& config = node.options.core;
-  if (!keeps_members) {
+  if (!owns_membership) {
     config.initial_membership = {};
   }
   config.incarnation = config.incarnation.previous();
@@ -166,7 +166,7 @@ void Cluster::damage_cells(NodeId id, const std::string& cell) {
   node.loss = {Loss::Kind::promises, {}};
   node.written = node.durable;
   std::erase_if(network, [id](const Packet& packet) { return packet.from == id; });
-  say(id, "its disk is damaged; what is left: " + disk_words(id));
+  say(id, "its disk is damaged; what is left: " + format_disk(id));
 }
 
 void Cluster::settle_loss(Node& node, WriteSeq durable) {
@@ -207,7 +207,7 @@ void Cluster::confirm(NodeId id, Node& node, std::size_t count) {
   std::vector<Effect> ready;
   node.executor.confirm(write_seq, ready);
   for (const Effect& effect : ready) {
-    carry_out(id, node, effect);
+    handle_effect(id, node, effect);
   }
   step(id, Persisted{write_seq});
 }
@@ -231,7 +231,7 @@ EntryId Cluster::snapshot_id(NodeId source, LogIndex index) const {
 
 bool Cluster::offer_snapshot(NodeId from, NodeId to, EntryId id) {
   step(to, SnapshotOffered{from, id});
-  return asked_.erase({to, id.index}) != 0;
+  return requested_.erase({to, id.index}) != 0;
 }
 
 void Cluster::receive_snapshot(NodeId from, NodeId to, EntryId id) {
@@ -257,7 +257,7 @@ void Cluster::fire(NodeId id, TimerKind kind) {
   if (nodes_.at(id).timers.erase(kind) != 0) {
     step(id, TimerFired{kind});
   } else {
-    say(id, "has no " + std::string(timer_words(kind)) + " timer armed");
+    say(id, "has no " + std::string(format_timer(kind)) + " timer armed");
   }
 }
 
@@ -310,7 +310,7 @@ void Cluster::read(NodeId id, const std::string& read_name) {
 }
 
 void Cluster::reconfigure(NodeId id, const Membership& target) {
-  step(id, Reconfigure{new_request(membership_words(target)), target});
+  step(id, Reconfigure{new_request(format_membership(target)), target});
 }
 
 void Cluster::deliver(std::size_t index) {

@@ -48,9 +48,9 @@ struct SnapshotTask {
 class Cluster;
 
 /// Rules of one protocol, beyond the invariants that hold for all.
-class Law {
+class InvariantChecker {
  public:
-  virtual ~Law() = default;
+  virtual ~InvariantChecker() = default;
   /// Called before an effect of `node` is carried out. Returns the violation, or an empty text.
   [[nodiscard]] virtual std::string check(const Cluster& cluster, NodeId node, const consensus::Effect& effect) = 0;
   /// Like check(), for a cell that `node` reports as decided.
@@ -62,8 +62,8 @@ class Law {
 
 class Cluster {
  public:
-  explicit Cluster(const consensus::Protocol& protocol, bool records_words = true)
-      : protocol_(protocol), records_words_(records_words) {}
+  explicit Cluster(const consensus::Protocol& protocol, bool records_text = true)
+      : protocol_(protocol), records_text_(records_text) {}
 
   struct Options {
     consensus::CoreConfig core;  ///< node and incarnation are filled in
@@ -91,8 +91,8 @@ class Cluster {
   /// from its earlier incarnation that were not received are lost, because connections end with the incarnation.
   void damage(NodeId node, LogIndex keep, bool forgets);
   /// Removes the replica of a live node and adds it again, in the same incarnation. It keeps its term and vote. Its
-  /// messages stay in the network. Unless it `keeps_members`, it needs a snapshot to learn the first membership.
-  void make_blank(NodeId node, bool keeps_members);
+  /// messages stay in the network. Unless it `owns_membership`, it needs a snapshot to learn the first membership.
+  void make_uninitialized(NodeId node, bool owns_membership);
   /// Gives every live node PeerUp for every other.
   void link_all();
   /// Like damage(), for protocols without a log. The disk loses `cell`, or all cells and promises if `cell` is empty.
@@ -128,7 +128,7 @@ class Cluster {
   std::deque<Packet> network;
   std::set<std::pair<NodeId, NodeId>> cut_links;  ///< from, to
   bool shows_timers = false;
-  Law* law = nullptr;                  ///< checked for every effect
+  InvariantChecker* checker = nullptr;                  ///< checked for every effect
   std::deque<SnapshotTask> snapshots;  ///< requested by leaders
   bool carries_snapshots = false;      ///< true if settle() also sends snapshots
 
@@ -137,7 +137,7 @@ class Cluster {
   /// Broken invariants.
   [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
   /// Clears the violations so far. For scenarios that show a violation on purpose.
-  void forgive() { violations_.clear(); }
+  void clear_violations() { violations_.clear(); }
   /// Names of all trace points that were reached so far.
   [[nodiscard]] const std::set<std::string_view>& trace_points() const { return trace_points_; }
   /// The entry that was committed at each index.
@@ -150,9 +150,9 @@ class Cluster {
 
   [[nodiscard]] const consensus::Protocol& protocol() const { return protocol_; }
   [[nodiscard]] std::string describe_message(const Packet& packet) const;
-  [[nodiscard]] std::string status_words(NodeId node) const;
+  [[nodiscard]] std::string format_status(NodeId node) const;
   /// The content of the node's disk after a crash.
-  [[nodiscard]] std::string disk_words(NodeId node) const;
+  [[nodiscard]] std::string format_disk(NodeId node) const;
 
  private:
   struct Node {
@@ -174,14 +174,14 @@ class Cluster {
   void propose_cells(NodeId id, const std::vector<std::string>& payloads);
   void run_effects(NodeId id, Node& node);
   static void settle_loss(Node& node, WriteSeq durable);
-  void carry_out(NodeId id, Node& node, const consensus::Effect& effect);
-  void carry_out_send(NodeId id, Node& node, const consensus::Send& send);
-  void carry_out_commit(NodeId id, Node& node, LogIndex up_to);
+  void handle_effect(NodeId id, Node& node, const consensus::Effect& effect);
+  void handle_send(NodeId id, Node& node, const consensus::Send& send);
+  void handle_commit(NodeId id, Node& node, LogIndex up_to);
   void take_outcomes(NodeId id, Node& node);
   void note_chosen(NodeId id, Node& node, const consensus::Chosen& chosen);
   void note_read_of_cell(NodeId id, const Node& node, RequestId request_id);
-  void carry_out_read(NodeId id, const consensus::ServeRead& read);
-  void carry_out_reset(NodeId id, Node& node, const consensus::ResetTo& reset);
+  void handle_read(NodeId id, const consensus::ServeRead& read);
+  void handle_reset(NodeId id, Node& node, const consensus::ResetTo& reset);
   void confirm(NodeId id, Node& node, std::size_t count);
   void say(NodeId node, std::string text, NodeEvent::Kind kind = NodeEvent::Kind::said, NodeId other = {},
            consensus::Role role = consensus::Role::follower);
@@ -189,11 +189,11 @@ class Cluster {
   [[nodiscard]] std::string request_id_name(RequestId request_id) const;
 
   const consensus::Protocol& protocol_;
-  bool records_words_;
+  bool records_text_;
   std::map<NodeId, Node> nodes_;
   std::map<LogIndex, consensus::Entry> committed_;
   std::map<Term, NodeId> leaders_;
-  std::set<std::pair<NodeId, LogIndex>> asked_;  ///< nodes that emitted InstallSnapshot, with the snapshot's index
+  std::set<std::pair<NodeId, LogIndex>> requested_;  ///< nodes that emitted InstallSnapshot, with the snapshot's index
   std::map<RequestId, std::string> request_ids_;
   std::map<std::string, std::string> decided_;
   std::set<std::pair<std::string, std::string>> proposed_;  ///< cell and value

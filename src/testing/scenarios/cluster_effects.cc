@@ -25,7 +25,7 @@ void Cluster::run_effects(NodeId id, Node& node) {
   node.core->take_effects(effects);
   node.executor.admit(effects, ready);
   for (const Effect& effect : ready) {
-    carry_out(id, node, effect);
+    handle_effect(id, node, effect);
   }
   if (!protocol_.keeps_log()) {
     take_outcomes(id, node);
@@ -43,64 +43,64 @@ void Cluster::run_effects(NodeId id, Node& node) {
   }
 }
 
-void Cluster::carry_out(NodeId id, Node& node, const Effect& effect) {
-  if (std::string broken = law == nullptr ? std::string() : law->check(*this, id, effect); !broken.empty()) {
+void Cluster::handle_effect(NodeId id, Node& node, const Effect& effect) {
+  if (std::string broken = checker == nullptr ? std::string() : checker->check(*this, id, effect); !broken.empty()) {
     violation(name_of(id) + " " + broken);
   }
-  const auto tell = [&](std::string text) { say(id, std::move(text)); };
+  const auto log_event = [&](std::string text) { say(id, std::move(text)); };
   std::visit(
       Match{[&](const Persist& one) {
               std::string text = "writes";
               if (node.options.manual_disk) {
                 text += " (" + std::to_string(one.write_seq.value()) + ")";
               }
-              text += ": " + persist_words(one, protocol_.describe_state, protocol_.describe_cell);
+              text += ": " + format_persist(one, protocol_.describe_state, protocol_.describe_cell);
               say(id, std::move(text), NodeEvent::Kind::wrote);
               for (const PersistOp& op : one.ops) {
                 if (const auto* reset = std::get_if<ResetTo>(&op)) {
-                  carry_out_reset(id, node, *reset);
+                  handle_reset(id, node, *reset);
                 }
               }
               node.written.apply(one);
               node.unconfirmed.push_back(one);
             },
-            [&](const Send& one) { carry_out_send(id, node, one); },
-            [&](const Commit& one) { carry_out_commit(id, node, one.up_to); },
-            [&](const Appended& one) { tell("appended " + request_id_name(one.request_id) + " at " + words(one.id)); },
+            [&](const Send& one) { handle_send(id, node, one); },
+            [&](const Commit& one) { handle_commit(id, node, one.up_to); },
+            [&](const Appended& one) { log_event("appended " + request_id_name(one.request_id) + " at " + to_text(one.id)); },
             [&](const Dropped& one) {
-              tell("dropped " + request_id_name(one.request_id) +
+              log_event("dropped " + request_id_name(one.request_id) +
                    (one.outcome == Dropped::Outcome::never ? ": no effect" : ": outcome unknown"));
             },
-            [&](const ServeRead& one) { carry_out_read(id, one); },
+            [&](const ServeRead& one) { handle_read(id, one); },
             [&](const SendSnapshot& one) {
-              say(id, "a snapshot of at least " + std::to_string(one.at_least.value()), NodeEvent::Kind::sent, one.to);
+              say(id, "a snapshot of at least " + std::to_string(one.min_index.value()), NodeEvent::Kind::sent, one.to);
               snapshots.push_back({id, one.to});
             },
             [&](const InstallSnapshot& one) {
-              tell("asks " + name_of(one.from) + " for the snapshot " + words(one.id));
-              asked_.insert({id, one.id.index});
+              log_event("asks " + name_of(one.from) + " for the snapshot " + to_text(one.id));
+              requested_.insert({id, one.id.index});
             },
             [&](const ConfigurationChanged& one) {
-              tell("uses " + membership_words(one.membership) + " of " + words(one.id) +
+              log_event("uses " + format_membership(one.membership) + " of " + to_text(one.id) +
                    (one.committed ? ", committed" : ", not committed"));
             },
             [&](const SetTimer& one) {
               node.timers.insert(one.kind);
               if (shows_timers) {
-                tell(std::string(timer_words(one.kind)) + " timer in " + milliseconds(one.min) + ".." +
+                log_event(std::string(format_timer(one.kind)) + " timer in " + milliseconds(one.min) + ".." +
                      milliseconds(one.max) + " ms");
               }
             },
             [&](const CancelTimer& one) { node.timers.erase(one.kind); },
             [&](const RoleChanged& one) {
               say(id,
-                  std::string(name_of(one.to)) + " in term " + words(one.term) +
-                      (one.leader.is_none() ? "" : ", leader " + name_of(one.leader)) + ": " + std::string(one.why),
+                  std::string(name_of(one.to)) + " in term " + to_text(one.term) +
+                      (one.leader.is_none() ? "" : ", leader " + name_of(one.leader)) + ": " + std::string(one.reason),
                   NodeEvent::Kind::role, {}, one.to);
               if (one.to == Role::leader) {
                 const auto [known, is_new] = leaders_.try_emplace(one.term, id);
                 if (!is_new && known->second != id) {
-                  violation("two leaders in term " + words(one.term));
+                  violation("two leaders in term " + to_text(one.term));
                 }
               }
             },
@@ -108,7 +108,7 @@ void Cluster::carry_out(NodeId id, Node& node, const Effect& effect) {
               trace_points_.insert(one.event.name);
               say(id,
                   std::string(one.event.name) + " " + std::to_string(one.event.a) + " " + std::to_string(one.event.b),
-                  NodeEvent::Kind::trace_pointed);
+                  NodeEvent::Kind::trace_point);
             }},
       effect);
 }
@@ -126,7 +126,7 @@ void Cluster::take_outcomes(NodeId id, Node& node) {
 }
 
 void Cluster::note_chosen(NodeId id, Node& node, const Chosen& chosen) {
-  if (std::string broken = law == nullptr ? std::string() : law->check_chosen(*this, id, chosen); !broken.empty()) {
+  if (std::string broken = checker == nullptr ? std::string() : checker->check_chosen(*this, id, chosen); !broken.empty()) {
     violation(name_of(id) + " " + broken);
   }
   const std::string cell(chosen.cell.view());
@@ -153,7 +153,7 @@ void Cluster::note_read_of_cell(NodeId id, const Node& node, RequestId request_i
   }
 }
 
-void Cluster::carry_out_read(NodeId id, const ServeRead& read) {
+void Cluster::handle_read(NodeId id, const ServeRead& read) {
   const std::string name = request_id_name(read.request_id);
   say(id, "may serve " + name + " at " + std::to_string(read.index.value()));
   if (read.index < committed_at_read_[read.request_id]) {
@@ -162,7 +162,7 @@ void Cluster::carry_out_read(NodeId id, const ServeRead& read) {
   }
 }
 
-void Cluster::carry_out_send(NodeId id, Node& node, const Send& send) {
+void Cluster::handle_send(NodeId id, Node& node, const Send& send) {
   Packet packet{.from = id, .to = send.to, .message = send.message, .entries = {}, .id = ++last_packet_id_};
   if (send.attach) {
     const auto last = node.written.log.find(send.attach->last);
@@ -185,24 +185,24 @@ void Cluster::carry_out_send(NodeId id, Node& node, const Send& send) {
 }
 
 /// Replaces the node's state by that of the snapshot.
-void Cluster::carry_out_reset(NodeId id, Node& node, const ResetTo& reset) {
+void Cluster::handle_reset(NodeId id, Node& node, const ResetTo& reset) {
   const EntryId& snapshot = reset.snapshot;
   const auto known = committed_.find(snapshot.index);
   if (known == committed_.end() || known->second.id != snapshot) {
-    violation(name_of(id) + " installs a snapshot of " + words(snapshot) + ", which was not committed");
+    violation(name_of(id) + " installs a snapshot of " + to_text(snapshot) + ", which was not committed");
   }
   if (snapshot.index <= node.commit) {
-    violation(name_of(id) + " goes back to " + words(snapshot) + " after " + std::to_string(node.commit.value()));
+    violation(name_of(id) + " goes back to " + to_text(snapshot) + " after " + std::to_string(node.commit.value()));
   }
   if (const auto entry = node.written.log.find(snapshot.index);
       !reset.keeps_later && entry != node.written.log.end() && entry->second.id == snapshot) {
-    violation(name_of(id) + " deletes a log that has " + words(snapshot) + " and may have been acknowledged");
+    violation(name_of(id) + " deletes a log that has " + to_text(snapshot) + " and may have been acknowledged");
   }
   node.commit = snapshot.index;
   node.applied = snapshot.index;
 }
 
-void Cluster::carry_out_commit(NodeId id, Node& node, LogIndex up_to) {
+void Cluster::handle_commit(NodeId id, Node& node, LogIndex up_to) {
   say(id, "commits " + std::to_string(up_to.value()));
   if (up_to <= node.commit) {
     violation(name_of(id) + " commits " + std::to_string(up_to.value()) + " after " +
@@ -216,8 +216,8 @@ void Cluster::carry_out_commit(NodeId id, Node& node, LogIndex up_to) {
     }
     const auto [known, is_new] = committed_.try_emplace(at, entry->second);
     if (!is_new && !(known->second == entry->second)) {
-      violation("index " + std::to_string(at.value()) + " was committed as " + words(known->second) + " and as " +
-                words(entry->second));
+      violation("index " + std::to_string(at.value()) + " was committed as " + to_text(known->second) + " and as " +
+                to_text(entry->second));
     }
   }
   node.commit = std::max(node.commit, up_to);

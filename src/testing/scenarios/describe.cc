@@ -15,7 +15,7 @@ namespace {
 /// The number of low bits of a term that hold the proposer, in protocols whose terms have one.
 constexpr unsigned kProposerBits = 32;
 
-std::string nodes_words(const std::vector<NodeId>& nodes) {
+std::string format_nodes(const std::vector<NodeId>& nodes) {
   std::string text = "{";
   for (const NodeId node : nodes) {
     text += (text.size() > 1 ? " " : "") + name_of(node);
@@ -34,12 +34,12 @@ const Entry* unreadable_command(const PersistOp& op) {
   return is_one ? &put->entry : nullptr;
 }
 
-std::string op_words(const PersistOp& op, const StateWords& describe_state, const CellWords& describe_cell) {
+std::string format_op(const PersistOp& op, const StateFormatter& describe_state, const CellFormatter& describe_cell) {
   return std::visit(Match{[&](const SetState& one) { return describe_state(one.blob.view()); },
-                          [](const Put& one) { return words(one.entry); },
+                          [](const Put& one) { return to_text(one.entry); },
                           [](const TruncateFrom& one) { return "cut from " + std::to_string(one.index.value()); },
-                          [](const DiscardBelow& one) { return "discard up to " + words(one.id); },
-                          [](const ResetTo& one) { return "reset to " + words(one.snapshot); },
+                          [](const DiscardBelow& one) { return "discard up to " + to_text(one.id); },
+                          [](const ResetTo& one) { return "reset to " + to_text(one.snapshot); },
                           [&](const SetCell& one) {
                             return describe_cell ? describe_cell(one.key.view(), one.blob.view()) : std::string("cell");
                           }},
@@ -48,29 +48,29 @@ std::string op_words(const PersistOp& op, const StateWords& describe_state, cons
 
 }  // namespace
 
-std::string membership_words(const Membership& membership) {
-  std::string text = nodes_words(membership.voters);
+std::string format_membership(const Membership& membership) {
+  std::string text = format_nodes(membership.voters);
   if (membership.is_joint()) {
-    text += " leaving " + nodes_words(membership.outgoing_voters);
+    text += " leaving " + format_nodes(membership.outgoing_voters);
   }
   if (!membership.learners.empty()) {
-    text += " learners " + nodes_words(membership.learners);
+    text += " learners " + format_nodes(membership.learners);
   }
   return text;
 }
 
-std::string words(Term term) {
+std::string to_text(Term term) {
   const std::uint64_t round = term.value() >> kProposerBits;
   const NodeId proposer(term.value() & ((std::uint64_t{1} << kProposerBits) - 1));
   return round == 0 ? std::to_string(term.value())
                     : std::to_string(round) + "." + (proposer.is_none() ? "nobody" : name_of(proposer));
 }
 
-Term term_of_words(std::string_view words) {
+Term parse_term(std::string_view text) {
   std::uint64_t round = 0;
   std::uint64_t proposer = 0;
-  const char* const end = words.data() + words.size();
-  const auto read = std::from_chars(words.data(), end, round);
+  const char* const end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, round);
   if (read.ec != std::errc() || read.ptr == end) {
     return Term(read.ec == std::errc() ? round : 0);
   }
@@ -79,21 +79,21 @@ Term term_of_words(std::string_view words) {
   return is_ballot ? Term(round << kProposerBits | proposer) : Term();
 }
 
-std::string words(const EntryId& id) { return std::to_string(id.index.value()) + "@" + words(id.term); }
+std::string to_text(const EntryId& id) { return std::to_string(id.index.value()) + "@" + to_text(id.term); }
 
-std::string words(const Entry& entry) {
+std::string to_text(const Entry& entry) {
   switch (entry.kind) {
-    case EntryKind::noop: return words(entry.id) + " no-op";
+    case EntryKind::noop: return to_text(entry.id) + " no-op";
     case EntryKind::command:
-      return words(entry.id) + " " +
+      return to_text(entry.id) + " " +
              (is_text(entry.payload.view()) ? std::string(entry.payload.view())
                                             : "command of " + std::to_string(entry.payload.view().size()) + " bytes");
-    case EntryKind::configuration: return words(entry.id) + " configuration";
+    case EntryKind::configuration: return to_text(entry.id) + " configuration";
   }
   return "?";
 }
 
-std::string_view loss_words(const consensus::Loss& loss) {
+std::string_view format_loss(const consensus::Loss& loss) {
   switch (loss.kind) {
     case consensus::Loss::Kind::none: return "";
     case consensus::Loss::Kind::tail: return ", lost its log's end";
@@ -102,7 +102,7 @@ std::string_view loss_words(const consensus::Loss& loss) {
   return "?";
 }
 
-std::string_view timer_words(TimerKind kind) {
+std::string_view format_timer(TimerKind kind) {
   switch (kind) {
     case TimerKind::election: return "election";
     case TimerKind::heartbeat: return "heartbeat";
@@ -112,7 +112,7 @@ std::string_view timer_words(TimerKind kind) {
   return "?";
 }
 
-std::string persist_words(const Persist& write, const StateWords& describe_state, const CellWords& describe_cell) {
+std::string format_persist(const Persist& write, const StateFormatter& describe_state, const CellFormatter& describe_cell) {
   std::string text;
   for (std::size_t i = 0; i < write.ops.size();) {
     text += text.empty() ? "" : ", ";
@@ -124,13 +124,13 @@ std::string persist_words(const Persist& write, const StateWords& describe_state
         ++end;
       }
       if (end - i > 1) {
-        text += std::to_string(first->id.index.value()) + ".." + words(unreadable_command(write.ops[end - 1])->id) +
+        text += std::to_string(first->id.index.value()) + ".." + to_text(unreadable_command(write.ops[end - 1])->id) +
                 " " + std::to_string(end - i) + " commands";
         i = end;
         continue;
       }
     }
-    text += op_words(write.ops[i], describe_state, describe_cell);
+    text += format_op(write.ops[i], describe_state, describe_cell);
     i = end;
   }
   return text;

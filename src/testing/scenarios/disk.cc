@@ -42,7 +42,7 @@ PersistedState Disk::persisted_state() const {
   return persisted;
 }
 
-std::string Disk::cells_words(const CellWords& describe_cell) const {
+std::string Disk::format_cells(const CellFormatter& describe_cell) const {
   std::string text;
   for (const auto& [key, blob] : cells) {
     text += (text.empty() ? "" : "; ") + describe_cell(key, blob.view());
@@ -50,13 +50,13 @@ std::string Disk::cells_words(const CellWords& describe_cell) const {
   return "cells [" + text + "]";
 }
 
-std::string Disk::log_words() const {
+std::string Disk::format_log() const {
   std::string text = "log";
   if (!discarded.index.is_none()) {
-    text += " [.." + words(discarded) + "]";
+    text += " [.." + to_text(discarded) + "]";
   }
   for (const auto& [index, entry] : log) {
-    text += " " + words(entry) + ",";
+    text += " " + to_text(entry) + ",";
   }
   if (text.ends_with(',')) {
     text.pop_back();

@@ -19,9 +19,9 @@ struct Disk {
   void apply(const consensus::Persist& write);
   [[nodiscard]] consensus::PersistedState persisted_state() const;
   /// "log [..2@1] 3@1 x<-1, 4@2 y<-2"
-  [[nodiscard]] std::string log_words() const;
+  [[nodiscard]] std::string format_log() const;
   /// "cells [k: decided x]"
-  [[nodiscard]] std::string cells_words(const CellWords& describe_cell) const;
+  [[nodiscard]] std::string format_cells(const CellFormatter& describe_cell) const;
 };
 
 }  // namespace quorate::scenarios

@@ -10,7 +10,7 @@ std::string line_of(const NodeEvent& event) {
     case NodeEvent::Kind::lost: return name_of(event.node) + " -> " + name_of(event.other) + ": " + event.text;
     case NodeEvent::Kind::arrived:
       return name_of(event.node) + " gets from " + name_of(event.other) + ": " + event.text;
-    case NodeEvent::Kind::trace_pointed: return name_of(event.node) + "   " + event.text;
+    case NodeEvent::Kind::trace_point: return name_of(event.node) + "   " + event.text;
     default: return event.node.is_none() ? event.text : name_of(event.node) + " " + event.text;
   }
 }

@@ -1,7 +1,7 @@
 #pragma once
 // One event at a node, in words, with everything that is needed to draw it in the node's lane.
 //
-// All kinds of scenario use these words: transcripts print line_of(), and lanes.h draws them. A value.
+// All kinds of scenario use these words: transcripts print line_of(), and sequence_diagram.h draws them. A value.
 
 #include <cstdint>
 #include <string>
@@ -20,7 +20,7 @@ struct NodeEvent {
     wrote,          ///< `node` gives a write to its disk
     durable,        ///< a write of `node` has become durable
     role,           ///< `node` changes its role to `role`, with the reason
-    trace_pointed,  ///< `node` passed a trace point of the protocol
+    trace_point,  ///< `node` passed a trace point of the protocol
     began,          ///< an incarnation of `node` started; the text is the content of its disk
     ended,          ///< an incarnation of `node` ended; the text is what its disk keeps
     said,           ///< any other text of `node`, or of the whole cluster if there is no node

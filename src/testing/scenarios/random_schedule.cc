@@ -8,33 +8,33 @@ namespace quorate::scenarios {
 
 using consensus::TimerKind;
 
-quorum::PhaseSizes roll_quorum_sizes(Quorums quorums, std::uint64_t voters, Dice& dice) {
+quorum::PhaseSizes draw_quorum_sizes(Quorums quorums, std::uint64_t voters, Random& random) {
   if (quorums == Quorums::majorities) {
     return {};
   }
-  const std::uint64_t phase_2 = 1 + dice.roll(voters);
-  const std::uint64_t phase_1 = voters + 1 - phase_2 + dice.roll(phase_2);
+  const std::uint64_t phase_2 = 1 + random.uniform(voters);
+  const std::uint64_t phase_1 = voters + 1 - phase_2 + random.uniform(phase_2);
   return {static_cast<std::uint32_t>(phase_1), static_cast<std::uint32_t>(phase_2)};
 }
 
-RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words, Quorums quorums,
-                               bool may_rest)
-    : dice_(seed),
-      cluster_(protocol, words),
-      count_(dice_.roll(3) == 0 ? 5 : 3),
-      quorum_sizes_(roll_quorum_sizes(quorums, count_, dice_)),
-      may_rest_(may_rest) {
+RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool records_text, Quorums quorums,
+                               bool may_quiesce)
+    : random_(seed),
+      cluster_(protocol, records_text),
+      count_(random_.uniform(3) == 0 ? 5 : 3),
+      quorum_sizes_(draw_quorum_sizes(quorums, count_, random_)),
+      may_quiesce_(may_quiesce) {
   Cluster::Options options;
   options.core.quorum_sizes = quorum_sizes_;
-  options.core.may_rest = may_rest;
+  options.core.may_quiesce = may_quiesce;
   options.manual_disk = true;
-  options.core.pre_vote = dice_.roll(4) != 0;
-  options.core.check_quorum = dice_.roll(4) != 0;
+  options.core.pre_vote = random_.uniform(4) != 0;
+  options.core.check_quorum = random_.uniform(4) != 0;
   options.core.election_timeout = std::chrono::milliseconds(300);
-  options.core.window_messages = 1 + dice_.roll(4);
-  options.core.window_entries = 1 + dice_.roll(8);
-  options.core.max_entries_per_message = 1 + dice_.roll(3);
-  changes_members_ = dice_.roll(2) == 0;
+  options.core.window_messages = 1 + random_.uniform(4);
+  options.core.window_entries = 1 + random_.uniform(8);
+  options.core.max_entries_per_message = 1 + random_.uniform(3);
+  changes_members_ = random_.uniform(2) == 0;
   for (std::uint64_t id = 1; id <= count_; ++id) {
     options.core.initial_membership.voters.emplace_back(id);
   }
@@ -46,10 +46,10 @@ RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_
 
 void RandomSchedule::run(int steps) {
   // In some clusters faults are rare, so that they make much progress. In others faults are frequent.
-  const std::uint64_t peace = 1 + dice_.roll(4);
+  const std::uint64_t fault_rarity = 1 + random_.uniform(4);
   for (int i = 0; i < steps && cluster_.violations().empty(); ++i) {
-    const std::uint64_t die = dice_.roll(100);
-    act(die >= 78 && dice_.roll(peace) != 0 ? die % 78 : die);
+    const std::uint64_t choice = random_.uniform(100);
+    act(choice >= 78 && random_.uniform(fault_rarity) != 0 ? choice % 78 : choice);
   }
 }
 
@@ -62,7 +62,7 @@ std::string RandomSchedule::heal() {
       restart(node);
     }
   }
-  if (may_rest_) {
+  if (may_quiesce_) {
     cluster_.link_all();
   }
   for (int round = 0; round < 60 && cluster_.violations().empty(); ++round) {
@@ -91,12 +91,12 @@ std::string RandomSchedule::heal() {
   }
   std::string text = "not healed:";
   for (const NodeId node : cluster_.node_ids()) {
-    text += "\n" + cluster_.status_words(node);
+    text += "\n" + cluster_.format_status(node);
   }
   return cluster_.violations().empty() && !waits_for_damaged() ? text : std::string();
 }
 
-std::string RandomSchedule::come_to_rest() {
+std::string RandomSchedule::run_until_quiesced() {
   for (int tick = 0; tick < 10; ++tick) {
     // The leader may still step down, because no quorum answered it during the faults.
     if (std::string unhealed = is_healthy() ? "" : heal(); !is_healthy()) {
@@ -107,9 +107,9 @@ std::string RandomSchedule::come_to_rest() {
   }
   for (const NodeId node : cluster_.node_ids()) {
     const consensus::CoreStatus status = cluster_.core(node).status();
-    if (!status.is_resting || status.min_match != status.last || cluster_.is_armed(node, TimerKind::election) ||
+    if (!status.is_quiesced || status.min_match != status.last || cluster_.is_armed(node, TimerKind::election) ||
         cluster_.is_armed(node, TimerKind::heartbeat)) {
-      return "does not rest: " + cluster_.status_words(node);
+      return "does not quiesce: " + cluster_.format_status(node);
     }
   }
   return {};
@@ -121,21 +121,21 @@ consensus::Membership RandomSchedule::everybody() const {
 
 /// Asks for any membership that a leader may accept: with one voter, several, learners, or without the leader.
 void RandomSchedule::change_members() {
-  const NodeId asked = any_node();
-  if (dice_.roll(2) == 0 && cluster_.is_alive(asked)) {
-    cluster_.reconfigure(asked, one_voter_away(cluster_.core(asked).status().membership));
+  const NodeId requested = any_node();
+  if (random_.uniform(2) == 0 && cluster_.is_alive(requested)) {
+    cluster_.reconfigure(requested, one_voter_away(cluster_.core(requested).status().membership));
     return;
   }
   consensus::Membership target;
   for (const NodeId node : cluster_.node_ids()) {
-    const std::uint64_t part = dice_.roll(4);
+    const std::uint64_t part = random_.uniform(4);
     if (part < 2) {
       target.voters.push_back(node);
     } else if (part == 2) {
       target.learners.push_back(node);
     }
   }
-  cluster_.reconfigure(asked, target);
+  cluster_.reconfigure(requested, target);
 }
 
 /// A membership whose majorities share exactly one node with those of `from`. M-01 is about this case.
@@ -162,7 +162,7 @@ void RandomSchedule::damage(NodeId node) {
   }
   const LogIndex base = cluster_.written(node).discarded.index;
   const std::uint64_t entries = cluster_.written(node).log.size();
-  cluster_.damage(node, LogIndex(base.value() + dice_.roll(entries + 1)), dice_.roll(2) == 0);
+  cluster_.damage(node, LogIndex(base.value() + random_.uniform(entries + 1)), random_.uniform(2) == 0);
 }
 
 /// True if some log has a membership that needs a damaged node. A leader that did not know of the damage may begin such
@@ -175,16 +175,16 @@ bool RandomSchedule::waits_for_damaged() const {
 }
 
 /// True if nothing can be committed without `node` in a membership that `witness` has in its log.
-bool RandomSchedule::is_needed(NodeId node, NodeId witness) const {
+bool RandomSchedule::is_needed(NodeId node, NodeId observer) const {
   const auto is_needed_among = [this, node](const std::vector<NodeId>& voters) {
     return voters.size() <= quorum_sizes_.larger_of(voters.size()) && std::ranges::find(voters, node) != voters.end();
   };
   const auto is_needed_in = [&](const consensus::Membership& membership) {
     return is_needed_among(membership.voters) || is_needed_among(membership.outgoing_voters);
   };
-  const Disk& disk = cluster_.written(witness);
+  const Disk& disk = cluster_.written(observer);
   const bool has_membership = !disk.membership.voters.empty();
-  return is_needed_in(has_membership ? disk.membership : cluster_.config_of(witness).initial_membership) ||
+  return is_needed_in(has_membership ? disk.membership : cluster_.config_of(observer).initial_membership) ||
          std::ranges::any_of(disk.log, [&](const auto& slot) {
            return slot.second.kind == consensus::EntryKind::configuration &&
                   is_needed_in(consensus::decode_configuration(slot.second.payload.view())->membership);
@@ -213,62 +213,62 @@ void RandomSchedule::toggle_isolation(NodeId node) {
   }
 }
 
-void RandomSchedule::act(std::uint64_t die) {
+void RandomSchedule::act(std::uint64_t choice) {
   const NodeId node = any_node();
-  if (die < 55) {
+  if (choice < 55) {
     if (!cluster_.network.empty()) {
       // Usually in order, sometimes at random.
       const std::size_t size = cluster_.network.size();
-      cluster_.deliver(dice_.roll(3) == 0 ? dice_.roll(size) : 0);
+      cluster_.deliver(random_.uniform(3) == 0 ? random_.uniform(size) : 0);
     }
-  } else if (die < 70) {
-    cluster_.persist(node, 1 + dice_.roll(2));
-  } else if (die < 71) {
+  } else if (choice < 70) {
+    cluster_.persist(node, 1 + random_.uniform(2));
+  } else if (choice < 71) {
     if (!cluster_.snapshots.empty()) {
-      cluster_.send_snapshot(dice_.roll(cluster_.snapshots.size()), dice_.roll(3) != 0);
+      cluster_.send_snapshot(random_.uniform(cluster_.snapshots.size()), random_.uniform(3) != 0);
     }
-  } else if (die < 72) {
+  } else if (choice < 72) {
     cluster_.read(node, "r");
-  } else if (die < 73 && changes_members_) {
+  } else if (choice < 73 && changes_members_) {
     change_members();
-  } else if (die < 78) {
+  } else if (choice < 78) {
     cluster_.propose(node, {"v" + std::to_string(++proposals_)});
-  } else if (die < 81) {
+  } else if (choice < 81) {
     if (cluster_.is_armed(node, TimerKind::election)) {
       cluster_.fire(node, TimerKind::election);
     }
-  } else if (die < 87) {
+  } else if (choice < 87) {
     const TimerKind kind = cluster_.is_armed(node, TimerKind::heartbeat) ? TimerKind::heartbeat : TimerKind::retry;
     if (cluster_.is_armed(node, kind)) {
       cluster_.fire(node, kind);
     }
   } else {
-    act_on_links_and_incarnations(die, node);
+    act_on_links_and_incarnations(choice, node);
   }
 }
 
-void RandomSchedule::act_on_links_and_incarnations(std::uint64_t die, NodeId node) {
-  if (die < 91) {
+void RandomSchedule::act_on_links_and_incarnations(std::uint64_t choice, NodeId node) {
+  if (choice < 91) {
     if (!cluster_.network.empty()) {
       cluster_.network.erase(cluster_.network.begin() +
-                             static_cast<std::ptrdiff_t>(dice_.roll(cluster_.network.size())));
+                             static_cast<std::ptrdiff_t>(random_.uniform(cluster_.network.size())));
     }
-  } else if (die < 94) {
+  } else if (choice < 94) {
     if (!cluster_.network.empty() && cluster_.network.size() < 200) {
-      cluster_.network.push_back(cluster_.network[dice_.roll(cluster_.network.size())]);
+      cluster_.network.push_back(cluster_.network[random_.uniform(cluster_.network.size())]);
     }
-  } else if (die < 96) {
-    if (may_rest_ && cluster_.is_alive(node) && dice_.roll(3) == 0 && may_lose_data(node)) {
-      cluster_.make_blank(node, /*keeps_members=*/true);
+  } else if (choice < 96) {
+    if (may_quiesce_ && cluster_.is_alive(node) && random_.uniform(3) == 0 && may_lose_data(node)) {
+      cluster_.make_uninitialized(node, /*owns_membership=*/true);
     } else if (cluster_.is_alive(node)) {
-      cluster_.crash(node, dice_.roll(3));
-      if (dice_.roll(4) == 0) {
+      cluster_.crash(node, random_.uniform(3));
+      if (random_.uniform(4) == 0) {
         damage(node);
       }
     } else {
       restart(node);
     }
-  } else if (die < 98) {
+  } else if (choice < 98) {
     if (!cluster_.is_alive(node)) {
       restart(node);
     } else {
@@ -277,7 +277,7 @@ void RandomSchedule::act_on_links_and_incarnations(std::uint64_t die, NodeId nod
         lose_link(node, other);
       }
     }
-  } else if (die < 99) {
+  } else if (choice < 99) {
     toggle_isolation(node);
   } else if (cluster_.is_alive(node) && !changes_members_) {
     cut_log(node);
@@ -287,7 +287,7 @@ void RandomSchedule::act_on_links_and_incarnations(std::uint64_t die, NodeId nod
 /// Replicas that may rest rely on their links, so for them most links come back.
 void RandomSchedule::lose_link(NodeId node, NodeId other) {
   cluster_.step(node, consensus::PeerDown{other, cluster_.incarnation_of(other)});
-  if (may_rest_ && dice_.roll(4) != 0) {
+  if (may_quiesce_ && random_.uniform(4) != 0) {
     cluster_.step(node, consensus::PeerUp{other, cluster_.incarnation_of(other)});
   }
 }
@@ -296,7 +296,7 @@ void RandomSchedule::lose_link(NodeId node, NodeId other) {
 /// up to a random committed entry, so that some nodes need a snapshot. Not used in schedules that change members.
 void RandomSchedule::cut_log(NodeId node) {
   const consensus::CoreStatus status = cluster_.core(node).status();
-  const LogIndex keep = dice_.roll(2) == 0 ? status.min_match : LogIndex(1 + dice_.roll(status.commit.value() + 1));
+  const LogIndex keep = random_.uniform(2) == 0 ? status.min_match : LogIndex(1 + random_.uniform(status.commit.value() + 1));
   const auto entry = cluster_.written(node).log.find(std::min(keep, status.commit));
   if (entry != cluster_.written(node).log.end()) {
     cluster_.step(node, consensus::SnapshotTaken{entry->second.id, {}});

@@ -14,10 +14,10 @@
 namespace quorate::scenarios {
 
 /// SplitMix64: gives the same numbers on every machine.
-class Dice {
+class Random {
  public:
-  explicit Dice(std::uint64_t seed) : state_(seed) {}
-  std::uint64_t roll(std::uint64_t sides) {
+  explicit Random(std::uint64_t seed) : state_(seed) {}
+  std::uint64_t uniform(std::uint64_t sides) {
     std::uint64_t x = (state_ += 0x9E3779B97F4A7C15ULL);
     x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9ULL;
     x = (x ^ (x >> 27)) * 0x94D049BB133111EBULL;
@@ -32,19 +32,19 @@ enum class Quorums : std::uint8_t {
   majorities,
   any_that_fit,  ///< for protocols with configurable quorum sizes
 };
-[[nodiscard]] quorum::PhaseSizes roll_quorum_sizes(Quorums quorums, std::uint64_t voters, Dice& dice);
+[[nodiscard]] quorum::PhaseSizes draw_quorum_sizes(Quorums quorums, std::uint64_t voters, Random& random);
 
 class RandomSchedule {
  public:
   /// With `words`, the cluster records every event as text.
-  RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words,
-                 Quorums quorums = Quorums::majorities, bool may_rest = false);
+  RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool records_text,
+                 Quorums quorums = Quorums::majorities, bool may_quiesce = false);
 
   void run(int steps);
   /// Ends all faults. Returns what is wrong in the end, or an empty text.
   [[nodiscard]] std::string heal();
   /// After heal(), for replicas that may rest: all must rest, and know that all have the whole log.
-  [[nodiscard]] std::string come_to_rest();
+  [[nodiscard]] std::string run_until_quiesced();
 
   [[nodiscard]] Cluster& cluster() { return cluster_; }
 
@@ -52,26 +52,26 @@ class RandomSchedule {
   [[nodiscard]] consensus::Membership everybody() const;
   void change_members();
   consensus::Membership one_voter_away(const consensus::Membership& from);
-  NodeId any_node() { return NodeId(1 + dice_.roll(count_)); }
+  NodeId any_node() { return NodeId(1 + random_.uniform(count_)); }
   [[nodiscard]] bool may_lose_data(NodeId node) const;
   void damage(NodeId node);
   [[nodiscard]] bool waits_for_damaged() const;
-  [[nodiscard]] bool is_needed(NodeId node, NodeId witness) const;
+  [[nodiscard]] bool is_needed(NodeId node, NodeId observer) const;
   void restart(NodeId node);
   void toggle_isolation(NodeId node);
-  void act(std::uint64_t die);
-  void act_on_links_and_incarnations(std::uint64_t die, NodeId node);
+  void act(std::uint64_t choice);
+  void act_on_links_and_incarnations(std::uint64_t choice, NodeId node);
   void lose_link(NodeId node, NodeId other);
   void cut_log(NodeId node);
   [[nodiscard]] bool is_healthy() const;
 
-  Dice dice_;
+  Random random_;
   Cluster cluster_;
   std::uint64_t count_;
   quorum::PhaseSizes quorum_sizes_;
   std::uint64_t proposals_ = 0;
   bool changes_members_ = false;
-  bool may_rest_;
+  bool may_quiesce_;
 };
 
 }  // namespace quorate::scenarios

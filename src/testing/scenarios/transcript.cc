@@ -15,7 +15,7 @@ using consensus::TimerKind;
 
 namespace {
 
-using Words = std::vector<std::string>;
+using Tokens = std::vector<std::string>;
 
 std::uint64_t to_number(const std::string& text) { return parse_number(text).value_or(0); }
 
@@ -40,11 +40,11 @@ std::vector<NodeId> to_nodes(const std::string& text) {
 }
 
 /// "n1,n2 [learners n3,n4]" from words[first] on.
-consensus::Membership to_membership(const Words& words, std::size_t first) {
+consensus::Membership to_membership(const Tokens& tokens, std::size_t first) {
   consensus::Membership membership;
-  membership.voters = to_nodes(words.at(first));
-  if (words.size() > first + 2 && words[first + 1] == "learners") {
-    membership.learners = to_nodes(words[first + 2]);
+  membership.voters = to_nodes(tokens.at(first));
+  if (tokens.size() > first + 2 && tokens[first + 1] == "learners") {
+    membership.learners = to_nodes(tokens[first + 2]);
   }
   return membership;
 }
@@ -64,18 +64,18 @@ consensus::Entry to_entry(EntryId id, const std::string& text) {
 
 std::vector<NodeEvent> Transcript::run(const std::string& command) {
   std::istringstream stream(command);
-  Words words;
+  Tokens tokens;
   for (std::string word; stream >> word;) {
-    words.push_back(word);
+    tokens.push_back(word);
   }
-  if (!words.empty() && words.front() == "quietly") {
-    words.erase(words.begin());
+  if (!tokens.empty() && tokens.front() == "quietly") {
+    tokens.erase(tokens.begin());
   }
-  if (words.empty() || !do_command(words)) {
+  if (tokens.empty() || !do_command(tokens)) {
     problems_.push_back("unknown command: " + command);
   }
   std::vector<NodeEvent> happened = cluster_->take_node_events();
-  for (std::string& line : std::exchange(looks_, {})) {
+  for (std::string& line : std::exchange(output_, {})) {
     happened.push_back({.text = std::move(line)});
   }
   return happened;
@@ -86,50 +86,50 @@ void Transcript::end() {
   trace_points_.insert(cluster_->trace_points().begin(), cluster_->trace_points().end());
 }
 
-bool Transcript::do_command(const Words& words) {
-  const std::string& verb = words.front();
+bool Transcript::do_command(const Tokens& tokens) {
+  const std::string& verb = tokens.front();
   if (verb == "nodes") {
-    make_nodes(words);
+    make_nodes(tokens);
     return true;
   }
-  return do_incarnation(verb, words) || do_input(verb, words) || do_network(verb, words) || do_look(verb, words);
+  return do_incarnation(verb, tokens) || do_input(verb, tokens) || do_network(verb, tokens) || do_inspect(verb, tokens);
 }
 
-void Transcript::make_nodes(const Words& words) {
+void Transcript::make_nodes(const Tokens& tokens) {
   end();
   cluster_ = std::make_unique<Cluster>(cluster_->protocol());
   Cluster::Options options;
   options.core.version = kNextVersion - 1;  // the scenarios are the same in a build with the next version
   std::set<NodeId> absent;
-  const std::uint64_t count = to_number(words.at(1));
-  for (std::size_t i = 2; i < words.size(); ++i) {
-    if (words[i] == "no-pre-vote") {
+  const std::uint64_t count = to_number(tokens.at(1));
+  for (std::size_t i = 2; i < tokens.size(); ++i) {
+    if (tokens[i] == "no-pre-vote") {
       options.core.pre_vote = false;
-    } else if (words[i] == "no-check-quorum") {
+    } else if (tokens[i] == "no-check-quorum") {
       options.core.check_quorum = false;
-    } else if (words[i] == "window") {
-      options.core.window_messages = to_number(words.at(i + 1));
-      options.core.window_entries = to_number(words.at(i + 2));
-    } else if (words[i] == "per-message") {
-      options.core.max_entries_per_message = to_number(words.at(i + 1));
-    } else if (words[i] == "notice-delay") {
-      options.core.commit_notice_delay = std::chrono::milliseconds(to_number(words.at(i + 1)));
-    } else if (words[i] == "quorums") {
-      options.core.quorum_sizes.phase_1 = static_cast<std::uint32_t>(to_number(words.at(i + 1)));
-      options.core.quorum_sizes.phase_2 = static_cast<std::uint32_t>(to_number(words.at(i + 2)));
-    } else if (words[i] == "defer") {
+    } else if (tokens[i] == "window") {
+      options.core.window_messages = to_number(tokens.at(i + 1));
+      options.core.window_entries = to_number(tokens.at(i + 2));
+    } else if (tokens[i] == "per-message") {
+      options.core.max_entries_per_message = to_number(tokens.at(i + 1));
+    } else if (tokens[i] == "notice-delay") {
+      options.core.commit_notice_delay = std::chrono::milliseconds(to_number(tokens.at(i + 1)));
+    } else if (tokens[i] == "quorums") {
+      options.core.quorum_sizes.phase_1 = static_cast<std::uint32_t>(to_number(tokens.at(i + 1)));
+      options.core.quorum_sizes.phase_2 = static_cast<std::uint32_t>(to_number(tokens.at(i + 2)));
+    } else if (tokens[i] == "defer") {
       options.core.defers_appends = true;
-    } else if (words[i] == "rest") {
-      options.core.may_rest = true;
-    } else if (words[i] == "manual") {
+    } else if (tokens[i] == "quiesce") {
+      options.core.may_quiesce = true;
+    } else if (tokens[i] == "manual") {
       options.manual_disk = true;
-    } else if (words[i] == "learner") {
-      options.core.initial_membership.learners.push_back(to_node(words.at(i + 1)));
-    } else if (words[i] == "weight") {
-      options.core.initial_membership.weights.push_back({to_number(words.at(i + 2)), to_node(words.at(i + 1)),
-                                                         static_cast<std::uint32_t>(to_number(words.at(i + 3)))});
-    } else if (words[i] == "absent") {
-      absent.insert(to_node(words.at(i + 1)));
+    } else if (tokens[i] == "learner") {
+      options.core.initial_membership.learners.push_back(to_node(tokens.at(i + 1)));
+    } else if (tokens[i] == "weight") {
+      options.core.initial_membership.weights.push_back({to_number(tokens.at(i + 2)), to_node(tokens.at(i + 1)),
+                                                         static_cast<std::uint32_t>(to_number(tokens.at(i + 3)))});
+    } else if (tokens[i] == "absent") {
+      absent.insert(to_node(tokens.at(i + 1)));
     }
   }
   for (std::uint64_t id = 1; id <= count; ++id) {
@@ -144,106 +144,106 @@ void Transcript::make_nodes(const Words& words) {
   }
 }
 
-bool Transcript::preload(const Words& words) {
+bool Transcript::preload(const Tokens& tokens) {
   const auto log = std::ranges::find_if(
-      words, [](const std::string& word) { return word == "log" || word.find(':') != std::string::npos; });
+      tokens, [](const std::string& word) { return word == "log" || word.find(':') != std::string::npos; });
   std::string state;
-  for (auto word = words.begin() + 2; word < log; ++word) {
+  for (auto word = tokens.begin() + 2; word < log; ++word) {
     state += (state.empty() ? "" : " ") + *word;
   }
-  const std::optional<Buffer> blob = cluster_->protocol().state_of_words(state);
+  const std::optional<Buffer> blob = cluster_->protocol().parse_state(state);
   if (!blob) {
     return false;
   }
   Disk disk;
   disk.state = *blob;
   std::uint64_t index = 0;
-  for (auto word = log; word != words.end(); ++word) {
+  for (auto word = log; word != tokens.end(); ++word) {
     if (const std::size_t colon = word->find(':'); colon != std::string::npos) {
-      const EntryId id{LogIndex(++index), term_of_words(word->substr(0, colon))};
+      const EntryId id{LogIndex(++index), parse_term(word->substr(0, colon))};
       disk.log[id.index] = to_entry(id, word->substr(colon + 1));
     }
   }
-  cluster_->add_node(to_node(words.at(1)), options_, std::move(disk));
+  cluster_->add_node(to_node(tokens.at(1)), options_, std::move(disk));
   return true;
 }
 
-void Transcript::make_odd_node(const Words& words) {
+void Transcript::make_odd_node(const Tokens& tokens) {
   Cluster::Options odd = options_;
-  odd.core.pre_vote = words.at(2) != "no-pre-vote";
-  odd.core.campaigns_at_once = words.at(2) == "at-once";
-  odd.core.version = words.at(2) == "next-version" ? kNextVersion : odd.core.version;
-  cluster_->add_node(to_node(words.at(1)), odd);
+  odd.core.pre_vote = tokens.at(2) != "no-pre-vote";
+  odd.core.campaigns_at_once = tokens.at(2) == "at-once";
+  odd.core.version = tokens.at(2) == "next-version" ? kNextVersion : odd.core.version;
+  cluster_->add_node(to_node(tokens.at(1)), odd);
 }
 
-bool Transcript::do_incarnation(const std::string& verb, const Words& words) {
+bool Transcript::do_incarnation(const std::string& verb, const Tokens& tokens) {
   if (verb == "preload") {
-    return preload(words);
+    return preload(tokens);
   }
   if (verb == "node") {
-    make_odd_node(words);
+    make_odd_node(tokens);
   } else if (verb == "start") {
     for (const NodeId node : cluster_->node_ids()) {
-      if (words.size() == 1 || std::ranges::find(words, name_of(node)) != words.end()) {
+      if (tokens.size() == 1 || std::ranges::find(tokens, name_of(node)) != tokens.end()) {
         cluster_->start(node);
       }
     }
   } else if (verb == "restart") {
-    cluster_->start(to_node(words.at(1)), words.size() > 2 && words[2] == "uncertain");
-  } else if (verb == "blank") {
-    cluster_->make_blank(to_node(words.at(1)), words.back() == "keeps-members");
+    cluster_->start(to_node(tokens.at(1)), tokens.size() > 2 && tokens[2] == "uncertain");
+  } else if (verb == "uninitialize") {
+    cluster_->make_uninitialized(to_node(tokens.at(1)), tokens.back() == "keeps-members");
   } else if (verb == "link") {
     cluster_->link_all();
   } else if (verb == "crash") {
-    cluster_->crash(to_node(words.at(1)), words.size() > 3 ? to_number(words[3]) : 0);
-  } else if (verb == "damage" && (words.at(2) == "all" || words.at(2) == "cell")) {
-    cluster_->damage_cells(to_node(words.at(1)), words.at(2) == "all" ? "" : words.at(3));
+    cluster_->crash(to_node(tokens.at(1)), tokens.size() > 3 ? to_number(tokens[3]) : 0);
+  } else if (verb == "damage" && (tokens.at(2) == "all" || tokens.at(2) == "cell")) {
+    cluster_->damage_cells(to_node(tokens.at(1)), tokens.at(2) == "all" ? "" : tokens.at(3));
   } else if (verb == "damage") {
-    cluster_->damage(to_node(words.at(1)), LogIndex(to_number(words.at(3))), words.back() == "forgets");
+    cluster_->damage(to_node(tokens.at(1)), LogIndex(to_number(tokens.at(3))), tokens.back() == "forgets");
   } else if (verb == "manual" || verb == "auto") {
-    cluster_->set_manual_disk(to_node(words.at(1)), verb == "manual");
+    cluster_->set_manual_disk(to_node(tokens.at(1)), verb == "manual");
   } else if (verb == "persist") {
-    cluster_->persist(to_node(words.at(1)), words.size() > 2 ? to_number(words[2]) : 0);
+    cluster_->persist(to_node(tokens.at(1)), tokens.size() > 2 ? to_number(tokens[2]) : 0);
   } else {
     return false;
   }
   return true;
 }
 
-bool Transcript::do_input(const std::string& verb, const Words& words) {
-  const NodeId node = words.size() > 1 ? to_node(words[1]) : NodeId();
+bool Transcript::do_input(const std::string& verb, const Tokens& tokens) {
+  const NodeId node = tokens.size() > 1 ? to_node(tokens[1]) : NodeId();
   if (verb == "fire") {
-    cluster_->fire(node, words.at(2) == "election"    ? TimerKind::election
-                         : words.at(2) == "heartbeat" ? TimerKind::heartbeat
-                         : words.at(2) == "retry"     ? TimerKind::retry
+    cluster_->fire(node, tokens.at(2) == "election"    ? TimerKind::election
+                         : tokens.at(2) == "heartbeat" ? TimerKind::heartbeat
+                         : tokens.at(2) == "retry"     ? TimerKind::retry
                                                       : TimerKind::notice);
   } else if (verb == "up") {
-    const NodeId other = to_node(words.at(2));
+    const NodeId other = to_node(tokens.at(2));
     cluster_->step(node, consensus::PeerUp{other, cluster_->incarnation_of(other)});
   } else if (verb == "down") {
-    const NodeId other = to_node(words.at(2));
+    const NodeId other = to_node(tokens.at(2));
     cluster_->step(node, consensus::PeerDown{other, cluster_->incarnation_of(other)});
   } else if (verb == "suspect") {
-    cluster_->step(node, consensus::PeerSuspected{to_node(words.at(2))});
+    cluster_->step(node, consensus::PeerSuspected{to_node(tokens.at(2))});
   } else if (verb == "propose") {
-    cluster_->propose(node, Words(words.begin() + 2, words.end()));
+    cluster_->propose(node, Tokens(tokens.begin() + 2, tokens.end()));
   } else if (verb == "propose-for") {
-    cluster_->propose(to_node(words.at(2)), Words(words.begin() + 3, words.end()), node);
+    cluster_->propose(to_node(tokens.at(2)), Tokens(tokens.begin() + 3, tokens.end()), node);
   } else if (verb == "read") {
-    for (std::uint64_t i = 0; i < (words.size() > 3 ? to_number(words[3]) : 1); ++i) {
-      cluster_->read(node, words.at(2));
+    for (std::uint64_t i = 0; i < (tokens.size() > 3 ? to_number(tokens[3]) : 1); ++i) {
+      cluster_->read(node, tokens.at(2));
     }
   } else if (verb == "transfer") {
-    cluster_->step(node, consensus::TransferLeadership{to_node(words.at(2))});
+    cluster_->step(node, consensus::TransferLeadership{to_node(tokens.at(2))});
   } else if (verb == "reconfigure") {
-    cluster_->reconfigure(node, to_membership(words, 2));
+    cluster_->reconfigure(node, to_membership(tokens, 2));
   } else if (verb == "offer" || verb == "receive" || verb == "sent" || verb == "not-sent") {
-    do_snapshot(verb, words);
+    do_snapshot(verb, tokens);
   } else if (verb == "dropped") {
-    cluster_->step(node, consensus::SendDropped{to_node(words.at(2)), LogIndex(to_number(words.at(3))),
-                                                LogIndex(to_number(words.at(4)))});
+    cluster_->step(node, consensus::SendDropped{to_node(tokens.at(2)), LogIndex(to_number(tokens.at(3))),
+                                                LogIndex(to_number(tokens.at(4)))});
   } else if (verb == "snapshot") {
-    const LogIndex index(to_number(words.at(2)));
+    const LogIndex index(to_number(tokens.at(2)));
     const auto entry = cluster_->written(node).log.find(index);
     const EntryId id = entry == cluster_->written(node).log.end() ? EntryId{index, Term()} : entry->second.id;
     cluster_->step(node, consensus::SnapshotTaken{id, {}});
@@ -254,9 +254,9 @@ bool Transcript::do_input(const std::string& verb, const Words& words) {
 }
 
 /// Carries out "offer", "receive", "sent" or "not-sent": tells a core about a snapshot, as the runtime does.
-void Transcript::do_snapshot(const std::string& verb, const Words& words) {
-  const auto [from, to] = to_link(words.at(1));
-  const EntryId id = cluster_->snapshot_id(from, LogIndex(to_number(words.at(2))));
+void Transcript::do_snapshot(const std::string& verb, const Tokens& tokens) {
+  const auto [from, to] = to_link(tokens.at(1));
+  const EntryId id = cluster_->snapshot_id(from, LogIndex(to_number(tokens.at(2))));
   if (verb == "offer") {
     (void)cluster_->offer_snapshot(from, to, id);
   } else if (verb == "receive") {
@@ -286,26 +286,26 @@ void Transcript::deliver(std::vector<Packet> packets) {
   }
 }
 
-bool Transcript::do_network(const std::string& verb, const Words& words) {
-  const std::uint64_t count = words.size() > 2 ? to_number(words[2]) : 0;
+bool Transcript::do_network(const std::string& verb, const Tokens& tokens) {
+  const std::uint64_t count = tokens.size() > 2 ? to_number(tokens[2]) : 0;
   if (verb == "deliver") {
-    deliver(take(words.at(1), count));
+    deliver(take(tokens.at(1), count));
   } else if (verb == "drop") {
-    (void)take(words.at(1), count);
+    (void)take(tokens.at(1), count);
   } else if (verb == "repeat") {
-    const std::vector<Packet> packets = take(words.at(1));
+    const std::vector<Packet> packets = take(tokens.at(1));
     for (int i = 0; i < 2; ++i) {
       cluster_->network.insert(cluster_->network.end(), packets.begin(), packets.end());
     }
   } else if (verb == "garble") {
     for (Packet& packet : cluster_->network) {
-      if (std::pair(packet.from, packet.to) == to_link(words.at(1))) {
+      if (std::pair(packet.from, packet.to) == to_link(tokens.at(1))) {
         packet.message = Buffer::copy_of(std::string(packet.message.view()) + "?");
       }
     }
   } else if (verb == "extend") {
     codec::Writer field;
-    if (words.size() > 2) {
+    if (tokens.size() > 2) {
       codec::write_critical_field(field, 77, 99, {});
     } else {
       codec::write_added_field(field, 77, "unknown");
@@ -314,33 +314,33 @@ bool Transcript::do_network(const std::string& verb, const Words& words) {
       bytes = Buffer::copy_of(std::string(bytes.view()) + std::string(field.view()));
     };
     for (Packet& packet : cluster_->network) {
-      if (std::pair(packet.from, packet.to) != to_link(words.at(1))) {
+      if (std::pair(packet.from, packet.to) != to_link(tokens.at(1))) {
         continue;
       }
-      if (words.size() <= 3) {
+      if (tokens.size() <= 3) {
         extend(packet.message);
       }
       for (consensus::Entry& entry : packet.entries) {
-        if (words.size() > 3 && entry.kind == consensus::EntryKind::configuration) {
+        if (tokens.size() > 3 && entry.kind == consensus::EntryKind::configuration) {
           extend(entry.payload);
         }
       }
     }
   } else if (verb == "claim") {
     for (Packet& packet : cluster_->network) {
-      packet.from = std::pair(packet.from, packet.to) == to_link(words.at(1)) ? to_node(words.at(2)) : packet.from;
+      packet.from = std::pair(packet.from, packet.to) == to_link(tokens.at(1)) ? to_node(tokens.at(2)) : packet.from;
     }
   } else if (verb == "hold") {
-    held_[words.at(2)] = take(words.at(1));
+    held_[tokens.at(2)] = take(tokens.at(1));
   } else if (verb == "release") {
-    deliver(std::exchange(held_[words.at(1)], {}));
+    deliver(std::exchange(held_[tokens.at(1)], {}));
   } else if (verb == "settle") {
     cluster_->settle();
   } else if (verb == "cut") {
-    cluster_->cut_links.insert({to_node(words.at(1)), to_node(words.at(2))});
-    cluster_->cut_links.insert({to_node(words.at(2)), to_node(words.at(1))});
+    cluster_->cut_links.insert({to_node(tokens.at(1)), to_node(tokens.at(2))});
+    cluster_->cut_links.insert({to_node(tokens.at(2)), to_node(tokens.at(1))});
   } else if (verb == "cut-one") {
-    cluster_->cut_links.insert(to_link(words.at(1)));
+    cluster_->cut_links.insert(to_link(tokens.at(1)));
   } else if (verb == "heal") {
     cluster_->cut_links.clear();
   } else {
@@ -349,16 +349,16 @@ bool Transcript::do_network(const std::string& verb, const Words& words) {
   return true;
 }
 
-bool Transcript::do_look(const std::string& verb, const Words& words) {
+bool Transcript::do_inspect(const std::string& verb, const Tokens& tokens) {
   if (verb == "status") {
     for (const NodeId node : cluster_->node_ids()) {
-      if (words.size() == 1 || std::ranges::find(words, name_of(node)) != words.end()) {
-        look(cluster_->status_words(node));
+      if (tokens.size() == 1 || std::ranges::find(tokens, name_of(node)) != tokens.end()) {
+        add_output(cluster_->format_status(node));
       }
     }
   } else if (verb == "network") {
     for (const Packet& packet : cluster_->network) {
-      look(name_of(packet.from) + " -> " + name_of(packet.to) + ": " +
+      add_output(name_of(packet.from) + " -> " + name_of(packet.to) + ": " +
            cluster_->protocol().describe_message(packet.message.view()) + ", entries " +
            std::to_string(packet.entries.size()));
     }
@@ -366,16 +366,16 @@ bool Transcript::do_look(const std::string& verb, const Words& words) {
     if (cluster_->violations().empty()) {
       problems_.emplace_back("nothing to forgive");
     }
-    cluster_->forgive();
+    cluster_->clear_violations();
   } else if (verb == "timers") {
-    cluster_->shows_timers = words.at(1) == "on";
+    cluster_->shows_timers = tokens.at(1) == "on";
   } else {
     return false;
   }
   return true;
 }
 
-void Transcript::look(std::string line) { looks_.push_back(std::move(line)); }
+void Transcript::add_output(std::string line) { output_.push_back(std::move(line)); }
 
 // ---- whole scenarios --------------------------------------------------------------------------------------
 

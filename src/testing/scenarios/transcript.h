@@ -61,25 +61,25 @@ class Transcript {
   [[nodiscard]] const std::set<std::string_view>& trace_points() const { return trace_points_; }
 
  private:
-  using Words = std::vector<std::string>;
+  using Tokens = std::vector<std::string>;
 
-  bool do_command(const Words& words);
-  bool do_incarnation(const std::string& verb, const Words& words);
-  bool do_input(const std::string& verb, const Words& words);
-  bool do_network(const std::string& verb, const Words& words);
-  bool do_look(const std::string& verb, const Words& words);
-  void make_nodes(const Words& words);
-  void make_odd_node(const Words& words);
-  bool preload(const Words& words);
-  void do_snapshot(const std::string& verb, const Words& words);
+  bool do_command(const Tokens& tokens);
+  bool do_incarnation(const std::string& verb, const Tokens& tokens);
+  bool do_input(const std::string& verb, const Tokens& tokens);
+  bool do_network(const std::string& verb, const Tokens& tokens);
+  bool do_inspect(const std::string& verb, const Tokens& tokens);
+  void make_nodes(const Tokens& tokens);
+  void make_odd_node(const Tokens& tokens);
+  bool preload(const Tokens& tokens);
+  void do_snapshot(const std::string& verb, const Tokens& tokens);
   std::vector<Packet> take(const std::string& link, std::uint64_t count = 0);
   void deliver(std::vector<Packet> packets);
-  void look(std::string line);
+  void add_output(std::string line);
 
   Cluster::Options options_;
   std::unique_ptr<Cluster> cluster_;
   std::map<std::string, std::vector<Packet>> held_;
-  std::vector<std::string> looks_;  ///< output that the current command asked for
+  std::vector<std::string> output_;  ///< output that the current command asked for
   std::set<std::string_view> trace_points_;
   std::vector<std::string> problems_;
 };

@@ -6,17 +6,17 @@ namespace quorate::sim {
 
 void BackupReader::on_pinned(std::uint64_t, group::PinnedRecords records) {
   store_ = records.store;
-  cursor_ = std::make_shared<backup::FileCursor>(std::move(records.first), std::move(records.second));
-  go_on();
+  cursor_ = std::make_shared<etcd::backup::FileCursor>(std::move(records.first), std::move(records.second));
+  read_next();
 }
 
-void BackupReader::go_on() {
+void BackupReader::read_next() {
   store_->read_page_async(cursor_, 1, Callback<Result<env::RecordPage>>::to<&BackupReader::on_page>(this));
 }
 
 void BackupReader::on_page(std::uint64_t, Result<env::RecordPage> page) {
   if (!page) {
-    taker_(std::unexpected(page.error()));
+    done_(std::unexpected(page.error()));
     return;
   }
   std::size_t at = 0;
@@ -26,10 +26,10 @@ void BackupReader::on_page(std::uint64_t, Result<env::RecordPage> page) {
   }
   if (page->is_last) {
     cursor_.reset();
-    taker_(std::move(backup_));
+    done_(std::move(backup_));
     return;
   }
-  go_on();
+  read_next();
 }
 
 }  // namespace quorate::sim

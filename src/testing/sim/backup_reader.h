@@ -19,17 +19,17 @@ namespace quorate::sim {
 struct Backup {
   std::uint32_t node = 0;  ///< the source of the backup
   GroupId group;
-  std::int64_t least_revision = 0;  ///< the store had executed this revision when the backup was requested
+  std::int64_t min_revision = 0;  ///< the store had executed this revision when the backup was requested
   std::string file;
 };
 
 class BackupReader {
  public:
-  using Taker = std::function<void(Result<Backup>)>;
+  using Done = std::function<void(Result<Backup>)>;
 
-  BackupReader(std::uint32_t node, GroupId group, group::Replica& replica, const kv::Store& store, Taker taker)
-      : backup_{.node = node, .group = group, .least_revision = store.revision(), .file = {}},
-        taker_(std::move(taker)) {
+  BackupReader(std::uint32_t node, GroupId group, group::Replica& replica, const etcd::store::Store& store, Done done)
+      : backup_{.node = node, .group = group, .min_revision = store.revision(), .file = {}},
+        done_(std::move(done)) {
     replica.pin_records(Callback<group::PinnedRecords>::to<&BackupReader::on_pinned>(this));
   }
   BackupReader(const BackupReader&) = delete;
@@ -38,12 +38,12 @@ class BackupReader {
  private:
   void on_pinned(std::uint64_t, group::PinnedRecords records);
   void on_page(std::uint64_t, Result<env::RecordPage> page);
-  void go_on();
+  void read_next();
 
   Backup backup_;
-  Taker taker_;
+  Done done_;
   env::RecordStore* store_ = nullptr;
-  std::shared_ptr<backup::FileCursor> cursor_;
+  std::shared_ptr<etcd::backup::FileCursor> cursor_;
 };
 
 }  // namespace quorate::sim

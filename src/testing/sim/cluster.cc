@@ -26,7 +26,7 @@ bool Cluster::step(Instant until) {
   const Event event = queue_.pop();
   if (event.owner.node != 0) {
     const Node& owner = node(event.owner.node);
-    if (event.owner.incarnation != kAnyIncarnation && !owner.leads_incarnation(event.owner.incarnation)) {
+    if (event.owner.incarnation != kAnyIncarnation && !owner.is_current_incarnation(event.owner.incarnation)) {
       return true;
     }
     const Instant pause = paused_until_[event.owner.node];
@@ -41,15 +41,15 @@ bool Cluster::step(Instant until) {
   return true;
 }
 
-Result<backup::Figures> Cluster::restore_all(std::string_view file) {
-  Result<backup::Figures> figures;
+Result<etcd::backup::ImportStats> Cluster::restore_all(std::string_view file) {
+  Result<etcd::backup::ImportStats> stats;
   for (const std::unique_ptr<Node>& node : nodes_) {
-    figures = node->restore(file);
-    if (!figures) {
-      return figures;
+    stats = node->restore(file);
+    if (!stats) {
+      return stats;
     }
   }
-  return figures;
+  return stats;
 }
 
 Status Cluster::start_all() {

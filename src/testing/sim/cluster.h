@@ -30,7 +30,7 @@ class Cluster {
   [[nodiscard]] Instant next_at() const { return queue_.empty() ? queue_.now() : queue_.next_at(); }
 
   /// Restores every node from the backup `file`, and returns what it contains. To be called before anything else.
-  [[nodiscard]] Result<backup::Figures> restore_all(std::string_view file);
+  [[nodiscard]] Result<etcd::backup::ImportStats> restore_all(std::string_view file);
   /// Starts every node that is down. Stops at the first error.
   [[nodiscard]] Status start_all();
   /// The node executes nothing until `until`. Its events wait.

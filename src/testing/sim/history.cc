@@ -5,8 +5,8 @@
 
 namespace quorate::sim {
 
-Change change_of(const kv::Event& event) {
-  if (event.type == kv::Event::Type::erase) {
+Change change_of(const etcd::store::Event& event) {
+  if (event.type == etcd::store::Event::Type::erase) {
     Change change;
     change.is_erase = true;
     change.key = event.key.view();
@@ -24,7 +24,7 @@ History history_until(const History& history, std::int64_t revision) {
   });
   std::ranges::copy_if(history.shown_to_watchers, std::back_inserter(until.shown_to_watchers),
                        [revision](const ShownRevision& shown) { return shown.revision <= revision; });
-  until.trail.insert(history.trail.begin(), history.trail.upper_bound(revision));
+  until.changelog.insert(history.changelog.begin(), history.changelog.upper_bound(revision));
   until.applied_at.insert(history.applied_at.begin(), history.applied_at.upper_bound(revision));
   return until;
 }

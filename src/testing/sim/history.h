@@ -49,7 +49,7 @@ struct Operation {
   /// The expected mod_revision, the requested revision, or the lease id. For a delete, 1 asks for the previous values.
   std::int64_t argument = 0;
   std::int64_t revision = 0;  ///< the revision in the answer's header
-  AnswerFields answer;
+  ResponseFields response;
 };
 
 /// One change of one key.
@@ -64,7 +64,7 @@ struct Change {
 };
 
 /// The change that a replica executed or a watcher received. A delete has only a key.
-[[nodiscard]] Change change_of(const kv::Event& event);
+[[nodiscard]] Change change_of(const etcd::store::Event& event);
 
 /// Everything that happened at one revision, in sub-revision order.
 using Changes = std::vector<Change>;
@@ -77,11 +77,11 @@ struct WatchRecord {
   std::string key;
   std::string end;
   std::int64_t from = 0;  ///< the first revision that the watcher must get
-  struct Told {
+  struct ReceivedEvent {
     std::int64_t revision = 0;
     Change change;
   };
-  std::vector<Told> told;
+  std::vector<ReceivedEvent> reported;
   std::vector<std::pair<std::size_t, std::int64_t>> progress;  ///< (events received before, promised revision)
   bool compacted = false;                                      ///< ended by a compaction, which is legal
   std::int64_t compact_revision = 0;
@@ -99,7 +99,7 @@ struct ShownRevision {
 /// One group's history.
 struct History {
   std::vector<Operation> operations;
-  std::map<std::int64_t, Changes> trail;  ///< by revision; the first write of a store is revision 2
+  std::map<std::int64_t, Changes> changelog;  ///< by revision; the first write of a store is revision 2
   /// When the first replica executed a revision, in the simulator's time.
   std::map<std::int64_t, Instant> applied_at;
   std::vector<WatchRecord> watches;

@@ -10,28 +10,28 @@
 namespace quorate::sim {
 namespace {
 
-class Collector final : public storage::FrameVisitor {
+class Collector final : public wal::FrameVisitor {
  public:
   Collector(std::string path, GroupId group, std::map<LogIndex, LoggedPayload>& found)
       : path_(std::move(path)), group_(group), found_(found) {}
 
-  void visit(std::uint64_t offset, storage::Frame& frame, ByteView /*bytes*/) override {
-    if (frame.kind != storage::FrameKind::group || frame.group != group_) {
+  void visit(std::uint64_t offset, wal::Frame& frame, ByteView /*bytes*/) override {
+    if (frame.kind != wal::FrameKind::group || frame.group != group_) {
       return;
     }
     auto payload = frame.payloads.begin();
-    for (const storage::LogOp& op : frame.ops) {
+    for (const wal::LogOp& op : frame.ops) {
       const LogIndex index = op.entry.id.index;
       switch (op.kind) {
-        case storage::LogOp::Kind::put:
+        case wal::LogOp::Kind::put:
           found_.insert_or_assign(index, LoggedPayload{op.entry.id.term, path_, offset + payload->offset, payload->size,
                                                        static_cast<consensus::EntryKind>(op.entry.kind)});
           ++payload;
           break;
-        case storage::LogOp::Kind::truncate_from: found_.erase(found_.lower_bound(index), found_.end()); break;
-        case storage::LogOp::Kind::discard_below: found_.erase(found_.begin(), found_.upper_bound(index)); break;
-        case storage::LogOp::Kind::reset_to:
-        case storage::LogOp::Kind::remove_group: found_.clear(); break;
+        case wal::LogOp::Kind::truncate_from: found_.erase(found_.lower_bound(index), found_.end()); break;
+        case wal::LogOp::Kind::discard_below: found_.erase(found_.begin(), found_.upper_bound(index)); break;
+        case wal::LogOp::Kind::reset_to:
+        case wal::LogOp::Kind::remove_group: found_.clear(); break;
         default: break;
       }
     }
@@ -62,7 +62,7 @@ std::map<LogIndex, LoggedPayload> logged_payloads(Disk& disk, GroupId group) {
     }
     segment.bytes = (*file)->read(0, (*file)->size().value_or(0)).value_or("");
     if (const auto header =
-            storage::decode_segment_header(ByteView(segment.bytes).substr(0, storage::kSegmentHeaderBytes))) {
+            wal::decode_segment_header(ByteView(segment.bytes).substr(0, wal::kSegmentHeaderBytes))) {
       segment.log_id = header->log_id;
       segments.insert_or_assign(header->sequence, std::move(segment));
     }
@@ -70,9 +70,9 @@ std::map<LogIndex, LoggedPayload> logged_payloads(Disk& disk, GroupId group) {
   std::map<LogIndex, LoggedPayload> found;
   for (const auto& [sequence, segment] : segments) {
     Collector collector(segment.path, group, found);
-    const storage::ScanEnd end = storage::scan_segment(segment.bytes, {segment.log_id, sequence}, {}, collector);
+    const wal::ScanEnd end = wal::scan_segment(segment.bytes, {segment.log_id, sequence}, {}, collector);
     // A segment without frames is only prepared as the next one.
-    const bool has_frames = end.offset > storage::kSegmentHeaderBytes;
+    const bool has_frames = end.offset > wal::kSegmentHeaderBytes;
     for (auto& [index, payload] : found) {
       payload.is_in_last_batch =
           has_frames ? payload.path == segment.path && payload.offset >= end.last_batch : payload.is_in_last_batch;

@@ -11,23 +11,23 @@ namespace quorate::sim {
 namespace {
 
 /// Passes events of the store to the observer of the run, then to the service.
-class WatchedStore : public kv::StoreObserver {
+class ObservedStore : public etcd::store::StoreObserver {
  public:
-  WatchedStore(std::uint32_t node, GroupId group, ReplicaObserver& run, kv::StoreObserver& service)
+  ObservedStore(std::uint32_t node, GroupId group, ReplicaObserver& run, etcd::store::StoreObserver& service)
       : node_(node), group_(group), run_(run), service_(service) {}
 
-  bool wants_reply(const kv::RequestOrigin& request) const override { return service_.wants_reply(request); }
-  void on_reply(const kv::RequestOrigin& request, kv::Reply reply) override {
+  bool wants_reply(const etcd::store::RequestOrigin& request) const override { return service_.wants_reply(request); }
+  void on_reply(const etcd::store::RequestOrigin& request, etcd::store::Reply reply) override {
     service_.on_reply(request, std::move(reply));
   }
-  void on_events(std::int64_t revision, std::span<const kv::Event> events) override {
+  void on_events(std::int64_t revision, std::span<const etcd::store::Event> events) override {
     run_.on_events(node_, group_, revision, events);
     service_.on_events(revision, events);
   }
-  void on_first_events(std::int64_t revision, std::span<const kv::Event> events) override {
+  void on_first_events(std::int64_t revision, std::span<const etcd::store::Event> events) override {
     service_.on_first_events(revision, events);
   }
-  void on_lease_granted(const kv::LeaseInfo& lease) override { service_.on_lease_granted(lease); }
+  void on_lease_granted(const etcd::store::LeaseInfo& lease) override { service_.on_lease_granted(lease); }
   void on_lease_revoked(std::int64_t lease) override { service_.on_lease_revoked(lease); }
   void on_compacted(std::int64_t revision) override { service_.on_compacted(revision); }
   void on_versions_changed() override { service_.on_versions_changed(); }
@@ -42,13 +42,13 @@ class WatchedStore : public kv::StoreObserver {
   std::uint32_t node_;
   GroupId group_;
   ReplicaObserver& run_;
-  kv::StoreObserver& service_;
+  etcd::store::StoreObserver& service_;
 };
 
 /// Passes events of the group to the observer of the run, then to the service.
-class WatchedGroup : public group::GroupEvents {
+class ObservedGroup : public group::GroupEvents {
  public:
-  WatchedGroup(std::uint32_t node, GroupId group, ReplicaObserver& run, group::GroupEvents& service)
+  ObservedGroup(std::uint32_t node, GroupId group, ReplicaObserver& run, group::GroupEvents& service)
       : node_(node), group_(group), run_(run), service_(service) {}
 
   void on_role_changed(const consensus::RoleChanged& change) override {
@@ -68,8 +68,8 @@ class WatchedGroup : public group::GroupEvents {
     service_.on_configuration_changed(change);
   }
   [[nodiscard]] bool has_local_readers() const override { return service_.has_local_readers(); }
-  void on_reconfiguration_refused(RequestId request_id, consensus::ReconfigureRefusal why) override {
-    service_.on_reconfiguration_refused(request_id, why);
+  void on_reconfiguration_refused(RequestId request_id, consensus::ReconfigureRefusal reason) override {
+    service_.on_reconfiguration_refused(request_id, reason);
   }
 
  private:
@@ -80,16 +80,16 @@ class WatchedGroup : public group::GroupEvents {
 };
 
 /// The observer of incarnations that are not observed: it does nothing.
-class NobodyWatches : public ReplicaObserver {
+class NullObserver : public ReplicaObserver {
  public:
-  void on_core_start(const ReplicaName&, const consensus::PersistedState&) override {}
-  void on_core_effect(const ReplicaName&, const consensus::Effect&, const consensus::Core&) override {}
-  void on_core_durable(const ReplicaName&, WriteSeq) override {}
-  void on_events(std::uint32_t, GroupId, std::int64_t, std::span<const kv::Event>) override {}
+  void on_core_start(const ReplicaId&, const consensus::PersistedState&) override {}
+  void on_core_effect(const ReplicaId&, const consensus::Effect&, const consensus::Core&) override {}
+  void on_core_durable(const ReplicaId&, WriteSeq) override {}
+  void on_events(std::uint32_t, GroupId, std::int64_t, std::span<const etcd::store::Event>) override {}
   void on_replaced(std::uint32_t, GroupId, std::int64_t) override {}
   void on_role(std::uint32_t, GroupId, const consensus::RoleChanged&) override {}
   void on_node_stopped(std::uint32_t, const Error&) override {}
-} nobody_watches;
+} null_observer;
 
 }  // namespace
 
@@ -105,18 +105,18 @@ consensus::Membership all_voters(const NodeSettings& settings) {
 /// One incarnation: everything that ends with the process. Members are destroyed from the last to the first.
 struct Node::Process : group::HostEvents {
   struct Group {
-    std::unique_ptr<service::KvService> service;
-    std::unique_ptr<WatchedStore> watched_store;
-    std::unique_ptr<kv::Store> store;
-    std::unique_ptr<WatchedGroup> watched_group;
+    std::unique_ptr<etcd::KvService> service;
+    std::unique_ptr<ObservedStore> observed_store;
+    std::unique_ptr<etcd::store::Store> store;
+    std::unique_ptr<ObservedGroup> observed_group;
     std::unique_ptr<service::ReplicatedService> replicated_service;
-    std::unique_ptr<service::RegisterService> register_service;
+    std::unique_ptr<write_once::RegisterService> register_service;
     std::unique_ptr<write_once::Register> keys;
   };
 
-  Process(Node& whose, Owner owner, NodeDirectory& directory, ReplicaObserver& watched_by)
+  Process(Node& whose, Owner owner, NodeDirectory& directory, ReplicaObserver& observed_by)
       : node(whose),
-        observer(watched_by),
+        observer(observed_by),
         incarnation(directory.incarnation),
         env(whose.queue_, owner, whose.random_.split("life"), whose.clock),
         transport(whose.network_.transport(owner)),
@@ -124,16 +124,16 @@ struct Node::Process : group::HostEvents {
     records.behaviour = whose.engine;
   }
 
-  void on_stopped(const Error& why) override { observer.on_node_stopped(node.index_, why); }
-  void on_peer_rejected(NodeId /*node*/, std::string_view /*why*/) override {}
-  void on_removed(std::string_view /*why*/) override {}
+  void on_stopped(const Error& reason) override { observer.on_node_stopped(node.index_, reason); }
+  void on_peer_rejected(NodeId /*node*/, std::string_view /*reason*/) override {}
+  void on_removed(std::string_view /*reason*/) override {}
 
   Node& node;
   ReplicaObserver& observer;
   const Incarnation incarnation;
   NodeEnv env;
   std::unique_ptr<env::Transport> transport;
-  storage::MemoryRecordStore records;
+  env::MemoryRecordStore records;
   std::vector<Group> groups;
   std::unique_ptr<group::Host> host;
   std::optional<Publisher> publisher;
@@ -175,7 +175,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
   group::HostConfig config = host_config_of(settings_, index_);
   config.mesh.cluster = ClusterId(1);
   config.mesh.self = id();
-  last_instance_ = {directory.incarnation, directory.birth, process_->env.next()};
+  last_instance_ = {directory.incarnation, directory.data_dir_id, process_->env.next()};
   config.mesh.instance = last_instance_;
   config.mesh.listen_addresses = {Network::address_of(index_)};
   for (std::uint32_t peer = 1; peer <= settings_.node_count; ++peer) {
@@ -184,7 +184,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
     }
   }
   config.mesh.version = own_settings_.version;
-  config.execution_slice_work *= index_;  // each node splits its work into different slices
+  config.apply_slice_work *= index_;  // each node splits its work into different slices
   config.records_quarantined = directory.records_quarantined;
   const group::Environment environment{process_->env,        process_->env,     process_->env, *directory.disk,
                                        *process_->transport, process_->records, traces_};
@@ -210,7 +210,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
 }
 
 group::GroupConfig Node::group_config(GroupId group) {
-  group::GroupConfig config{group, watched(settings_.factory, {index_, group}, process_->observer),
+  group::GroupConfig config{group, with_observer(settings_.factory, {index_, group}, process_->observer),
                             core_config_of(own_settings_, index_)};
   config.core.self = id();
   config.core.initial_membership = all_voters(settings_);
@@ -219,13 +219,13 @@ group::GroupConfig Node::group_config(GroupId group) {
 
 Status Node::add_group(GroupId group) {
   Process::Group& parts = process_->groups[group.value() - 1];
-  parts.service = service::KvService::make(own_settings_.service, group, id(), process_->incarnation, process_->env,
+  parts.service = etcd::KvService::make(own_settings_.service, group, id(), process_->incarnation, process_->env,
                                            process_->env, traces_);
-  parts.watched_store = std::make_unique<WatchedStore>(index_, group, process_->observer, *parts.service);
-  check_saved_index(process_->records, index_disk_, group, *parts.watched_store, traces_);
-  parts.store = kv::Store::make(group, process_->records, own_settings_.store, *parts.watched_store);
-  parts.watched_group = std::make_unique<WatchedGroup>(index_, group, process_->observer, parts.service->events());
-  QUORATE_TRY(process_->host->add_group(group_config(group), *parts.store, *parts.watched_group));
+  parts.observed_store = std::make_unique<ObservedStore>(index_, group, process_->observer, *parts.service);
+  check_saved_index(process_->records, index_disk_, group, *parts.observed_store, traces_);
+  parts.store = etcd::store::Store::make(group, process_->records, own_settings_.store, *parts.observed_store);
+  parts.observed_group = std::make_unique<ObservedGroup>(index_, group, process_->observer, parts.service->events());
+  QUORATE_TRY(process_->host->add_group(group_config(group), *parts.store, *parts.observed_group));
   parts.service->attach(process_->host->replica(group), *parts.store);
   return {};
 }
@@ -240,10 +240,10 @@ Status Node::add_service(GroupId group) {
                                                      .loop = process_->env,
                                                      .records = process_->records,
                                                      .traces = traces_});
-  parts.watched_group =
-      std::make_unique<WatchedGroup>(index_, group, process_->observer, parts.replicated_service->events());
+  parts.observed_group =
+      std::make_unique<ObservedGroup>(index_, group, process_->observer, parts.replicated_service->events());
   QUORATE_TRY(
-      process_->host->add_group(group_config(group), parts.replicated_service->machine(), *parts.watched_group));
+      process_->host->add_group(group_config(group), parts.replicated_service->state_machine(), *parts.observed_group));
   parts.replicated_service->attach(process_->host->replica(group));
   return {};
 }
@@ -251,7 +251,7 @@ Status Node::add_service(GroupId group) {
 Status Node::add_register(GroupId group) {
   Process::Group& parts = process_->groups[group.value() - 1];
   parts.register_service =
-      std::make_unique<service::RegisterService>(service::RegisterConfig{}, process_->env, process_->env);
+      std::make_unique<write_once::RegisterService>(write_once::RegisterConfig{}, process_->env, process_->env);
   parts.keys = std::make_unique<write_once::Register>(*parts.register_service);
   QUORATE_TRY(process_->host->add_cells(group_config(group), *parts.keys, *parts.register_service));
   parts.register_service->attach(process_->host->cells(group), *parts.keys);
@@ -288,7 +288,7 @@ void Node::lose_power() {
 void Node::begin_impostor(NodeDirectory directory) {
   QUORATE_ASSERT(process_ == nullptr, "an impostor comes while the node is down", index_);
   impostor_ = std::make_unique<NodeDirectory>(std::move(directory));
-  if (!begin_process(*impostor_, nobody_watches)) {
+  if (!begin_process(*impostor_, null_observer)) {
     impostor_.reset();
   }
 }
@@ -301,36 +301,36 @@ void Node::end_impostor() {
   }
 }
 
-Result<backup::Figures> Node::restore(std::string_view file) {
+Result<etcd::backup::ImportStats> Node::restore(std::string_view file) {
   QUORATE_ASSERT(incarnations_ == 0, "a node is restored before its first incarnation", index_);
   ++incarnations_;
   directory_.disk->set_owner(owner());
-  Result<backup::Figures> figures =
+  Result<etcd::backup::ImportStats> stats =
       restore_node(file, settings_.factory, all_voters(settings_),
                    {queue_, owner(), random_.split("restore"), settings_.log, *directory_.disk, *directory_.records});
   ++incarnations_;
   directory_.disk->on_process_crash();
-  return figures;
+  return stats;
 }
 
-void Node::take_backup(GroupId group, BackupReader::Taker taker) {
+void Node::take_backup(GroupId group, BackupReader::Done done) {
   QUORATE_ASSERT(is_alive(), "only a live node is asked for a backup", index_);
   process_->backups.push_back(
-      std::make_unique<BackupReader>(index_, group, host().replica(group), store(group), std::move(taker)));
+      std::make_unique<BackupReader>(index_, group, host().replica(group), store(group), std::move(done)));
 }
 
 void Node::quarantine_records() {
   QUORATE_ASSERT(!is_alive(), "a damaged record store is found at start", index_);
-  directory_.records = std::make_unique<storage::MemoryRecords>();
+  directory_.records = std::make_unique<env::MemoryRecords>();
   directory_.records_quarantined = true;
 }
 
-service::KvService& Node::service(GroupId group) {
+etcd::KvService& Node::service(GroupId group) {
   QUORATE_ASSERT(is_alive(), "only a live node serves", index_);
   return *process_->groups[group.value() - 1].service;
 }
 
-kv::Store& Node::store(GroupId group) {
+etcd::store::Store& Node::store(GroupId group) {
   QUORATE_ASSERT(is_alive(), "only a live node has a store in memory", index_);
   return *process_->groups[group.value() - 1].store;
 }
@@ -340,7 +340,7 @@ service::ReplicatedService& Node::replicated_service(GroupId group) {
   return *process_->groups[group.value() - 1].replicated_service;
 }
 
-service::RegisterService& Node::register_service(GroupId group) {
+write_once::RegisterService& Node::register_service(GroupId group) {
   QUORATE_ASSERT(is_alive(), "only a live node serves", index_);
   return *process_->groups[group.value() - 1].register_service;
 }

@@ -32,7 +32,7 @@
 #include "testing/world/network.h"
 #include "testing/world/node_directory.h"
 #include "testing/world/node_env.h"
-#include "testing/world/watched_core.h"
+#include "testing/world/observed_core.h"
 
 namespace quorate::sim {
 
@@ -41,11 +41,11 @@ namespace quorate::sim {
 class ReplicaObserver : public CoreObserver {
  public:
   virtual void on_events(std::uint32_t node, GroupId group, std::int64_t revision,
-                         std::span<const kv::Event> events) = 0;
+                         std::span<const etcd::store::Event> events) = 0;
   /// A snapshot replaced the state of a replica.
   virtual void on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) = 0;
   virtual void on_role(std::uint32_t node, GroupId group, const consensus::RoleChanged& change) = 0;
-  virtual void on_node_stopped(std::uint32_t node, const Error& why) = 0;
+  virtual void on_node_stopped(std::uint32_t node, const Error& reason) = 0;
 };
 
 /// The membership at the start of every run: all nodes are voters.
@@ -67,13 +67,13 @@ class Node {
   void lose_power();
 
   /// Restores the node from a backup, with all nodes as voters. To be called before the first incarnation.
-  [[nodiscard]] Result<backup::Figures> restore(std::string_view file);
+  [[nodiscard]] Result<etcd::backup::ImportStats> restore(std::string_view file);
   /// Takes a backup of a group from this incarnation. `taker` is not called if the incarnation ends before.
-  void take_backup(GroupId group, BackupReader::Taker taker);
+  void take_backup(GroupId group, BackupReader::Done done);
   /// Moves the unreadable records of a stopped node aside, as `server` does. Each later incarnation is told about them,
   /// until an operator removes the damaged files.
   void quarantine_records();
-  void remove_what_was_laid_aside() { directory_.records_quarantined = false; }
+  void remove_quarantined_records() { directory_.records_quarantined = false; }
 
   /// For a stopped node: a copy of its directory, or a new empty one.
   [[nodiscard]] NodeDirectory copy_directory() { return directory_.copy(queue_, random_.split("copy")); }
@@ -88,7 +88,7 @@ class Node {
 
   [[nodiscard]] bool is_alive() const { return process_ != nullptr && impostor_ == nullptr; }
   /// True for the current incarnation or impostor. Only its events are carried out.
-  [[nodiscard]] bool leads_incarnation(std::uint32_t incarnation) const {
+  [[nodiscard]] bool is_current_incarnation(std::uint32_t incarnation) const {
     return process_ != nullptr && incarnations_ == incarnation;
   }
   [[nodiscard]] std::uint32_t index() const { return index_; }
@@ -97,12 +97,12 @@ class Node {
   [[nodiscard]] bool has_stores() const { return has_log() && !settings_.make_service; }
   [[nodiscard]] NodeId id() const { return NodeId(index_); }
   [[nodiscard]] Owner owner() const { return {index_, incarnations_}; }
-  [[nodiscard]] service::KvService& service(GroupId group);
-  [[nodiscard]] kv::Store& store(GroupId group);
+  [[nodiscard]] etcd::KvService& service(GroupId group);
+  [[nodiscard]] etcd::store::Store& store(GroupId group);
   /// Replaces service() and store() in runs with NodeSettings::make_service.
   [[nodiscard]] service::ReplicatedService& replicated_service(GroupId group);
   /// For protocols without a log.
-  [[nodiscard]] service::RegisterService& register_service(GroupId group);
+  [[nodiscard]] write_once::RegisterService& register_service(GroupId group);
   [[nodiscard]] const write_once::Register& keys(GroupId group);
   [[nodiscard]] group::Host& host();
   [[nodiscard]] Disk& disk() { return *directory_.disk; }
@@ -110,7 +110,7 @@ class Node {
   [[nodiscard]] Instant now() const;
 
   ClockBehaviour clock;
-  storage::MemoryStoreBehaviour engine;  ///< applies to incarnations that start from now on
+  env::MemoryStoreBehaviour engine;  ///< applies to incarnations that start from now on
 
  private:
   struct Process;

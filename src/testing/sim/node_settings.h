@@ -34,17 +34,17 @@ struct NodeSettings {
   MixSettings mix;
   consensus::CoreFactory factory;
   consensus::CoreConfig core;  ///< timing and windows; self and membership are filled in
-  service::KvConfig service;
+  etcd::KvConfig service;
   service::ServiceMaker make_service;  ///< if set, the groups have this service and no key-value store
-  kv::StoreLimits store;
-  storage::LogOptions log;
+  etcd::store::StoreOptions store;
+  wal::LogOptions log;
   Duration engine_write_interval = std::chrono::milliseconds(10);
   Duration engine_flush_interval = std::chrono::milliseconds(200);
   std::uint64_t log_tail_entries = 50'000;
   std::uint64_t log_catch_up_entries = 1'000'000;
   Duration away_after{};
   std::size_t max_uncommitted_bytes = 64U << 20;
-  std::uint64_t execution_slice_work = 2048;  ///< see HostConfig
+  std::uint64_t apply_slice_work = 2048;  ///< see HostConfig
   group::SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;
   Duration scrub_interval{};  ///< 0: never
@@ -89,7 +89,7 @@ struct NodeSettings {
   config.log_catch_up_entries = settings.log_catch_up_entries;
   config.away_after = settings.away_after;
   config.max_uncommitted_bytes = settings.max_uncommitted_bytes;
-  config.execution_slice_work = settings.execution_slice_work;
+  config.apply_slice_work = settings.apply_slice_work;
   config.snapshots = settings.snapshots;
   config.snapshot_bytes_per_second = settings.snapshot_bytes_per_second;
   config.scrub_interval = settings.scrub_interval;

@@ -146,63 +146,63 @@ Buffer lease_id_request(std::int64_t id) {
   return out.take_buffer();
 }
 
-AnswerFields read_range_answer(std::string_view body) {
-  AnswerFields answer;
+ResponseFields read_range_response(std::string_view body) {
+  ResponseFields fields;
   codec::Reader in(body);
-  while (const auto field = next_field(in, answer.well_formed)) {
+  while (const auto field = next_field(in, fields.well_formed)) {
     if (field->number == 2) {
-      answer.kvs.push_back(read_key_value(field->bytes, answer.well_formed));
+      fields.kvs.push_back(read_key_value(field->bytes, fields.well_formed));
     } else if (field->number == 4) {
-      answer.count = static_cast<std::int64_t>(field->value);
+      fields.count = static_cast<std::int64_t>(field->value);
     }
   }
-  return answer;
+  return fields;
 }
 
-AnswerFields read_delete_answer(std::string_view body) {
-  AnswerFields answer;
+ResponseFields read_delete_response(std::string_view body) {
+  ResponseFields fields;
   codec::Reader in(body);
-  while (const auto field = next_field(in, answer.well_formed)) {
+  while (const auto field = next_field(in, fields.well_formed)) {
     if (field->number == 2) {
-      answer.deleted = static_cast<std::int64_t>(field->value);
+      fields.deleted = static_cast<std::int64_t>(field->value);
     } else if (field->number == 3) {
-      answer.kvs.push_back(read_key_value(field->bytes, answer.well_formed));
+      fields.kvs.push_back(read_key_value(field->bytes, fields.well_formed));
     }
   }
-  return answer;
+  return fields;
 }
 
-AnswerFields read_txn_answer(std::string_view body) {
-  AnswerFields answer;
+ResponseFields read_txn_response(std::string_view body) {
+  ResponseFields fields;
   codec::Reader in(body);
-  while (const auto field = next_field(in, answer.well_formed)) {
+  while (const auto field = next_field(in, fields.well_formed)) {
     if (field->number == 2) {
-      answer.succeeded = field->value != 0;
+      fields.succeeded = field->value != 0;
     } else if (field->number == 3) {
       codec::Reader op(field->bytes);
-      while (const auto response = next_field(op, answer.well_formed)) {
+      while (const auto response = next_field(op, fields.well_formed)) {
         if (response->number == 1) {
-          const AnswerFields range = read_range_answer(response->bytes);
-          answer.well_formed = answer.well_formed && range.well_formed;
-          answer.kvs.insert(answer.kvs.end(), range.kvs.begin(), range.kvs.end());
+          const ResponseFields range = read_range_response(response->bytes);
+          fields.well_formed = fields.well_formed && range.well_formed;
+          fields.kvs.insert(fields.kvs.end(), range.kvs.begin(), range.kvs.end());
         }
       }
     }
   }
-  return answer;
+  return fields;
 }
 
-AnswerFields read_lease_answer(std::string_view body) {
-  AnswerFields answer;
+ResponseFields read_lease_response(std::string_view body) {
+  ResponseFields fields;
   codec::Reader in(body);
-  while (const auto field = next_field(in, answer.well_formed)) {
+  while (const auto field = next_field(in, fields.well_formed)) {
     if (field->number == 2) {
-      answer.id = static_cast<std::int64_t>(field->value);
+      fields.id = static_cast<std::int64_t>(field->value);
     } else if (field->number == 3) {
-      answer.ttl = static_cast<std::int64_t>(field->value);
+      fields.ttl = static_cast<std::int64_t>(field->value);
     }
   }
-  return answer;
+  return fields;
 }
 
 }  // namespace quorate::sim

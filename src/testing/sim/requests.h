@@ -35,7 +35,7 @@ struct KeyValue {
 };
 
 /// The fields of all answers that a history needs. Absent fields keep their defaults.
-struct AnswerFields {
+struct ResponseFields {
   bool well_formed = true;
   std::vector<KeyValue> kvs;  ///< RangeResponse
   std::int64_t count = 0;     ///< RangeResponse
@@ -45,10 +45,10 @@ struct AnswerFields {
   std::int64_t ttl = 0;       ///< lease answers
 };
 
-[[nodiscard]] AnswerFields read_range_answer(std::string_view body);
-[[nodiscard]] AnswerFields read_delete_answer(std::string_view body);
+[[nodiscard]] ResponseFields read_range_response(std::string_view body);
+[[nodiscard]] ResponseFields read_delete_response(std::string_view body);
 /// The range inside the answer of a failed compare_and_put_request is in `kvs`.
-[[nodiscard]] AnswerFields read_txn_answer(std::string_view body);
-[[nodiscard]] AnswerFields read_lease_answer(std::string_view body);
+[[nodiscard]] ResponseFields read_txn_response(std::string_view body);
+[[nodiscard]] ResponseFields read_lease_response(std::string_view body);
 
 }  // namespace quorate::sim

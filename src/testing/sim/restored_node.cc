@@ -12,7 +12,7 @@
 namespace quorate::sim {
 namespace {
 
-class FileInMemory final : public bbolt::Source {
+class FileInMemory final : public etcd::bbolt::Source {
  public:
   explicit FileInMemory(std::string_view bytes) : bytes_(bytes) {}
   [[nodiscard]] std::uint64_t size_bytes() const override { return bytes_.size(); }
@@ -24,7 +24,7 @@ class FileInMemory final : public bbolt::Source {
   std::string_view bytes_;
 };
 
-class Sink final : public state::RecordSink {
+class Sink final : public group::RecordSink {
  public:
   Status put(Buffer key, Buffer value) override {
     batch.put(std::move(key), std::move(value));
@@ -46,30 +46,30 @@ Result<std::string_view> database_of(std::string_view file) {
   return database;
 }
 
-Result<backup::Figures> import_records(std::string_view database, storage::MemoryRecords& records) {
+Result<etcd::backup::ImportStats> import_records(std::string_view database, env::MemoryRecords& records) {
   FileInMemory source(database);
-  Result<bbolt::Reader> reader = bbolt::Reader::open(source);
+  Result<etcd::bbolt::Reader> reader = etcd::bbolt::Reader::open(source);
   QUORATE_TRY(reader);
   Sink sink;
-  backup::Importer importer({kRestoredGroup, state::kFirstGeneration}, group::kRestoredEntry.index, &sink);
+  etcd::backup::Importer importer({kRestoredGroup, group::kFirstGeneration}, group::kRestoredEntry.index, &sink);
   QUORATE_TRY(reader->walk(importer));
-  Result<backup::Figures> figures = importer.finish();
-  if (figures) {
+  Result<etcd::backup::ImportStats> stats = importer.finish();
+  if (stats) {
     records.apply(sink.batch);
     records.set_flushed(records.applied());
   }
-  return figures;
+  return stats;
 }
 
 /// Writes the first frame of a log, and waits for the disk.
-class FirstFrame final : storage::LogEvents {
+class FirstFrame final : wal::LogEvents {
  public:
-  Status write(const RestoredParts& parts, std::vector<storage::LogOp> ops) {
+  Status write(const RestoredParts& parts, std::vector<wal::LogOp> ops) {
     const ClockBehaviour clock;
     NodeEnv env(parts.queue, parts.owner, parts.random, clock);
-    storage::Recovery recovery;
-    const Result<std::unique_ptr<storage::Log>> log =
-        storage::Log::open(parts.disk, env, env, env, "log", parts.log, recovery);
+    wal::Recovery recovery;
+    const Result<std::unique_ptr<wal::Log>> log =
+        wal::Log::open(parts.disk, env, env, env, "log", parts.log, recovery);
     QUORATE_TRY(log);
     (*log)->set_events(this);
     (*log)->append(kRestoredGroup, WriteSeq(1), std::move(ops));
@@ -94,16 +94,16 @@ class FirstFrame final : storage::LogEvents {
 
 }  // namespace
 
-Result<backup::Figures> restore_node(std::string_view file, const consensus::CoreFactory& factory,
+Result<etcd::backup::ImportStats> restore_node(std::string_view file, const consensus::CoreFactory& factory,
                                      const consensus::Membership& members, RestoredParts parts) {
   const Result<std::string_view> database = database_of(file);
   QUORATE_TRY(database);
-  Result<backup::Figures> figures = import_records(*database, parts.records);
-  if (!figures) {
-    return figures;
+  Result<etcd::backup::ImportStats> stats = import_records(*database, parts.records);
+  if (!stats) {
+    return stats;
   }
-  QUORATE_TRY(FirstFrame().write(parts, group::restored_log(members, factory.state_behind(group::kRestoredEntry))));
-  return figures;
+  QUORATE_TRY(FirstFrame().write(parts, group::restored_log(members, factory.state_after_snapshot(group::kRestoredEntry))));
+  return stats;
 }
 
 }  // namespace quorate::sim

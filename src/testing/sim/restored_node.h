@@ -22,12 +22,12 @@ struct RestoredParts {
   EventQueue& queue;  ///< nothing is scheduled on it
   Owner owner;
   Random random;
-  const storage::LogOptions& log;
+  const wal::LogOptions& log;
   Disk& disk;
-  storage::MemoryRecords& records;
+  env::MemoryRecords& records;
 };
 
-[[nodiscard]] Result<backup::Figures> restore_node(std::string_view file, const consensus::CoreFactory& factory,
+[[nodiscard]] Result<etcd::backup::ImportStats> restore_node(std::string_view file, const consensus::CoreFactory& factory,
                                                    const consensus::Membership& members, RestoredParts parts);
 
 }  // namespace quorate::sim

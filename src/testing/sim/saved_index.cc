@@ -12,17 +12,17 @@ namespace {
 /// The generations whose meta record names a saved index.
 std::vector<Generation> generations_with_index(env::RecordStore& records, GroupId group) {
   std::vector<Generation> found;
-  const auto at = records.scan(state::RecordSpace::first_of(group).view(), state::RecordSpace::after_all(group).view());
+  const auto at = records.scan(group::RecordSpace::first_of(group).view(), group::RecordSpace::after_all(group).view());
   for (; at->valid(); at->next()) {
-    if (ByteView head; static_cast<kv::RecordKind>(at->key()[state::kSpaceBytes]) == kv::RecordKind::meta &&
-                       kv::decode_meta(at->value(), &head) && !head.empty()) {
-      found.push_back(*state::RecordSpace::generation_of(at->key()));
+    if (ByteView head; static_cast<etcd::store::RecordKind>(at->key()[group::kSpaceBytes]) == etcd::store::RecordKind::meta &&
+                       etcd::store::decode_meta(at->value(), &head) && !head.empty()) {
+      found.push_back(*group::RecordSpace::generation_of(at->key()));
     }
   }
   return found;
 }
 
-std::uint64_t hash_of_store(const kv::Store& store) {
+std::uint64_t hash_of_store(const etcd::store::Store& store) {
   Hasher hasher;
   store.hash_into(hasher);
   hasher.add(store.key_count());
@@ -31,12 +31,12 @@ std::uint64_t hash_of_store(const kv::Store& store) {
 
 }  // namespace
 
-kv::SavedIndexOptions draw_saved_index_options(Disk& disk, Random& random) {
+etcd::store::SavedIndexOptions draw_saved_index_options(Disk& disk, Random& random) {
   disk.behaviour = {.latency_max = std::chrono::milliseconds(1 << random.between(0, 6)),
                     .fail_writes_per_million = random.chance(1, 6) ? 100'000U : 0U,
                     .capacity_bytes = random.chance(1, 8) ? random.between(0, 2000) : UINT64_MAX};
   return {.files = random.chance(5, 6) ? &disk : nullptr,
-          .least_bytes = std::uint64_t{1} << random.between(5, 11),
+          .min_bytes = std::uint64_t{1} << random.between(5, 11),
           .bytes_per_row = random.between(0, 100),
           .page_rows = std::size_t{1} << random.between(3, 7)};
 }
@@ -64,11 +64,11 @@ void damage_saved_index(Disk& disk, Random& random, TraceSink& traces) {
   }
 }
 
-void check_saved_index(env::RecordStore& records, Disk& disk, GroupId group, kv::StoreObserver& observer,
+void check_saved_index(env::RecordStore& records, Disk& disk, GroupId group, etcd::store::StoreObserver& observer,
                        TraceSink& traces) {
   for (const Generation generation : generations_with_index(records, group)) {
-    const auto with = kv::Store::make(group, records, {.saved_index = {.files = &disk}}, observer);
-    const auto without = kv::Store::make(group, records, {}, observer);
+    const auto with = etcd::store::Store::make(group, records, {.saved_index = {.files = &disk}}, observer);
+    const auto without = etcd::store::Store::make(group, records, {}, observer);
     if (!without->recover(generation)) {
       continue;  // the node judges that, if it needs this generation
     }

@@ -11,13 +11,13 @@ namespace quorate::sim {
 
 /// Options with which small stores save their index on `disk`. It also draws that disk's speed and faults.
 /// Some incarnations are like a program that has no saved index.
-[[nodiscard]] kv::SavedIndexOptions draw_saved_index_options(Disk& disk, Random& random);
+[[nodiscard]] etcd::store::SavedIndexOptions draw_saved_index_options(Disk& disk, Random& random);
 
 /// Removes one file, flips one of its bits, or puts another one in its place.
 void damage_saved_index(Disk& disk, Random& random, TraceSink& traces);
 
 /// Asserts that the group's records give the same state with their saved index as without it.
-void check_saved_index(env::RecordStore& records, Disk& disk, GroupId group, kv::StoreObserver& observer,
+void check_saved_index(env::RecordStore& records, Disk& disk, GroupId group, etcd::store::StoreObserver& observer,
                        TraceSink& traces);
 
 }  // namespace quorate::sim

@@ -5,17 +5,17 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::uint64_t kMostEventsAtOnce = 100'000;
+constexpr std::uint64_t kMaxEventsAtOnce = 100'000;
 
 }  // namespace
 
-DataCenter::DataCenter(Duration election_timeout, Print print, Random random, RunResult& result, std::uint32_t machines)
+DataCenter::DataCenter(Duration election_timeout, Print print, Random random, RunResult& result, std::uint32_t hosts)
     : random_(random),
       result_(result),
       network_(queue_, random_.split("network")),
       election_timeout_(election_timeout),
       print_(std::move(print)),
-      paused_until_(machines + 1) {}
+      paused_until_(hosts + 1) {}
 
 bool DataCenter::run_until(Duration time, const std::function<bool()>& done) {
   const Instant until = now() + time;
@@ -25,15 +25,15 @@ bool DataCenter::run_until(Duration time, const std::function<bool()>& done) {
       return false;
     }
     events_at_once_ = queue_.next_at() == now() ? events_at_once_ + 1 : 0;
-    if (events_at_once_ > kMostEventsAtOnce) {
+    if (events_at_once_ > kMaxEventsAtOnce) {
       fail("V-11: a hundred thousand events and no time has passed: a timer fires again and again without delay");
     }
-    carry_out(queue_.pop());
+    handle_event(queue_.pop());
   }
   return !has_failed();
 }
 
-void DataCenter::carry_out(const Event& event) {
+void DataCenter::handle_event(const Event& event) {
   if (const std::uint32_t index = event.owner.node; index != 0 && index < paused_until_.size()) {
     if (event.owner.incarnation != kAnyIncarnation && !runs(event.owner)) {
       return;
@@ -48,13 +48,13 @@ void DataCenter::carry_out(const Event& event) {
   event.action();
 }
 
-void DataCenter::sum_up_events() {
+void DataCenter::record_event_totals() {
   result_.events = queue_.happened();
   result_.trace_hash = hasher_.value();
 }
 
-void DataCenter::tell(const std::string& what) const {
-  if (tells()) {
+void DataCenter::log_event(const std::string& what) const {
+  if (is_verbose()) {
     print_(std::to_string(now().time_since_epoch() / std::chrono::milliseconds(1)) + " ms  " + what);
   }
 }

@@ -25,7 +25,7 @@ class DataCenter : public TraceSink {
   using Print = std::function<void(std::string_view line)>;
 
   /// Records faults, trace points and the first violation in `result`, which must outlive this. `print` may be empty.
-  DataCenter(Duration election_timeout, Print print, Random random, RunResult& result, std::uint32_t machines);
+  DataCenter(Duration election_timeout, Print print, Random random, RunResult& result, std::uint32_t hosts);
 
   /// Carries out events until `done` holds, a violation is found or `time` has passed. True if `done` holds.
   bool run_until(Duration time, const std::function<bool()>& done);
@@ -33,12 +33,12 @@ class DataCenter : public TraceSink {
     run_until(time, [] { return false; });
   }
   void schedule(Duration delay, Callback<> action) { queue_.schedule(now() + delay, Owner{}, action); }
-  void pause(std::uint32_t machine, Duration time) { paused_until_[machine] = now() + time; }
-  [[nodiscard]] bool is_paused(std::uint32_t machine) const { return paused_until_[machine] > now(); }
+  void pause(std::uint32_t host, Duration time) { paused_until_[host] = now() + time; }
+  [[nodiscard]] bool is_paused(std::uint32_t host) const { return paused_until_[host] > now(); }
 
-  /// True if tell() prints.
-  [[nodiscard]] bool tells() const { return print_ != nullptr; }
-  void tell(const std::string& what) const;
+  /// True if log_event() prints.
+  [[nodiscard]] bool is_verbose() const { return print_ != nullptr; }
+  void log_event(const std::string& what) const;
   /// The text before the first colon names the check.
   void fail(const std::string& violation);
   [[nodiscard]] bool has_failed() const { return !result_.violation.empty(); }
@@ -50,7 +50,7 @@ class DataCenter : public TraceSink {
   [[nodiscard]] EventQueue& queue() { return queue_; }
   [[nodiscard]] Network& network() { return network_; }
   /// Writes the number and the hash of all events into the result.
-  void sum_up_events();
+  void record_event_totals();
 
  protected:
   /// True if this incarnation of the machine's process still runs.
@@ -62,7 +62,7 @@ class DataCenter : public TraceSink {
   Network network_;
 
  private:
-  void carry_out(const Event& event);
+  void handle_event(const Event& event);
 
   const Duration election_timeout_;
   const Print print_;

@@ -84,7 +84,7 @@ class Disk : public env::FileSystem {
   /// Flips a bit of the byte at `offset`. Like corrupt(), it leaves the last writes alone.
   bool flip_bit_at(std::string_view path, std::uint64_t offset);
   /// Reverts the last damage, except where newer writes have replaced it.
-  void make_good();
+  void undo_corruption();
 
   DiskBehaviour behaviour;
   DiskCounters counters;

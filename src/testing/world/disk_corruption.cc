@@ -132,7 +132,7 @@ void Disk::read_again(Content& file, std::uint64_t from, std::size_t size) {
   }
 }
 
-void Disk::make_good() {
+void Disk::undo_corruption() {
   for (; !corrupted_.empty(); corrupted_.pop_back()) {
     const auto& [extent, before, after] = corrupted_.back();
     std::string& durable = extent.file->durable;

@@ -53,7 +53,7 @@ TEST_F(DiskCorruption, FlipsABit) {  // F-D6
     ASSERT_TRUE(disk_.corrupt(Disk::Corruption::flipped_bit, place * 977));
     EXPECT_EQ(damage(), 1U);
     EXPECT_EQ(all().substr(3 * kBytes), std::string(kBytes, 'd') + std::string(kBytes, 'e')) << "the last two writes";
-    disk_.make_good();
+    disk_.undo_corruption();
     EXPECT_EQ(damage(), 0U);
   }
 }
@@ -66,7 +66,7 @@ TEST_F(DiskCorruption, LosesAWrite) {  // F-D7
     disk_.on_power_loss();
     file_ = *disk_.open("log/1", env::OpenMode::existing);
     EXPECT_EQ(damage(), kBytes) << "it is the disk that has it not";
-    disk_.make_good();
+    disk_.undo_corruption();
     EXPECT_EQ(damage(), 0U);
   }
 }
@@ -77,7 +77,7 @@ TEST_F(DiskCorruption, PutsAWriteAtAnotherPlace) {  // F-D8
     if (disk_.corrupt(Disk::Corruption::misdirected_write, place)) {
       landed += damage() > kBytes ? 1U : 0U;
       EXPECT_EQ(all().substr(3 * kBytes), std::string(kBytes, 'd') + std::string(kBytes, 'e'));
-      disk_.make_good();
+      disk_.undo_corruption();
       EXPECT_EQ(damage(), 0U);
     }
   }
@@ -99,7 +99,7 @@ TEST_F(DiskCorruption, DoesNotRevertNewerWrites) {
   const std::string all_new(5 * kBytes, 'z');
   ASSERT_TRUE(file_->write(kHead, all_new).has_value());
   ASSERT_TRUE(file_->sync().has_value());
-  disk_.make_good();
+  disk_.undo_corruption();
   EXPECT_EQ(all(), all_new);
 }
 

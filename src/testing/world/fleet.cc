@@ -6,10 +6,10 @@
 namespace quorate::sim {
 
 Fleet::Fleet(Duration election_timeout, Print print, Random random, RunResult& result)
-    : DataCenter(election_timeout, std::move(print), random, result, kMostServers) {}
+    : DataCenter(election_timeout, std::move(print), random, result, kMaxServers) {}
 
-node::ClusterIdentity Fleet::next_identity(std::span<const NodeId> members, bool is_founder) const {
-  node::ClusterIdentity identity{.cluster = ClusterId(1), .self = next_id(), .members = {}, .founded = is_founder};
+node::ClusterIdentity Fleet::next_identity(std::span<const NodeId> members, bool is_initial_member) const {
+  node::ClusterIdentity identity{.cluster = ClusterId(1), .self = next_id(), .members = {}, .bootstrapped = is_initial_member};
   const std::size_t voters = members.size() >= 5 ? 5 : 3;
   for (const NodeId member : members) {
     identity.members.push_back(
@@ -22,7 +22,7 @@ Status Fleet::try_to_start(Server& server) {
   if (server.is_running() || server.is_gone) {
     return {};
   }
-  tell(server.name() + " starts");
+  log_event(server.name() + " starts");
   const Status started = server.start();
   if (started || started.error().code == ErrorCode::corrupt) {
     return started;
@@ -51,10 +51,10 @@ bool Fleet::runs(Owner process) {
   return owner.is_running() && owner.process().incarnation == process.incarnation;
 }
 
-void Fleet::on_stopped(Server& server, const Error& why) {
-  tell(server.name() + " stops itself: " + why.text);
-  if (!is_excused || !is_excused(server, why)) {
-    fail("a node that stops itself: " + server.name() + ": " + why.text);
+void Fleet::on_stopped(Server& server, const Error& reason) {
+  log_event(server.name() + " stops itself: " + reason.text);
+  if (!is_expected_stop || !is_expected_stop(server, reason)) {
+    fail("a node that stops itself: " + server.name() + ": " + reason.text);
   }
 }
 
@@ -67,7 +67,7 @@ void Fleet::on_removed(Server& server) {
 
 void Fleet::end_removed(std::uint64_t number) {
   Server& removed = server(NodeId(number));
-  tell(removed.name() + " has learnt of its removal");
+  log_event(removed.name() + " has learnt of its removal");
   end(removed, false);
   removed.is_gone = true;
 }

@@ -18,7 +18,7 @@ namespace quorate::sim {
 
 class Fleet : public DataCenter {
  public:
-  static constexpr std::uint32_t kMostServers = 9;
+  static constexpr std::uint32_t kMaxServers = 9;
 
   Fleet(Duration election_timeout, Print print, Random random, RunResult& result);
 
@@ -54,16 +54,16 @@ class Fleet : public DataCenter {
   [[nodiscard]] virtual bool has_spare_replicas() const = 0;
 
   // ---- from within a process, so they do not end it at once
-  void on_stopped(Server& server, const Error& why);
+  void on_stopped(Server& server, const Error& reason);
   void on_removed(Server& server);
 
   /// The server has stopped itself. True if a fault explains it.
-  std::function<bool(Server&, const Error&)> is_excused;
+  std::function<bool(Server&, const Error&)> is_expected_stop;
 
  protected:
   /// The identity of the next server, which must be among `members`. The first three of them vote, or five if there
   /// are as many.
-  [[nodiscard]] node::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_founder) const;
+  [[nodiscard]] node::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_initial_member) const;
   virtual void on_ended(Server& server) = 0;
 
   std::vector<std::unique_ptr<Server>> servers_;  ///< by id

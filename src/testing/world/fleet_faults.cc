@@ -52,18 +52,18 @@ FleetFaults::FleetFaults(Fleet& fleet, Random random, bool may_damage) : fleet_(
   }
   interval_ = fleet.election_timeout() * static_cast<int>(random_.between(3, 8));
   percent_after_change_ = random_.between(0, 15);
-  fleet.is_excused = [this](Server& server, const Error& why) { return on_stopped(server, why); };
+  fleet.is_expected_stop = [this](Server& server, const Error& reason) { return on_stopped(server, reason); };
 }
 
-Duration FleetFaults::up_to(Duration most) {
-  return Duration(static_cast<std::int64_t>(random_.between(0, static_cast<std::uint64_t>(most.count()))));
+Duration FleetFaults::up_to(Duration max) {
+  return Duration(static_cast<std::int64_t>(random_.between(0, static_cast<std::uint64_t>(max.count()))));
 }
 
 void FleetFaults::start(Duration time) {
   end_ = fleet_.now() + time;
   for (const Fault fault : enabled_) {
     if (is_ambient(fault)) {
-      begin_lasting(fault);
+      start_ambient(fault);
     }
   }
   std::erase_if(enabled_, &is_ambient);
@@ -71,9 +71,9 @@ void FleetFaults::start(Duration time) {
   fleet_.schedule(time, Callback<>::to<&FleetFaults::heal>(this));
 }
 
-void FleetFaults::begin_lasting(Fault fault) {
+void FleetFaults::start_ambient(Fault fault) {
   ++fleet_.result().faults[std::to_underlying(fault)];
-  fleet_.tell("FAULT " + std::string(fault_name(fault)) + " from now on");
+  fleet_.log_event("FAULT " + std::string(fault_name(fault)) + " from now on");
   NetworkBehaviour& network = fleet_.network().behaviour;
   switch (fault) {
     case Fault::lossy_network: network.loss_per_mille = random_.between(1, 20); return;
@@ -100,7 +100,7 @@ void FleetFaults::next(std::uint64_t) {
   }
   fleet_.schedule(up_to(interval_), Callback<>::to<&FleetFaults::next>(this));
   if (Server* const victim = fleet_.any_server(random_); victim != nullptr && random_.chance(1, 12)) {
-    stop_in_order(*victim);
+    stop_gracefully(*victim);
   } else if (victim != nullptr) {
     inject(enabled_[random_.between(0, enabled_.size() - 1)], *victim);
   }
@@ -108,11 +108,11 @@ void FleetFaults::next(std::uint64_t) {
 
 void FleetFaults::on_change(const Server& server) {
   if (fleet_.now() < end_ && random_.chance(percent_after_change_, 100)) {
-    later<&FleetFaults::strike_after_change>(up_to(milliseconds(random_.chance(1, 2) ? 3 : 40)), server);
+    later<&FleetFaults::inject_after_change>(up_to(milliseconds(random_.chance(1, 2) ? 3 : 40)), server);
   }
 }
 
-void FleetFaults::strike_after_change(std::uint64_t server) {
+void FleetFaults::inject_after_change(std::uint64_t server) {
   static constexpr std::array kFaults = {Fault::power_loss_all, Fault::power_loss, Fault::crash, Fault::partition,
                                          Fault::pause};
   Server* const victim = random_.chance(1, 2) ? &fleet_.server(NodeId(server)) : fleet_.any_server(random_);
@@ -123,7 +123,7 @@ void FleetFaults::strike_after_change(std::uint64_t server) {
 
 void FleetFaults::count(Fault fault, const Server& victim, Duration lasts) {
   ++fleet_.result().faults[std::to_underlying(fault)];
-  fleet_.tell("FAULT " + std::string(fault_name(fault)) + " of " + victim.name() + " for " +
+  fleet_.log_event("FAULT " + std::string(fault_name(fault)) + " of " + victim.name() + " for " +
               std::to_string(lasts / milliseconds(1)) + " ms");
 }
 
@@ -168,7 +168,7 @@ void FleetFaults::inject(Fault fault, Server& victim) {
     case Fault::black_hole: cut(fault, victim, lasts); return;
     default: take_down(victim, fault == Fault::power_loss, lasts); return;
   }
-  later<&FleetFaults::cure_disk>(lasts, victim);
+  later<&FleetFaults::heal_disk>(lasts, victim);
 }
 
 // ---- processes ------------------------------------------------------------------------------------------
@@ -184,11 +184,11 @@ void FleetFaults::bring_up(std::uint64_t number) {
   if (server.is_running()) {
     return;
   }
-  cure_disk(number);
+  heal_disk(number);
   refusals_.erase(server.id());
   if (damaged_ == server.id() && !fleet_.try_to_start(server)) {
-    fleet_.tell("the operator puts the damaged bytes of " + server.name() + " back");
-    server.directory().disk->make_good();
+    fleet_.log_event("the operator puts the damaged bytes of " + server.name() + " back");
+    server.directory().disk->undo_corruption();
   }
   fleet_.start(server);
 }
@@ -199,11 +199,11 @@ void FleetFaults::crash_again(std::uint64_t number) {
   }
 }
 
-void FleetFaults::stop_in_order(Server& server) {
-  fleet_.tell("the operator restarts " + server.name());
+void FleetFaults::stop_gracefully(Server& server) {
+  fleet_.log_event("the operator restarts " + server.name());
   fleet_.trace({"sim.orderly_stop"});
   if (!server.is_stopping()) {
-    server.begin_to_stop();
+    server.begin_graceful_stop();
     fleet_.queue().schedule(fleet_.now() + up_to(fleet_.election_timeout() / 2), server.process(),
                             Callback<>::to<&FleetFaults::end_stop>(this, server.number()));
   }
@@ -223,8 +223,8 @@ void FleetFaults::cut(Fault fault, const Server& victim, Duration time) {
     const std::pair way = random_.chance(1, 2) ? std::pair(victim.number(), other->number())
                                                : std::pair(other->number(), victim.number());
     if (fault == Fault::black_hole) {
-      network.swallow(way.first, way.second);
-      network.swallow(way.second, way.first);
+      network.blackhole(way.first, way.second);
+      network.blackhole(way.second, way.first);
     } else if (fault != Fault::partial_partition || random_.chance(1, 2)) {
       network.block(way.first, way.second);
       if (fault != Fault::one_way_partition) {
@@ -239,14 +239,14 @@ void FleetFaults::heal_links(std::uint64_t server) { fleet_.network().heal(stati
 
 // ---- disks ----------------------------------------------------------------------------------------------
 
-void FleetFaults::cure_disk(std::uint64_t server) {
+void FleetFaults::heal_disk(std::uint64_t server) {
   DiskBehaviour& disk = fleet_.server(NodeId(server)).directory().disk->behaviour;
   disk = {.writes_in_order = disk.writes_in_order};
 }
 
-bool FleetFaults::on_stopped(Server& server, const Error& why) {
+bool FleetFaults::on_stopped(Server& server, const Error& reason) {
   const auto refusal = refusals_.find(server.id());
-  if (refusal == refusals_.end() || refusal->second != why.code) {
+  if (refusal == refusals_.end() || refusal->second != reason.code) {
     return false;
   }
   fleet_.queue().schedule(fleet_.now(), server.process(),
@@ -285,12 +285,12 @@ bool FleetFaults::damage(Fault fault, Server& victim) {
 }
 
 void FleetFaults::heal(std::uint64_t) {
-  fleet_.tell("all faults end");
+  fleet_.log_event("all faults end");
   fleet_.network().heal_all();
   fleet_.network().behaviour = {};
   for (Server* server : fleet_.servers()) {
     server->set_engine({});
-    cure_disk(server->number());
+    heal_disk(server->number());
     bring_up(server->number());
   }
 }

@@ -32,23 +32,23 @@ class FleetFaults {
   void take_down(Server& server, bool loses_power, Duration time);
 
  private:
-  void begin_lasting(Fault fault);
+  void start_ambient(Fault fault);
   void next(std::uint64_t);
-  void strike_after_change(std::uint64_t server);
+  void inject_after_change(std::uint64_t server);
   void inject(Fault fault, Server& victim);
   void count(Fault fault, const Server& victim, Duration lasts);
   void bring_up(std::uint64_t server);
   void crash_again(std::uint64_t server);
-  void stop_in_order(Server& server);
+  void stop_gracefully(Server& server);
   void end_stop(std::uint64_t server);
   void cut(Fault fault, const Server& victim, Duration time);
   void heal_links(std::uint64_t server);
-  void cure_disk(std::uint64_t server);
-  [[nodiscard]] bool on_stopped(Server& server, const Error& why);
+  void heal_disk(std::uint64_t server);
+  [[nodiscard]] bool on_stopped(Server& server, const Error& reason);
   [[nodiscard]] bool is_all_intact();
   [[nodiscard]] bool damage(Fault fault, Server& victim);
   void heal(std::uint64_t);
-  [[nodiscard]] Duration up_to(Duration most);
+  [[nodiscard]] Duration up_to(Duration max);
   template <auto Method>
   void later(Duration delay, const Server& server) {
     fleet_.schedule(delay, Callback<>::to<Method>(this, server.number()));

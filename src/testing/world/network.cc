@@ -72,15 +72,15 @@ std::unique_ptr<env::Transport> Network::transport(Owner owner) { return std::ma
 std::string Network::address_of(std::uint32_t node) { return "n" + std::to_string(node) + ":1"; }
 
 void Network::block(std::uint32_t from, std::uint32_t to) { blocked_.insert({from, to}); }
-void Network::swallow(std::uint32_t from, std::uint32_t to) { swallowing_.insert({from, to}); }
+void Network::blackhole(std::uint32_t from, std::uint32_t to) { blackholed_.insert({from, to}); }
 void Network::heal_all() {
   blocked_.clear();
-  swallowing_.clear();
+  blackholed_.clear();
 }
 void Network::heal(std::uint32_t node) {
   const auto touches = [node](const auto& way) { return way.first == node || way.second == node; };
   std::erase_if(blocked_, touches);
-  std::erase_if(swallowing_, touches);
+  std::erase_if(blackholed_, touches);
 }
 bool Network::is_blocked(std::uint32_t from, std::uint32_t to) const { return blocked_.contains({from, to}); }
 
@@ -183,10 +183,10 @@ void Network::close(std::uint64_t number, int side) {
     links_.erase(number);
     return;
   }
-  tell_closed(number, 1 - side, env::CloseReason::remote);
+  notify_closed(number, 1 - side, env::CloseReason::remote);
 }
 
-void Network::tell_closed(std::uint64_t number, int side, env::CloseReason reason) {
+void Network::notify_closed(std::uint64_t number, int side, env::CloseReason reason) {
   Flight flight;
   flight.kind = Flight::Kind::closed;
   flight.link = number;
@@ -209,11 +209,11 @@ void Network::arrive(std::uint64_t number) {
   if (is_blocked(from, to)) {
     ++counters.blocked;
     if (flight.kind == Flight::Kind::connect) {
-      tell_closed(flight.link, 0, env::CloseReason::unreachable);
+      notify_closed(flight.link, 0, env::CloseReason::unreachable);
     }
     return;
   }
-  if (flight.kind == Flight::Kind::chunk && swallowing_.contains({from, to})) {
+  if (flight.kind == Flight::Kind::chunk && blackholed_.contains({from, to})) {
     ++counters.blocked;
     return;
   }
@@ -239,7 +239,7 @@ void Network::arrive_connect(const Flight& flight) {
   Link* link = find(flight.link);
   const auto listener = listeners_.find(link->sides[1].owner.node);
   if (listener == listeners_.end() || link->sides[0].events == nullptr) {
-    tell_closed(flight.link, 0, env::CloseReason::refused);
+    notify_closed(flight.link, 0, env::CloseReason::refused);
     return;
   }
   link->sides[1].owner = listener->second.owner;
@@ -270,8 +270,8 @@ void Network::reset_streams(std::uint32_t a, std::uint32_t b) {
     const std::uint32_t x = link.sides[0].owner.node;
     const std::uint32_t y = link.sides[1].owner.node;
     if ((x == a && y == b) || (x == b && y == a)) {
-      tell_closed(number, 0, env::CloseReason::reset);
-      tell_closed(number, 1, env::CloseReason::reset);
+      notify_closed(number, 0, env::CloseReason::reset);
+      notify_closed(number, 1, env::CloseReason::reset);
     }
   }
 }
@@ -282,7 +282,7 @@ void Network::on_process_crash(std::uint32_t node) {
       if (link.sides[side].owner.node == node) {
         link.sides[side].events = nullptr;
         link.sides[side].closed = true;
-        tell_closed(number, 1 - side, env::CloseReason::reset);
+        notify_closed(number, 1 - side, env::CloseReason::reset);
       }
     }
   }

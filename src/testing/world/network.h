@@ -54,7 +54,7 @@ class Network {
   /// From now on nothing goes from `from` to `to`. The other direction still works.
   void block(std::uint32_t from, std::uint32_t to);
   /// Like block(), but connections stay open, and new ones are accepted.
-  void swallow(std::uint32_t from, std::uint32_t to);
+  void blackhole(std::uint32_t from, std::uint32_t to);
   void heal_all();
   /// Removes all blocks to and from `node`.
   void heal(std::uint32_t node);
@@ -103,7 +103,7 @@ class Network {
   void arrive(std::uint64_t number);
   void arrive_connect(const Flight& flight);
   void deliver_chunk(std::uint64_t link, int to, Buffer bytes);
-  void tell_closed(std::uint64_t link, int side, env::CloseReason reason);
+  void notify_closed(std::uint64_t link, int side, env::CloseReason reason);
   [[nodiscard]] Duration draw_delay();
   [[nodiscard]] Link* find(std::uint64_t link);
 
@@ -114,7 +114,7 @@ class Network {
   std::map<std::uint32_t, Listener> listeners_;
   using Ways = std::set<std::pair<std::uint32_t, std::uint32_t>>;
   Ways blocked_;
-  Ways swallowing_;
+  Ways blackholed_;
   std::uint64_t next_link_ = 1;
   std::uint64_t next_flight_ = 1;
 };

@@ -20,22 +20,22 @@ struct NodeDirectory {
   /// An empty directory. `random` decides its faults and delays.
   NodeDirectory(EventQueue& queue, Random random)
       : disk(std::make_unique<Disk>(queue, random.split("disk"))),
-        records(std::make_unique<storage::MemoryRecords>()),
-        birth(random.split("birth").next()) {}
+        records(std::make_unique<env::MemoryRecords>()),
+        data_dir_id(random.split("birth").next()) {}
 
   [[nodiscard]] NodeDirectory copy(EventQueue& queue, Random random) const {
     NodeDirectory result(queue, random);
     result.disk->copy_from(*disk);
     result.records = records->copy();
-    result.birth = birth;
+    result.data_dir_id = data_dir_id;
     result.incarnation = incarnation;
     result.records_quarantined = records_quarantined;
     return result;
   }
 
   std::unique_ptr<Disk> disk;
-  std::unique_ptr<storage::MemoryRecords> records;  ///< the engine's records, as a crash would leave them
-  std::uint64_t birth;
+  std::unique_ptr<env::MemoryRecords> records;  ///< the engine's records, as a crash would leave them
+  std::uint64_t data_dir_id;
   Incarnation incarnation;  ///< the last incarnation that used this directory
   bool records_quarantined = false;
 };

@@ -16,7 +16,7 @@ namespace quorate::sim {
 struct RoleChange {
   consensus::Role from = consensus::Role::follower;
   consensus::Role to = consensus::Role::follower;
-  std::string_view why;
+  std::string_view reason;
   friend auto operator<=>(const RoleChange&, const RoleChange&) = default;
 };
 

@@ -48,7 +48,7 @@ void Server::end(bool loses_power) {
 node::NodeOptions Server::completed(node::NodeOptions options) {
   options.identity = identity_;
   options.published = {name()};
-  options.host.mesh.instance = {directory_.incarnation, directory_.birth, random_.next()};
+  options.host.mesh.instance = {directory_.incarnation, directory_.data_dir_id, random_.next()};
   options.host.mesh.listen_addresses = {Network::address_of(number())};
   options.host.mesh.reconnect_max = fleet_.election_timeout();
   options.host.records_quarantined = directory_.records_quarantined;
@@ -64,17 +64,17 @@ void Server::on_notice(const node::Notice& notice) {
   for (const auto& [field, value] : notice.fields) {
     text += field == "next" || field == "do" || field == "means" ? "" : "; " + std::string(field) + " " + value;
   }
-  fleet_.tell(text);
+  fleet_.log_event(text);
 }
 
-void Server::on_failed(const Error& why) { fleet_.on_stopped(*this, why); }
+void Server::on_failed(const Error& reason) { fleet_.on_stopped(*this, reason); }
 
-void Server::on_removed(std::string_view /*why*/) { fleet_.on_removed(*this); }
+void Server::on_removed(std::string_view /*reason*/) { fleet_.on_removed(*this); }
 
 void Server::trace(const TraceEvent& event) {
   fleet_.trace(event);
-  if (fleet_.tells()) {
-    fleet_.tell(name() + " trace " + std::string(event.name) + " " + std::to_string(event.a) + " " +
+  if (fleet_.is_verbose()) {
+    fleet_.log_event(name() + " trace " + std::string(event.name) + " " + std::to_string(event.a) + " " +
                 std::to_string(event.b));
   }
 }

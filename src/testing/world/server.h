@@ -43,17 +43,17 @@ class Server : public node::NodeEvents, public TraceSink {
   [[nodiscard]] virtual node::Node& node() const = 0;
   [[nodiscard]] virtual bool is_stopping() const { return node().is_stopping(); }
   /// The two steps of an orderly stop. The process ends after them.
-  virtual void begin_to_stop() = 0;
+  virtual void begin_graceful_stop() = 0;
   virtual void shut_down() { node().shut_down(); }
   /// Sets the delays of the threads that keep the state, for this process and later ones.
-  virtual void set_engine(const storage::MemoryStoreBehaviour& behaviour) = 0;
+  virtual void set_engine(const env::MemoryStoreBehaviour& behaviour) = 0;
   /// Destroys the state of a stopped server, but not its log.
   virtual void lose_records() = 0;
 
   // node::NodeEvents, TraceSink
   void on_notice(const node::Notice& notice) override;
-  void on_failed(const Error& why) override;
-  void on_removed(std::string_view why) override;
+  void on_failed(const Error& reason) override;
+  void on_removed(std::string_view reason) override;
   void trace(const TraceEvent& event) override;
 
   ClockBehaviour clock;

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/stat.h"
 #include "zookeeper/tree/write_request.h"
@@ -12,10 +12,10 @@
 namespace quorate::zookeeper {
 namespace {
 
-using znode::MultiHeader;
-using znode::Operation;
-using znode::Permission;
-using znode::WriteRequest;
+using tree::MultiHeader;
+using tree::Operation;
+using tree::Permission;
+using tree::WriteRequest;
 
 std::string_view name_of(const WriteRequest& request) {
   if (request.is_create()) {
@@ -40,13 +40,13 @@ std::string_view type_of(const WriteRequest& request) {
   return request.is_create() && flags < kTypes.size() ? kTypes[flags] : std::string_view();
 }
 
-std::string text_of(ByteView access) {
+std::string text_of(ByteView acl) {
   constexpr std::array kLetters{std::pair(Permission::create, 'c'), std::pair(Permission::erase, 'd'),
                                 std::pair(Permission::read, 'r'), std::pair(Permission::write, 'w'),
                                 std::pair(Permission::admin, 'a')};
   std::string text;
-  for (const znode::AccessEntry& entry : znode::decode_access(access).value_or(znode::AccessList())) {
-    text += entry.who.scheme + ":" + entry.who.id + ":";
+  for (const tree::AclEntry& entry : tree::decode_acl(acl).value_or(tree::Acl())) {
+    text += entry.grantee.scheme + ":" + entry.grantee.id + ":";
     for (const auto& [permission, letter] : kLetters) {
       if ((entry.permissions & std::to_underlying(permission)) != 0) {
         text += letter;
@@ -56,26 +56,26 @@ std::string text_of(ByteView access) {
   return text;
 }
 
-/// Moves `answer` past the result of this request. Only the answer has the name of a sequential node.
-AuditEvent event_of(const WriteRequest& request, std::int32_t result_type, codec::JuteReader& answer) {
+/// Moves `response` past the result of this request. Only the answer has the name of a sequential node.
+AuditEvent event_of(const WriteRequest& request, std::int32_t result_type, tree::JuteReader& response) {
   AuditEvent event{.operation = name_of(request),
-                   .path = std::string(request.is_create() ? answer.string() : request.path),
+                   .path = std::string(request.is_create() ? response.string() : request.path),
                    .type = type_of(request),
-                   .access = request.operation == Operation::set_acl ? text_of(request.access) : ""};
-  if (result_type == std::to_underlying(Operation::create_with_stat) ||
+                   .acl = request.operation == Operation::set_acl ? text_of(request.acl) : ""};
+  if (result_type == std::to_underlying(Operation::create2) ||
       result_type == std::to_underlying(Operation::set_data)) {
-    static_cast<void>(znode::Stat::read(answer));
+    static_cast<void>(tree::Stat::read(response));
   }
   return event;
 }
 
-std::vector<AuditEvent> events_of_multi(ByteView body, ByteView answer) {
-  codec::JuteReader request(body);
-  codec::JuteReader results(answer);
+std::vector<AuditEvent> events_of_multi(ByteView body, ByteView response) {
+  tree::JuteReader request(body);
+  tree::JuteReader results(response);
   std::vector<AuditEvent> events;
   for (MultiHeader header = MultiHeader::read(request); request.ok() && !header.is_last;
        header = MultiHeader::read(request)) {
-    const WriteRequest one = znode::read_write_request(static_cast<Operation>(header.type), request);
+    const WriteRequest one = tree::read_write_request(static_cast<Operation>(header.type), request);
     const MultiHeader result = MultiHeader::read(results);
     if (!results.ok() || result.type == std::to_underlying(Operation::error)) {
       return {AuditEvent{.operation = "multiOperation", .has_failed = true}};
@@ -89,22 +89,22 @@ std::vector<AuditEvent> events_of_multi(ByteView body, ByteView answer) {
 
 }  // namespace
 
-std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, znode::ErrorCode error,
-                                     ByteView answer) {
-  const bool has_failed = error != znode::ErrorCode::ok;
+std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, tree::ErrorCode error,
+                                     ByteView response) {
+  const bool has_failed = error != tree::ErrorCode::ok;
   if (operation == std::to_underlying(Operation::reconfigure)) {
     return {AuditEvent{.operation = "reconfig", .has_failed = has_failed}};
   }
   if (operation == std::to_underlying(Operation::multi)) {
     return has_failed ? std::vector{AuditEvent{.operation = "multiOperation", .has_failed = true}}
-                      : events_of_multi(request, answer);
+                      : events_of_multi(request, response);
   }
-  if (!znode::is_write(operation)) {
+  if (!tree::is_write(operation)) {
     return {};
   }
-  codec::JuteReader in(request);
-  const WriteRequest one = znode::read_write_request(static_cast<Operation>(operation), in);
-  codec::JuteReader result(answer);
+  tree::JuteReader in(request);
+  const WriteRequest one = tree::read_write_request(static_cast<Operation>(operation), in);
+  tree::JuteReader result(response);
   AuditEvent event = event_of(one, operation, result);
   if (has_failed) {
     event.path = one.path;
@@ -113,9 +113,9 @@ std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, z
   return {std::move(event)};
 }
 
-std::string user_names(const std::vector<znode::Identity>& identities) {
+std::string user_names(const std::vector<tree::Identity>& identities) {
   std::string names;
-  for (const znode::Identity& one : identities) {
+  for (const tree::Identity& one : identities) {
     const bool is_digest = one.scheme == "digest";  // user:hash
     names += (names.empty() ? "" : ",") + (is_digest ? one.id.substr(0, one.id.find(':')) : one.id);
   }

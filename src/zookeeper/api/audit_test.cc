@@ -9,11 +9,11 @@
 namespace quorate::zookeeper {
 namespace {
 
-using znode::ErrorCode;
-using znode::MultiHeader;
-using znode::Operation;
+using tree::ErrorCode;
+using tree::MultiHeader;
+using tree::Operation;
 
-void write_create(codec::JuteWriter& out, std::string_view path, std::int32_t flags) {
+void write_create(tree::JuteWriter& out, std::string_view path, std::int32_t flags) {
   out.string(path);
   out.buffer("data");
   out.count(1);
@@ -26,39 +26,39 @@ void write_create(codec::JuteWriter& out, std::string_view path, std::int32_t fl
 std::string text_of(const std::vector<AuditEvent>& events) {
   std::string text;
   for (const AuditEvent& event : events) {
-    text += std::string(event.operation) + " " + event.path + " " + std::string(event.type) + " " + event.access +
+    text += std::string(event.operation) + " " + event.path + " " + std::string(event.type) + " " + event.acl +
             (event.has_failed ? "failed" : "") + "\n";
   }
   return text;
 }
 
-std::string text_of(Operation operation, const codec::JuteWriter& request, ErrorCode error = ErrorCode::ok,
-                    ByteView answer = {}) {
-  return text_of(audit_events(std::to_underlying(operation), request.view(), error, answer));
+std::string text_of(Operation operation, const tree::JuteWriter& request, ErrorCode error = ErrorCode::ok,
+                    ByteView response = {}) {
+  return text_of(audit_events(std::to_underlying(operation), request.view(), error, response));
 }
 
 TEST(audit, names_what_a_write_has_changed) {
-  codec::JuteWriter create;
+  tree::JuteWriter create;
   write_create(create, "/a-", 3);
-  codec::JuteWriter created;
+  tree::JuteWriter created;
   created.string("/a-0000000007");
   EXPECT_EQ(text_of(Operation::create, create, ErrorCode::ok, created.view()),
             "create /a-0000000007 ephemeral_sequential \n");
   EXPECT_EQ(text_of(Operation::create, create, ErrorCode::no_auth), "create /a- ephemeral_sequential failed\n");
 
-  codec::JuteWriter access;
-  access.string("/a");
-  access.count(2);
-  access.int32(31);
-  access.string("world");
-  access.string("anyone");
-  access.int32(3);
-  access.string("sasl");
-  access.string("bob");
-  access.int32(-1);
-  EXPECT_EQ(text_of(Operation::set_acl, access), "setAcl /a  world:anyone:cdrwasasl:bob:rw\n");
+  tree::JuteWriter acl;
+  acl.string("/a");
+  acl.count(2);
+  acl.int32(31);
+  acl.string("world");
+  acl.string("anyone");
+  acl.int32(3);
+  acl.string("sasl");
+  acl.string("bob");
+  acl.int32(-1);
+  EXPECT_EQ(text_of(Operation::set_acl, acl), "setAcl /a  world:anyone:cdrwasasl:bob:rw\n");
 
-  codec::JuteWriter path;
+  tree::JuteWriter path;
   path.string("/a");
   path.int32(-1);
   EXPECT_EQ(text_of(Operation::erase, path), "delete /a  \n");
@@ -67,8 +67,8 @@ TEST(audit, names_what_a_write_has_changed) {
 }
 
 TEST(audit, names_each_node_of_a_multi) {
-  codec::JuteWriter request;
-  MultiHeader{std::to_underlying(Operation::create_with_stat), false, -1}.write(request);
+  tree::JuteWriter request;
+  MultiHeader{std::to_underlying(Operation::create2), false, -1}.write(request);
   write_create(request, "/s-", 2);
   MultiHeader{std::to_underlying(Operation::check), false, -1}.write(request);
   request.string("/c");
@@ -79,18 +79,18 @@ TEST(audit, names_each_node_of_a_multi) {
   request.int32(-1);
   MultiHeader{.is_last = true}.write(request);
 
-  codec::JuteWriter answer;
-  MultiHeader{std::to_underlying(Operation::create_with_stat), false, 0}.write(answer);
-  answer.string("/s-0000000001");
-  znode::Stat().write(answer);
-  MultiHeader{std::to_underlying(Operation::check), false, 0}.write(answer);
-  MultiHeader{std::to_underlying(Operation::set_data), false, 0}.write(answer);
-  znode::Stat().write(answer);
-  MultiHeader{.is_last = true}.write(answer);
-  EXPECT_EQ(text_of(Operation::multi, request, ErrorCode::ok, answer.view()),
+  tree::JuteWriter response;
+  MultiHeader{std::to_underlying(Operation::create2), false, 0}.write(response);
+  response.string("/s-0000000001");
+  tree::Stat().write(response);
+  MultiHeader{std::to_underlying(Operation::check), false, 0}.write(response);
+  MultiHeader{std::to_underlying(Operation::set_data), false, 0}.write(response);
+  tree::Stat().write(response);
+  MultiHeader{.is_last = true}.write(response);
+  EXPECT_EQ(text_of(Operation::multi, request, ErrorCode::ok, response.view()),
             "create /s-0000000001 persistent_sequential \nsetData /d  \n");
 
-  codec::JuteWriter errors;
+  tree::JuteWriter errors;
   MultiHeader{std::to_underlying(Operation::error), false, 0}.write(errors);
   errors.int32(0);
   EXPECT_EQ(text_of(Operation::multi, request, ErrorCode::ok, errors.view()), "multiOperation   failed\n");

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "zookeeper/api/four_letter_words.h"
-#include "zookeeper/api/logins/credentials.h"
+#include "zookeeper/api/auth/credentials.h"
 #include "zookeeper/tree/frozen_nodes.h"
 #include "zookeeper/tree/write_request.h"
 
@@ -18,7 +18,7 @@ constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
 constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45 bytes
 constexpr std::size_t kPasswordBytes = 16;
 constexpr std::size_t kCopyBelow = 2048;  // copying a smaller answer is cheaper than sending it as a part of its own
-constexpr std::size_t kMostReservedBytes = 4096;    // reserved for answers that have not come yet
+constexpr std::size_t kMaxReservedBytes = 4096;    // reserved for answers that have not come yet
 constexpr std::size_t kShortTextBytes = 64U << 10;  // a short answer to a four-letter word
 // Above either of these two limits, requests wait in the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
@@ -30,25 +30,25 @@ constexpr Duration kTimeToRead = std::chrono::seconds(10);
 constexpr Duration kLinger = std::chrono::seconds(2);
 constexpr Duration kMaxPause = std::chrono::seconds(60);
 
-constexpr std::int32_t kPing = std::to_underlying(znode::Operation::ping);
+constexpr std::int32_t kPing = std::to_underlying(tree::Operation::ping);
 constexpr std::int32_t kEventXid = -1;
 constexpr std::int32_t kPingXid = -2;
 constexpr std::int32_t kSyncConnected = 3;  // the state in a WatcherEvent
 
 /// These requests bypass the request throttle. Otherwise a session could expire, or outlive its client.
 bool is_about_session(std::int32_t operation) {
-  return operation == kPing || operation == std::to_underlying(znode::Operation::close_session);
+  return operation == kPing || operation == std::to_underlying(tree::Operation::close_session);
 }
 
 /// Clients do not repeat `set_watches` after an error, so they would lose their watches.
 bool may_be_refused(std::int32_t operation) {
-  return !is_about_session(operation) && operation != std::to_underlying(znode::Operation::set_watches) &&
-         operation != std::to_underlying(znode::Operation::set_watches_with_persistent);
+  return !is_about_session(operation) && operation != std::to_underlying(tree::Operation::set_watches) &&
+         operation != std::to_underlying(tree::Operation::set_watches2);
 }
 
 /// Clients expect some errors in their usual work, for example when they try to take a lock.
-bool is_failure(znode::ErrorCode error) {
-  using enum znode::ErrorCode;
+bool is_failure(tree::ErrorCode error) {
+  using enum tree::ErrorCode;
   return error != ok && error != no_node && error != node_exists && error != bad_version && error != not_empty &&
          error != no_watcher;
 }
@@ -64,7 +64,7 @@ Connection::Connection(FrontEnd& front_end, rpc::Output& output)
       state_since_(last_heard_),
       established_(front_end.clock_.wall()) {
   if (const std::string_view subject = output_.peer_common_name(); !subject.empty()) {
-    prove({.scheme = "x509", .id = std::string(subject)});
+    add_identity({.scheme = "x509", .id = std::string(subject)});
   }
   if (!output_.is_encrypted()) {
     const std::string& address = identities_.front().id;
@@ -146,14 +146,14 @@ void Connection::count_held_requests() {
   front_end_.held_bytes_ += held - counted_bytes_;
   counted_bytes_ = held;
   // A client that does not read must not slow down other clients.
-  const std::size_t requests = takes_answers() ? in_flight_.size() : 0;
+  const std::size_t requests = accepts_responses() ? in_flight_.size() : 0;
   front_end_.outstanding_requests_ += requests - counted_requests_;
   counted_requests_ = requests;
   front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
 }
 
 std::size_t Connection::outstanding_requests() const {
-  return front_end_.outstanding_requests_ - counted_requests_ + (takes_answers() ? in_flight_.size() : 0);
+  return front_end_.outstanding_requests_ - counted_requests_ + (accepts_responses() ? in_flight_.size() : 0);
 }
 
 bool Connection::may_read() const {
@@ -161,15 +161,15 @@ bool Connection::may_read() const {
     return false;
   }
   return state_ == State::fresh ||
-         (!service_->is_full() && in_flight_bytes_ < kMaxInFlightBytes && takes_answers() && !must_wait_for_answers());
+         (!service_->is_full() && in_flight_bytes_ < kMaxInFlightBytes && accepts_responses() && !must_wait_for_responses());
 }
 
-bool Connection::must_wait_for_answers() const {
+bool Connection::must_wait_for_responses() const {
   const std::size_t limit = front_end_.config_.max_outstanding_requests;
   return limit != 0 && !in_flight_.empty() && outstanding_requests() > limit;
 }
 
-bool Connection::takes_answers() const { return long_answers_.empty() && unsent_bytes() < kMaxUnsentBytesToRead; }
+bool Connection::accepts_responses() const { return long_responses_.empty() && unsent_bytes() < kMaxUnsentBytesToRead; }
 
 void Connection::update_reading() {
   // A client such as `nc` half-closes the socket after a four-letter word. Reading that end of input would cut a long
@@ -195,7 +195,7 @@ void Connection::refuse_frame(std::int32_t length) {
     close_after_output("not_zookeeper", false);
     return;
   }
-  answer_four_letters(word);
+  handle_four_letter_word(word);
 }
 
 void Connection::report_broken(std::string_view reason, std::int64_t bytes, std::size_t limit) const {
@@ -205,10 +205,10 @@ void Connection::report_broken(std::string_view reason, std::int64_t bytes, std:
   }
 }
 
-void Connection::answer_four_letters(const std::string& word) {
-  std::string objection = front_end_.objection_to(word);
+void Connection::handle_four_letter_word(const std::string& word) {
+  std::string rejection = front_end_.rejection_for(word);
   std::string argument;
-  if (word == "stmk" && objection.empty()) {
+  if (word == "stmk" && rejection.empty()) {
     constexpr std::size_t kMaskBytes = 8;
     argument = input_.peek(word.size() + kMaskBytes).substr(word.size());
     if (argument.size() < kMaskBytes) {
@@ -216,29 +216,29 @@ void Connection::answer_four_letters(const std::string& word) {
     }
   }
   count_received();
-  if (!objection.empty()) {
-    write_text(std::move(objection));
+  if (!rejection.empty()) {
+    write_text(std::move(rejection));
   } else if (std::optional<Listing> listing = Listing::for_word(word)) {
     state_ = State::listing;
     listed_.reset(new ListedWord{word, std::move(*listing), QueueSlot(output_, front_end_.listings_)});
-    listed_->place.ask();
+    listed_->slot.enqueue();
   } else {
     write_text(front_end_.execute_word(word, argument, {}));
   }
 }
 
 void Connection::continue_listing() {
-  if (!listed_->place.is_first()) {
+  if (!listed_->slot.is_first()) {
     return;
   }
   // The limit is checked again at the start, because other connections may have added long texts meanwhile.
-  const bool begins = listed_->listing.place.next == 0;
-  if (std::string objection = begins ? front_end_.objection_to(listed_->word) : ""; !objection.empty()) {
-    write_text(std::move(objection));
+  const bool begins = listed_->listing.cursor.next == 0;
+  if (std::string rejection = begins ? front_end_.rejection_for(listed_->word) : ""; !rejection.empty()) {
+    write_text(std::move(rejection));
   } else if (listed_->listing.collect(front_end_.service_)) {
     write_text(front_end_.execute_word(listed_->word, {}, std::move(listed_->listing)));
   } else {
-    listed_->place.ask();
+    listed_->slot.enqueue();
   }
 }
 
@@ -253,9 +253,9 @@ void Connection::write_text(std::string text) {
 }
 
 void Connection::connect(const Buffer& frame) {
-  codec::JuteReader in(frame.view());
+  tree::JuteReader in(frame.view());
   (void)in.int32();  // the protocol's version, which ZooKeeper does not check either
-  service::ZnodeConnect request;
+  ZnodeConnect request;
   request.last_zxid_seen = in.int64();
   request.timeout_ms = in.int32();
   request.session = in.int64();
@@ -280,7 +280,7 @@ void Connection::connect(const Buffer& frame) {
 }
 
 void Connection::handle_request(const Buffer& frame) {
-  codec::JuteReader in(frame.view());
+  tree::JuteReader in(frame.view());
   const std::int32_t xid = in.int32();
   const std::int32_t operation = in.int32();
   if (!in.ok()) {
@@ -290,12 +290,12 @@ void Connection::handle_request(const Buffer& frame) {
     return;
   }
   count_received();
-  if (operation == static_cast<std::int32_t>(znode::Operation::auth)) {
+  if (operation == static_cast<std::int32_t>(tree::Operation::auth)) {
     authenticate(xid, in);
-  } else if (operation == static_cast<std::int32_t>(znode::Operation::sasl)) {
+  } else if (operation == static_cast<std::int32_t>(tree::Operation::sasl)) {
     continue_sasl(xid, in);
   } else if (!may_submit()) {
-    write_answer(xid, 0, znode::ErrorCode::authentication_required, {});
+    write_response(xid, 0, tree::ErrorCode::authentication_required, {});
     close_after_output("authentication_required", true);
   } else {
     throttle({operation == kPing ? kPingXid : xid, operation, frame.slice(kHeaderBytes, frame.size() - kHeaderBytes),
@@ -347,7 +347,7 @@ void Connection::submit(Request request) {
   in_flight_bytes_ += bytes;
   if (has_waited_too_long(request)) {
     ++front_end_.traffic_.throttled_requests;
-    service_->refuse(request.xid, znode::ErrorCode::throttled);
+    service_->refuse(request.xid, tree::ErrorCode::throttled);
   } else {
     service_->submit(request.xid, request.operation, std::move(request.body));
   }
@@ -355,7 +355,7 @@ void Connection::submit(Request request) {
 
 // ---- reports of the service
 
-void Connection::on_connected(const service::ZnodeSession& session) {
+void Connection::on_connected(const ZnodeSession& session) {
   state_ = State::open;
   session_ = session.id;
   timeout_ms_ = session.timeout_ms;
@@ -363,8 +363,8 @@ void Connection::on_connected(const service::ZnodeSession& session) {
   write_connect_response(session);  // also requests a flush, which reads the frames after the ConnectRequest
 }
 
-void Connection::on_answer(const service::ZnodeAnswer& answer) {
-  if (answer.xid == kPingXid) {  // a ping's answer may overtake other answers
+void Connection::on_response(const ZnodeResponse& response) {
+  if (response.xid == kPingXid) {  // a ping's answer may overtake other answers
     const auto ping = std::ranges::find(in_flight_, kPing, &InFlight::operation);
     std::rotate(in_flight_.begin(), ping, ping == in_flight_.end() ? ping : ping + 1);
   }
@@ -373,45 +373,44 @@ void Connection::on_answer(const service::ZnodeAnswer& answer) {
   in_flight_bytes_ -= request.bytes;
   const Instant now = front_end_.clock_.now();
   const Duration latency = now - request.since;
-  const bool is_update = znode::is_write(request.operation);
+  const bool is_update = tree::is_write(request.operation);
   traffic_.latencies.add(latency);
   front_end_.traffic_.latencies.add(latency);
   (is_update ? front_end_.traffic_.updates : front_end_.traffic_.reads).add(latency);
-  if (is_failure(answer.error)) {
+  if (is_failure(response.error)) {
     ++front_end_.traffic_.failed_requests;
   }
   last_ = {.operation = request.operation,
-           .xid = answer.xid < 0 ? last_.xid : answer.xid,
-           .zxid = answer.zxid,
+           .xid = response.xid < 0 ? last_.xid : response.xid,
+           .zxid = response.zxid,
            .at = now,
            .latency = latency};
   if (front_end_.config_.on_change) {
     for (const AuditEvent& event :
-         audit_events(request.operation, request.body.view(), answer.error, answer.body.view())) {
-      front_end_.config_.on_change(session_, identities_, answer.zxid, event);
+         audit_events(request.operation, request.body.view(), response.error, response.body.view())) {
+      front_end_.config_.on_change(session_, identities_, response.zxid, event);
     }
   }
-  if (answer.long_body != nullptr) {
-    begin_long_answer(answer);
+  if (response.long_body != nullptr) {
+    begin_long_response(response);
   } else {
-    write_answer(answer.xid, answer.zxid, answer.error, answer.body);
+    write_response(response.xid, response.zxid, response.error, response.body);
   }
 }
 
-void Connection::on_event(const service::ZnodeEvent& event) {
-  codec::JuteWriter body;
+void Connection::on_event(const ZnodeEvent& event) {
+  tree::JuteWriter body;
   body.int32(static_cast<std::int32_t>(event.type));
   body.int32(kSyncConnected);
   body.string(event.path);
   front_end_.traffic_.event_bytes += kReplyHeaderBytes + body.size();
-  write_answer(kEventXid, event.zxid, znode::ErrorCode::ok, Buffer::adopt(body.take()));
+  write_response(kEventXid, event.zxid, tree::ErrorCode::ok, Buffer::adopt(body.take()));
 }
 
-void Connection::on_closed(service::ZnodeClosed why) {
-  using service::ZnodeClosed;
+void Connection::on_closed(DisconnectReason reason) {
   service_ = nullptr;
-  switch (why) {
-    case ZnodeClosed::session_expired:
+  switch (reason) {
+    case DisconnectReason::session_expired:
       if (state_ == State::connecting) {
         write_connect_response({.password = std::string(kPasswordBytes, '\0')});
         close_after_output("session_expired", true);
@@ -419,21 +418,21 @@ void Connection::on_closed(service::ZnodeClosed why) {
         close_after_output("session_expired", false);
       }
       break;
-    case ZnodeClosed::session_closed: close_after_output("session_closed", false); break;
-    case ZnodeClosed::session_moved: close_after_output("session_moved", false); break;
-    case ZnodeClosed::behind: close_after_output("client_has_seen_more", false); break;
-    case ZnodeClosed::unavailable:
+    case DisconnectReason::session_closed: close_after_output("session_closed", false); break;
+    case DisconnectReason::session_moved: close_after_output("session_moved", false); break;
+    case DisconnectReason::behind: close_after_output("client_has_seen_more", false); break;
+    case DisconnectReason::unavailable:
       front_end_.traffic_.failed_requests += in_flight_.size();
       close_after_output("unavailable", false);
       break;
-    case ZnodeClosed::refused: close_after_output("refused_request", true); break;
+    case DisconnectReason::refused: close_after_output("refused_request", true); break;
   }
 }
 
 // ---- output
 
-void Connection::write_connect_response(const service::ZnodeSession& session) {
-  codec::JuteWriter out;
+void Connection::write_connect_response(const ZnodeSession& session) {
+  tree::JuteWriter out;
   out.int32(0);  // the length, filled in below
   out.int32(0);  // the protocol's version
   out.int32(session.timeout_ms);
@@ -457,14 +456,14 @@ void Connection::count_sent(std::size_t bytes) {
   ServerTraffic& all = front_end_.traffic_;
   ++all.sent;
   all.sent_bytes += bytes;
-  all.answer_bytes.count(bytes);
+  all.response_bytes.count(bytes);
 }
 
-void Connection::write_answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, const Buffer& body) {
+void Connection::write_response(std::int32_t xid, std::int64_t zxid, tree::ErrorCode error, const Buffer& body) {
   count_sent(kReplyHeaderBytes + body.size());
   if (small_.size() == 0) {  // reserves space for the pending answers: they usually follow at once, with similar sizes
     const std::size_t bytes = sizeof(std::int32_t) + kReplyHeaderBytes + (body.size() < kCopyBelow ? body.size() : 0);
-    small_.reserve(std::min(bytes * (in_flight_.size() + 1), kMostReservedBytes));
+    small_.reserve(std::min(bytes * (in_flight_.size() + 1), kMaxReservedBytes));
   }
   small_.integers(static_cast<std::int32_t>(kReplyHeaderBytes + body.size()), xid, zxid, std::to_underlying(error));
   unwritten_bytes_ += sizeof(std::int32_t) + kReplyHeaderBytes;
@@ -491,35 +490,35 @@ void Connection::append(const Buffer& bytes) {
   }
 }
 
-void Connection::begin_long_answer(const service::ZnodeAnswer& answer) {
+void Connection::begin_long_response(const ZnodeResponse& response) {
   if (unwritten_bytes_ > 0) {
     chunks_.push_back(Buffer::adopt(small_.take()));
   }
-  long_answers_.add(std::exchange(chunks_, {}), answer);
+  long_responses_.add(std::exchange(chunks_, {}), response);
   unwritten_bytes_ = 0;
   if (!is_calling_) {
     output_.request_flush();
   }
 }
 
-void Connection::continue_long_answer() {
-  if (long_answers_.is_lost()) {
+void Connection::continue_long_response() {
+  if (long_responses_.is_lost()) {
     if (state_ != State::closing) {
       report_broken("the nodes of a long answer changed too much before the client had read it",
-                    static_cast<std::int64_t>(unsent_bytes()), znode::FrozenReaders::kMostBytes);
+                    static_cast<std::int64_t>(unsent_bytes()), tree::FrozenReaders::kMaxBytes);
       close_after_output("long_answer_lost", false);
     }
     drops_output_ = true;
-  } else if (long_answers_.may_make_slice()) {
+  } else if (long_responses_.may_make_slice()) {
     last_heard_ = state_since_ = front_end_.clock_.now();  // the client reads, or waits for this server
-    if (const std::optional<std::size_t> bytes = long_answers_.make_slice()) {
+    if (const std::optional<std::size_t> bytes = long_responses_.make_slice()) {
       count_sent(*bytes);
     }
   }
 }
 
 void Connection::write_output() {
-  if (unwritten_bytes_ > 0 && long_answers_.empty()) {
+  if (unwritten_bytes_ > 0 && long_responses_.empty()) {
     chunks_.push_back(Buffer::adopt(small_.take()));
     output_.write(chunks_);
     chunks_.clear();
@@ -528,14 +527,14 @@ void Connection::write_output() {
 }
 
 bool Connection::flush() {
-  if (!long_answers_.empty() && !drops_output_) {
-    continue_long_answer();
+  if (!long_responses_.empty() && !drops_output_) {
+    continue_long_response();
   }
   if (state_ != State::closing) {
     is_calling_ = true;
     if (state_ == State::listing) {
       continue_listing();
-    } else if (state_ == State::open && takes_answers()) {
+    } else if (state_ == State::open && accepts_responses()) {
       service_->resume();
     }
     read_frames();  // these frames waited for the answers of this loop iteration
@@ -547,13 +546,13 @@ bool Connection::flush() {
   if (drops_output_) {
     return false;
   }
-  const bool was_full = !takes_answers();
+  const bool was_full = !accepts_responses();
   write_output();
-  if (was_full && takes_answers()) {
+  if (was_full && accepts_responses()) {
     output_.request_flush();  // answers may wait in the service
   }
-  if (!long_answers_.empty()) {
-    long_answers_.ask_for_slice();
+  if (!long_responses_.empty()) {
+    long_responses_.request_slice();
     return true;
   }
   return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
@@ -562,7 +561,7 @@ bool Connection::flush() {
 /// Returns whether a flush is needed. A flush takes another loop iteration, and a client that has all its answers needs
 /// none.
 bool Connection::on_drained() {
-  return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0 || !long_answers_.empty();
+  return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0 || !long_responses_.empty();
 }
 
 // ---- the end
@@ -595,7 +594,7 @@ void Connection::leave() {
 }
 
 bool Connection::check_timeouts(Instant now) {
-  if (long_answers_.is_lost()) {
+  if (long_responses_.is_lost()) {
     output_.request_flush();
   }
   switch (state_) {
@@ -616,7 +615,7 @@ bool Connection::check_timeouts(Instant now) {
           now - last_heard_ >= std::chrono::milliseconds(timeout_ms_) + (is_reading_ ? Duration() : kMaxPause);
       return !has_timed_out_;
     case State::closing:
-      if (long_text_bytes_ > 0 || !long_answers_.empty()) {
+      if (long_text_bytes_ > 0 || !long_responses_.empty()) {
         return now - state_since_ < kMaxPause;
       }
       return now - state_since_ < (output_.unsent_bytes() > 0 ? kTimeToRead : kLinger);

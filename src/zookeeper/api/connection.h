@@ -26,16 +26,16 @@
 #include "base/fifo.h"
 #include "zookeeper/api/frame_reader.h"
 #include "zookeeper/api/front_end.h"
-#include "zookeeper/api/logins/digest_md5.h"
-#include "zookeeper/api/logins/kerberos.h"
-#include "zookeeper/api/long_answers.h"
+#include "zookeeper/api/auth/digest_md5.h"
+#include "zookeeper/api/auth/kerberos.h"
+#include "zookeeper/api/long_responses.h"
 #include "zookeeper/api/traffic.h"
 #include "zookeeper/service/client.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::zookeeper {
 
-class Connection final : public rpc::Connection, private service::ZnodeClient {
+class Connection final : public rpc::Connection, private ZnodeClient {
  public:
   Connection(FrontEnd& front_end, rpc::Output& output);
   ~Connection() override;
@@ -51,7 +51,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   [[nodiscard]] bool wants_flush() const override { return unwritten_bytes_ > 0; }
   [[nodiscard]] std::size_t held_bytes() const override {
     return input_.held_bytes() + in_flight_bytes_ + (throttled_ != nullptr ? throttled_->body.size() : 0) +
-           unwritten_bytes_ + long_answers_.waiting_bytes();
+           unwritten_bytes_ + long_responses_.waiting_bytes();
   }
   /// Like shut_down(), but the server keeps running.
   void leave();
@@ -66,7 +66,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   struct ListedWord {
     std::string word;
     Listing listing;
-    QueueSlot place;
+    QueueSlot slot;
   };
   struct Request {
     std::int32_t xid = 0;
@@ -81,11 +81,11 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
     Buffer body;  ///< only for the audit log
   };
 
-  void on_connected(const service::ZnodeSession& session) override;
-  void on_answer(const service::ZnodeAnswer& answer) override;
-  [[nodiscard]] bool takes_answers() const override;
-  void on_event(const service::ZnodeEvent& event) override;
-  void on_closed(service::ZnodeClosed why) override;
+  void on_connected(const ZnodeSession& session) override;
+  void on_response(const ZnodeResponse& response) override;
+  [[nodiscard]] bool accepts_responses() const override;
+  void on_event(const ZnodeEvent& event) override;
+  void on_closed(DisconnectReason reason) override;
 
   void read_frames();
   /// Tells the front end how many requests, and how many bytes of them, this connection holds.
@@ -94,7 +94,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   [[nodiscard]] std::size_t outstanding_requests() const;
   /// True if this client must wait for an answer before its next request, because all clients together exceed the
   /// limit.
-  [[nodiscard]] bool must_wait_for_answers() const;
+  [[nodiscard]] bool must_wait_for_responses() const;
   [[nodiscard]] bool may_read() const;
   void update_reading();
   void connect(const Buffer& frame);
@@ -107,37 +107,37 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   [[nodiscard]] bool has_waited_too_long(const Request& request) const;
   void submit(Request request);
 
-  void authenticate(std::int32_t xid, codec::JuteReader packet);
+  void authenticate(std::int32_t xid, tree::JuteReader packet);
   void check_ensemble(std::int32_t xid, ByteView name);
-  void continue_sasl(std::int32_t xid, codec::JuteReader request);
+  void continue_sasl(std::int32_t xid, tree::JuteReader request);
   [[nodiscard]] SaslStep continue_digest_md5(ByteView token);
   void continue_kerberos(std::int32_t xid, ByteView token);
   void on_kerberos_step(std::uint64_t unused, SaslStep step);
-  void answer_sasl(std::int32_t xid, const SaslStep& step);
+  void send_sasl_response(std::int32_t xid, const SaslStep& step);
   /// Adds an identity. If it belongs to a super user, the super user's identity is added too.
-  void prove(znode::Identity identity);
-  /// Like prove(), for a client that has a session.
-  void prove_in_session(znode::Identity identity);
-  [[nodiscard]] bool has_room_for(const znode::Identity& identity) const;
+  void add_identity(tree::Identity identity);
+  /// Like add_identity(), for a client that has a session.
+  void add_session_identity(tree::Identity identity);
+  [[nodiscard]] bool has_room_for(const tree::Identity& identity) const;
   /// False if the client must authenticate first.
   [[nodiscard]] bool may_submit() const;
   void refuse_frame(std::int32_t length);
   /// `reason`, `bytes` and `limit`: see BrokenConnection.
   void report_broken(std::string_view reason, std::int64_t bytes, std::size_t limit) const;
-  void answer_four_letters(const std::string& word);
+  void handle_four_letter_word(const std::string& word);
   void continue_listing();
   void write_text(std::string text);
 
-  void write_connect_response(const service::ZnodeSession& session);
+  void write_connect_response(const ZnodeSession& session);
   void count_received();
   void count_sent(std::size_t bytes);
-  void write_answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, const Buffer& body);
+  void write_response(std::int32_t xid, std::int64_t zxid, tree::ErrorCode error, const Buffer& body);
   void append(const Buffer& bytes);
   void write_output();
-  void begin_long_answer(const service::ZnodeAnswer& answer);
-  void continue_long_answer();
+  void begin_long_response(const ZnodeResponse& response);
+  void continue_long_response();
   [[nodiscard]] std::size_t unsent_bytes() const {
-    return unwritten_bytes_ + long_answers_.waiting_bytes() + output_.unsent_bytes();
+    return unwritten_bytes_ + long_responses_.waiting_bytes() + output_.unsent_bytes();
   }
   /// Releases the session's connection. The output that waits is still sent, and then the connection closes. `reason`
   /// is for metrics.
@@ -161,15 +161,15 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   Duration throttled_for_{};          ///< how long the requests in input_ have waited for the request throttle
   std::size_t counted_bytes_ = 0;     ///< this connection's share of FrontEnd::held_bytes_
   std::size_t counted_requests_ = 0;  ///< this connection's share of FrontEnd::outstanding_requests_
-  codec::JuteWriter small_;           ///< the end of the output, after `chunks_`
+  tree::JuteWriter small_;           ///< the end of the output, after `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
-  LongAnswers long_answers_{output_, front_end_.slices_};  ///< their output is sent before `chunks_`
+  LongResponses long_responses_{output_, front_end_.slices_};  ///< their output is sent before `chunks_`
   std::unique_ptr<ListedWord> listed_;                     ///< not null in the state `listing`
   std::size_t long_text_bytes_ = 0;                        ///< this connection's share of FrontEnd::long_text_bytes_
 
-  service::ZnodeConnection* service_ = nullptr;  ///< set from the ConnectRequest until the last report
-  std::vector<znode::Identity> identities_;
+  ZnodeConnection* service_ = nullptr;  ///< set from the ConnectRequest until the last report
+  std::vector<tree::Identity> identities_;
   std::unique_ptr<DigestMd5> sasl_;           ///< set while the client authenticates with DIGEST-MD5
   std::unique_ptr<KerberosLogin> kerberos_;   ///< set while the client authenticates with Kerberos
   std::optional<std::int32_t> kerberos_xid_;  ///< the request that Kerberos is working on
@@ -182,7 +182,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   std::int64_t session_ = 0;
   std::int32_t timeout_ms_ = 0;
   const WallTime established_;
-  LastAnswer last_;
+  LastResponse last_;
 };
 
 }  // namespace quorate::zookeeper

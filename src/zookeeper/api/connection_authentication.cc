@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "zookeeper/api/connection.h"
-#include "zookeeper/api/logins/credentials.h"
+#include "zookeeper/api/auth/credentials.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -19,7 +19,7 @@ constexpr std::size_t kMaxIdentityBytes = 16U << 10;
 }  // namespace
 
 /// Answered at once, before the answers to earlier requests: clients expect it.
-void Connection::authenticate(std::int32_t xid, codec::JuteReader packet) {
+void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
   (void)packet.int32();  // always 0
   const ByteView scheme = packet.string();
   const ByteView credentials = packet.string();
@@ -27,7 +27,7 @@ void Connection::authenticate(std::int32_t xid, codec::JuteReader packet) {
     check_ensemble(xid, credentials);
     return;
   }
-  std::optional<znode::Identity> identity = identity_of(scheme, credentials, output_.remote());
+  std::optional<tree::Identity> identity = identity_of(scheme, credentials, output_.remote());
   if (scheme == "key" && front_end_.config_.knows_key_scheme) {
     const std::optional<std::string> key = front_end_.service_.data_of("/key");
     if (!key || is_multiple_of_key(credentials, *key)) {
@@ -39,13 +39,13 @@ void Connection::authenticate(std::int32_t xid, codec::JuteReader packet) {
   }
   if (!packet.ok() || !identity || credentials.size() > kMaxCredentialBytes || !has_room_for(*identity)) {
     ++front_end_.traffic_.failed_authentications;
-    write_answer(xid, 0, znode::ErrorCode::auth_failed, {});
+    write_response(xid, 0, tree::ErrorCode::auth_failed, {});
     close_after_output("authentication_failed", true);
     return;
   }
   service_->touch();
-  prove_in_session(std::move(*identity));
-  write_answer(xid, 0, znode::ErrorCode::ok, {});
+  add_session_identity(std::move(*identity));
+  write_response(xid, 0, tree::ErrorCode::ok, {});
 }
 
 /// A client of another ensemble is disconnected without an error. After an error it would give up instead of trying its
@@ -54,7 +54,7 @@ void Connection::check_ensemble(std::int32_t xid, ByteView name) {
   const FrontEndConfig& config = front_end_.config_;
   if (name.empty() || config.ensemble_names->empty() || std::ranges::count(*config.ensemble_names, name) > 0) {
     service_->touch();
-    write_answer(xid, 0, znode::ErrorCode::ok, {});
+    write_response(xid, 0, tree::ErrorCode::ok, {});
     return;
   }
   if (config.on_failed_login) {
@@ -63,15 +63,15 @@ void Connection::check_ensemble(std::int32_t xid, ByteView name) {
   close_after_output("other_ensemble", false);
 }
 
-void Connection::continue_sasl(std::int32_t xid, codec::JuteReader request) {
+void Connection::continue_sasl(std::int32_t xid, tree::JuteReader request) {
   const ByteView token = request.string();
   service_->touch();
   if (front_end_.config_.kerberos != nullptr) {
     continue_kerberos(xid, token);
   } else if (front_end_.config_.sasl_users) {
-    answer_sasl(xid, continue_digest_md5(token));
+    send_sasl_response(xid, continue_digest_md5(token));
   } else {
-    answer_sasl(xid, {});  // as ZooKeeper answers without SASL: the client goes on without it
+    send_sasl_response(xid, {});  // as ZooKeeper answers without SASL: the client goes on without it
   }
 }
 
@@ -79,11 +79,11 @@ SaslStep Connection::continue_digest_md5(ByteView token) {
   if (sasl_ == nullptr) {
     sasl_ = std::make_unique<DigestMd5>();
   }
-  SaslStep step{.answer = sasl_->answer(token, *front_end_.config_.sasl_users), .user = sasl_->user()};
-  if (!step.answer) {
+  SaslStep step{.response = sasl_->respond(token, *front_end_.config_.sasl_users), .user = sasl_->user()};
+  if (!step.response) {
     step = {.failure = "wrong user or password"};
   }
-  if (!step.answer || !step.user.empty()) {
+  if (!step.response || !step.user.empty()) {
     sasl_.reset();
   }
   return step;
@@ -105,18 +105,18 @@ void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
   if (!step.user.empty() || !step.failure.empty()) {
     kerberos_.reset();
   }
-  answer_sasl(xid, step);
+  send_sasl_response(xid, step);
 }
 
 /// This answer also overtakes the answers to earlier requests. Requests that follow the client's last token wait,
 /// because `kerberos_xid_` stops the reading.
-void Connection::answer_sasl(std::int32_t xid, const SaslStep& step) {
+void Connection::send_sasl_response(std::int32_t xid, const SaslStep& step) {
   const FrontEndConfig& config = front_end_.config_;
-  if (znode::Identity identity{.scheme = "sasl", .id = step.user}; !step.user.empty() && has_room_for(identity)) {
-    prove_in_session(std::move(identity));
+  if (tree::Identity identity{.scheme = "sasl", .id = step.user}; !step.user.empty() && has_room_for(identity)) {
+    add_session_identity(std::move(identity));
   }
-  codec::JuteWriter body;
-  body.buffer(step.answer);
+  tree::JuteWriter body;
+  body.buffer(step.response);
   if (!step.failure.empty()) {
     ++front_end_.traffic_.failed_authentications;
     if (config.on_failed_login) {
@@ -125,37 +125,37 @@ void Connection::answer_sasl(std::int32_t xid, const SaslStep& step) {
     }
   }
   if (step.failure.empty() || config.keeps_failed_sasl_clients) {
-    write_answer(xid, 0, znode::ErrorCode::ok, Buffer::adopt(body.take()));
+    write_response(xid, 0, tree::ErrorCode::ok, Buffer::adopt(body.take()));
     return;
   }
   const bool is_required = std::ranges::count(config.required_schemes, "sasl") > 0;
-  write_answer(xid, 0, is_required ? znode::ErrorCode::authentication_required : znode::ErrorCode::auth_failed,
+  write_response(xid, 0, is_required ? tree::ErrorCode::authentication_required : tree::ErrorCode::auth_failed,
                Buffer::adopt(body.take()));
   close_after_output("authentication_failed", true);
 }
 
-bool Connection::has_room_for(const znode::Identity& identity) const {
+bool Connection::has_room_for(const tree::Identity& identity) const {
   std::size_t bytes = identity.id.size();
-  for (const znode::Identity& one : identities_) {
+  for (const tree::Identity& one : identities_) {
     bytes += one.id.size();
   }
   return identities_.size() < kMaxIdentities && bytes <= kMaxIdentityBytes;
 }
 
-void Connection::prove(znode::Identity identity) {
+void Connection::add_identity(tree::Identity identity) {
   std::ranges::move(front_end_.identities_of(std::move(identity)), std::back_inserter(identities_));
 }
 
-void Connection::prove_in_session(znode::Identity identity) {
+void Connection::add_session_identity(tree::Identity identity) {
   if (std::ranges::find(identities_, identity) == identities_.end()) {
-    prove(std::move(identity));
+    add_identity(std::move(identity));
     service_->set_identities(identities_);
   }
 }
 
 bool Connection::may_submit() const {
   const std::vector<std::string>& schemes = front_end_.config_.required_schemes;
-  return schemes.empty() || std::ranges::any_of(identities_, [&](const znode::Identity& one) {
+  return schemes.empty() || std::ranges::any_of(identities_, [&](const tree::Identity& one) {
            return std::ranges::find(schemes, one.scheme) != schemes.end();
          });
 }

@@ -19,110 +19,110 @@ struct FakeClock final : env::Clock {
 };
 
 /// Keeps what the front end submits.
-struct FakeSession final : service::ZnodeConnection {
+struct FakeSession final : ZnodeConnection {
   struct Request {
     std::int32_t xid = 0;
     std::int32_t operation = 0;
     Buffer body;
   };
-  void set_identities(std::vector<znode::Identity> proved) override { identities = std::move(proved); }
+  void set_identities(std::vector<tree::Identity> proved) override { identities = std::move(proved); }
   void submit(std::int32_t xid, std::int32_t operation, Buffer body) override {
     requests.push_back({xid, operation, std::move(body)});
-    if (answers_at_once) {
-      answer("");
+    if (responds_at_once) {
+      respond("");
     }
   }
-  void refuse(std::int32_t xid, znode::ErrorCode error) override {
+  void refuse(std::int32_t xid, tree::ErrorCode error) override {
     refused.push_back(xid);
     requests.push_back({xid, 0, {}});
     if (requests.size() == 1) {
-      answer("", error);
+      respond("", error);
     }
   }
   void touch() override { ++touches; }
   void resume() override { ++resumptions; }
-  [[nodiscard]] bool is_full() const override { return requests.size() >= room; }
+  [[nodiscard]] bool is_full() const override { return requests.size() >= max_pending; }
   [[nodiscard]] std::size_t pending() const override { return requests.size(); }
   void close() override { client = nullptr; }
 
-  void answer(std::string body, znode::ErrorCode error = znode::ErrorCode::ok) {
+  void respond(std::string body, tree::ErrorCode error = tree::ErrorCode::ok) {
     const Request request = requests.front();
     requests.pop_front();
-    client->on_answer({.xid = request.xid, .zxid = ++zxid, .error = error, .body = Buffer::adopt(std::move(body))});
+    client->on_response({.xid = request.xid, .zxid = ++zxid, .error = error, .body = Buffer::adopt(std::move(body))});
   }
-  void end(service::ZnodeClosed why) { std::exchange(client, nullptr)->on_closed(why); }
+  void end(DisconnectReason reason) { std::exchange(client, nullptr)->on_closed(reason); }
 
-  service::ZnodeConnect connect;
-  std::vector<znode::Identity> identities;
-  service::ZnodeClient* client = nullptr;  ///< null after its end
+  ZnodeConnect connect;
+  std::vector<tree::Identity> identities;
+  ZnodeClient* client = nullptr;  ///< null after its end
   std::deque<Request> requests;
   std::vector<std::int32_t> refused;  ///< their xids
-  std::size_t room = 1000;
+  std::size_t max_pending = 1000;
   std::int64_t zxid = 0;
   int touches = 0;
   int resumptions = 0;
-  bool answers_at_once = false;
+  bool responds_at_once = false;
 };
 
-struct FakeService final : service::ZnodeService {
-  service::ZnodeConnection& connect(const service::ZnodeConnect& request, std::vector<znode::Identity> identities,
-                                    service::ZnodeClient& client) override {
+struct FakeService final : ZnodeService {
+  ZnodeConnection& connect(const ZnodeConnect& request, std::vector<tree::Identity> identities,
+                                    ZnodeClient& client) override {
     sessions.push_back(std::make_unique<FakeSession>());
     sessions.back()->connect = request;
     sessions.back()->identities = std::move(identities);
     sessions.back()->client = &client;
     return *sessions.back();
   }
-  service::Ticket change_members(service::MemberChange, Instant, service::AnswerTo) override { return 0; }
-  [[nodiscard]] service::ZnodeStats stats() const override { return tree; }
+  Ticket change_members(service::MemberChange, Instant, service::ResponseCallback) override { return 0; }
+  [[nodiscard]] ZnodeStats stats() const override { return tree; }
   void pin_records(Callback<group::PinnedRecords> to) override { pins.push_back(to); }
-  [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override {
+  [[nodiscard]] bool has_root(const std::vector<tree::Identity>& identities) const override {
     return is_root_open || identities.front().scheme == "super";
   }
   [[nodiscard]] std::optional<std::string> data_of(ByteView) const override { return data; }
-  [[nodiscard]] std::vector<service::ZnodeSessionReport> report_sessions() const override { return session_reports; }
-  [[nodiscard]] service::ZnodeListSlice list_watches(service::ZnodeListCursor& place) const override {
-    const bool is_first = place.next++ == 0;
-    return {.entries = watches, .is_first = is_first, .is_last = place.next == watch_slices};
+  [[nodiscard]] std::vector<ZnodeSessionReport> report_sessions() const override { return session_reports; }
+  [[nodiscard]] ZnodeListSlice list_watches(ZnodeListCursor& cursor) const override {
+    const bool is_first = cursor.next++ == 0;
+    return {.entries = watches, .is_first = is_first, .is_last = cursor.next == watch_slices};
   }
-  [[nodiscard]] service::ZnodeListSlice list_ephemerals(service::ZnodeListCursor&) const override {
+  [[nodiscard]] ZnodeListSlice list_ephemerals(ZnodeListCursor&) const override {
     return {.entries = ephemerals};
   }
-  [[nodiscard]] std::map<std::string, service::QuotaReport> report_quotas() const override { return quotas; }
-  [[nodiscard]] std::optional<service::ZnodeNodeReport> report_node(ByteView, ByteView, std::size_t) const override {
+  [[nodiscard]] std::map<std::string, QuotaReport> report_quotas() const override { return quotas; }
+  [[nodiscard]] std::optional<ZnodeNodeReport> report_node(ByteView, ByteView, std::size_t) const override {
     return {};
   }
 
   // The front end calls nothing below.
-  [[nodiscard]] state::StateMachine& machine() override { std::abort(); }
+  [[nodiscard]] group::StateMachine& state_machine() override { std::abort(); }
   [[nodiscard]] group::GroupEvents& events() override { std::abort(); }
   void attach(group::Replica&) override {}
-  service::Ticket execute(Buffer, Instant, service::AnswerTo) override { return 0; }
-  service::Ticket read(Buffer, Instant, service::AnswerTo) override { return 0; }
-  void abandon(service::Ticket) override {}
+  Ticket propose(Buffer, Instant, service::ResponseCallback) override { return 0; }
+  Ticket read(Buffer, Instant, service::ResponseCallback) override { return 0; }
+  void abandon(Ticket) override {}
   [[nodiscard]] std::size_t pending() const override { return 0; }
   void shut_down() override {}
 
   std::vector<std::unique_ptr<FakeSession>> sessions;
-  service::ZnodeStats tree{.zxid = 0x1d, .nodes = 5, .is_leader = true, .has_leader = true, .is_serving = true};
+  ZnodeStats tree{.zxid = 0x1d, .nodes = 5, .is_leader = true, .has_leader = true, .is_serving = true};
   std::optional<std::string> data;  ///< of every node
   std::vector<Callback<group::PinnedRecords>> pins;
   bool is_root_open = false;
-  std::vector<service::ZnodeSessionReport> session_reports;
-  std::vector<service::ZnodePathReport> watches;
+  std::vector<ZnodeSessionReport> session_reports;
+  std::vector<ZnodePathReport> watches;
   std::size_t watch_slices = 1;  ///< each has all `watches`
-  std::vector<service::ZnodePathReport> ephemerals;
-  std::map<std::string, service::QuotaReport> quotas;
+  std::vector<ZnodePathReport> ephemerals;
+  std::map<std::string, QuotaReport> quotas;
 };
 
-struct FakeFacts final : ServerFacts {
-  [[nodiscard]] Ensemble ensemble() const override { return members; }
+struct FakeServerInfo final : ServerInfo {
+  [[nodiscard]] EnsembleStatus ensemble() const override { return members; }
   [[nodiscard]] std::string settings() const override { return "clientPort=2181\n"; }
   [[nodiscard]] std::string environment() const override { return "host.name=here\n"; }
   [[nodiscard]] std::string system_properties() const override { return "os.name=Linux\n"; }
   [[nodiscard]] DirectorySizes directory_sizes() const override { return {.data_bytes = 7, .log_bytes = 8}; }
   [[nodiscard]] DescriptorCounts descriptors() const override { return {.open = 9, .limit = 1024}; }
-  [[nodiscard]] AdminFacts admin() const override {
+  [[nodiscard]] AdminInfo admin() const override {
     return {.own_id = 1,
             .leader_id = 1,
             .leader_ip = "a",
@@ -132,7 +132,7 @@ struct FakeFacts final : ServerFacts {
   }
   [[nodiscard]] NodeTimes times() const override { return node_times; }
   NodeTimes node_times;
-  Ensemble members{.voters = 3, .connected = 2, .synced_followers = 1};
+  EnsembleStatus members{.voters = 3, .connected = 2, .synced_followers = 1};
 };
 
 /// The other side of a connection.
@@ -159,12 +159,12 @@ class FakeClient final : public rpc::Output {
   void flush() { is_open = connection->flush(); }
 
   static std::string framed(std::string_view content) {
-    codec::JuteWriter out;
+    tree::JuteWriter out;
     out.string(content);
     return out.take();
   }
   static std::string connect_request(std::int64_t session = 0, bool knows_read_only = true) {
-    codec::JuteWriter out;
+    tree::JuteWriter out;
     out.int32(0);
     out.int64(0x77);
     out.int32(10'000);
@@ -176,7 +176,7 @@ class FakeClient final : public rpc::Output {
     return out.take();
   }
   static std::string request(std::int32_t xid, std::int32_t operation, std::string_view body = {}) {
-    codec::JuteWriter out;
+    tree::JuteWriter out;
     out.int32(xid);
     out.int32(operation);
     out.encoded(body);
@@ -185,7 +185,7 @@ class FakeClient final : public rpc::Output {
 
   /// One frame after the other that the server has sent.
   std::string next_frame() {
-    codec::JuteReader in(received);
+    tree::JuteReader in(received);
     std::string frame(in.string());
     received.erase(0, received.size() - in.remaining());
     return frame;

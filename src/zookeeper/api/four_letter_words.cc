@@ -8,14 +8,14 @@
 #include <map>
 #include <utility>
 
-#include "zookeeper/api/figures.h"
+#include "zookeeper/api/number_format.h"
 #include "zookeeper/api/server_metrics.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::zookeeper {
 namespace {
 
-using znode::Operation;
+using tree::Operation;
 
 /// As Java prints a date: "Wed Dec 23 20:28:31 UTC 2026".
 std::string as_date(std::int64_t unix_s) {
@@ -40,7 +40,7 @@ std::string shown(const Latencies& latencies) {
 }
 
 std::string state_lines(const ServerReport& server) {
-  const std::string_view mode = mode_of(server, server.facts.ensemble());
+  const std::string_view mode = mode_of(server, server.info.ensemble());
   std::string text = "Latency min/avg/max: " + shown(server.traffic.latencies) +
                      "\nReceived: " + std::to_string(server.traffic.received) +
                      "\nSent: " + std::to_string(server.traffic.sent) +
@@ -48,7 +48,7 @@ std::string state_lines(const ServerReport& server) {
                      "\nOutstanding: " + std::to_string(server.tree.pending) + "\nZxid: " + in_hex(server.tree.zxid) +
                      "\nMode: " + std::string(mode) + "\nNode count: " + std::to_string(server.tree.nodes) + "\n";
   if (mode == "leader") {
-    const service::SizeRange& sizes = server.tree.proposals;
+    const SizeRange& sizes = server.tree.proposals;
     text += "Proposal sizes last/min/max: " + std::to_string(sizes.last) + "/" + std::to_string(sizes.min) + "/" +
             std::to_string(sizes.max) + "\n";
   }
@@ -76,7 +76,7 @@ std::string cons(const ServerReport& server) {
   for (const ConnectionReport& connection : server.connections) {
     text += begin_of_line(connection);
     if (connection.session != 0) {
-      const LastAnswer& last = connection.last;
+      const LastResponse& last = connection.last;
       const Latencies& latencies = connection.traffic.latencies;
       text += ",sid=" + in_hex(connection.session) + ",lop=" + std::string(short_name_of(last.operation)) +
               ",est=" + std::to_string(connection.established.unix_ms) +
@@ -138,16 +138,16 @@ class ExpirySets {
   std::size_t size_ = 0;
 };
 
-std::string list_sessions(const ServerReport& server, const std::vector<service::ZnodeSessionReport>& sessions) {
+std::string list_sessions(const ServerReport& server, const std::vector<ZnodeSessionReport>& sessions) {
   if (!server.tree.is_leader) {
     std::string text = "Global Sessions(" + std::to_string(sessions.size()) + "):\n";
-    for (const service::ZnodeSessionReport& session : sessions) {
+    for (const ZnodeSessionReport& session : sessions) {
       text += in_hex(session.id) + "\t" + std::to_string(session.timeout_ms) + "ms\n";
     }
     return text;
   }
   ExpirySets sets(server.now);
-  for (const service::ZnodeSessionReport& session : sessions) {
+  for (const ZnodeSessionReport& session : sessions) {
     sets.add(session.remaining.value_or(std::chrono::milliseconds()).count(), in_hex(session.id));
   }
   return "Session" + sets.text();
@@ -186,11 +186,11 @@ std::string wchp(const ServerReport& server) { return server.listing.by_path + "
 // ---- the rest -------------------------------------------------------------------------------------------------
 
 std::string envi(const ServerReport& server) {
-  return "Environment:\nzookeeper.version=" + server.version + "\n" + server.facts.environment();
+  return "Environment:\nzookeeper.version=" + server.version + "\n" + server.info.environment();
 }
 
 std::string dirs(const ServerReport& server) {
-  const DirectorySizes sizes = server.facts.directory_sizes();
+  const DirectorySizes sizes = server.info.directory_sizes();
   return "datadir_size: " + std::to_string(sizes.data_bytes) + "\nlogdir_size: " + std::to_string(sizes.log_bytes) +
          "\n";
 }
@@ -199,7 +199,7 @@ std::string trace_mask(const ServerReport& server) { return std::to_string(serve
 
 struct Word {
   std::string_view name;
-  std::string (*answer)(const ServerReport& server);
+  std::string (*handler)(const ServerReport& server);
   bool needs_leader = true;
 };
 
@@ -214,7 +214,7 @@ constexpr Word kWords[] = {
     {"envi", envi, false},
     {"gtmk", trace_mask, false},
     {"stmk", trace_mask, false},
-    {"conf", [](const ServerReport& server) { return server.facts.settings(); }},
+    {"conf", [](const ServerReport& server) { return server.info.settings(); }},
     {"srvr", srvr},
     {"stat", stat},
     {"cons", cons},
@@ -234,7 +234,7 @@ const Word& find_word(std::string_view name) { return *std::ranges::find(kWords,
 
 }  // namespace
 
-std::string_view mode_of(const ServerReport& server, const Ensemble& ensemble) {
+std::string_view mode_of(const ServerReport& server, const EnsembleStatus& ensemble) {
   return server.tree.is_read_only ? "read-only"
          : ensemble.is_alone()    ? "standalone"
          : !ensemble.votes        ? "observer"
@@ -246,7 +246,7 @@ std::string_view short_name_of(std::int32_t operation) {
   switch (static_cast<Operation>(operation)) {
     case Operation::close_session: return "CLOS";
     case Operation::create:
-    case Operation::create_with_stat:
+    case Operation::create2:
     case Operation::create_container:
     case Operation::create_ttl: return "CREA";
     case Operation::erase:
@@ -257,7 +257,7 @@ std::string_view short_name_of(std::int32_t operation) {
     case Operation::get_acl: return "GETA";
     case Operation::set_acl: return "SETA";
     case Operation::get_children:
-    case Operation::get_children_with_stat: return "GETC";
+    case Operation::get_children2: return "GETC";
     case Operation::sync: return "SYNC";
     case Operation::ping: return "PING";
     case Operation::check: return "CHEC";
@@ -267,7 +267,7 @@ std::string_view short_name_of(std::int32_t operation) {
     case Operation::check_watches: return "CHKW";
     case Operation::remove_watches: return "REMW";
     case Operation::set_watches: return "SETW";
-    case Operation::set_watches_with_persistent: return "STW2";
+    case Operation::set_watches2: return "STW2";
     case Operation::add_watch: return "ADDW";
     case Operation::get_ephemerals: return "GETE";
     case Operation::get_all_children_number: return "GETACN";
@@ -277,7 +277,7 @@ std::string_view short_name_of(std::int32_t operation) {
 }
 
 std::string word_of(std::int32_t length) {
-  codec::JuteWriter bytes;
+  tree::JuteWriter bytes;
   bytes.int32(length);
   return bytes.take();
 }
@@ -288,7 +288,7 @@ bool may_have_long_text(std::string_view word) {
   return word == "cons" || word == "stat" || word == "dump" || word == "wchc" || word == "wchp";
 }
 
-std::string objection_to_word(std::string_view word, const std::vector<std::string>& allowed, bool is_serving) {
+std::string rejection_for_word(std::string_view word, const std::vector<std::string>& allowed, bool is_serving) {
   const bool is_allowed = word == "srvr" || std::ranges::any_of(allowed, [word](std::string_view one) {
                             return one == "*" || one == word;
                           });
@@ -299,6 +299,6 @@ std::string objection_to_word(std::string_view word, const std::vector<std::stri
                                                      : "";
 }
 
-std::string answer_word(std::string_view word, const ServerReport& server) { return find_word(word).answer(server); }
+std::string word_response(std::string_view word, const ServerReport& server) { return find_word(word).handler(server); }
 
 }  // namespace quorate::zookeeper

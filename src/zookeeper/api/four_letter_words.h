@@ -21,14 +21,14 @@ namespace quorate::zookeeper {
 [[nodiscard]] bool may_have_long_text(std::string_view word);
 
 /// Why a word is not executed: the text for the client. Empty if it may be executed. `word` must be known.
-[[nodiscard]] std::string objection_to_word(std::string_view word, const std::vector<std::string>& allowed,
+[[nodiscard]] std::string rejection_for_word(std::string_view word, const std::vector<std::string>& allowed,
                                             bool is_serving);
 
 /// The words `crst`, `srst` and `stmk` also change something: see FrontEnd.
-[[nodiscard]] std::string answer_word(std::string_view word, const ServerReport& server);
+[[nodiscard]] std::string word_response(std::string_view word, const ServerReport& server);
 
 /// "leader", "follower", "standalone" or "read-only".
-[[nodiscard]] std::string_view mode_of(const ServerReport& server, const Ensemble& ensemble);
+[[nodiscard]] std::string_view mode_of(const ServerReport& server, const EnsembleStatus& ensemble);
 
 /// What `cons` calls an operation: "GETD".
 [[nodiscard]] std::string_view short_name_of(std::int32_t operation);

@@ -38,13 +38,13 @@ class FourLetterWordsTest : public ::testing::Test {
   std::string listed(std::string_view word) {
     server.listing = *Listing::for_word(word);
     EXPECT_TRUE(server.listing.collect(service));
-    return answer_word(word, server);
+    return word_response(word, server);
   }
 
   testing::FakeService service;
-  testing::FakeFacts facts;
+  testing::FakeServerInfo info;
   ServerReport server{.service = service,
-                      .facts = facts,
+                      .info = info,
                       .version = "3.9.5",
                       .tree = service.tree,
                       .traffic = {},
@@ -55,12 +55,12 @@ class FourLetterWordsTest : public ::testing::Test {
 };
 
 TEST_F(FourLetterWordsTest, ConsHasEverythingAboutConnectionsWithASession) {
-  EXPECT_EQ(answer_word("cons", server),
+  EXPECT_EQ(word_response("cons", server),
             " /127.0.0.1:51042[1](queued=0,recved=8,sent=8,sid=0x10001b932520000,lop=GETC,est=1798057699875,to=10000,"
             "lcxid=0x7,lzxid=0x3,lresp=28926294,llat=4,minlat=0,avglat=20.25,maxlat=71)\n"
             " /127.0.0.1:51092[1](queued=0,recved=1,sent=0)\n\n");
   server.connections.front().last = {};
-  EXPECT_NE(answer_word("cons", server).find(",lop=NA,est=1798057699875,to=10000,lzxid=0xffffffffffffffff,lresp=0,"),
+  EXPECT_NE(word_response("cons", server).find(",lop=NA,est=1798057699875,to=10000,lzxid=0xffffffffffffffff,lresp=0,"),
             std::string::npos);
 }
 
@@ -86,33 +86,33 @@ TEST_F(FourLetterWordsTest, WatchesAreListedByConnectionAndByPath) {
 }
 
 TEST_F(FourLetterWordsTest, TheOthersAskTheNode) {
-  EXPECT_EQ(answer_word("conf", server), "clientPort=2181\n");
-  EXPECT_EQ(answer_word("dirs", server), "datadir_size: 7\nlogdir_size: 8\n");
-  EXPECT_EQ(answer_word("envi", server), "Environment:\nzookeeper.version=3.9.5\nhost.name=here\n");
-  const std::string lines = answer_word("mntr", server);
+  EXPECT_EQ(word_response("conf", server), "clientPort=2181\n");
+  EXPECT_EQ(word_response("dirs", server), "datadir_size: 7\nlogdir_size: 8\n");
+  EXPECT_EQ(word_response("envi", server), "Environment:\nzookeeper.version=3.9.5\nhost.name=here\n");
+  const std::string lines = word_response("mntr", server);
   for (const char* line :
        {"zk_version\t3.9.5\nzk_server_state\tleader\nzk_peer_state\tleading - broadcast\n",
         "\nzk_open_file_descriptor_count\t9\n", "\nzk_uptime\t12558\n", "\nzk_avg_readlatency\t0.0\n",
         "\nzk_synced_followers\t1\n", "\nzk_pending_syncs\t1\n", "\nzk_quorum_size\t3\n"}) {
     EXPECT_NE(lines.find(line), std::string::npos) << line;
   }
-  Histogram& syncs = facts.node_times.log_syncs;
+  Histogram& syncs = info.node_times.log_syncs;
   syncs.add(3ms);
   syncs.add(4ms);
   service.quotas["app"] = {.count_limit = 5, .bytes_limit = -1, .count = 2, .bytes = 70};
-  const std::string more = answer_word("mntr", server);
+  const std::string more = word_response("mntr", server);
   for (const char* line : {"\nzk_num_alive_connections\t2\n", "\nzk_avg_fsynctime\t3.5\nzk_cnt_fsynctime\t2\n",
                            "\nzk_app_quota_count_limit_per_namespace\t5\n", "\nzk_sum_fsynctime\t7\n"}) {
     EXPECT_NE(more.find(line), std::string::npos) << line << more;
   }
-  facts.members = {.voters = 3, .observers = 1, .votes = false};
+  info.members = {.voters = 3, .observers = 1, .votes = false};
   server.tree.is_leader = false;
-  EXPECT_NE(answer_word("srvr", server).find("Mode: observer\n"), std::string::npos);
-  EXPECT_NE(answer_word("mntr", server).find("zk_peer_state\tobserving - broadcast\n"), std::string::npos);
-  EXPECT_NE(answer_word("mntr", server).find("\nzk_quorum_size\t3\nzk_observer_master_id\t1\n"), std::string::npos);
-  facts.members = {};
-  EXPECT_EQ(answer_word("mntr", server).find("quorum_size"), std::string::npos);
-  EXPECT_NE(answer_word("srvr", server).find("Mode: standalone\nNode count: 5\n"), std::string::npos);
+  EXPECT_NE(word_response("srvr", server).find("Mode: observer\n"), std::string::npos);
+  EXPECT_NE(word_response("mntr", server).find("zk_peer_state\tobserving - broadcast\n"), std::string::npos);
+  EXPECT_NE(word_response("mntr", server).find("\nzk_quorum_size\t3\nzk_observer_master_id\t1\n"), std::string::npos);
+  info.members = {};
+  EXPECT_EQ(word_response("mntr", server).find("quorum_size"), std::string::npos);
+  EXPECT_NE(word_response("srvr", server).find("Mode: standalone\nNode count: 5\n"), std::string::npos);
 }
 
 }  // namespace

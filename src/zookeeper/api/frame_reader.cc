@@ -33,7 +33,7 @@ std::optional<Buffer> FrameReader::next(std::size_t max_bytes) {
     const ByteView begin = partial_.empty() && !chunks_.empty() ? front() : ByteView(partial_);
     std::size_t wanted = kLengthBytes;
     if (begin.size() >= kLengthBytes) {
-      const std::int32_t length = codec::JuteReader(begin).int32();
+      const std::int32_t length = tree::JuteReader(begin).int32();
       if (length < 0 || static_cast<std::size_t>(length) > max_bytes) {
         refused_length_ = length;
         break;
@@ -55,7 +55,7 @@ std::optional<Buffer> FrameReader::next(std::size_t max_bytes) {
 
 std::optional<std::int32_t> FrameReader::incomplete_length() const {
   const bool has_length = chunks_.empty() && partial_.size() >= kLengthBytes;  // whole frames may wait in `chunks_`
-  return has_length ? std::optional(codec::JuteReader(partial_).int32()) : std::nullopt;
+  return has_length ? std::optional(tree::JuteReader(partial_).int32()) : std::nullopt;
 }
 
 std::string FrameReader::peek(std::size_t size) const {

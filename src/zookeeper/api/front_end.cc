@@ -9,10 +9,10 @@
 
 namespace quorate::zookeeper {
 
-FrontEnd::FrontEnd(service::ZnodeService& service, const ServerFacts& facts, const env::Clock& clock,
+FrontEnd::FrontEnd(ZnodeService& service, const ServerInfo& info, const env::Clock& clock,
                    FrontEndConfig config)
     : service_(service),
-      facts_(facts),
+      info_(info),
       clock_(clock),
       config_(std::move(config)),
       began_(clock.now()),
@@ -38,7 +38,7 @@ bool FrontEnd::add_connection(const std::string& address) {
   return false;
 }
 
-std::vector<std::string> FrontEnd::refused_addresses(std::size_t most) const {
+std::vector<std::string> FrontEnd::refused_addresses(std::size_t max) const {
   std::vector<std::string> refused;
   for (const auto& [address, known] : addresses_) {
     if (known.is_reported) {
@@ -46,7 +46,7 @@ std::vector<std::string> FrontEnd::refused_addresses(std::size_t most) const {
     }
   }
   std::ranges::sort(refused);
-  refused.resize(std::min(refused.size(), most));
+  refused.resize(std::min(refused.size(), max));
   return refused;
 }
 
@@ -62,7 +62,7 @@ void FrontEnd::remove_connection(const std::string& address) {
 
 ServerReport FrontEnd::report_numbers() const {
   return {.service = service_,
-          .facts = facts_,
+          .info = info_,
           .version = config_.version,
           .tree = service_.stats(),
           .traffic = traffic_,
@@ -104,8 +104,8 @@ std::size_t FrontEnd::shed_connections(std::size_t percentage) {
   return closed;
 }
 
-std::vector<znode::Identity> FrontEnd::identities_of(znode::Identity identity) const {
-  std::vector<znode::Identity> identities;
+std::vector<tree::Identity> FrontEnd::identities_of(tree::Identity identity) const {
+  std::vector<tree::Identity> identities;
   if (std::ranges::find(config_.super_users, identity) != config_.super_users.end()) {
     identities.push_back({.scheme = "super", .id = ""});
   }
@@ -113,19 +113,19 @@ std::vector<znode::Identity> FrontEnd::identities_of(znode::Identity identity) c
   return identities;
 }
 
-std::string FrontEnd::objection_to(std::string_view word) const {
-  const service::ZnodeStats tree = service_.stats();
-  std::string objection = objection_to_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
-  if (objection.empty() && long_text_bytes_ > config_.max_unsent_bytes && may_have_long_text(word)) {
+std::string FrontEnd::rejection_for(std::string_view word) const {
+  const ZnodeStats tree = service_.stats();
+  std::string rejection = rejection_for_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
+  if (rejection.empty() && long_text_bytes_ > config_.max_unsent_bytes && may_have_long_text(word)) {
     return std::string(word) + " is not executed because other clients still read " + std::to_string(long_text_bytes_) +
            " bytes of such answers; the limit is " + std::to_string(config_.max_unsent_bytes) + ". Try again.\n";
   }
-  return objection;
+  return rejection;
 }
 
 std::string FrontEnd::execute_word(std::string_view word, std::string_view argument, Listing listing) {
   if (word == "stmk") {
-    set_trace_mask(codec::JuteReader(argument).int64());
+    set_trace_mask(tree::JuteReader(argument).int64());
   } else if (word == "srst") {
     reset_traffic();
   } else if (word == "crst") {
@@ -133,7 +133,7 @@ std::string FrontEnd::execute_word(std::string_view word, std::string_view argum
   }
   ServerReport server = report();
   server.listing = std::move(listing);
-  return answer_word(word, server);
+  return word_response(word, server);
 }
 
 }  // namespace quorate::zookeeper

@@ -21,11 +21,11 @@
 #include "net/rpc/server.h"
 #include "zookeeper/api/audit.h"
 #include "zookeeper/api/connection_throttle.h"
-#include "zookeeper/api/logins/digest_md5.h"
-#include "zookeeper/api/logins/kerberos.h"
+#include "zookeeper/api/auth/digest_md5.h"
+#include "zookeeper/api/auth/kerberos.h"
 #include "zookeeper/api/queue_slot.h"
 #include "zookeeper/api/request_throttle.h"
-#include "zookeeper/api/server_facts.h"
+#include "zookeeper/api/server_info.h"
 #include "zookeeper/api/server_report.h"
 #include "zookeeper/service/znode_service.h"
 
@@ -56,7 +56,7 @@ struct FrontEndConfig {
   /// limit.
   std::size_t max_outstanding_requests = 0;
   /// A client that proves one of these identities passes all access lists.
-  std::vector<znode::Identity> super_users;
+  std::vector<tree::Identity> super_users;
   /// If not set, clients that try SASL continue without it.
   std::optional<SaslUsers> sasl_users;
   std::unique_ptr<Kerberos> kerberos;      ///< instead of `sasl_users`; null: clients cannot log in with it
@@ -68,9 +68,9 @@ struct FrontEndConfig {
   std::optional<std::vector<std::string>> ensemble_names;
   bool knows_key_scheme = false;                                      ///< see is_multiple_of_key()
   std::function<void(const BrokenConnection&)> on_broken_connection;  ///< hostile clients cause many calls
-  std::function<void(std::string_view client, std::string_view why)> on_failed_login;
+  std::function<void(std::string_view client, std::string_view reason)> on_failed_login;
   /// A client's write was answered. Null: there is no audit log.
-  std::function<void(std::int64_t session, const std::vector<znode::Identity>& who, std::int64_t zxid,
+  std::function<void(std::int64_t session, const std::vector<tree::Identity>& identities, std::int64_t zxid,
                      const AuditEvent& event)>
       on_change;
   /// Called at the first refused connection of an address, and again only after its count has dropped below the limit.
@@ -81,7 +81,7 @@ class Connection;
 
 class FrontEnd {
  public:
-  FrontEnd(service::ZnodeService& service, const ServerFacts& facts, const env::Clock& clock, FrontEndConfig config);
+  FrontEnd(ZnodeService& service, const ServerInfo& info, const env::Clock& clock, FrontEndConfig config);
   ~FrontEnd();
   FrontEnd(const FrontEnd&) = delete;
   FrontEnd& operator=(const FrontEnd&) = delete;
@@ -91,8 +91,8 @@ class FrontEnd {
   [[nodiscard]] ServerReport report() const;
   /// Like report(), but without the list of connections, which may be long.
   [[nodiscard]] ServerReport report_numbers() const;
-  /// Up to `most` addresses, sorted, that had a connection refused and are still at their limit.
-  [[nodiscard]] std::vector<std::string> refused_addresses(std::size_t most) const;
+  /// Up to `max` addresses, sorted, that had a connection refused and are still at their limit.
+  [[nodiscard]] std::vector<std::string> refused_addresses(std::size_t max) const;
   /// A client did not complete its TLS handshake.
   void count_failed_handshake() { ++traffic_.failed_handshakes; }
   void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
@@ -103,7 +103,7 @@ class FrontEnd {
   /// the clients choose another server. Returns the number of these connections.
   std::size_t shed_connections(std::size_t percentage);
   /// The identities that a client gets by proving `identity`. A super user also gets ("super", "").
-  [[nodiscard]] std::vector<znode::Identity> identities_of(znode::Identity identity) const;
+  [[nodiscard]] std::vector<tree::Identity> identities_of(tree::Identity identity) const;
 
  private:
   friend class Connection;
@@ -116,12 +116,12 @@ class FrontEnd {
   [[nodiscard]] bool add_connection(const std::string& address);
   void remove_connection(const std::string& address);
   /// The refusal text for a four-letter word that may not be executed now. Empty if it may be executed.
-  [[nodiscard]] std::string objection_to(std::string_view word) const;
+  [[nodiscard]] std::string rejection_for(std::string_view word) const;
   /// Executes a four-letter word. `argument`: the eight bytes that follow `stmk`.
   [[nodiscard]] std::string execute_word(std::string_view word, std::string_view argument, Listing listing);
 
-  service::ZnodeService& service_;
-  const ServerFacts& facts_;
+  ZnodeService& service_;
+  const ServerInfo& info_;
   const env::Clock& clock_;
   const FrontEndConfig config_;
   const Instant began_;
@@ -130,7 +130,7 @@ class FrontEnd {
   std::size_t held_bytes_ = 0;
   std::size_t outstanding_requests_ = 0;
   std::size_t long_text_bytes_ = 0;  ///< answers to four-letter words whose connections are still open
-  QueueSlot::Queue slices_;          ///< see LongAnswers
+  QueueSlot::Queue slices_;          ///< see LongResponses
   QueueSlot::Queue listings_;  ///< only the first connection in this queue collects, because a Listing takes memory
   ConnectionThrottle connection_throttle_;
   RequestThrottle request_throttle_;

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "zookeeper/api/fake_service_for_test.h"
-#include "zookeeper/tree/long_answer.h"
+#include "zookeeper/tree/long_response.h"
 #include "zookeeper/tree/requests_for_test.h"
 
 namespace quorate::zookeeper {
@@ -16,8 +16,8 @@ namespace {
 using namespace std::string_literals;
 using testing::FakeClient;
 using testing::FakeSession;
-using znode::ErrorCode;
-using Mode = service::ZnodeClosed;
+using tree::ErrorCode;
+using Mode = DisconnectReason;
 
 constexpr std::int32_t kCreate = 1;
 constexpr std::int32_t kGetData = 4;
@@ -25,7 +25,7 @@ constexpr std::int32_t kAuth = 100;
 constexpr std::int32_t kSasl = 102;
 
 std::string header(std::int32_t xid, std::int64_t zxid, ErrorCode error = ErrorCode::ok) {
-  codec::JuteWriter out;
+  tree::JuteWriter out;
   out.int32(xid);
   out.int64(zxid);
   out.int32(static_cast<std::int32_t>(error));
@@ -33,7 +33,7 @@ std::string header(std::int32_t xid, std::int64_t zxid, ErrorCode error = ErrorC
 }
 
 std::string auth_packet(std::string_view scheme, std::string_view credentials) {
-  codec::JuteWriter out;
+  tree::JuteWriter out;
   out.int32(0);
   out.string(scheme);
   out.buffer(credentials);
@@ -45,7 +45,7 @@ class FrontEndTest : public ::testing::Test {
   FrontEndTest() { begin(); }
   void begin(FrontEndConfig config = {}) {
     client.reset();
-    front_end = std::make_unique<FrontEnd>(service, facts, clock, std::move(config));
+    front_end = std::make_unique<FrontEnd>(service, info, clock, std::move(config));
     client = std::make_unique<FakeClient>(*front_end, clock);
   }
   FakeSession& session() { return *service.sessions.back(); }
@@ -69,7 +69,7 @@ class FrontEndTest : public ::testing::Test {
   std::vector<std::string> broken;
   testing::FakeClock clock;
   testing::FakeService service;
-  testing::FakeFacts facts;
+  testing::FakeServerInfo info;
   std::unique_ptr<FrontEnd> front_end;
   std::unique_ptr<FakeClient> client;
 };
@@ -78,7 +78,7 @@ TEST_F(FrontEndTest, ConnectsWithTheSessionThatTheServiceOpens) {
   client->send_frame(FakeClient::connect_request());
   EXPECT_EQ(session().connect.last_zxid_seen, 0x77);
   EXPECT_EQ(session().connect.timeout_ms, 10'000);
-  EXPECT_EQ(session().identities, (std::vector<znode::Identity>{{"ip", "10.0.0.7"}}));
+  EXPECT_EQ(session().identities, (std::vector<tree::Identity>{{"ip", "10.0.0.7"}}));
   EXPECT_EQ(client->received, "");
   accept_session();
   EXPECT_EQ(client->next_frame(), "\0\0\0\0\0\0\x1f\x40\0\0\0\0\0\0\x12\x34\0\0\0\x10pppppppppppppppp\0"s);
@@ -115,7 +115,7 @@ TEST_F(FrontEndTest, AnExpiredSessionIsToldAndTheClientMayReadIt) {
   EXPECT_FALSE(client->connection->check_timeouts(clock.time + std::chrono::seconds(3)));
 }
 
-TEST_F(FrontEndTest, AClientThatHasSeenMoreGetsNoAnswer) {
+TEST_F(FrontEndTest, AClientThatHasSeenMoreGetsNoResponse) {
   client->send_frame(FakeClient::connect_request(5));
   session().end(Mode::behind);
   client->flush();
@@ -123,15 +123,15 @@ TEST_F(FrontEndTest, AClientThatHasSeenMoreGetsNoAnswer) {
   EXPECT_FALSE(client->is_open);
 }
 
-TEST_F(FrontEndTest, AnswersAndEventsLeaveInTheOrderOfTheService) {
+TEST_F(FrontEndTest, ResponsesAndEventsLeaveInTheOrderOfTheService) {
   connect();
   client->send(FakeClient::framed(FakeClient::request(1, kCreate, "body")) +
                FakeClient::framed(FakeClient::request(2, kGetData)));
   ASSERT_EQ(session().requests.size(), 2U);
   EXPECT_EQ(session().requests.front().body.view(), "body");
-  session().client->on_event({.zxid = 1, .type = znode::EventType::created, .path = "/a"});
-  session().answer("created");
-  session().answer("", ErrorCode::no_node);
+  session().client->on_event({.zxid = 1, .type = tree::EventType::created, .path = "/a"});
+  session().respond("created");
+  session().respond("", ErrorCode::no_node);
   EXPECT_GT(client->flushes, 0);
   client->flush();
   EXPECT_EQ(client->next_frame(), header(-1, 1) + "\0\0\0\1\0\0\0\3\0\0\0\2/a"s);
@@ -141,25 +141,25 @@ TEST_F(FrontEndTest, AnswersAndEventsLeaveInTheOrderOfTheService) {
 
 TEST_F(FrontEndTest, FramesMayComeInAnyPieces) {
   connect();
-  session().answers_at_once = true;
+  session().responds_at_once = true;
   const std::string large(10'000, 'x');
   const std::string bytes =
       FakeClient::framed(FakeClient::request(1, kCreate, large)) + FakeClient::framed(FakeClient::request(2, kGetData));
-  for (const std::size_t piece : {1U, 3U, 4096U, 10'020U}) {
+  for (const std::size_t chunk : {1U, 3U, 4096U, 10'020U}) {
     client->received.clear();
-    for (std::size_t at = 0; at < bytes.size(); at += piece) {
-      client->send(std::string_view(bytes).substr(at, piece));
+    for (std::size_t at = 0; at < bytes.size(); at += chunk) {
+      client->send(std::string_view(bytes).substr(at, chunk));
     }
     client->next_frame();
-    EXPECT_EQ(client->next_frame().substr(0, 4), "\0\0\0\2"s) << piece;
+    EXPECT_EQ(client->next_frame().substr(0, 4), "\0\0\0\2"s) << chunk;
   }
 }
 
-TEST_F(FrontEndTest, ALargeAnswerIsNotCut) {
+TEST_F(FrontEndTest, ALargeResponseIsNotCut) {
   connect();
   client->send_frame(FakeClient::request(1, kGetData));
   const std::string large(3'000'000, 'x');
-  session().answer(large);
+  session().respond(large);
   client->flush();
   EXPECT_EQ(client->next_frame(), header(1, 1) + large);
 }
@@ -169,23 +169,23 @@ class LongListTest : public FrontEndTest {
  protected:
   LongListTest() {
     for (int i = 0; i < 50; ++i) {
-      tree->create(znode::kRoot, "/" + std::to_string(i) + std::string(100'000, 'n'), "",
-                   tree->access().use(znode::test::kOpen), 0, {});
+      tree->create(tree::kRoot, "/" + std::to_string(i) + std::string(100'000, 'n'), "",
+                   tree->acls().use(tree::test::kOpen), 0, {});
     }
     begin({.max_unsent_bytes = 2U << 20, .on_broken_connection = reporter()});
     connect();
   }
-  [[nodiscard]] std::shared_ptr<znode::LongAnswer> list() const {
-    return execute_read(*tree, znode::Operation::get_children, znode::test::read_body("/"), znode::Caller({}), 0)
+  [[nodiscard]] std::shared_ptr<tree::LongResponse> list() const {
+    return execute_read(*tree, tree::Operation::get_children, tree::test::read_body("/"), tree::Caller({}), 0)
         .long_body;
   }
-  void answer_with_list() {
+  void respond_with_list() {
     const std::int32_t xid = session().requests.front().xid;
     session().requests.pop_front();
-    session().client->on_answer({.xid = xid, .zxid = 9, .body = {}, .long_body = list()});
+    session().client->on_response({.xid = xid, .zxid = 9, .body = {}, .long_body = list()});
   }
   /// As the listener does it. Returns the number of flushes.
-  static int flush_while_asked(FakeClient& one) {
+  static int flush_while_requested(FakeClient& one) {
     int count = 0;
     for (; std::exchange(one.flushes, 0) > 0 && one.is_open; ++count) {
       one.flush();
@@ -193,21 +193,21 @@ class LongListTest : public FrontEndTest {
     return count;
   }
 
-  std::unique_ptr<znode::Tree> tree = std::make_unique<znode::Tree>();
+  std::unique_ptr<tree::Tree> tree = std::make_unique<tree::Tree>();
 };
 
-TEST_F(LongListTest, ItKeepsItsPlaceAmongAnswersAndEvents) {
+TEST_F(LongListTest, ItKeepsItsPlaceAmongResponsesAndEvents) {
   for (int xid = 1; xid <= 4; ++xid) {
     client->send_frame(FakeClient::request(xid, kGetData));
   }
-  session().answer("before");
-  answer_with_list();
-  session().client->on_event({.zxid = 10, .type = znode::EventType::created, .path = "/a"});
-  answer_with_list();
-  session().answer("after");
-  EXPECT_FALSE(session().client->takes_answers());
+  session().respond("before");
+  respond_with_list();
+  session().client->on_event({.zxid = 10, .type = tree::EventType::created, .path = "/a"});
+  respond_with_list();
+  session().respond("after");
+  EXPECT_FALSE(session().client->accepts_responses());
   session().end(Mode::session_closed);
-  EXPECT_GT(flush_while_asked(*client), 20);
+  EXPECT_GT(flush_while_requested(*client), 20);
   const std::string body = list()->read_all();
   EXPECT_EQ(client->next_frame(), header(1, 1) + "before");
   EXPECT_TRUE(client->next_frame() == header(2, 9) + body);
@@ -221,25 +221,25 @@ TEST_F(LongListTest, ItKeepsItsPlaceAmongAnswersAndEvents) {
 TEST_F(LongListTest, ItWaitsForASlowClientWhichHoldsUpNoOther) {
   client->send_frame(FakeClient::request(1, kGetData));
   client->reads = false;
-  answer_with_list();
+  respond_with_list();
   FakeSession& slow = session();
   FakeClient other(*front_end, clock);
   other.send_frame(FakeClient::connect_request());
   session().client->on_connected({.id = 2, .timeout_ms = 8000, .password = "p"});
   other.send_frame(FakeClient::request(1, kGetData));
   other.received.clear();
-  answer_with_list();
-  while (flush_while_asked(*client) + flush_while_asked(other) > 0) {
+  respond_with_list();
+  while (flush_while_requested(*client) + flush_while_requested(other) > 0) {
   }
   EXPECT_GT(other.next_frame().size(), 5'000'000U);
-  EXPECT_LT(client->unread.size(), 3 * znode::LongAnswer::kSliceBytes);
+  EXPECT_LT(client->unread.size(), 3 * tree::LongResponse::kSliceBytes);
 
   client->reads = true;
   client->received = std::exchange(client->unread, {});
   ASSERT_TRUE(client->connection->on_drained());
   client->flush();
   const int resumptions = slow.resumptions;
-  flush_while_asked(*client);
+  flush_while_requested(*client);
   EXPECT_GT(client->next_frame().size(), 5'000'000U);
   EXPECT_GT(slow.resumptions, resumptions);
   EXPECT_TRUE(client->is_open);
@@ -247,9 +247,9 @@ TEST_F(LongListTest, ItWaitsForASlowClientWhichHoldsUpNoOther) {
 
 TEST_F(LongListTest, IfItsRestIsLostTheConnectionEndsWithThatReason) {
   client->send_frame(FakeClient::request(1, kGetData));
-  answer_with_list();
+  respond_with_list();
   tree.reset();
-  flush_while_asked(*client);
+  flush_while_requested(*client);
   EXPECT_FALSE(client->is_open);
   EXPECT_EQ(client->ended, "long_answer_lost");
 }
@@ -257,7 +257,7 @@ TEST_F(LongListTest, IfItsRestIsLostTheConnectionEndsWithThatReason) {
 TEST_F(FrontEndTest, ALongTextLeavesWholeAndOthersWaitUntilItIsRead) {
   begin({.allowed_words = {"*"}, .max_unsent_bytes = 1U << 20, .on_broken_connection = reporter()});
   service.watches = {{1, std::string(2U << 20, 'p')}};
-  const auto ask = [this](std::string_view word) {
+  const auto send_word = [this](std::string_view word) {
     FakeClient asking(*front_end, clock);
     asking.send(word);
     return asking.received;
@@ -268,10 +268,10 @@ TEST_F(FrontEndTest, ALongTextLeavesWholeAndOthersWaitUntilItIsRead) {
   EXPECT_TRUE(client->is_open);
   EXPECT_FALSE(client->is_read) << "the client may have closed its half";
   EXPECT_TRUE(broken.empty());
-  EXPECT_TRUE(ask("wchc").starts_with("wchc is not executed because other clients still read"));
-  EXPECT_EQ(ask("ruok"), "imok");
+  EXPECT_TRUE(send_word("wchc").starts_with("wchc is not executed because other clients still read"));
+  EXPECT_EQ(send_word("ruok"), "imok");
   client.reset();
-  EXPECT_GT(ask("wchc").size(), 2U << 20);
+  EXPECT_GT(send_word("wchc").size(), 2U << 20);
 }
 
 TEST_F(FrontEndTest, ListsOfFourLetterWordsAreCollectedInSlicesAndOneAtATime) {
@@ -297,7 +297,7 @@ TEST_F(FrontEndTest, ListsOfFourLetterWordsAreCollectedInSlicesAndOneAtATime) {
 
 TEST_F(FrontEndTest, AFullServiceStopsReadingFromTheClient) {
   connect();
-  session().room = 2;
+  session().max_pending = 2;
   std::string bytes;
   for (int xid = 1; xid <= 5; ++xid) {
     bytes += FakeClient::framed(FakeClient::request(xid, kCreate));
@@ -306,7 +306,7 @@ TEST_F(FrontEndTest, AFullServiceStopsReadingFromTheClient) {
   EXPECT_EQ(session().requests.size(), 2U);
   EXPECT_FALSE(client->is_read);
   while (!session().requests.empty()) {
-    session().answer("");
+    session().respond("");
     client->flush();
   }
   for (int xid = 1; xid <= 5; ++xid) {
@@ -320,7 +320,7 @@ TEST_F(FrontEndTest, AClientThatDoesNotReadIsFirstNotReadAndThenDisconnected) {
   connect();
   client->reads = false;
   client->send_frame(FakeClient::request(1, kGetData));
-  session().answer(std::string(5U << 20, 'x'));
+  session().respond(std::string(5U << 20, 'x'));
   client->flush();
   client->send_frame(FakeClient::request(2, kGetData));
   EXPECT_TRUE(session().requests.empty());
@@ -330,7 +330,7 @@ TEST_F(FrontEndTest, AClientThatDoesNotReadIsFirstNotReadAndThenDisconnected) {
   EXPECT_EQ(session().touches, 1) << "its pings wait in the socket, so the session must not end";
   const std::string path(1U << 20, 'p');
   for (int i = 0; i < 20 && session().client != nullptr; ++i) {
-    session().client->on_event({.zxid = 1, .type = znode::EventType::created, .path = path});
+    session().client->on_event({.zxid = 1, .type = tree::EventType::created, .path = path});
   }
   client->flush();
   EXPECT_FALSE(client->is_open);
@@ -344,7 +344,7 @@ TEST_F(FrontEndTest, AfterItsOutputHasLeftOnlyAClientThatWaitsNeedsAFlush) {
   client->reads = false;
   client->send_frame(FakeClient::request(1, kGetData));
   EXPECT_TRUE(client->connection->on_drained()) << "the service may hold its answer back";
-  session().answer(std::string(5U << 20, 'x'));
+  session().respond(std::string(5U << 20, 'x'));
   client->flush();
   EXPECT_FALSE(client->connection->on_drained());
   client->send_frame(FakeClient::request(2, kGetData));
@@ -396,14 +396,14 @@ TEST_F(FrontEndTest, HeldBytesOfAllClientsHaveALimit) {
   FakeClient other(*front_end, clock);
   other.send_frame(FakeClient::connect_request());
   accept_session();
-  const std::string most = FakeClient::framed(std::string(250'000, 'x'));
-  client->send(std::string_view(most).substr(0, 200'000));
+  const std::string max = FakeClient::framed(std::string(250'000, 'x'));
+  client->send(std::string_view(max).substr(0, 200'000));
   EXPECT_TRUE(client->is_open);
-  other.send(std::string_view(most).substr(0, 200'000));
+  other.send(std::string_view(max).substr(0, 200'000));
   EXPECT_EQ(other.ended, "too_many_waiting_bytes");
   EXPECT_EQ(broken, std::vector<std::string>{
                         "10.0.0.7:4711: too many bytes of requests wait on this server: 200000 of 300000"});
-  client->send(std::string_view(most).substr(200'000));
+  client->send(std::string_view(max).substr(200'000));
   EXPECT_TRUE(client->is_open);
 }
 
@@ -423,7 +423,7 @@ TEST_F(FrontEndTest, RequestsInProgressAreHeldBytesToo) {
   };
   EXPECT_EQ(ending(), "too_many_waiting_bytes");
   EXPECT_TRUE(client->is_open);
-  first.answer("");
+  first.respond("");
   client->flush();
   EXPECT_EQ(ending(), "") << "an answered request leaves room";
 }
@@ -444,12 +444,12 @@ TEST_F(FrontEndTest, RequestsOfAllClientsMayHaveALimit) {
   other.send(FakeClient::framed(FakeClient::request(1, kGetData)) +
              FakeClient::framed(FakeClient::request(2, kGetData)));
   EXPECT_EQ(session().requests.size(), 1U) << "everybody may send one request";
-  first.answer("");
+  first.respond("");
   client->flush();
   EXPECT_EQ(first.requests.size(), 2U);
-  first.answer("");
+  first.respond("");
   client->flush();
-  first.answer("");
+  first.respond("");
   client->flush();
   EXPECT_EQ(first.requests.size(), 1U) << "the last one";
   EXPECT_TRUE(client->is_read);
@@ -464,7 +464,7 @@ TEST_F(FrontEndTest, AClientThatDoesNotReadUsesNothingOfTheLimitOfAllRequests) {
     client->send_frame(FakeClient::request(xid, kGetData));
   }
   ASSERT_EQ(lazy.requests.size(), 4U);
-  lazy.answer(std::string(5U << 20, 'x'));
+  lazy.respond(std::string(5U << 20, 'x'));
   client->flush();
   FakeClient other(*front_end, clock);
   other.send_frame(FakeClient::connect_request());
@@ -480,10 +480,10 @@ TEST_F(FrontEndTest, AClientThatDoesNotReadUsesNothingOfTheLimitOfAllRequests) {
   other.send(two);
   EXPECT_EQ(session().requests.size(), 2U) << "the requests of the first client count again";
   while (!lazy.requests.empty()) {
-    lazy.answer("");
+    lazy.respond("");
     client->flush();
   }
-  session().answer("");
+  session().respond("");
   other.flush();
   EXPECT_EQ(session().requests.size(), 3U);
   EXPECT_TRUE(other.is_read);
@@ -506,12 +506,12 @@ TEST_F(FrontEndTest, TooManyNewSessionsAreSentAway) {
 TEST_F(FrontEndTest, APingMayOvertakeOtherRequests) {
   connect();
   client->send_frame(FakeClient::request(1, kCreate, "12345678"));
-  client->send_frame(FakeClient::request(-2, static_cast<std::int32_t>(znode::Operation::ping)));
+  client->send_frame(FakeClient::request(-2, static_cast<std::int32_t>(tree::Operation::ping)));
   std::swap(session().requests.front(), session().requests.back());
-  session().answer("");
+  session().respond("");
   client->flush();
   EXPECT_EQ(client->next_frame(), header(-2, 1));
-  EXPECT_EQ(front_end->report().connections.at(0).last.operation, static_cast<std::int32_t>(znode::Operation::ping));
+  EXPECT_EQ(front_end->report().connections.at(0).last.operation, static_cast<std::int32_t>(tree::Operation::ping));
 }
 
 TEST_F(FrontEndTest, ADigestProvesAnIdentity) {
@@ -519,7 +519,7 @@ TEST_F(FrontEndTest, ADigestProvesAnIdentity) {
   client->send_frame(auth_packet("digest", "super:test"));
   EXPECT_EQ(client->next_frame(), header(-4, 0));
   EXPECT_EQ(session().identities,
-            (std::vector<znode::Identity>{{"ip", "10.0.0.7"}, {"digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="}}));
+            (std::vector<tree::Identity>{{"ip", "10.0.0.7"}, {"digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="}}));
   client->send_frame(auth_packet("digest", "long:" + std::string(5000, 'x')));
   EXPECT_EQ(client->next_frame(), header(-4, 0, ErrorCode::auth_failed));
   EXPECT_EQ(session().client, nullptr);
@@ -617,7 +617,7 @@ TEST_F(KerberosTest, RequestsWaitForTheLogin) {
   kerberos->done({.user = "alice"});
   client->flush();
   EXPECT_EQ(client->next_frame(), header(1, 0) + "\xff\xff\xff\xff");
-  EXPECT_EQ(session().identities.back(), (znode::Identity{"sasl", "alice"}));
+  EXPECT_EQ(session().identities.back(), (tree::Identity{"sasl", "alice"}));
   EXPECT_EQ(session().requests.size(), 1U);
   EXPECT_FALSE(kerberos->done) << "the login is over";
 }
@@ -635,7 +635,7 @@ TEST_F(KerberosTest, ALoginEndsWithItsConnection) {
 }
 
 TEST_F(KerberosTest, ALoginThatMeetsAFullQueueMayTryAgain) {
-  kerberos->done({.answer = "challenge"});
+  kerberos->done({.response = "challenge"});
   client->flush();
   EXPECT_EQ(client->next_frame(), header(1, 0) + "\0\0\0\x09"s + "challenge");
   kerberos->has_room = false;
@@ -681,7 +681,7 @@ TEST_F(FrontEndTest, ASilentClientIsDisconnected) {
 TEST_F(FrontEndTest, CountsHowConnectionsBeginAndEnd) {
   client->send_frame(FakeClient::connect_request(0x1234));
   accept_session();
-  session().client->on_event({.zxid = 1, .type = znode::EventType::created, .path = "/a"});
+  session().client->on_event({.zxid = 1, .type = tree::EventType::created, .path = "/a"});
   client.reset();  // without closing its session
   client = std::make_unique<FakeClient>(*front_end, clock);
   connect();
@@ -698,59 +698,59 @@ TEST_F(FrontEndTest, CountsHowConnectionsBeginAndEnd) {
   EXPECT_EQ(traffic.event_bytes, 30U) << "16 of the header, and type, state and path";
 }
 
-TEST_F(FrontEndTest, AStopWaitsForTheAnswersToWhatWasSubmitted) {
+TEST_F(FrontEndTest, AStopWaitsForTheResponsesToWhatWasSubmitted) {
   connect();
   client->send_frame(FakeClient::request(1, kCreate));
   client->connection->shut_down();
   client->send_frame(FakeClient::request(2, kCreate));
   EXPECT_EQ(session().requests.size(), 1U);
   EXPECT_TRUE(client->is_open);
-  session().answer("");
+  session().respond("");
   client->flush();
   EXPECT_EQ(client->next_frame(), header(1, 1));
   EXPECT_FALSE(client->is_open);
 }
 
-TEST_F(FrontEndTest, FourLetterWordsAreAnsweredIfTheyAreAllowed) {
+TEST_F(FrontEndTest, FourLetterWordsAreServedIfTheyAreAllowed) {
   begin({.allowed_words = {"ruok", "mntr"}});
-  const auto ask = [this](std::string_view word) {
+  const auto send_word = [this](std::string_view word) {
     FakeClient asking(*front_end, clock);
     asking.send(word);
     EXPECT_FALSE(asking.is_open);
     return asking.received;
   };
-  EXPECT_EQ(ask("ruok\n"), "imok");
-  EXPECT_EQ(ask("stat"), "stat is not executed because it is not in the whitelist.\n");
-  EXPECT_EQ(ask("GET / HTTP/1.1\r\n"), "");
-  EXPECT_EQ(ask("srvr"),
+  EXPECT_EQ(send_word("ruok\n"), "imok");
+  EXPECT_EQ(send_word("stat"), "stat is not executed because it is not in the whitelist.\n");
+  EXPECT_EQ(send_word("GET / HTTP/1.1\r\n"), "");
+  EXPECT_EQ(send_word("srvr"),
             "Zookeeper version: 3.9.5\nLatency min/avg/max: 0/0.0/0\nReceived: 3\nSent: 2\nConnections: 2\n"
             "Outstanding: 0\nZxid: 0x1d\nMode: leader\nNode count: 5\nProposal sizes last/min/max: -1/-1/-1\n");
-  EXPECT_EQ(ask("stmk"), "stmk is not executed because it is not in the whitelist.\n");
-  EXPECT_NE(ask("mntr").find("zk_znode_count\t5\n"), std::string::npos);
+  EXPECT_EQ(send_word("stmk"), "stmk is not executed because it is not in the whitelist.\n");
+  EXPECT_NE(send_word("mntr").find("zk_znode_count\t5\n"), std::string::npos);
   service.tree.has_leader = service.tree.is_serving = false;
-  EXPECT_EQ(ask("srvr"), "This ZooKeeper instance is not currently serving requests\n");
-  EXPECT_EQ(ask("ruok"), "imok");
+  EXPECT_EQ(send_word("srvr"), "This ZooKeeper instance is not currently serving requests\n");
+  EXPECT_EQ(send_word("ruok"), "imok");
 }
 
 TEST_F(FrontEndTest, SomeWordsResetCountersAndTheTraceMask) {
   begin({.allowed_words = {"*"}});
   connect();
-  session().answers_at_once = true;
+  session().responds_at_once = true;
   client->send_frame(FakeClient::request(1, kGetData));
-  const auto ask = [this](std::string_view word) {
+  const auto send_word = [this](std::string_view word) {
     FakeClient asking(*front_end, clock);
     asking.send(word.substr(0, 6));  // the mask comes in two parts
     asking.send(word.substr(std::min<std::size_t>(word.size(), 6)));
     return asking.received;
   };
-  EXPECT_NE(ask("stat").find("(queued=0,recved=2,sent=2)"), std::string::npos);
-  EXPECT_EQ(ask("crst"), "Connection stats reset.\n");
-  EXPECT_NE(ask("stat").find("(queued=0,recved=0,sent=0)"), std::string::npos);
-  EXPECT_EQ(ask("srst"), "Server stats reset.\n");
-  EXPECT_NE(ask("srvr").find("\nReceived: 1\nSent: 1\n"), std::string::npos);
-  EXPECT_EQ(ask("gtmk"), "306");
-  EXPECT_EQ(ask("stmk\0\0\0\0\0\0\1\2"s), "258");
-  EXPECT_EQ(ask("gtmk"), "258");
+  EXPECT_NE(send_word("stat").find("(queued=0,recved=2,sent=2)"), std::string::npos);
+  EXPECT_EQ(send_word("crst"), "Connection stats reset.\n");
+  EXPECT_NE(send_word("stat").find("(queued=0,recved=0,sent=0)"), std::string::npos);
+  EXPECT_EQ(send_word("srst"), "Server stats reset.\n");
+  EXPECT_NE(send_word("srvr").find("\nReceived: 1\nSent: 1\n"), std::string::npos);
+  EXPECT_EQ(send_word("gtmk"), "306");
+  EXPECT_EQ(send_word("stmk\0\0\0\0\0\0\1\2"s), "258");
+  EXPECT_EQ(send_word("gtmk"), "258");
 }
 
 TEST_F(FrontEndTest, ConnectionsFromOneAddressHaveALimit) {
@@ -778,7 +778,7 @@ TEST_F(FrontEndTest, TheSuperUserPassesAllAccessLists) {
   EXPECT_EQ(session().identities.size(), 2U);
   client->send_frame(auth_packet("digest", "super:test"));
   ASSERT_EQ(session().identities.size(), 4U);
-  EXPECT_EQ(session().identities[2], (znode::Identity{"super", ""}));
+  EXPECT_EQ(session().identities[2], (tree::Identity{"super", ""}));
 }
 
 }  // namespace

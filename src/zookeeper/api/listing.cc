@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "codec/json.h"
-#include "zookeeper/api/figures.h"
+#include "zookeeper/api/number_format.h"
 
 namespace quorate::zookeeper {
 
@@ -17,15 +17,15 @@ std::optional<Listing> Listing::for_word(std::string_view word) {
   return form.transform([](Form one) { return Listing{.form = one}; });
 }
 
-bool Listing::collect(const service::ZnodeService& service) {
-  service::ZnodeListSlice slice =
-      form == Form::ephemerals_by_session ? service.list_ephemerals(place) : service.list_watches(place);
+bool Listing::collect(const ZnodeService& service) {
+  ZnodeListSlice slice =
+      form == Form::ephemerals_by_session ? service.list_ephemerals(cursor) : service.list_watches(cursor);
   if (slice.is_first) {
-    *this = {.form = form, .is_json = is_json, .place = place};
+    *this = {.form = form, .is_json = is_json, .cursor = cursor};
   }
   std::ranges::sort(slice.entries, {}, [](const auto& entry) { return std::tie(entry.path, entry.session); });
   const std::string* last_path = nullptr;
-  for (const service::ZnodePathReport& entry : slice.entries) {
+  for (const ZnodePathReport& entry : slice.entries) {
     const bool is_new_path = last_path == nullptr || *last_path != entry.path;
     last_path = &entry.path;
     paths += is_new_path ? 1 : 0;

@@ -22,11 +22,11 @@ struct Listing {
   /// None if the word needs no listing.
   [[nodiscard]] static std::optional<Listing> for_word(std::string_view word);
   /// Adds one slice. True if it was the last one.
-  [[nodiscard]] bool collect(const service::ZnodeService& service);
+  [[nodiscard]] bool collect(const ZnodeService& service);
 
   Form form = Form::watch_counts;
   bool is_json = false;
-  service::ZnodeListCursor place{};
+  ZnodeListCursor cursor{};
   /// Has every session. In the forms that list by session, the text has a line "\tpath" for each path, or the items of
   /// a JSON array.
   std::map<std::int64_t, std::string> by_session{};

@@ -21,19 +21,19 @@ class QueueSlot {
   QueueSlot& operator=(const QueueSlot&) = delete;
 
   /// Enters the queue, unless it is already queued. The connection is flushed when it is first in the queue.
-  void ask() {
-    if (!place_) {
-      place_ = queue_.insert(queue_.end(), &output_);
+  void enqueue() {
+    if (!position_) {
+      position_ = queue_.insert(queue_.end(), &output_);
     }
     if (is_first()) {
       output_.request_later_flush();
     }
   }
-  [[nodiscard]] bool is_first() const { return place_ && *place_ == queue_.begin(); }
+  [[nodiscard]] bool is_first() const { return position_ && *position_ == queue_.begin(); }
   void end() {
     const bool was_first = is_first();
-    if (place_) {
-      queue_.erase(*std::exchange(place_, std::nullopt));
+    if (position_) {
+      queue_.erase(*std::exchange(position_, std::nullopt));
     }
     if (was_first && !queue_.empty()) {
       queue_.front()->request_later_flush();
@@ -43,7 +43,7 @@ class QueueSlot {
  private:
   rpc::Output& output_;
   Queue& queue_;
-  std::optional<Queue::iterator> place_;
+  std::optional<Queue::iterator> position_;
 };
 
 }  // namespace quorate::zookeeper

@@ -17,7 +17,7 @@ namespace {
 
 class RequestThrottleTest : public ::testing::Test {
  protected:
-  using Operation = znode::Operation;
+  using Operation = tree::Operation;
   static constexpr std::chrono::milliseconds kWaitTime{100};
 
   RequestThrottleTest() {
@@ -39,8 +39,8 @@ class RequestThrottleTest : public ::testing::Test {
     clients[client]->send(bytes);
     flush_requested();
   }
-  void answer(std::size_t client) {
-    service.sessions[client]->answer("");
+  void respond(std::size_t client) {
+    service.sessions[client]->respond("");
     flush_requested();
   }
   /// As the listener does. A connection that nobody wakes stays as it is.
@@ -65,8 +65,8 @@ class RequestThrottleTest : public ::testing::Test {
 
   testing::FakeClock clock;
   testing::FakeService service;
-  testing::FakeFacts facts;
-  FrontEnd front_end{service, facts, clock, {.request_throttle = {.max_requests = 2, .wait_time = kWaitTime}}};
+  testing::FakeServerInfo info;
+  FrontEnd front_end{service, info, clock, {.request_throttle = {.max_requests = 2, .wait_time = kWaitTime}}};
   std::vector<std::unique_ptr<testing::FakeClient>> clients{3};
 };
 
@@ -76,13 +76,13 @@ TEST_F(RequestThrottleTest, ClientsTakeTurnsAboveTheLimit) {
   send(2, {Operation::create});
   EXPECT_EQ(submitted(), "200");
   EXPECT_FALSE(clients[0]->is_read) << "further requests wait in its socket";
-  answer(0);
+  respond(0);
   EXPECT_EQ(submitted(), "200");
-  answer(0);
+  respond(0);
   EXPECT_EQ(submitted(), "110");
-  answer(0);
+  respond(0);
   EXPECT_EQ(submitted(), "011");
-  answer(2);
+  respond(2);
   EXPECT_EQ(submitted(), "110");
   EXPECT_TRUE(clients[0]->is_read);
   EXPECT_EQ(front_end.report().traffic.throttle_waits, 4U);
@@ -102,25 +102,25 @@ TEST_F(RequestThrottleTest, RequestsThatHaveWaitedTooLongFail) {
   clock.time += std::chrono::milliseconds(1);
   send(2, {Operation::create});
   clock.time += kWaitTime;
-  answer(0);
-  answer(0);
+  respond(0);
+  respond(0);
   EXPECT_EQ(service.sessions[1]->refused, (std::vector<std::int32_t>{1, 2}));
   EXPECT_EQ(submitted(), "011") << "a session may always end, and the third client has not waited too long";
   EXPECT_EQ(front_end.report().traffic.throttled_requests, 2U);
 }
 
 TEST_F(RequestThrottleTest, OnlyTheWaitForTheThrottleLetsARequestFail) {
-  service.sessions[1]->room = 1;
+  service.sessions[1]->max_pending = 1;
   for (int round = 0; round < 2; ++round) {
     send(0, {Operation::create, Operation::create});
     send(1, {Operation::create, Operation::create});
     clock.time += kWaitTime;
-    answer(0);
-    answer(0);
+    respond(0);
+    respond(0);
     clock.time += kWaitTime;  // the second request waits, because the service is full
-    answer(1);
+    respond(1);
     ASSERT_EQ(submitted(), "010");
-    answer(1);
+    respond(1);
   }
   EXPECT_TRUE(service.sessions[1]->refused.empty());
 }
@@ -129,7 +129,7 @@ TEST_F(RequestThrottleTest, AConnectionThatEndsMakesRoom) {
   send(0, {Operation::create, Operation::create});
   send(1, {Operation::create});
   send(2, {Operation::create});
-  service.sessions[1]->end(service::ZnodeClosed::session_moved);
+  service.sessions[1]->end(DisconnectReason::session_moved);
   clients[0].reset();
   flush_requested();
   EXPECT_EQ(submitted().substr(1), "01");
@@ -141,7 +141,7 @@ TEST_F(RequestThrottleTest, AWaitingClientMayLeave) {
   send(1, {Operation::create});
   send(2, {Operation::create});
   clients[1].reset();
-  answer(0);
+  respond(0);
   EXPECT_EQ(submitted(), "101");
 }
 

@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "zookeeper/api/figures.h"
+#include "zookeeper/api/number_format.h"
 #include "zookeeper/api/four_letter_words.h"
 
 namespace quorate::zookeeper {
@@ -46,9 +46,9 @@ void add_clients(MetricList& list, const ServerReport& server) {
   list.gauge("min_latency", traffic.latencies.min_ms);
   list.gauge("max_latency", traffic.latencies.max_ms);
   list.gauge("outstanding_requests", server.tree.pending);
-  list.gauge("last_client_response_size", traffic.answer_bytes.last);
-  list.gauge("min_client_response_size", traffic.answer_bytes.min);
-  list.gauge("max_client_response_size", traffic.answer_bytes.max);
+  list.gauge("last_client_response_size", traffic.response_bytes.last);
+  list.gauge("min_client_response_size", traffic.response_bytes.min);
+  list.gauge("max_client_response_size", traffic.response_bytes.max);
   list.gauge("packets_received", traffic.received);
   list.gauge("packets_sent", traffic.sent);
   list.gauge("auth_failed_count", traffic.failed_authentications);
@@ -72,7 +72,7 @@ void add_clients(MetricList& list, const ServerReport& server) {
 }
 
 void add_tree(MetricList& list, const ServerReport& server) {
-  const service::ZnodeStats& tree = server.tree;
+  const ZnodeStats& tree = server.tree;
   list.gauge("znode_count", tree.nodes);
   list.gauge("ephemerals_count", tree.ephemerals);
   list.gauge("approximate_data_size", tree.data_bytes);
@@ -93,8 +93,8 @@ void add_tree(MetricList& list, const ServerReport& server) {
 }
 
 void add_node(MetricList& list, const ServerReport& server) {
-  const DescriptorCounts descriptors = server.facts.descriptors();
-  const NodeTimes times = server.facts.times();
+  const DescriptorCounts descriptors = server.info.descriptors();
+  const NodeTimes times = server.info.times();
   list.gauge("open_file_descriptor_count", descriptors.open);
   list.gauge("max_file_descriptor_count", descriptors.limit);
   list.gauge("uptime", in_ms(server.uptime));
@@ -105,7 +105,7 @@ void add_node(MetricList& list, const ServerReport& server) {
 }
 
 void add_elections(MetricList& list, const ServerReport& server) {
-  const service::LeadershipStats& leadership = server.tree.leadership;
+  const LeadershipStats& leadership = server.tree.leadership;
   list.counter("looking_count", leadership.losses);
   list.times("election_time", leadership.elections);
   list.times("unavailable_time", leadership.outages);
@@ -113,13 +113,13 @@ void add_elections(MetricList& list, const ServerReport& server) {
   list.counter("proposal_count", server.tree.proposed);
   list.counter("commit_count", leadership.commits);
   list.counter("snap_count", server.tree.sent_snapshots);
-  list.times("quorum_ack_latency", server.facts.times().commits, true);
+  list.times("quorum_ack_latency", server.info.times().commits, true);
 }
 
-void add_ensemble(MetricList& list, const ServerReport& server, const Ensemble& ensemble) {
+void add_ensemble(MetricList& list, const ServerReport& server, const EnsembleStatus& ensemble) {
   list.gauge("quorum_size", ensemble.voters);
   ensemble.votes ? list.gauge("synced_observers", ensemble.synced_observers)
-                 : list.text("observer_master_id", std::to_string(server.facts.admin().leader_id));
+                 : list.text("observer_master_id", std::to_string(server.info.admin().leader_id));
   if (server.tree.is_leader) {
     list.gauge("learners", ensemble.connected);
     list.gauge("synced_followers", ensemble.synced_followers);
@@ -135,7 +135,7 @@ void add_ensemble(MetricList& list, const ServerReport& server, const Ensemble& 
 }  // namespace
 
 std::vector<ServerMetric> metrics_of(const ServerReport& server) {
-  const Ensemble ensemble = server.facts.ensemble();
+  const EnsembleStatus ensemble = server.info.ensemble();
   MetricList list;
   list.text("version", server.version);
   list.text("server_state", mode_of(server, ensemble));

@@ -8,7 +8,7 @@
 
 #include "base/time.h"
 #include "zookeeper/api/listing.h"
-#include "zookeeper/api/server_facts.h"
+#include "zookeeper/api/server_info.h"
 #include "zookeeper/api/traffic.h"
 #include "zookeeper/service/znode_service.h"
 
@@ -18,7 +18,7 @@ namespace quorate::zookeeper {
 inline constexpr std::int32_t kConnectOperation = -10;
 
 /// The last answer of a connection. The defaults are what ZooKeeper shows before the first answer.
-struct LastAnswer {
+struct LastResponse {
   std::int32_t operation = 0;  ///< 0: none yet
   std::int32_t xid = -1;       ///< the xid of the last request; pings do not count
   std::int64_t zxid = -1;
@@ -36,15 +36,15 @@ struct ConnectionReport {
   std::int64_t session = 0;  ///< 0: none yet
   std::int32_t timeout_ms = 0;
   WallTime established{};
-  LastAnswer last{};
+  LastResponse last{};
   Duration remaining{};  ///< time until it is closed, if the client stays silent
 };
 
 struct ServerReport {
-  const service::ZnodeService& service;
-  const ServerFacts& facts;
+  const ZnodeService& service;
+  const ServerInfo& info;
   std::string version;
-  service::ZnodeStats tree;
+  ZnodeStats tree;
   ServerTraffic traffic;
   double refused_share = 0;  ///< the refused share of new connections: see ConnectionThrottle
   std::size_t connection_count = 0;

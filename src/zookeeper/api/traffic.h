@@ -48,7 +48,7 @@ struct Traffic {
 struct ServerTraffic : Traffic {
   DetailedLatencies reads;
   DetailedLatencies updates;
-  service::SizeRange answer_bytes;
+  SizeRange response_bytes;
   std::uint64_t received_bytes = 0;
   std::uint64_t sent_bytes = 0;
   std::uint64_t event_bytes = 0;               ///< the part of `sent_bytes` that is watch events

@@ -18,14 +18,14 @@
 #include "env/posix/data_directory.h"
 #include "server/config/flag_values.h"
 #include "zookeeper/config/java_properties.h"
-#include "zookeeper/config/keys.h"
+#include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/config/limits.h"
 #include "zookeeper/config/security.h"
 #include "zookeeper/config/servers.h"
 #include "zookeeper/config/shell_script.h"
 #include "zookeeper/config/weights.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 namespace fs = std::filesystem;
@@ -36,7 +36,7 @@ constexpr std::string_view kJavaPrefix = "zookeeper.";
 struct Refused {
   std::string_view key;
   std::string_view harmless;
-  std::string_view why;
+  std::string_view reason;
 };
 constexpr Refused kRefused[] = {
     {"quorum.auth.enableSasl", "false",
@@ -46,10 +46,10 @@ constexpr Refused kRefused[] = {
 };
 
 /// The peer URL of a standalone server. No other member connects to it.
-Url any_local_port() { return Url{"http", "127.0.0.1", 0}; }
+server::Url any_local_port() { return server::Url{"http", "127.0.0.1", 0}; }
 
 /// False if the host has no address on this machine, or the port is in use.
-bool can_listen_at(const Url& url) {
+bool can_listen_at(const server::Url& url) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -84,7 +84,7 @@ class ZookeeperConfig {
     QUORATE_TRY(set_client_port());
     QUORATE_TRY(set_times());
     QUORATE_TRY(apply_zookeeper_limits(settings_, options_));
-    QUORATE_TRY(set_rights());
+    QUORATE_TRY(set_permissions());
     QUORATE_TRY(set_admin_server());
     return set_metrics_port();
   }
@@ -112,13 +112,13 @@ class ZookeeperConfig {
   Status refuse() {
     for (const Refused& refused : kRefused) {
       const std::optional<std::string> value = take(settings_, refused.key);
-      if (value && !is_same_word(*value, refused.harmless)) {
-        return bad_setting(refused.key, *value, refused.why);
+      if (value && !equals_ignore_case(*value, refused.harmless)) {
+        return bad_setting(refused.key, *value, refused.reason);
       }
     }
     constexpr std::string_view kAlgorithm = "DigestAuthenticationProvider.digestAlg";
     const std::string algorithm = take(settings_, kAlgorithm).value_or("SHA1");
-    return is_same_word(algorithm, "SHA1") || is_same_word(algorithm, "SHA-1") || is_same_word(algorithm, "SHA")
+    return equals_ignore_case(algorithm, "SHA1") || equals_ignore_case(algorithm, "SHA-1") || equals_ignore_case(algorithm, "SHA")
                ? Status()
                : bad_setting(kAlgorithm, algorithm, "only SHA1 is supported");
   }
@@ -149,7 +149,7 @@ class ZookeeperConfig {
     }
     const std::vector<std::string> words = copies_of(split_items(text->substr(0, text->find_first_of("\r\n"))));
     std::uint64_t id = 0;
-    if (words.size() != 1 || !is_whole_number(words[0]) ||
+    if (words.size() != 1 || !server::is_whole_number(words[0]) ||
         std::from_chars(words[0].data(), words[0].data() + words[0].size(), id).ec != std::errc()) {
       return fail(ErrorCode::invalid, "'" + path + "' must have one number, the N of this member's line server.N");
     }
@@ -240,8 +240,8 @@ class ZookeeperConfig {
     if (type == settings_.end()) {
       return {};
     }
-    const bool is_observer = is_same_word(type->second, "observer");
-    if (!is_observer && !is_same_word(type->second, "participant")) {
+    const bool is_observer = equals_ignore_case(type->second, "observer");
+    if (!is_observer && !equals_ignore_case(type->second, "participant")) {
       return bad_setting(type->first, type->second, "must be participant or observer");
     }
     if (is_observer != votes) {
@@ -262,7 +262,7 @@ class ZookeeperConfig {
     bool listens_everywhere = false;
     QUORATE_TRY(take_switch(settings_, "quorumListenOnAllIPs", listens_everywhere));
     if (listens_everywhere) {
-      for (Url& url : options_.server.peers.listen_urls) {
+      for (server::Url& url : options_.server.peers.listen_urls) {
         url.host = "0.0.0.0";
       }
     }
@@ -279,7 +279,7 @@ class ZookeeperConfig {
     QUORATE_TRY(take_number(settings_, "clientPort", port));
     const std::string host = take(settings_, "clientPortAddress").value_or("0.0.0.0");
     if (port != 0 && !options_.zookeeper.listen) {
-      options_.zookeeper.listen = Url{"http", host, port};
+      options_.zookeeper.listen = server::Url{"http", host, port};
     }
     return options_.zookeeper.listen || options_.zookeeper.secure_listen
                ? Status()
@@ -296,8 +296,8 @@ class ZookeeperConfig {
     QUORATE_TRY(take_number(settings_, "maxSessionTimeout", longest));
     shortest = shortest < 0 ? 2 * tick : shortest;
     longest = longest < 0 ? 20 * tick : longest;
-    constexpr std::int64_t kMost = INT32_MAX;
-    if (tick <= 0 || longest > kMost || shortest > longest) {
+    constexpr std::int64_t kMax = INT32_MAX;
+    if (tick <= 0 || longest > kMax || shortest > longest) {
       return fail(ErrorCode::invalid, "tickTime=" + std::to_string(tick) + ", minSessionTimeout=" +
                                           std::to_string(shortest) + ", maxSessionTimeout=" + std::to_string(longest) +
                                           ": must be milliseconds, the minimum below the maximum");
@@ -313,10 +313,10 @@ class ZookeeperConfig {
     return {};
   }
 
-  Status set_rights() {
+  Status set_permissions() {
     ZookeeperSettings& zookeeper = options_.zookeeper;
     if (const std::optional<std::string> words = take(settings_, "4lw.commands.whitelist")) {
-      options_.zookeeper.words = copies_of(split_items(*words));
+      options_.zookeeper.allowed_words = copies_of(split_items(*words));
     }
     QUORATE_TRY(take_switch(settings_, "reconfigEnabled", zookeeper.allows_reconfig));
     take_property(settings_, kReadOnlyMode, zookeeper.serves_read_only);
@@ -355,7 +355,7 @@ class ZookeeperConfig {
       QUORATE_TRY(refuse_property(settings_, key,
                                   "the admin server has no TLS; it may listen on 127.0.0.1: admin.serverAddress"));
     }
-    options_.zookeeper.admin_listen = Url{"http", host, port == 0 ? kPort : static_cast<std::uint16_t>(port)};
+    options_.zookeeper.admin_listen = server::Url{"http", host, port == 0 ? kPort : static_cast<std::uint16_t>(port)};
     return {};
   }
 
@@ -368,7 +368,7 @@ class ZookeeperConfig {
     std::uint16_t port = 7000;
     const std::string host = take(settings_, "metricsProvider.httpHost").value_or("0.0.0.0");
     QUORATE_TRY(take_number(settings_, "metricsProvider.httpPort", port));
-    options_.server.clients.metrics_urls = {Url{"http", host, port}};
+    options_.server.clients.metrics_urls = {server::Url{"http", host, port}};
     return {};
   }
 
@@ -448,8 +448,8 @@ std::vector<std::string> shown_properties(const Properties& file, Properties jav
   return shown;
 }
 
-std::optional<std::vector<InitialMember>> read_servers(const std::string& file) {
-  ServerOptions server;
+std::optional<std::vector<server::InitialMember>> read_servers(const std::string& file) {
+  server::ServerOptions server;
   ZookeeperSettings zookeeper;
   const Result<std::string> java_flags = read_java_flags(file);
   const bool is_readable = java_flags && apply_zookeeper_config(file, *java_flags, {server, zookeeper});
@@ -467,7 +467,7 @@ Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file,
   for (const auto& [name, value] : parse_java_flags(java_flags)) {  // the file has priority
     if (name.starts_with(kJavaPrefix)) {
       settings.emplace(name.substr(kJavaPrefix.size()), value);
-    } else if (name.starts_with(kContainerPrefix) || name == "jute.maxbuffer" || name == kLoginFile ||
+    } else if (name.starts_with(kContainerPrefix) || name == "jute.maxbuffer" || name == kJaasFile ||
                name == kKerberosFile || name == kReadOnlyMode) {
       settings.emplace(name, value);
     }
@@ -536,7 +536,7 @@ Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::strin
     if (found.empty()) {
       continue;
     }
-    const auto own = env_posix::DataDirectory::look(data_dir);
+    const auto own = posix::DataDirectory::look(data_dir);
     if (own && !own->has_value()) {
       return fail(ErrorCode::foreign, "'" + directory + "' has the data of a ZooKeeper server (" + found +
                                           "). Nothing was changed. `quorate import zookeeper --zookeeper-config=" +
@@ -546,4 +546,4 @@ Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::strin
   return {};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

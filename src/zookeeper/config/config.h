@@ -16,7 +16,7 @@
 #include "base/result.h"
 #include "zookeeper/config/settings.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 /// Puts everything that the file says into `options`. Returns the names of the settings that have no effect here. A
 /// setting is refused if ignoring it would cost security or data.
@@ -36,4 +36,4 @@ namespace quorate::server {
 /// Fails if a start in `data_dir` would begin with an empty tree although a ZooKeeper server's data is there.
 [[nodiscard]] Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::string& data_dir);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

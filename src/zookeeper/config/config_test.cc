@@ -14,7 +14,7 @@
 
 #include "server/members/identity.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
@@ -22,7 +22,7 @@ using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): 
 constexpr const char* kEnsemble =
     "clientPort=2181\nserver.1=zoo1:2888:3888\nserver.2=zoo2:2888:3888\nserver.3=zoo3:2888:3888:participant\n";
 
-struct Configured : ServerOptions {
+struct Configured : server::ServerOptions {
   ZookeeperSettings zookeeper;
 };
 
@@ -69,7 +69,7 @@ TEST_F(ZookeeperConfigTest, AServerAloneNeedsNoOtherPort) {
   EXPECT_EQ(options.zookeeper.max_session_timeout, 40s);
   EXPECT_EQ(options.zookeeper.connections_per_address, 60U);
   EXPECT_EQ(idle_, std::vector<std::string>{"autopurge.purgeInterval"});
-  ASSERT_TRUE(complete_options(options));
+  ASSERT_TRUE(server::complete_options(options));
   EXPECT_EQ(options.peers.listen_urls.front().port, 0);
 }
 
@@ -84,10 +84,10 @@ TEST_F(ZookeeperConfigTest, TheServerLinesAreTheMembers) {
   write("myid", "2\n");
   const Configured options = read(std::string(kEnsemble) + "initLimit=10\nsyncLimit=5\n");
   EXPECT_EQ(options.member.name, "server.2");
-  EXPECT_EQ(urls_text(options.member.advertise_peer_urls), "http://zoo2:2888");
+  EXPECT_EQ(server::urls_text(options.member.advertise_peer_urls), "http://zoo2:2888");
   ASSERT_EQ(options.member.initial_cluster.size(), 3U);
   EXPECT_EQ(options.member.initial_cluster.back().name, "server.3");
-  EXPECT_EQ(urls_text(options.member.initial_cluster.back().peer_urls), "http://zoo3:2888");
+  EXPECT_EQ(server::urls_text(options.member.initial_cluster.back().peer_urls), "http://zoo3:2888");
   EXPECT_EQ(options.zookeeper.listen->address(), "0.0.0.0:2181");
   EXPECT_EQ(idle_, (std::vector<std::string>{"initLimit", "syncLimit"}));
 }
@@ -97,12 +97,12 @@ TEST_F(ZookeeperConfigTest, ObserversHaveNoVoteAtFirst) {
   const std::string file = std::string(kEnsemble) + "server.4=zoo4:2888:3888:Observer\n";
   Configured options = read(file + "peerType=observer\n");
   EXPECT_TRUE(idle_.empty());
-  ASSERT_TRUE(complete_options(options));
-  const Result<ClusterIdentity> identity = identify(options.member);
+  ASSERT_TRUE(server::complete_options(options));
+  const Result<server::ClusterIdentity> identity = server::identify(options.member);
   EXPECT_EQ(identity->first_membership().voters.size(), 3U);
   EXPECT_EQ(identity->first_membership().learners, std::vector<NodeId>{identity->self});
   options.member.initial_cluster.back().votes = true;
-  EXPECT_NE(identify(options.member)->cluster, identity->cluster) << "members that disagree about it refuse each other";
+  EXPECT_NE(server::identify(options.member)->cluster, identity->cluster) << "members that disagree about it refuse each other";
   read(file + "peerType=participant\n");
   EXPECT_EQ(idle_, std::vector<std::string>{"peerType"});
 }
@@ -111,8 +111,8 @@ TEST_F(ZookeeperConfigTest, GroupsAndWeightsMayMeanAMajority) {
   write("myid", "1");
   const auto count_voters = [this](const std::string& lines) {
     const Configured options = read(kEnsemble + lines);
-    EXPECT_TRUE(identify(options.member)->weights.empty());
-    return std::ranges::count(options.member.initial_cluster, true, &InitialMember::votes);
+    EXPECT_TRUE(server::identify(options.member)->weights.empty());
+    return std::ranges::count(options.member.initial_cluster, true, &server::InitialMember::votes);
   };
   const std::string equal = "group.1=1:2:3\nweight.1=1\nweight.2=1\nweight.3=1\n";
   EXPECT_EQ(count_voters(equal), 3);
@@ -128,7 +128,7 @@ TEST_F(ZookeeperConfigTest, GroupsAndWeightsMayMeanAMajority) {
 TEST_F(ZookeeperConfigTest, OtherGroupsAndWeightsDecideAboutTheTree) {
   write("myid", "1");
   const auto weights_of = [this](const std::string& lines) {
-    return weights_text(*identify(read(kEnsemble + lines).member));
+    return server::weights_text(*server::identify(read(kEnsemble + lines).member));
   };
   const std::string heavy = "group.1=1:2:3\nweight.1=2\n";
   const std::string text = weights_of(heavy);
@@ -139,9 +139,9 @@ TEST_F(ZookeeperConfigTest, OtherGroupsAndWeightsDecideAboutTheTree) {
   const std::string nine =
       "server.4=d:1:2\nserver.5=e:1:2\nserver.6=f:1:2\nserver.7=g:1:2\nserver.8=h:1:2\nserver.9=i:1:2\n"
       "group.1=1:2:3\ngroup.2=4:5:6\ngroup.3=7:8:9\n";
-  EXPECT_EQ(identify(read(kEnsemble + nine).member)->weights.size(), 9U);
-  EXPECT_EQ(identify(read(kEnsemble + nine).member)->weights.back().group, 3U);
-  EXPECT_NE(identify(read(kEnsemble + heavy).member)->cluster, identify(read(kEnsemble).member)->cluster)
+  EXPECT_EQ(server::identify(read(kEnsemble + nine).member)->weights.size(), 9U);
+  EXPECT_EQ(server::identify(read(kEnsemble + nine).member)->weights.back().group, 3U);
+  EXPECT_NE(server::identify(read(kEnsemble + heavy).member)->cluster, server::identify(read(kEnsemble).member)->cluster)
       << "members that disagree about it refuse each other";
   EXPECT_TRUE(refusal(kEnsemble + std::string("weight.3=3\n")).contains("server.3 has more than half of the weight"));
   EXPECT_TRUE(refusal(kEnsemble + std::string("group.1=1\ngroup.2=2:3\nweight.2=0\nweight.3=0\n")) == "accepted")
@@ -154,8 +154,8 @@ TEST_F(ZookeeperConfigTest, ADynamicFileHasServerLinesWithClientPorts) {
         "server.1=[::1]:2888:3888:participant;127.0.0.1:2191\nserver.2=b:2888:3888;2192\nversion=100000000\n");
   const Configured options = read("dynamicConfigFile=" + folder_ + "/dynamic\nquorumListenOnAllIPs=true\n");
   EXPECT_EQ(options.zookeeper.listen->address(), "127.0.0.1:2191");
-  EXPECT_EQ(urls_text(options.member.advertise_peer_urls), "http://[::1]:2888");
-  EXPECT_EQ(urls_text(options.peers.listen_urls), "http://0.0.0.0:2888");
+  EXPECT_EQ(server::urls_text(options.member.advertise_peer_urls), "http://[::1]:2888");
+  EXPECT_EQ(server::urls_text(options.peers.listen_urls), "http://0.0.0.0:2888");
   EXPECT_TRUE(idle_.empty());
 }
 
@@ -173,8 +173,8 @@ TEST_F(ZookeeperConfigTest, LimitsAndRightsComeFromTheFileOrFromJavaFlags) {
   EXPECT_EQ(options.zookeeper.max_session_timeout, 90s);
   EXPECT_EQ(options.zookeeper.max_request_bytes, 4U << 20);
   EXPECT_EQ(options.zookeeper.super_users,
-            (std::vector<znode::Identity>{{"digest", "super:xQJmxLMiHGwaqBvst5y6rkB6HQs="}, {"sasl", "admin"}}));
-  EXPECT_EQ(options.zookeeper.logins_file, "/etc/jaas.conf");
+            (std::vector<tree::Identity>{{"digest", "super:xQJmxLMiHGwaqBvst5y6rkB6HQs="}, {"sasl", "admin"}}));
+  EXPECT_EQ(options.zookeeper.jaas_file, "/etc/jaas.conf");
   EXPECT_EQ(options.zookeeper.kerberos_config, "/etc/own.conf");
   EXPECT_TRUE(options.zookeeper.removes_kerberos_realm);
   EXPECT_FALSE(options.zookeeper.removes_kerberos_host);
@@ -183,7 +183,7 @@ TEST_F(ZookeeperConfigTest, LimitsAndRightsComeFromTheFileOrFromJavaFlags) {
   EXPECT_TRUE(options.zookeeper.writes_audit_log);
   EXPECT_EQ(options.zookeeper.container_interval, 500ms);
   EXPECT_EQ(options.zookeeper.unused_container_time, 9s);
-  EXPECT_EQ(options.zookeeper.words, (std::vector<std::string>{"ruok", "mntr"}));
+  EXPECT_EQ(options.zookeeper.allowed_words, (std::vector<std::string>{"ruok", "mntr"}));
 }
 
 TEST_F(ZookeeperConfigTest, TheLimitOfRequestsIsReadAsJavaDoes) {
@@ -313,7 +313,7 @@ TEST_F(ZookeeperConfigTest, LinksBetweenServersMayUseTls) {
   EXPECT_EQ(encrypted.peers.tls.settings.key_password, "p");
   EXPECT_EQ(encrypted.peers.tls.settings.trusted_ca_file, "t");
   EXPECT_TRUE(idle_.empty());
-  EXPECT_EQ(identify(encrypted.member)->cluster, identify(read(kEnsemble).member)->cluster)
+  EXPECT_EQ(server::identify(encrypted.member)->cluster, server::identify(read(kEnsemble).member)->cluster)
       << "a cluster may change to TLS";
   const Configured changing =
       read(kEnsemble + stores + "portUnification=true\nssl.quorum.hostnameVerification=false\n");
@@ -411,8 +411,8 @@ TEST_F(ZookeeperConfigTest, SettingsForMoreSafetyAreRefusedWhereTheyWouldCount) 
 TEST_F(ZookeeperConfigTest, ASingleLineThatCannotBeUsedIsOnlyNamed) {
   const std::string file = "clientPort=2181\nserver.1=192.0.2.1:2888:3888;2191\n";  // no machine has this address
   const Configured elsewhere = read(file);
-  EXPECT_EQ(urls_text(elsewhere.peers.listen_urls), "http://127.0.0.1:0");
-  EXPECT_EQ(urls_text(elsewhere.member.advertise_peer_urls), "http://192.0.2.1:2888");
+  EXPECT_EQ(server::urls_text(elsewhere.peers.listen_urls), "http://127.0.0.1:0");
+  EXPECT_EQ(server::urls_text(elsewhere.member.advertise_peer_urls), "http://192.0.2.1:2888");
   EXPECT_EQ(elsewhere.zookeeper.listen->port, 2181);
   EXPECT_EQ(idle_, std::vector<std::string>{"server.1"});
   write("myid", "2");
@@ -475,4 +475,4 @@ TEST_F(ZookeeperConfigTest, NeverBeginsEmptyBesideDataOfZooKeeper) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <cstdint>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr std::string_view kSpaces = " \t\f\r\n";
@@ -135,4 +135,4 @@ std::optional<std::int64_t> java_integer(std::string_view text) {
   return is_number ? std::optional(is_negative ? -number : number) : std::nullopt;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

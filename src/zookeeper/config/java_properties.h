@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 /// Sorted; if a key appears twice, the last value counts. Spaces around keys and values are removed, as ZooKeeper does.
 using Properties = std::map<std::string, std::string, std::less<>>;
@@ -21,4 +21,4 @@ using Properties = std::map<std::string, std::string, std::less<>>;
 /// A whole number as Integer.decode() takes it: 10, 0x10, #10 or 010. None if it is something else.
 [[nodiscard]] std::optional<std::int64_t> java_integer(std::string_view text);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 TEST(JavaProperties, ReadsWhatJavaReads) {
@@ -38,4 +38,4 @@ TEST(JavaProperties, WholeNumbersHaveJavasForms) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -7,12 +7,12 @@
 #include <optional>
 #include <string>
 
-#include "zookeeper/config/keys.h"
+#include "zookeeper/config/setting_parsers.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
-constexpr std::uint32_t kMostRequestBytes = 12U << 20;  // a message between members has at most 16 MiB
+constexpr std::uint32_t kMaxRequestBytes = 12U << 20;  // a message between members has at most 16 MiB
 
 void take_containers(Properties& settings, ZookeeperSettings& zookeeper) {
   const auto name = [](std::string_view key) { return std::string(kContainerPrefix).append(key); };
@@ -50,9 +50,9 @@ void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
   const auto found = settings.find("jute.maxbuffer");
   const std::optional<std::int64_t> bytes = found == settings.end() ? std::nullopt : java_integer(found->second);
   if (bytes && *bytes > 0) {
-    zookeeper.max_request_bytes = static_cast<std::uint32_t>(std::min<std::int64_t>(*bytes, kMostRequestBytes));
+    zookeeper.max_request_bytes = static_cast<std::uint32_t>(std::min<std::int64_t>(*bytes, kMaxRequestBytes));
   }
-  if (bytes && *bytes > 0 && *bytes <= kMostRequestBytes) {
+  if (bytes && *bytes > 0 && *bytes <= kMaxRequestBytes) {
     settings.erase(found);
   }
 }
@@ -61,9 +61,9 @@ void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
 void take_outstanding_limit(Properties& settings, const ZookeeperOptions& options) {
   std::int64_t limit = 0;
   take_property(settings, "globalOutstandingLimit", limit, 1);
-  const auto voters = std::ranges::count(options.server.member.initial_cluster, true, &InitialMember::votes);
+  const auto voters = std::ranges::count(options.server.member.initial_cluster, true, &server::InitialMember::votes);
   const auto self =
-      std::ranges::find(options.server.member.initial_cluster, options.server.member.name, &InitialMember::name);
+      std::ranges::find(options.server.member.initial_cluster, options.server.member.name, &server::InitialMember::name);
   if (limit != 0 && voters > 2 && self != options.server.member.initial_cluster.end() && self->votes) {
     limit = std::max<std::int64_t>(1, limit / (voters - 1));
   }
@@ -84,11 +84,11 @@ void take_part(Properties& settings, std::string_view key, double& to) {
   }
 }
 
-void take_connection_throttle(Properties& settings, zookeeper::ConnectionThrottleConfig& throttle) {
+void take_connection_throttle(Properties& settings, ConnectionThrottleConfig& throttle) {
   const auto name = [](std::string_view key) { return std::string("connection_throttle_").append(key); };
-  const auto take_time = [&](std::string_view key, std::chrono::milliseconds& to, std::int64_t least) {
+  const auto take_time = [&](std::string_view key, std::chrono::milliseconds& to, std::int64_t min) {
     std::int64_t ms = to.count();
-    take_property(settings, name(key), ms, least);
+    take_property(settings, name(key), ms, min);
     to = std::chrono::milliseconds(ms);
   };
   take_property(settings, name("tokens"), throttle.tokens, 0);
@@ -111,7 +111,7 @@ void take_connection_throttle(Properties& settings, zookeeper::ConnectionThrottl
 }
 
 /// Without a request limit no request waits. The wait time then stays in `settings`, so that the warning names it.
-void take_request_throttle(Properties& settings, zookeeper::RequestThrottleConfig& throttle) {
+void take_request_throttle(Properties& settings, RequestThrottleConfig& throttle) {
   std::int64_t requests = 0;
   std::int64_t wait_ms = 0;
   take_property(settings, "request_throttle_max_requests", requests, 0);
@@ -134,4 +134,4 @@ Status apply_zookeeper_limits(Properties& settings, const ZookeeperOptions& opti
   return {};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

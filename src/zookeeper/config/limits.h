@@ -7,9 +7,9 @@
 #include "zookeeper/config/java_properties.h"
 #include "zookeeper/config/settings.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 /// Takes the settings out, and puts them into `options`, which must have the servers already.
 [[nodiscard]] Status apply_zookeeper_limits(Properties& settings, const ZookeeperOptions& options);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

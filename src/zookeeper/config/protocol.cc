@@ -6,7 +6,7 @@
 #include "codec/crc32c.h"
 #include "consensus/protocols/protocols.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr std::string_view kDefaultTreeProtocol = "zab";
@@ -49,7 +49,7 @@ Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wa
 }
 
 health::ServiceReport zookeeper_health(GroupId group) {
-  health::ServiceReport report{.name = "zookeeper", .start_with = "--zookeeper-listen"};
+  health::ServiceReport report{.name = "zookeeper", .start_hint = "--zookeeper-listen"};
   for (const consensus::Protocol* protocol : protocols::ordered()) {
     if (zookeeper_group_of(*protocol) == group) {
       report.setup = "--zookeeper-consensus " + std::string(protocol->name());
@@ -58,17 +58,17 @@ health::ServiceReport zookeeper_health(GroupId group) {
   return report;
 }
 
-Status check_weights_fit(const consensus::Protocol& protocol, const ClusterIdentity& identity) {
-  if (protocol.cores.takes_weights || identity.weights.empty()) {
+Status check_weights_fit(const consensus::Protocol& protocol, const server::ClusterIdentity& identity) {
+  if (protocol.cores.supports_weights || identity.weights.empty()) {
     return {};
   }
   std::string others;
   for (const consensus::Protocol* one : protocols::ordered()) {
-    others += one->cores.takes_weights ? (others.empty() ? "" : " or ") + std::string(one->name()) : "";
+    others += one->cores.supports_weights ? (others.empty() ? "" : " or ") + std::string(one->name()) : "";
   }
   return fail(ErrorCode::invalid, "zoo.cfg has group.N or weight.N, and ZooKeeper's tree runs " +
                                       std::string(protocol.name()) +
                                       ", which decides only by majorities; it needs --zookeeper-consensus=" + others);
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -14,7 +14,7 @@
 #include "node/health/report.h"
 #include "server/members/identity.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 [[nodiscard]] GroupId zookeeper_group_of(const consensus::Protocol& protocol);
 /// True for the trees of all protocols, also unknown ones.
@@ -31,6 +31,6 @@ namespace quorate::server {
 [[nodiscard]] health::ServiceReport zookeeper_health(GroupId group);
 
 /// ErrorCode::invalid: zoo.cfg has groups and weights, and the protocol decides only by majorities.
-[[nodiscard]] Status check_weights_fit(const consensus::Protocol& protocol, const ClusterIdentity& identity);
+[[nodiscard]] Status check_weights_fit(const consensus::Protocol& protocol, const server::ClusterIdentity& identity);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

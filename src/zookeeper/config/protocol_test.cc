@@ -6,7 +6,7 @@
 
 #include "consensus/protocols/protocols.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 TEST(ZookeeperProtocolTest, EachProtocolHasAGroupOfItsOwn) {
@@ -31,4 +31,4 @@ TEST(ZookeeperProtocolTest, AnExistingTreeKeepsItsProtocol) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

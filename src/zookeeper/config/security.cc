@@ -8,9 +8,9 @@
 
 #include "base/text.h"
 #include "server/config/flag_values.h"
-#include "zookeeper/config/keys.h"
+#include "zookeeper/config/setting_parsers.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 /// Takes the path and the password of a key store or a trust store.
@@ -56,7 +56,7 @@ Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options
     return {};
   }
   if (port != 0) {
-    options.zookeeper.secure_listen = Url{"https", host, port};
+    options.zookeeper.secure_listen = server::Url{"https", host, port};
   }
   QUORATE_TRY(refuse_property(settings, "ssl.ocsp",
                               "OCSP is not supported; revoked certificates may be in a file: --client-crl-file"));
@@ -66,14 +66,14 @@ Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options
     return fail(ErrorCode::invalid, "secureClientPort and client.portUnification need ssl.keyStore.location");
   }
   const std::string clients = take(settings, "ssl.clientAuth").value_or("need");
-  tls.accepts_no_certificate = is_same_word(clients, "want");
-  const bool asks_for_certificate = tls.accepts_no_certificate || is_same_word(clients, "need");
-  if (!asks_for_certificate && !is_same_word(clients, "none")) {
+  tls.accepts_no_certificate = equals_ignore_case(clients, "want");
+  const bool requests_certificate = tls.accepts_no_certificate || equals_ignore_case(clients, "need");
+  if (!requests_certificate && !equals_ignore_case(clients, "none")) {
     return bad_setting("ssl.clientAuth", clients, "must be need, want or none");
   }
   std::string authorities;
   QUORATE_TRY(take_store(settings, "ssl.trustStore.", authorities, tls.trusted_ca_password));
-  if (asks_for_certificate) {
+  if (requests_certificate) {
     if (authorities.empty()) {  // otherwise any certificate from a public CA would be accepted
       return fail(ErrorCode::invalid, "clients with TLS need ssl.trustStore.location, or ssl.clientAuth=none");
     }
@@ -110,7 +110,7 @@ Status set_tls_for_servers(Properties& settings, const ZookeeperOptions& options
   QUORATE_TRY(refuse_property(settings, "ssl.quorum.ocsp",
                               "OCSP is not supported; revoked certificates may be in a file: --peer-crl-file"));
   if (const auto asks = settings.find("ssl.quorum.clientAuth");
-      asks != settings.end() && is_same_word(asks->second, "need")) {
+      asks != settings.end() && equals_ignore_case(asks->second, "need")) {
     settings.erase(asks);
   }
   return {};
@@ -142,12 +142,12 @@ Status set_authentication(Properties& settings, const ZookeeperOptions& options)
   if (zookeeper.has_ensemble_provider) {
     zookeeper.ensemble_names = copies_of(split_items(take(settings, "ensembleAuthName").value_or("")));
   }
-  options.zookeeper.logins_file = take(settings, kLoginFile).value_or("");
+  options.zookeeper.jaas_file = take(settings, kJaasFile).value_or("");
   zookeeper.kerberos_config = take(settings, kKerberosFile).value_or("");
   take_property(settings, "kerberos.removeHostFromPrincipal", zookeeper.removes_kerberos_host);
   take_property(settings, "kerberos.removeRealmFromPrincipal", zookeeper.removes_kerberos_realm);
   zookeeper.kerberos_rules = take(settings, "security.auth_to_local").value_or("DEFAULT");
-  zookeeper.login_section = take(settings, "sasl.serverconfig").value_or("Server");
+  zookeeper.jaas_section = take(settings, "sasl.serverconfig").value_or("Server");
   zookeeper.super_password = take(settings, "SASLAuthenticationProvider.superPassword").value_or("");
   take_property(settings, "allowSaslFailedClients", zookeeper.keeps_failed_sasl_clients);
   bool needs_sasl = false;
@@ -173,4 +173,4 @@ Status apply_zookeeper_security(Properties& settings, const ZookeeperOptions& op
   return set_authentication(settings, options);
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

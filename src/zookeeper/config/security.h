@@ -6,9 +6,9 @@
 #include "zookeeper/config/java_properties.h"
 #include "zookeeper/config/settings.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 /// Takes these settings out of `settings`, and puts them into `options`.
 [[nodiscard]] Status apply_zookeeper_security(Properties& settings, const ZookeeperOptions& options);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -4,9 +4,9 @@
 #include <charconv>
 
 #include "base/text.h"
-#include "zookeeper/config/keys.h"
+#include "zookeeper/config/setting_parsers.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr const char* kAnyHost = "0.0.0.0";
@@ -53,16 +53,16 @@ Result<ZookeeperServer> parse_zookeeper_server(std::string_view key, std::string
     const std::string_view host = take_host(address);
     const std::optional<std::uint16_t> quorum_port = parse_port(take_part(address, ':'));
     const std::optional<std::uint16_t> election_port = parse_port(take_part(address, ':'));
-    const bool is_observer = is_same_word(address, "observer");
+    const bool is_observer = equals_ignore_case(address, "observer");
     if (host.empty() || !quorum_port || !election_port ||
-        (!address.empty() && !is_observer && !is_same_word(address, "participant"))) {
+        (!address.empty() && !is_observer && !equals_ignore_case(address, "participant"))) {
       return malformed();
     }
     server.votes &= !is_observer;
     server.peer_urls.push_back({"http", std::string(host), *quorum_port});
     server.election_port = *election_port;
   }
-  for (const auto& [scheme, place] : {std::pair("http", &server.clients), std::pair("https", &server.secure_clients)}) {
+  for (const auto& [scheme, url] : {std::pair("http", &server.clients), std::pair("https", &server.secure_clients)}) {
     std::string_view clients = take_part(value, ';');
     if (clients.empty()) {
       continue;
@@ -72,9 +72,9 @@ Result<ZookeeperServer> parse_zookeeper_server(std::string_view key, std::string
     if (!port) {
       return malformed();
     }
-    *place = Url{scheme, std::string(host), *port};
+    *url = server::Url{scheme, std::string(host), *port};
   }
   return server.peer_urls.empty() || !value.empty() ? malformed() : Result<ZookeeperServer>(std::move(server));
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -11,20 +11,20 @@
 #include "base/result.h"
 #include "server/config/url.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 struct ZookeeperServer {
   std::uint64_t id = 0;
-  std::vector<Url> peer_urls;  ///< with the quorum ports
+  std::vector<server::Url> peer_urls;  ///< with the quorum ports
   std::uint16_t election_port = 0;
   bool votes = true;  ///< false: an observer
   std::uint64_t weight_group = 0;
   std::uint32_t weight = 0;           ///< 0: majorities decide
-  std::optional<Url> clients;         ///< where its clients connect, if the line has it
-  std::optional<Url> secure_clients;  ///< where its clients connect with TLS
+  std::optional<server::Url> clients;         ///< where its clients connect, if the line has it
+  std::optional<server::Url> secure_clients;  ///< where its clients connect with TLS
 };
 
 /// `key`: "server.N".
 [[nodiscard]] Result<ZookeeperServer> parse_zookeeper_server(std::string_view key, std::string_view value);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

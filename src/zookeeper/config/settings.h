@@ -12,18 +12,18 @@
 #include "zookeeper/api/request_throttle.h"
 #include "zookeeper/tree/protocol.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 struct ZookeeperSettings {
-  std::optional<Url> listen;         ///< only its host and port; not set: no such port
-  std::optional<Url> secure_listen;  ///< like `listen`, for the client port with TLS
+  std::optional<server::Url> listen;         ///< only its host and port; not set: no such port
+  std::optional<server::Url> secure_listen;  ///< like `listen`, for the client port with TLS
   tls::Settings tls;  ///< for secure_listen; if it has no certificate, the settings of the server's client port apply
-  std::optional<Url> admin_listen;  ///< where ZooKeeper's admin server listens
+  std::optional<server::Url> admin_listen;  ///< where ZooKeeper's admin server listens
   std::string consensus;            ///< empty: the protocol of the existing tree, or else the default
-  std::vector<std::string> words = {"srvr"};
+  std::vector<std::string> allowed_words = {"srvr"};
   std::uint32_t connections_per_address = 60;  ///< 0: no limit
   bool linearizable_reads = false;
-  std::string logins_file;  ///< a JAAS file with users; empty: no SASL
+  std::string jaas_file;  ///< a JAAS file with users; empty: no SASL
 
   std::chrono::milliseconds tick_time = std::chrono::seconds(2);
   std::chrono::milliseconds min_session_timeout = 2 * tick_time;
@@ -33,11 +33,11 @@ struct ZookeeperSettings {
   std::uint32_t max_request_bytes = 0xfffff;                             ///< `jute.maxbuffer`
   /// This server's part of `globalOutstandingLimit`; 0: no limit. The memory for requests is limited anyway.
   std::size_t max_outstanding_requests = 0;
-  zookeeper::ConnectionThrottleConfig connection_throttle;
-  zookeeper::RequestThrottleConfig request_throttle;
+  ConnectionThrottleConfig connection_throttle;
+  RequestThrottleConfig request_throttle;
   /// Identities that may do everything: ("digest", "user:hash"), ("x509", subject of a certificate) or ("sasl", user).
-  std::vector<znode::Identity> super_users;
-  std::string login_section = "Server";  ///< `sasl.serverconfig`, in the JAAS file
+  std::vector<tree::Identity> super_users;
+  std::string jaas_section = "Server";  ///< `sasl.serverconfig`, in the JAAS file
   std::string super_password;  ///< `SASLAuthenticationProvider.superPassword`; overrides that of the JAAS user `super`
   bool keeps_failed_sasl_clients = false;     ///< `allowSaslFailedClients`
   bool removes_kerberos_host = false;         ///< `kerberos.removeHostFromPrincipal`
@@ -86,8 +86,8 @@ struct ZookeeperSettings {
 
 /// The options that a zoo.cfg sets.
 struct ZookeeperOptions {
-  ServerOptions& server;
+  server::ServerOptions& server;
   ZookeeperSettings& zookeeper;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 bool is_name_letter(char letter) { return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '_'; }
@@ -151,4 +151,4 @@ std::optional<ShellVariables> run_assignments(
   return Script(script, std::move(variables), outer).run();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 using ShellVariables = std::map<std::string, std::string, std::less<>>;
 
@@ -21,4 +21,4 @@ using ShellVariables = std::map<std::string, std::string, std::less<>>;
     std::string_view script, ShellVariables variables,
     const std::function<std::optional<std::string>(const std::string&)>& outer);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

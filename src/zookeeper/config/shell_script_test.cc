@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 /// The value of FLAGS after the script; "?" if the script is not understood.
@@ -34,4 +34,4 @@ TEST(ShellScript, AnythingElseIsNotUnderstood) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "consensus/quorum/sole_quorum.h"
-#include "zookeeper/config/keys.h"
+#include "zookeeper/config/setting_parsers.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
-constexpr std::size_t kMostTried = 16;  // the most voters for which all subsets are tried
+constexpr std::size_t kMaxTried = 16;  // the most voters for which all subsets are tried
 
 /// Calls `visit` with each part of "1:2:3".
 template <class Visit>
@@ -26,17 +26,17 @@ void for_each_id(std::string_view ids, const Visit& visit) {
   }
 }
 
-Status read_number(const std::string& key, const std::string& value, std::string_view digits, std::uint64_t most,
+Status read_number(const std::string& key, const std::string& value, std::string_view digits, std::uint64_t max,
                    std::uint64_t& number) {
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  return error == std::errc() && end == digits.data() + digits.size() && number <= most
+  return error == std::errc() && end == digits.data() + digits.size() && number <= max
              ? Status()
-             : bad_setting(key, value, "must be a number, at most " + std::to_string(most));
+             : bad_setting(key, value, "must be a number, at most " + std::to_string(max));
 }
 
 /// True if the quorums of these voters are exactly the majorities. `weights` are those of the nodes 1, 2, ...
 bool mean_majorities(std::vector<quorum::VoterWeight> weights) {
-  if (weights.size() > kMostTried) {
+  if (weights.size() > kMaxTried) {
     return false;
   }
   std::vector<NodeId> voters;
@@ -45,10 +45,10 @@ bool mean_majorities(std::vector<quorum::VoterWeight> weights) {
   }
   std::ranges::sort(weights);
   for (std::uint32_t set = 0; set < 1U << voters.size(); ++set) {
-    const auto answer_of = [set](NodeId node) {
-      return (set >> (node.value() - 1) & 1U) != 0 ? quorum::Answer::granted : quorum::Answer::rejected;
+    const auto vote_of = [set](NodeId node) {
+      return (set >> (node.value() - 1) & 1U) != 0 ? quorum::Vote::granted : quorum::Vote::rejected;
     };
-    const bool is_quorum = quorum::outcome_by_weight(voters, weights, answer_of) == quorum::Outcome::won;
+    const bool is_quorum = quorum::outcome_by_weight(voters, weights, vote_of) == quorum::Outcome::won;
     if (is_quorum != (2 * static_cast<std::size_t>(std::popcount(set)) > voters.size())) {
       return false;
     }
@@ -128,4 +128,4 @@ Status take_weights(Properties& settings, std::span<ZookeeperServer> servers) {
   return {};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

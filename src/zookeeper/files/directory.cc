@@ -13,7 +13,7 @@
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/files/snapshot_file.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 namespace fs = std::filesystem;
@@ -29,7 +29,7 @@ struct DataFile {
 /// A snapshot that could not be read, and the reason.
 struct Unusable {
   DataFile file;
-  Error why;
+  Error reason;
   bool is_covered = false;  ///< an older snapshot and the log reach this snapshot's zxid
 };
 
@@ -73,8 +73,8 @@ std::string process_using(const std::string& folder) {
   return {};
 }
 
-std::unexpected<Error> name_file(const std::string& path, const Error& why) {
-  return fail(why.code, "'" + path + "': " + why.text);
+std::unexpected<Error> name_file(const std::string& path, const Error& reason) {
+  return fail(reason.code, "'" + path + "': " + reason.text);
 }
 
 /// Reads one directory.
@@ -101,7 +101,7 @@ class Reader {
     }
     for (const Unusable& snapshot : unusable_) {
       if (!snapshot.is_covered && (snapshot.file.zxid & kCounterMask) != 0) {
-        return name_file(snapshot.file.path, snapshot.why);
+        return name_file(snapshot.file.path, snapshot.reason);
       }
     }
     if (!result_.state->is_complete()) {
@@ -116,7 +116,7 @@ class Reader {
     result_.epoch = std::max(result_.epoch, result_.state->zxid >> kEpochShift);
     // Clients may have seen the beginning of this epoch, which is in no log.
     result_.state->zxid = std::max(result_.state->zxid, result_.epoch << kEpochShift);
-    result_.digest = zookeeper_data::digest_of(result_.state->tree);
+    result_.digest = files::digest_of(result_.state->tree);
     if (!new_epoch_.empty() && result_.logged_digest.value_or(result_.digest) != result_.digest) {
       return fail(ErrorCode::corrupt,
                   new_epoch_ +
@@ -138,17 +138,17 @@ class Reader {
 
   /// ZooKeeper keeps working while it writes a snapshot, so nodes may have later zxids than the file's name.
   void include_later_changes() {
-    const znode::NodeTable& nodes = result_.state->tree.nodes();
-    zookeeper_data::visit_nodes(result_.state->tree, [&](const std::string&, znode::NodeIndex node) {
+    const tree::NodeTable& nodes = result_.state->tree.nodes();
+    files::visit_nodes(result_.state->tree, [&](const std::string&, tree::NodeIndex node) {
       result_.state->zxid =
-          std::max({result_.state->zxid, nodes.history(node).modified_zxid, nodes.extra(node).children_zxid});
+          std::max({result_.state->zxid, nodes.history(node).mzxid, nodes.extra(node).pzxid});
     });
   }
 
   Status read_newest_snapshot(const std::vector<DataFile>& logs) {
     std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
     for (; !snapshots.empty(); snapshots.pop_back()) {
-      result_.state = std::make_unique<zookeeper_data::ServerState>();
+      result_.state = std::make_unique<files::ServerState>();
       const Status read = read_zookeeper_snapshot(snapshots.back().path, *result_.state);
       if (read) {
         result_.state->zxid = snapshots.back().zxid;
@@ -160,13 +160,13 @@ class Reader {
       }
       unusable_.push_back({snapshots.back(), read.error()});  // ZooKeeper also takes an older one then
     }
-    result_.state = std::make_unique<zookeeper_data::ServerState>();
+    result_.state = std::make_unique<files::ServerState>();
     if (!logs.empty() && (logs.front().zxid & kCounterMask) == 1 && logs.front().zxid >> kEpochShift <= 1) {
       return {};  // the log has everything
     }
     return unusable_.empty()
                ? fail(ErrorCode::invalid, "'" + folder_ + "' has no snapshot of ZooKeeper: name the server's dataDir")
-               : name_file(unusable_.front().file.path, unusable_.front().why);
+               : name_file(unusable_.front().file.path, unusable_.front().reason);
   }
 
   Status read_log(const std::string& path) {
@@ -175,9 +175,9 @@ class Reader {
     if (!stream) {
       return fail(ErrorCode::io, "cannot read '" + path + "'");
     }
-    zookeeper_data::LogFile log(bytes);
+    files::LogFile log(bytes);
     while (true) {
-      const Result<std::optional<znode::Transaction>> next = log.next();
+      const Result<std::optional<tree::Transaction>> next = log.next();
       if (!next) {
         return fail(next.error().code, "'" + path + "': " + next.error().text +
                                            "; the other servers of the ensemble have the same transactions");
@@ -189,7 +189,7 @@ class Reader {
     }
   }
 
-  Status apply(const znode::Transaction& transaction, const std::string& path, std::size_t offset) {
+  Status apply(const tree::Transaction& transaction, const std::string& path, std::size_t offset) {
     const std::int64_t last = result_.state->zxid;
     for (Unusable& snapshot : unusable_) {
       snapshot.is_covered = snapshot.is_covered || snapshot.file.zxid == transaction.zxid;
@@ -198,23 +198,23 @@ class Reader {
       return {};
     }
     const bool is_same_epoch = transaction.zxid >> kEpochShift == last >> kEpochShift;
-    const std::string place = "'" + path + "': offset " + std::to_string(offset) + ": ";
+    const std::string location = "'" + path + "': offset " + std::to_string(offset) + ": ";
     if (is_same_epoch ? transaction.zxid != last + 1 : (transaction.zxid & kCounterMask) != 1) {
-      return fail(ErrorCode::corrupt, place + "transactions are missing: " + shown_zxid(transaction.zxid) +
+      return fail(ErrorCode::corrupt, location + "transactions are missing: " + shown_zxid(transaction.zxid) +
                                           " follows " + shown_zxid(last) +
                                           ". Is a log file missing, or in another dataLogDir (--zookeeper-log-dir)?");
     }
     if (!is_same_epoch) {
-      new_epoch_ = place;
+      new_epoch_ = location;
     }
-    std::optional<znode::LoggedDigest> digest;
+    std::optional<tree::LoggedDigest> digest;
     if (!result_.state->apply(transaction, digest)) {
-      return fail(ErrorCode::corrupt, place + "the transaction " + shown_zxid(transaction.zxid) + " of type " +
+      return fail(ErrorCode::corrupt, location + "the transaction " + shown_zxid(transaction.zxid) + " of type " +
                                           std::to_string(transaction.type) + " cannot be read");
     }
     ++result_.transactions;
     result_.logged_digest =
-        digest && digest->version == zookeeper_data::kDigestVersion ? std::optional(digest->value) : std::nullopt;
+        digest && digest->version == files::kDigestVersion ? std::optional(digest->value) : std::nullopt;
     return {};
   }
 
@@ -249,7 +249,7 @@ Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, con
   return result;
 }
 
-const ZookeeperDirectory& newest(const std::vector<ZookeeperDirectory>& directories) {
+const ZookeeperDirectory& most_up_to_date(const std::vector<ZookeeperDirectory>& directories) {
   return *std::ranges::max_element(directories, {}, [](const ZookeeperDirectory& directory) {
     return std::tuple(directory.epoch, directory.state->zxid);
   });
@@ -266,4 +266,4 @@ Status check_equally_new(const ZookeeperDirectory& chosen, const std::vector<Zoo
   return {};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

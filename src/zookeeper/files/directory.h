@@ -13,16 +13,16 @@
 #include "base/result.h"
 #include "zookeeper/files/format/server_state.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 struct ZookeeperDirectory {
   std::string path;                                    ///< as the user named it
-  std::unique_ptr<zookeeper_data::ServerState> state;  ///< after the last transaction
+  std::unique_ptr<files::ServerState> state;  ///< after the last transaction
   std::string snapshot;                                ///< the snapshot's file; empty: the log has everything
   bool has_log = true;                                 ///< false: a backup
   std::uint64_t transactions = 0;                      ///< how many follow the snapshot
   std::int64_t epoch = 0;                              ///< the last epoch in which the server took part
-  std::int64_t digest = 0;                             ///< see zookeeper_data::digest_of()
+  std::int64_t digest = 0;                             ///< see files::digest_of()
   std::optional<std::int64_t> logged_digest;           ///< ZooKeeper's digest after the last transaction
 };
 
@@ -31,10 +31,10 @@ struct ZookeeperDirectory {
 [[nodiscard]] Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, const std::string& log_dir);
 
 /// The directory whose server ZooKeeper would elect as leader. Only that one is sure to have every acknowledged write.
-[[nodiscard]] const ZookeeperDirectory& newest(const std::vector<ZookeeperDirectory>& directories);
+[[nodiscard]] const ZookeeperDirectory& most_up_to_date(const std::vector<ZookeeperDirectory>& directories);
 /// Fails with `corrupt` if another directory is as new as `chosen` but has a different tree. Then one of them lacks a
 /// log.
 [[nodiscard]] Status check_equally_new(const ZookeeperDirectory& chosen,
                                        const std::vector<ZookeeperDirectory>& directories);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

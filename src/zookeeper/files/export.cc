@@ -18,55 +18,55 @@
 #include "env/posix/loop.h"
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
-#include "server/data/log_location.h"
-#include "server/data/unchanged_files.h"
+#include "server/data/wal_directory.h"
+#include "server/data/dry_run_file_system.h"
 #include "wal/log.h"
 #include "zookeeper/config/protocol.h"
 #include "zookeeper/files/format/server_state.h"
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/tree/store.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 namespace fs = std::filesystem;
 
 /// Nobody waits for replies here.
-class NoClients final : public znode::StoreObserver {
+class NoClients final : public tree::StoreObserver {
  public:
-  bool wants_reply(const state::RequestOrigin&) const override { return false; }
-  void on_changes(std::int64_t, std::span<const znode::Change>) override {}
-  void on_session_connected(std::int64_t, const znode::Session&) override {}
+  bool wants_reply(const group::RequestOrigin&) const override { return false; }
+  void on_changes(std::int64_t, std::span<const tree::Change>) override {}
+  void on_session_connected(std::int64_t, const tree::Session&) override {}
   void on_session_ended(std::int64_t) override {}
-  void on_reply(const state::RequestOrigin&, znode::Reply) override {}
+  void on_reply(const group::RequestOrigin&, tree::Reply) override {}
   void on_replaced() override {}
 };
 
 struct TreeLog {
   std::string path;  ///< the data directory
   ClusterId cluster;
-  storage::RecoveredGroup group;
+  wal::RecoveredGroup group;
   [[nodiscard]] EntryId last() const { return group.entries.empty() ? group.discarded : group.entries.back().id; }
 };
 
 /// Returns the directory's cluster.
 Result<ClusterId> check_directory(const std::string& path) {
-  const Result<std::optional<env_posix::StoredIdentity>> identity = env_posix::DataDirectory::look(path);
+  const Result<std::optional<posix::StoredIdentity>> identity = posix::DataDirectory::look(path);
   QUORATE_TRY(identity);
   if (!*identity) {
     return fail(ErrorCode::invalid, "'" + path + "' is no data directory of a member");
   }
-  const Result<std::string> user = env_posix::DataDirectory::process_using(path);
+  const Result<std::string> user = posix::DataDirectory::process_using(path);
   QUORATE_TRY(user);
   if (!user->empty()) {
     return fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user + ": stop all members first");
   }
-  if (!has_own_log(path, (*identity)->birth)) {
+  if (!server::has_own_wal(path, (*identity)->data_dir_id)) {
     return fail(ErrorCode::invalid, "'" + path +
                                         "/log' is a link that does not lead to this member's log. Copy the directory "
                                         "with the files behind its links, as `cp -aL` and `rsync -aL` do");
   }
-  return (*identity)->who.seen_cluster();
+  return (*identity)->who.effective_cluster();
 }
 
 /// `named`: a data directory, or the dataDir of a zoo.cfg.
@@ -75,17 +75,17 @@ Result<TreeLog> read_tree_log(const std::string& named) {
   const std::string path = fs::is_directory(named + "/quorate", error) ? named + "/quorate" : named;
   const Result<ClusterId> cluster = check_directory(path);
   QUORATE_TRY(cluster);
-  Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   QUORATE_TRY(loop);
-  const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path, **loop);
+  const Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(path, **loop);
   QUORATE_TRY(files);
-  UnchangedFiles unchanged(**files);
-  env_posix::SystemEntropy entropy;
-  storage::Recovery recovery;
-  const Result<std::unique_ptr<storage::Log>> log =
-      storage::Log::open(unchanged, **loop, **loop, entropy, "log", {}, recovery);
+  server::DryRunFileSystem unchanged(**files);
+  posix::SystemEntropy entropy;
+  wal::Recovery recovery;
+  const Result<std::unique_ptr<wal::Log>> log =
+      wal::Log::open(unchanged, **loop, **loop, entropy, "log", {}, recovery);
   QUORATE_TRY(log);
-  const auto tree = std::ranges::find_if(recovery.groups, is_zookeeper_group, &storage::RecoveredGroup::group);
+  const auto tree = std::ranges::find_if(recovery.groups, is_zookeeper_group, &wal::RecoveredGroup::group);
   if (tree == recovery.groups.end()) {
     return fail(ErrorCode::not_found, "'" + path + "' has no tree of ZooKeeper");
   }
@@ -101,23 +101,23 @@ class StoppedTree {
   explicit StoppedTree(TreeLog log) : log_(std::move(log)) {}
 
   Status open() {
-    Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+    Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
     QUORATE_TRY(loop);
     loop_ = std::move(*loop);
-    engine_rocksdb::EngineHooks hooks;
-    hooks.post = [poster = loop_->shared_poster()](std::function<void()> work) { poster->post(std::move(work)); };
+    env::EngineHooks hooks;
+    hooks.post = [task_runner = loop_->shared_task_runner()](std::function<void()> work) { task_runner->post(std::move(work)); };
     hooks.failed = [](const Error&) {};  // nothing is written
     Result<std::unique_ptr<env::RecordStore>> records =
-        engine_rocksdb::open_rocksdb_store(log_.path + "/engine", {}, std::move(hooks));
+        env::open_rocksdb_store(log_.path + "/engine", {}, std::move(hooks));
     QUORATE_TRY(records);
     records_ = std::move(*records);
-    store_ = std::make_unique<znode::Store>(log_.group.group, *records_, clients_);
-    QUORATE_TRY(store_->recover(log_.group.generation.is_none() ? state::kFirstGeneration : log_.group.generation));
+    store_ = std::make_unique<tree::Store>(log_.group.group, *records_, clients_);
+    QUORATE_TRY(store_->recover(log_.group.generation.is_none() ? group::kFirstGeneration : log_.group.generation));
     if (store_->applied() < log_.group.discarded.index) {
       return fail(ErrorCode::corrupt,
                   "the records in '" + log_.path + "/engine' are older than the beginning of its log");
     }
-    for (const storage::LogEntry& entry : log_.group.entries) {
+    for (const wal::LogEntry& entry : log_.group.entries) {
       if (entry.id.index <= store_->applied()) {
         continue;
       }
@@ -125,32 +125,32 @@ class StoppedTree {
         store_->skip(entry.id.index);
         continue;
       }
-      state::Work work;
-      while (store_->apply(entry.id, entry.payload, work, {}) != state::Execution::done) {
+      group::Work work;
+      while (store_->apply(entry.id, entry.payload, work, {}) != group::WorkStatus::done) {
       }
     }
     return {};
   }
 
-  [[nodiscard]] const znode::Store& store() const { return *store_; }
+  [[nodiscard]] const tree::Store& store() const { return *store_; }
 
  private:
   const TreeLog log_;
   NoClients clients_;
-  std::unique_ptr<env_posix::EventLoop> loop_;
+  std::unique_ptr<posix::EventLoop> loop_;
   std::unique_ptr<env::RecordStore> records_;
-  std::unique_ptr<znode::Store> store_;
+  std::unique_ptr<tree::Store> store_;
 };
 
 /// The file appears complete, or not at all.
-Status write_file(const std::string& path, const zookeeper_data::SnapshotContent& content) {
+Status write_file(const std::string& path, const files::SnapshotContent& content) {
   const std::string unfinished = path + ".unfinished";
-  const auto failed = [&] { return std::unexpected(env_posix::system_error("write '" + path + "'", errno)); };
-  const env_posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  const auto failed = [&] { return std::unexpected(posix::system_error("write '" + path + "'", errno)); };
+  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!file.is_open()) {
     return failed();
   }
-  QUORATE_TRY(zookeeper_data::write_snapshot_file(content, [&](ByteView bytes) -> Status {
+  QUORATE_TRY(files::write_snapshot_file(content, [&](ByteView bytes) -> Status {
     while (!bytes.empty()) {
       const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
       if (written < 0) {
@@ -189,21 +189,21 @@ Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, 
   ExportedTree result{.source = newest_log.path};
   StoppedTree stopped(std::move(newest_log));
   QUORATE_TRY(stopped.open());
-  const znode::Store& store = stopped.store();
-  zookeeper_data::SnapshotContent content{store.tree(), {}, store.zxid()};
+  const tree::Store& store = stopped.store();
+  files::SnapshotContent content{store.tree(), {}, store.zxid()};
   for (const auto& [id, session] : store.sessions()) {
     content.sessions[id] = session.timeout_ms;
   }
   fs::create_directories(folder, error);
-  result.file = folder + "/" + zookeeper_data::snapshot_name(store.zxid());
+  result.file = folder + "/" + files::snapshot_name(store.zxid());
   QUORATE_TRY(write_file(result.file, content));
   result.nodes = store.tree().nodes().size();
   result.ephemerals = store.tree().ephemerals();
-  result.with_time_to_live = store.tree().owned_by(znode::Tree::kTimeToLive).size();
+  result.with_time_to_live = store.tree().owned_by(tree::Tree::kTimeToLive).size();
   result.sessions = content.sessions.size();
   result.zxid = store.zxid();
-  result.digest = zookeeper_data::digest_of(store.tree());
+  result.digest = files::digest_of(store.tree());
   return result;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

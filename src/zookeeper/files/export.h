@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 struct ExportedTree {
   std::string source;  ///< the data directory with the newest log
@@ -20,7 +20,7 @@ struct ExportedTree {
   std::uint64_t with_time_to_live = 0;
   std::uint64_t sessions = 0;
   std::int64_t zxid = 0;
-  std::int64_t digest = 0;  ///< see zookeeper_data::digest_of()
+  std::int64_t digest = 0;  ///< see files::digest_of()
 };
 
 /// `directories` belong to members of one cluster. Only the newest log is sure to have every acknowledged write.
@@ -28,4 +28,4 @@ struct ExportedTree {
 [[nodiscard]] Result<ExportedTree> export_zookeeper(std::span<const std::string> directories,
                                                     const std::string& target);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

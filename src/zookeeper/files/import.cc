@@ -7,10 +7,10 @@
 #include "zookeeper/config/protocol.h"
 #include "zookeeper/tree/path.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
-std::uint64_t hash_of(const zookeeper_data::ServerState& state) {
+std::uint64_t hash_of(const files::ServerState& state) {
   Hasher hasher;
   state.tree.hash_into(hasher);
   for (const auto& [session, timeout_ms] : state.sessions) {
@@ -23,21 +23,21 @@ std::uint64_t hash_of(const zookeeper_data::ServerState& state) {
 
 /// Each leader of ZooKeeper writes /zookeeper/config with its own time, and not through the log. So servers may differ
 /// there, and Quorate writes its own text.
-void forget_config(znode::Tree& tree) {
-  znode::NodeImage image = tree.image(tree.nodes().find(znode::kConfigPath));
-  image.modified_zxid = image.modified_ms = 0;
+void forget_config(tree::Tree& tree) {
+  tree::NodeImage image = tree.image(tree.nodes().find(tree::kConfigPath));
+  image.mzxid = image.mtime_ms = 0;
   image.version = 0;
   image.data = "";
-  tree.access().use_again(image.access);  // restore() releases the node's earlier reference to the list
-  static_cast<void>(tree.restore(znode::kConfigPath, image));
+  tree.acls().use_again(image.acl);  // restore() releases the node's earlier reference to the list
+  static_cast<void>(tree.restore(tree::kConfigPath, image));
   tree.finish_restore();
 }
 
 }  // namespace
 
-Result<ImportedMember> import_zookeeper(const ImportTarget& target, zookeeper_data::ServerState& state) {
-  const MemberOptions& member = target.member;
-  if (member.initial_cluster.size() > 1 && std::ranges::any_of(member.advertise_peer_urls, &Url::is_wildcard)) {
+Result<ImportedMember> import_zookeeper(const ImportTarget& target, files::ServerState& state) {
+  const server::MemberOptions& member = target.member;
+  if (member.initial_cluster.size() > 1 && std::ranges::any_of(member.advertise_peer_urls, &server::Url::is_wildcard)) {
     return fail(ErrorCode::invalid, "the line " + member.name +
                                         " does not say how the other servers reach this one, and "
                                         "an import cannot ask them. Import with a copy of zoo.cfg in which that line "
@@ -46,23 +46,23 @@ Result<ImportedMember> import_zookeeper(const ImportTarget& target, zookeeper_da
   QUORATE_TRY(state.check_sessions());
   forget_config(state.tree);
   state.add_missing_sessions();
-  Result<MemberPlan> plan = plan_member(member);
+  Result<server::MemberPlan> plan = server::plan_member(member);
   QUORATE_TRY(plan);
   const Result<const consensus::Protocol*> protocol = choose_zookeeper_protocol(target.consensus, {});
   QUORATE_TRY(protocol);
   QUORATE_TRY(check_weights_fit(**protocol, plan->identity));
   plan->restored = hash_of(state);
   const GroupId tree = zookeeper_group_of(**protocol);
-  const auto write_tree = [&](state::RecordSink& sink) {
-    return zookeeper_data::write_records(
-        state, {tree, state::kFirstGeneration}, group::kRestoredEntry.index,
+  const auto write_tree = [&](group::RecordSink& sink) {
+    return files::write_records(
+        state, {tree, group::kFirstGeneration}, group::kRestoredEntry.index,
         [&sink](Buffer key, Buffer value) { return sink.put(std::move(key), std::move(value)); });
   };
-  const NewGroup groups[] = {{node::kFirstGroup, plan->protocol, target.write_first_group},
+  const server::NewGroup groups[] = {{node::kFirstGroup, plan->protocol, target.write_first_group},
                              {tree, *protocol, write_tree, {}, plan->identity.weights}};
-  const Result<ClusterId> cluster = create_member(*plan, groups);
+  const Result<ClusterId> cluster = server::create_member(*plan, groups);
   QUORATE_TRY(cluster);
   return ImportedMember{*cluster, plan->identity.self};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -9,11 +9,11 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "group/machine/record_sink.h"
+#include "group/state_machine/record_sink.h"
 #include "server/config/options.h"
 #include "zookeeper/files/format/server_state.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 struct ImportedMember {
   ClusterId cluster;
@@ -21,13 +21,13 @@ struct ImportedMember {
 };
 
 struct ImportTarget {
-  const MemberOptions& member;  ///< with all defaults filled in
+  const server::MemberOptions& member;  ///< with all defaults filled in
   std::string consensus;        ///< the tree's consensus protocol; empty: the default
   /// Writes the empty state of the group that keeps the cluster's members.
-  std::function<Status(state::RecordSink&)> write_first_group;
+  std::function<Status(group::RecordSink&)> write_first_group;
 };
 
 /// ErrorCode::already_exists: the data directory is not empty.
-[[nodiscard]] Result<ImportedMember> import_zookeeper(const ImportTarget& target, zookeeper_data::ServerState& state);
+[[nodiscard]] Result<ImportedMember> import_zookeeper(const ImportTarget& target, files::ServerState& state);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

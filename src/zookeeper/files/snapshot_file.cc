@@ -9,13 +9,13 @@
 
 #include "zookeeper/tree/jute.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 std::unexpected<Error> undecompressable() { return fail(ErrorCode::corrupt, "cannot be read or decompressed"); }
 
 /// zlib also reads files that are not compressed.
-Status read_gzip_snapshot(const std::string& path, zookeeper_data::ServerState& state) {
+Status read_gzip_snapshot(const std::string& path, files::ServerState& state) {
   gzFile_s* const opened = ::gzopen(path.c_str(), "rb");
   if (opened == nullptr) {
     return fail(ErrorCode::io, "cannot be opened");
@@ -30,7 +30,7 @@ Status read_gzip_snapshot(const std::string& path, zookeeper_data::ServerState& 
     bytes.resize(static_cast<std::size_t>(count));
     return bytes;
   };
-  const Status outcome = zookeeper_data::read_snapshot_file(read, state);
+  const Status outcome = files::read_snapshot_file(read, state);
   ::gzclose(opened);
   return outcome;
 }
@@ -45,16 +45,16 @@ std::string next_bytes(std::ifstream& file, std::size_t size) {
 
 /// A block is its size (4 bytes, big-endian) and its compressed bytes. Returns no bytes at the end of the file.
 Result<std::string> next_snappy_block(std::ifstream& file) {
-  constexpr std::size_t kMostBlockBytes = 16U << 20;  // ZooKeeper's blocks have 32 KiB
+  constexpr std::size_t kMaxBlockBytes = 16U << 20;  // ZooKeeper's blocks have 32 KiB
   const std::string head = next_bytes(file, sizeof(std::int32_t));
   if (head.empty()) {
     return head;
   }
-  const auto size = static_cast<std::uint32_t>(codec::JuteReader(head).int32());
-  const std::string block = size <= kMostBlockBytes ? next_bytes(file, size) : "";
+  const auto size = static_cast<std::uint32_t>(tree::JuteReader(head).int32());
+  const std::string block = size <= kMaxBlockBytes ? next_bytes(file, size) : "";
   std::size_t whole_size = 0;
   std::string bytes;
-  if (!snappy::GetUncompressedLength(block.data(), block.size(), &whole_size) || whole_size > kMostBlockBytes ||
+  if (!snappy::GetUncompressedLength(block.data(), block.size(), &whole_size) || whole_size > kMaxBlockBytes ||
       !snappy::Uncompress(block.data(), block.size(), &bytes)) {
     return undecompressable();
   }
@@ -62,7 +62,7 @@ Result<std::string> next_snappy_block(std::ifstream& file) {
 }
 
 /// The format of SnappyOutputStream in snappy-java: a header, then blocks.
-Status read_snappy_snapshot(const std::string& path, zookeeper_data::ServerState& state) {
+Status read_snappy_snapshot(const std::string& path, files::ServerState& state) {
   constexpr std::size_t kHeaderBytes = 16;  // the magic bytes and two versions
   std::ifstream file(path, std::ios::binary);
   if (!file) {
@@ -71,13 +71,13 @@ Status read_snappy_snapshot(const std::string& path, zookeeper_data::ServerState
   if (!next_bytes(file, kHeaderBytes).starts_with("\x82SNAPPY")) {
     return undecompressable();
   }
-  return zookeeper_data::read_snapshot_file([&file] { return next_snappy_block(file); }, state);
+  return files::read_snapshot_file([&file] { return next_snappy_block(file); }, state);
 }
 
 }  // namespace
 
-Status read_zookeeper_snapshot(const std::string& path, zookeeper_data::ServerState& state) {
+Status read_zookeeper_snapshot(const std::string& path, files::ServerState& state) {
   return path.ends_with(".snappy") ? read_snappy_snapshot(path, state) : read_gzip_snapshot(path, state);
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -9,9 +9,9 @@
 #include "base/result.h"
 #include "zookeeper/files/format/snapshot.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 /// Errors: io if the file cannot be opened; corrupt if it is damaged or incomplete. Their texts do not name the file.
-[[nodiscard]] Status read_zookeeper_snapshot(const std::string& path, zookeeper_data::ServerState& state);
+[[nodiscard]] Status read_zookeeper_snapshot(const std::string& path, files::ServerState& state);
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

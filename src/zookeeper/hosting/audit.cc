@@ -3,23 +3,23 @@
 #include <string>
 #include <utility>
 
-#include "zookeeper/api/figures.h"
+#include "zookeeper/api/number_format.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
-void write_audit_line(EventLog& log, std::int64_t session, const std::vector<znode::Identity>& who, std::int64_t zxid,
-                      const zookeeper::AuditEvent& event) {
-  std::vector<Field> fields{{"session", zookeeper::in_hex(session)},
-                            {"user", zookeeper::user_names(who)},
-                            {"ip", who.empty() ? "" : who.front().id},
+void write_audit_line(server::EventLog& log, std::int64_t session, const std::vector<tree::Identity>& identities, std::int64_t zxid,
+                      const AuditEvent& event) {
+  std::vector<server::Field> fields{{"session", in_hex(session)},
+                            {"user", user_names(identities)},
+                            {"ip", identities.empty() ? "" : identities.front().id},
                             {"operation", std::string(event.operation)},
                             {"znode", event.path},
                             {"znode_type", std::string(event.type)},
-                            {"acl", event.access},
+                            {"acl", event.acl},
                             {"result", event.has_failed ? "failure" : "success"},
-                            {"zxid", zookeeper::in_hex(zxid)}};
-  std::erase_if(fields, [](const Field& field) { return field.second.empty(); });
-  log.write_line(Level::info, "audit", fields);
+                            {"zxid", in_hex(zxid)}};
+  std::erase_if(fields, [](const server::Field& field) { return field.second.empty(); });
+  log.write_line(server::Level::info, "audit", fields);
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "zookeeper/config/java_properties.h"
-#include "zookeeper/config/keys.h"
+#include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/config/servers.h"
 #include "zookeeper/tree/path.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr Duration kDynamicFileInterval = std::chrono::milliseconds(200);
@@ -38,21 +38,21 @@ std::string with_role(std::string_view value, bool votes) {
 
 }  // namespace
 
-std::string with_servers(std::string_view file, const service::Ensemble& before, const service::Ensemble& now,
+std::string with_servers(std::string_view file, const Ensemble& before, const Ensemble& now,
                          std::uint64_t own_id) {
-  const auto key_of = [](const service::EnsembleServer& server) { return "server." + std::to_string(server.id); };
+  const auto key_of = [](const EnsembleServer& server) { return "server." + std::to_string(server.id); };
   const Properties lines = parse_properties(file);
   Properties after = lines;
-  for (const service::EnsembleServer& server : before.servers) {
+  for (const EnsembleServer& server : before.servers) {
     if (server.id != own_id) {
       after.erase(key_of(server));
     }
   }
-  const auto has_line = [&](const service::EnsembleServer& server) {
+  const auto has_line = [&](const EnsembleServer& server) {
     const auto line = lines.find(key_of(server));
     return line != lines.end() && line->second.starts_with(server.address + ":");
   };
-  const auto has_other_address = [&](const service::EnsembleServer& server) {
+  const auto has_other_address = [&](const EnsembleServer& server) {
     const auto line = lines.find(key_of(server));
     return line != lines.end() && !has_line(server) && !line->second.starts_with("0.0.0.0:") &&
            !line->second.starts_with("[::]:");
@@ -61,18 +61,18 @@ std::string with_servers(std::string_view file, const service::Ensemble& before,
   // line proves nothing: that server may have joined the copies.
   const bool is_same_ensemble =
       std::ranges::any_of(now.servers, has_line) && std::ranges::none_of(now.servers, has_other_address);
-  for (const service::EnsembleServer& server : now.servers) {
+  for (const EnsembleServer& server : now.servers) {
     const std::string key = key_of(server);
     const bool has_joined =
-        !before.servers.empty() && std::ranges::count(before.servers, server.id, &service::EnsembleServer::id) == 0;
+        !before.servers.empty() && std::ranges::count(before.servers, server.id, &EnsembleServer::id) == 0;
     if (!lines.contains(key) && !is_same_ensemble && !has_joined) {
       continue;
     }
-    std::string value = server.address + service::election_address(server).substr(server.address.rfind(':')) +
+    std::string value = server.address + election_address(server).substr(server.address.rfind(':')) +
                         (server.clients.empty() ? "" : ";" + server.clients);
     if (const auto line = lines.find(key); line != lines.end()) {
       const Result<ZookeeperServer> known = parse_zookeeper_server(key, line->second);
-      const auto earlier = std::ranges::find(before.servers, server.id, &service::EnsembleServer::id);
+      const auto earlier = std::ranges::find(before.servers, server.id, &EnsembleServer::id);
       const bool has_moved =
           server.id != own_id && earlier != before.servers.end() && earlier->address != server.address;
       if (known && (!has_moved || known->peer_urls.front().address() == server.address)) {
@@ -91,8 +91,8 @@ std::string with_servers(std::string_view file, const service::Ensemble& before,
   return text;
 }
 
-DynamicFile::DynamicFile(const ZookeeperSettings& settings, const service::ZnodeService& tree,
-                         env_posix::EventLoop& loop, EventLog& log)
+DynamicFile::DynamicFile(const ZookeeperSettings& settings, const ZnodeService& tree,
+                         posix::EventLoop& loop, server::EventLog& log)
     : settings_(settings), tree_(tree), loop_(loop), log_(log) {
   compare(0);
 }
@@ -100,12 +100,12 @@ DynamicFile::DynamicFile(const ZookeeperSettings& settings, const service::Znode
 /// A server that is catching up passes through old server lists. These must not reach the file.
 void DynamicFile::compare(std::uint64_t) {
   timer_.arm(loop_.now() + kDynamicFileInterval);
-  const std::optional<service::ZnodeNodeReport> config = tree_.report_node(znode::kConfigPath, "", 0);
+  const std::optional<ZnodeNodeReport> config = tree_.report_node(tree::kConfigPath, "", 0);
   if (!config || config->data == written_ || !tree_.stats().is_serving) {
     return;
   }
-  const service::Ensemble before = service::Ensemble::parse(std::exchange(written_, config->data));
-  const service::Ensemble now = service::Ensemble::parse(written_);
+  const Ensemble before = Ensemble::parse(std::exchange(written_, config->data));
+  const Ensemble now = Ensemble::parse(written_);
   if (const Status done = now.servers.empty() ? Status() : write(before, now); !done) {
     log_.warn("the dynamic file cannot get the present servers",
               {{"error", done.error().text},
@@ -113,7 +113,7 @@ void DynamicFile::compare(std::uint64_t) {
   }
 }
 
-Status DynamicFile::write(const service::Ensemble& before, const service::Ensemble& now) const {
+Status DynamicFile::write(const Ensemble& before, const Ensemble& now) const {
   const std::string& path = settings_.dynamic_file;
   const Result<std::string> present = read_zookeeper_file(path);
   QUORATE_TRY(present);
@@ -130,4 +130,4 @@ Status DynamicFile::write(const service::Ensemble& before, const service::Ensemb
   return {};
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

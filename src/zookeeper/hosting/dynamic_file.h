@@ -16,30 +16,30 @@
 #include "zookeeper/service/ensemble.h"
 #include "zookeeper/service/znode_service.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 /// The content of `file` after the servers have changed from `before` to `now`. Other lines stay, because an operator
 /// may have written them. A line keeps the parts that an Ensemble does not hold: more addresses, and a port for TLS.
 /// This server's line always keeps its address: the server listens there, and cannot start without the line.
-[[nodiscard]] std::string with_servers(std::string_view file, const service::Ensemble& before,
-                                       const service::Ensemble& now, std::uint64_t own_id);
+[[nodiscard]] std::string with_servers(std::string_view file, const Ensemble& before,
+                                       const Ensemble& now, std::uint64_t own_id);
 
 class DynamicFile {
  public:
   /// All arguments must outlive this object.
-  DynamicFile(const ZookeeperSettings& settings, const service::ZnodeService& tree, env_posix::EventLoop& loop,
-              EventLog& log);
+  DynamicFile(const ZookeeperSettings& settings, const ZnodeService& tree, posix::EventLoop& loop,
+              server::EventLog& log);
 
  private:
   void compare(std::uint64_t);
-  [[nodiscard]] Status write(const service::Ensemble& before, const service::Ensemble& now) const;
+  [[nodiscard]] Status write(const Ensemble& before, const Ensemble& now) const;
 
   const ZookeeperSettings& settings_;
-  const service::ZnodeService& tree_;
-  env_posix::EventLoop& loop_;
-  EventLog& log_;
+  const ZnodeService& tree_;
+  posix::EventLoop& loop_;
+  server::EventLog& log_;
   std::string written_;  ///< the data of /zookeeper/config at the last comparison
   env::Timer timer_{loop_, Callback<>::to<&DynamicFile::compare>(this)};
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -2,26 +2,26 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 /// The servers change from those of the file to those of `config`.
 std::string file_after(std::string_view file, std::string_view config) {
-  return with_servers(file, service::Ensemble::parse(file), service::Ensemble::parse(config), 1);
+  return with_servers(file, Ensemble::parse(file), Ensemble::parse(config), 1);
 }
 
 TEST(dynamic_file, keeps_what_an_operator_has_written) {
   const std::string file =
       "server.1=a:2888:3888:participant\nserver.2=new:2888:3888:participant\nserver.3=c:2888:3888\n";
   const auto servers =
-      service::Ensemble::parse("server.1=a:2888:3888:participant\nserver.2=old:2888:3888:participant\n");
+      Ensemble::parse("server.1=a:2888:3888:participant\nserver.2=old:2888:3888:participant\n");
   EXPECT_EQ(with_servers(file, {}, servers, 1), file) << "after a start";
   EXPECT_EQ(with_servers(file, servers, servers, 1), file);
 }
 
 TEST(dynamic_file, of_a_copy_does_not_get_the_servers_of_the_original) {
   const std::string file = "server.1=test1:2888:3888:participant\nserver.2=test2:2888:3888:participant\n";
-  const auto servers = service::Ensemble::parse(
+  const auto servers = Ensemble::parse(
       "server.1=a:2888:3888:participant\nserver.2=b:2888:3888:participant\nserver.3=c:2888:3888:participant\n");
   EXPECT_EQ(with_servers(file, {}, servers, 1), file);
   EXPECT_EQ(with_servers(file, servers, servers, 1), file);
@@ -32,8 +32,8 @@ TEST(dynamic_file, of_a_copy_gets_only_the_servers_that_join_the_copies) {
   const std::string original =
       "server.1=a:2888:3888:participant\nserver.2=b:2888:3888:participant\nserver.3=c:2888:3888:participant\n";
   const std::string joined = "server.4=test4:2888:3888:participant\n";
-  const auto servers = service::Ensemble::parse(original + joined);
-  EXPECT_EQ(with_servers(file, service::Ensemble::parse(original), servers, 1), file + joined);
+  const auto servers = Ensemble::parse(original + joined);
+  EXPECT_EQ(with_servers(file, Ensemble::parse(original), servers, 1), file + joined);
   EXPECT_EQ(with_servers(file + joined, {}, servers, 1), file + joined) << "after a restart";
 }
 
@@ -59,4 +59,4 @@ TEST(dynamic_file, keeps_the_own_line_and_is_not_written_without_a_change) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -4,37 +4,37 @@
 #include <string>
 #include <utility>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr std::size_t kJobBytes = 1024;  // about what a waiting step needs besides its token
 
 /// Exists until the thread has finished its last step, even if the connection ends earlier.
 struct OneLogin {
-  OneLogin(std::shared_ptr<const kerberos::ServiceKey> key, Callback<zookeeper::SaslStep> callback)
+  OneLogin(std::shared_ptr<const kerberos::ServiceKey> key, Callback<SaslStep> callback)
       : login(std::move(key)), done(callback) {}
 
   kerberos::Login login;               ///< used only by the thread
-  Callback<zookeeper::SaslStep> done;  ///< used only on the loop; none: the connection has ended
+  Callback<SaslStep> done;  ///< used only on the loop; none: the connection has ended
   std::atomic<bool> is_abandoned = false;
 };
 
-zookeeper::SaslStep take_step(kerberos::Login& login, const std::string& token, const zookeeper::KerberosNames& names) {
-  Result<std::optional<std::string>> answer = login.answer(token);
-  if (!answer) {
-    return {.failure = answer.error().text.empty() ? "no reason" : answer.error().text};
+SaslStep take_step(kerberos::Login& login, const std::string& token, const KerberosNames& names) {
+  Result<std::optional<std::string>> response = login.respond(token);
+  if (!response) {
+    return {.failure = response.error().text.empty() ? "no reason" : response.error().text};
   }
-  if (*answer) {
-    return {.answer = std::move(*answer)};
+  if (*response) {
+    return {.response = std::move(*response)};
   }
   return {.user = names.user_of(login.client(), login.own_realm())};
 }
 
 }  // namespace
 
-class KerberosThread::Client final : public zookeeper::KerberosLogin {
+class KerberosThread::Client final : public KerberosLogin {
  public:
-  Client(KerberosThread& thread, Callback<zookeeper::SaslStep> done)
+  Client(KerberosThread& thread, Callback<SaslStep> done)
       : thread_(thread), login_(std::make_shared<OneLogin>(thread.key_, done)) {}
   ~Client() override {
     login_->done = {};
@@ -51,7 +51,7 @@ class KerberosThread::Client final : public zookeeper::KerberosLogin {
     *thread_.waiting_bytes_ += bytes;
     thread_.worker_.add([login = login_, token = std::move(token), names = thread_.names_, loop = thread_.loop_,
                          waiting_bytes = thread_.waiting_bytes_, bytes] {
-      zookeeper::SaslStep step;
+      SaslStep step;
       if (!login->is_abandoned) {
         step = take_step(login->login, token, *names);
       }
@@ -70,15 +70,15 @@ class KerberosThread::Client final : public zookeeper::KerberosLogin {
   const std::shared_ptr<OneLogin> login_;
 };
 
-KerberosThread::KerberosThread(std::shared_ptr<const kerberos::ServiceKey> key, zookeeper::KerberosNames names,
-                               std::shared_ptr<env_posix::Poster> loop)
+KerberosThread::KerberosThread(std::shared_ptr<const kerberos::ServiceKey> key, KerberosNames names,
+                               std::shared_ptr<posix::TaskRunner> loop)
     : key_(std::move(key)),
-      names_(std::make_shared<const zookeeper::KerberosNames>(std::move(names))),
+      names_(std::make_shared<const KerberosNames>(std::move(names))),
       loop_(std::move(loop)),
       worker_("kerberos") {}
 
-std::unique_ptr<zookeeper::KerberosLogin> KerberosThread::begin(Callback<zookeeper::SaslStep> done) {
+std::unique_ptr<KerberosLogin> KerberosThread::begin(Callback<SaslStep> done) {
   return std::make_unique<Client>(*this, done);
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

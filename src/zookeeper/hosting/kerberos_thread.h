@@ -10,31 +10,31 @@
 #include <cstddef>
 #include <memory>
 
-#include "env/posix/poster.h"
+#include "env/posix/task_runner.h"
 #include "env/posix/worker_thread.h"
 #include "net/kerberos/login.h"
-#include "zookeeper/api/logins/kerberos.h"
-#include "zookeeper/api/logins/kerberos_names.h"
+#include "zookeeper/api/auth/kerberos.h"
+#include "zookeeper/api/auth/kerberos_names.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
-class KerberosThread final : public zookeeper::Kerberos {
+class KerberosThread final : public Kerberos {
  public:
   static constexpr std::size_t kMaxWaitingBytes = 64U << 20;
 
-  KerberosThread(std::shared_ptr<const kerberos::ServiceKey> key, zookeeper::KerberosNames names,
-                 std::shared_ptr<env_posix::Poster> loop);
+  KerberosThread(std::shared_ptr<const kerberos::ServiceKey> key, KerberosNames names,
+                 std::shared_ptr<posix::TaskRunner> loop);
 
-  [[nodiscard]] std::unique_ptr<zookeeper::KerberosLogin> begin(Callback<zookeeper::SaslStep> done) override;
+  [[nodiscard]] std::unique_ptr<KerberosLogin> begin(Callback<SaslStep> done) override;
 
  private:
   class Client;
 
   const std::shared_ptr<const kerberos::ServiceKey> key_;
-  const std::shared_ptr<const zookeeper::KerberosNames> names_;
-  const std::shared_ptr<env_posix::Poster> loop_;
+  const std::shared_ptr<const KerberosNames> names_;
+  const std::shared_ptr<posix::TaskRunner> loop_;
   const std::shared_ptr<std::size_t> waiting_bytes_ = std::make_shared<std::size_t>(0);  ///< used only on the loop
-  env_posix::WorkerThread worker_;
+  posix::WorkerThread worker_;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -3,22 +3,22 @@
 #include <utility>
 #include <variant>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr std::string_view kHelp = "As in ZooKeeper.";
 
-double number_in(const zookeeper::ServerMetric& metric) {
+double number_in(const ServerMetric& metric) {
   const auto* const decimal = std::get_if<double>(&metric.value);
   return decimal == nullptr ? static_cast<double>(std::get<std::int64_t>(metric.value)) : *decimal;
 }
 
 }  // namespace
 
-void ZookeeperMetrics::add(Metrics& metrics, const std::vector<zookeeper::ServerMetric>& values, Instant now) {
-  for (const zookeeper::ServerMetric& one : values) {
-    if (const auto* const summary = std::get_if<zookeeper::ServerMetric::Summary>(&one.value)) {
-      RecentValues& recent = recent_[one.name];
+void ZookeeperMetrics::add(server::Metrics& metrics, const std::vector<ServerMetric>& values, Instant now) {
+  for (const ServerMetric& one : values) {
+    if (const auto* const summary = std::get_if<ServerMetric::Summary>(&one.value)) {
+      server::WindowedQuantiles& recent = recent_[one.name];
       recent.read(summary->values, now);
       std::vector<std::pair<double, double>> quantiles = {{0.5, recent.quantile(0.5) / summary->unit}};
       if (summary->has_tail) {
@@ -31,9 +31,9 @@ void ZookeeperMetrics::add(Metrics& metrics, const std::vector<zookeeper::Server
       metrics.counter(one.name, kHelp, number_in(one));
     } else if (!std::holds_alternative<std::string>(one.value)) {
       metrics.gauge(one.name, kHelp, number_in(one),
-                    one.key.empty() ? Metrics::Labels() : Metrics::Labels{{"key", one.key}});
+                    one.key.empty() ? server::Metrics::Labels() : server::Metrics::Labels{{"key", one.key}});
     }
   }
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

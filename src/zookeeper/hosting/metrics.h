@@ -9,17 +9,17 @@
 #include <vector>
 
 #include "server/metrics/metrics.h"
-#include "server/metrics/recent_values.h"
+#include "server/metrics/windowed_quantiles.h"
 #include "zookeeper/api/server_metrics.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
 class ZookeeperMetrics {
  public:
-  void add(Metrics& metrics, const std::vector<zookeeper::ServerMetric>& values, Instant now);
+  void add(server::Metrics& metrics, const std::vector<ServerMetric>& values, Instant now);
 
  private:
-  std::map<std::string_view, RecentValues> recent_;  ///< the recent values of each summary
+  std::map<std::string_view, server::WindowedQuantiles> recent_;  ///< the recent values of each summary
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 using std::chrono::milliseconds;
@@ -19,8 +19,7 @@ TEST(ZookeeperMetricsTest, NumbersHaveTheFormOfZooKeepersProvider) {
   Histogram times(kFineLatencyBounds);
   times.add(milliseconds(1), 95);
   times.add(milliseconds(100), 5);
-  using zookeeper::ServerMetric;
-  Metrics metrics;
+  server::Metrics metrics;
   ZookeeperMetrics().add(
       metrics,
       {{"server_state", "leader"},
@@ -28,8 +27,8 @@ TEST(ZookeeperMetricsTest, NumbersHaveTheFormOfZooKeepersProvider) {
        {"avg_latency", 0.25},
        {.name = "looking_count", .value = std::int64_t{3}, .is_counter = true},
        {.name = "quota_count_usage_per_namespace", .value = std::int64_t{7}, .key = "app"},
-       {"readlatency", ServerMetric::Summary{.values = times, .unit = kNsPerMillisecond, .has_tail = true}},
-       {"fsynctime", ServerMetric::Summary{.values = Histogram(kLatencyBounds), .unit = kNsPerMillisecond}}},
+       {"readlatency", ServerMetric::Summary{.values = times, .unit = server::kNsPerMillisecond, .has_tail = true}},
+       {"fsynctime", ServerMetric::Summary{.values = Histogram(kLatencyBounds), .unit = server::kNsPerMillisecond}}},
       Instant());
   const std::string text = metrics.text();
   for (const char* line :
@@ -45,14 +44,14 @@ TEST(ZookeeperMetricsTest, NumbersHaveTheFormOfZooKeepersProvider) {
 
 TEST(RecentValuesTest, QuantilesForgetWhatIsLongAgo) {
   Histogram times(kFineLatencyBounds);
-  RecentValues recent;
+  server::WindowedQuantiles recent;
   Instant now;
   recent.read(times, now);
   EXPECT_TRUE(std::isnan(recent.quantile(0.5)));
   const auto add_and_read = [&](milliseconds value) {
     times.add(value);
     recent.read(times, now += minutes(6));
-    return recent.quantile(0.99) / kNsPerMillisecond;
+    return recent.quantile(0.99) / server::kNsPerMillisecond;
   };
   EXPECT_GE(add_and_read(milliseconds(100)), 64);
   EXPECT_LE(add_and_read(milliseconds(1)), 1);
@@ -62,4 +61,4 @@ TEST(RecentValuesTest, QuantilesForgetWhatIsLongAgo) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

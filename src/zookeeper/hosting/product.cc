@@ -10,26 +10,26 @@
 #include "zookeeper/config/protocol.h"
 #include "zookeeper/hosting/service.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
-Flag::Setter set_address(std::string scheme, std::optional<Url>& address) {
+server::Flag::Setter set_address(std::string scheme, std::optional<server::Url>& address) {
   return [scheme = std::move(scheme), &address](std::string_view flag, std::string_view value) -> Status {
-    const Result<Url> url = parse_url(flag, scheme + "://" + std::string(value));
+    const Result<server::Url> url = server::parse_url(flag, scheme + "://" + std::string(value));
     if (!url) {
-      return bad_value(flag, value, "must be HOST:PORT, as in 127.0.0.1:2181");
+      return server::bad_value(flag, value, "must be HOST:PORT, as in 127.0.0.1:2181");
     }
     address = *url;
     return {};
   };
 }
 
-class ZookeeperProduct final : public Product {
+class ZookeeperProduct final : public server::Product {
  public:
-  [[nodiscard]] Flags flags(ServerOptions& server) override;
-  [[nodiscard]] Status complete(ServerOptions& server, EventLog& log) override;
-  [[nodiscard]] Status prepare(const ServerOptions& server, std::span<Product* const> all, EventLog& log) override;
-  [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override;
+  [[nodiscard]] server::Flags flags(server::ServerOptions& server) override;
+  [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& log) override;
+  [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all, server::EventLog& log) override;
+  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(const server::ServiceContext& context) override;
   [[nodiscard]] bool is_wanted() const override { return settings_.listen || settings_.secure_listen; }
   [[nodiscard]] std::optional<health::ServiceReport> describe(GroupId group) const override {
     return is_zookeeper_group(group) ? std::optional(zookeeper_health(group)) : std::nullopt;
@@ -40,7 +40,7 @@ class ZookeeperProduct final : public Product {
   std::vector<std::string> idle_settings_;  ///< names in zoo.cfg that have no effect
 };
 
-Flags ZookeeperProduct::flags(ServerOptions& server) {
+server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
   const auto set_reads = [this](std::string_view /*flag*/, std::string_view value) {
     settings_.linearizable_reads = value == "linearizable";
     return Status();
@@ -55,45 +55,45 @@ Flags ZookeeperProduct::flags(ServerOptions& server) {
     return {};
   };
   return {
-      Flag{"zookeeper-listen", "",
+      server::Flag{"zookeeper-listen", "",
            "HOST:PORT for clients of ZooKeeper, the same choice on all members; Quorate's own flag",
            set_address("http", settings_.listen)},
-      Flag{"zookeeper-secure-listen", "",
+      server::Flag{"zookeeper-secure-listen", "",
            "a further HOST:PORT for clients of ZooKeeper, with TLS; needs --cert-file; Quorate's own flag",
            set_address("https", settings_.secure_listen)},
-      Flag{"zookeeper-admin-listen", "",
+      server::Flag{"zookeeper-admin-listen", "",
            "HOST:PORT for ZooKeeper's admin server, which answers everybody; Quorate's own flag",
            set_address("http", settings_.admin_listen)},
-      flag("zookeeper-consensus", "zab",
+      server::flag("zookeeper-consensus", "zab",
            "the protocol of ZooKeeper's tree, which cannot be changed later; Quorate's own flag", settings_.consensus),
-      flag("zookeeper-4lw-whitelist", "srvr",
+      server::flag("zookeeper-4lw-whitelist", "srvr",
            "four-letter words that its clients may send, separated by commas; `*`: all; Quorate's own flag",
-           settings_.words),
-      Flag{"zookeeper-reads", "local",
+           settings_.allowed_words),
+      server::Flag{"zookeeper-reads", "local",
            "local: a server answers from its own copy, which may be a moment old; linearizable: each read sees every "
            "write that was answered before; Quorate's own flag",
            set_reads}
           .one_of({"local", "linearizable"}, "must be local or linearizable"),
-      flag("zookeeper-jaas-file", "",
+      server::flag("zookeeper-jaas-file", "",
            "a JAAS file for SASL: the users of ZooKeeper's clients, or the server's key for Kerberos; Quorate's own "
            "flag",
-           settings_.logins_file),
-      flag("zookeeper-max-client-cnxns", "60",
+           settings_.jaas_file),
+      server::flag("zookeeper-max-client-cnxns", "60",
            "most connections of ZooKeeper's clients from one address; 0: no limit; Quorate's own flag",
            settings_.connections_per_address),
-      Flag{"zookeeper-config", "",
+      server::Flag{"zookeeper-config", "",
            "the zoo.cfg of a ZooKeeper server, whose settings this member takes over; other flags have priority; "
            "Quorate's own flag",
-           read_file, FlagForm::text, FlagEffect::acts, /*is_common=*/false, /*comes_first=*/true},
+           read_file, server::FlagType::text, server::FlagEffect::supported, /*is_common=*/false, /*is_preset=*/true},
   };
 }
 
-Status ZookeeperProduct::complete(ServerOptions& server, EventLog& /*log*/) {
+Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLog& /*log*/) {
   QUORATE_TRY(choose_zookeeper_protocol(settings_.consensus, {}));
-  ClientOptions& clients = server.clients;
+  server::ClientOptions& clients = server.clients;
   clients.skips_long_sockets = !settings_.data_dir.empty();
   if (clients.listen_urls.empty() && !settings_.data_dir.empty()) {  // see zookeeper/config/config.h
-    clients.advertise_urls = clients.listen_urls = {Url{"unix", settings_.data_dir + "/etcd.sock"}};
+    clients.advertise_urls = clients.listen_urls = {server::Url{"unix", settings_.data_dir + "/etcd.sock"}};
   }
   // No thread reads the environment yet.
   if (!settings_.kerberos_config.empty()) {
@@ -104,7 +104,7 @@ Status ZookeeperProduct::complete(ServerOptions& server, EventLog& /*log*/) {
   return {};
 }
 
-Status ZookeeperProduct::prepare(const ServerOptions& server, std::span<Product* const> /*all*/, EventLog& log) {
+Status ZookeeperProduct::prepare(const server::ServerOptions& server, std::span<server::Product* const> /*all*/, server::EventLog& log) {
   if (!idle_settings_.empty()) {
     log.warn("settings of ZooKeeper without effect here", {{"settings", join(idle_settings_, ", ")}});
   }
@@ -115,7 +115,7 @@ Status ZookeeperProduct::prepare(const ServerOptions& server, std::span<Product*
   return make_zookeeper_directories(settings_);
 }
 
-Result<std::unique_ptr<HostedService>> ZookeeperProduct::make_service(const ServiceContext& context) {
+Result<std::unique_ptr<server::HostedService>> ZookeeperProduct::make_service(const server::ServiceContext& context) {
   if (is_wanted() && !context.protocol.keeps_log()) {
     return fail(ErrorCode::invalid, "--zookeeper-listen needs a protocol with a log; " +
                                         std::string(context.protocol.name()) + " has none");
@@ -125,6 +125,6 @@ Result<std::unique_ptr<HostedService>> ZookeeperProduct::make_service(const Serv
 
 }  // namespace
 
-std::unique_ptr<Product> make_zookeeper_product() { return std::make_unique<ZookeeperProduct>(); }
+std::unique_ptr<server::Product> make_zookeeper_product() { return std::make_unique<ZookeeperProduct>(); }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -5,8 +5,8 @@
 
 #include "server/product.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 
-[[nodiscard]] std::unique_ptr<Product> make_zookeeper_product();
+[[nodiscard]] std::unique_ptr<server::Product> make_zookeeper_product();
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -10,41 +10,41 @@
 #include "env/posix/tcp_transport.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_port.h"
-#include "server/listen/no_calls.h"
+#include "server/listen/unimplemented_handler.h"
 #include "server/listen/tls_setup.h"
-#include "server/logging/line_limit.h"
-#include "server/members/listed_start.h"
+#include "server/logging/log_rate_limiter.h"
+#include "server/members/server_file_bootstrap.h"
 #include "zookeeper/api/admin/server.h"
 #include "zookeeper/api/front_end.h"
 #include "zookeeper/api/server_metrics.h"
-#include "zookeeper/config/java_logins.h"
+#include "zookeeper/config/jaas_config.h"
 #include "zookeeper/config/protocol.h"
 #include "zookeeper/config/servers.h"
 #include "zookeeper/hosting/audit.h"
 #include "zookeeper/hosting/dynamic_file.h"
-#include "zookeeper/hosting/facts.h"
+#include "zookeeper/hosting/server_info.h"
 #include "zookeeper/hosting/kerberos_thread.h"
 #include "zookeeper/hosting/metrics.h"
 #include "zookeeper/hosting/page.h"
 
-namespace quorate::server {
+namespace quorate::zookeeper {
 namespace {
 
 /// The version that `srvr` and `envi` report. Clients parse it, including the date.
 constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-11 20:18 UTC";
 
-service::ZnodeConfig znode_config_of(const ServiceContext& context, const ZookeeperSettings& settings,
+ZnodeConfig znode_config_of(const server::ServiceContext& context, const ZookeeperSettings& settings,
                                      const service::GroupContext& place) {
-  service::ZnodeConfig config;
-  config.most_saves_put_off = 32;  // batches are 10 to 50 ms apart
+  ZnodeConfig config;
+  config.max_deferred_saves = 32;  // batches are 10 to 50 ms apart
   static_cast<service::ServiceConfig&>(config) = place.config;
   // Space for the identities that go with each write; see zookeeper/api/connection.cc.
   constexpr std::size_t kIdentities = 64U << 10;
   config.max_request_bytes = settings.max_request_bytes + kIdentities;
   config.min_session_timeout = settings.min_session_timeout;
   config.max_session_timeout = settings.max_session_timeout;
-  config.clean_interval = settings.container_interval;
-  config.max_cleaned = static_cast<std::size_t>(std::max<std::int64_t>(
+  config.container_check_interval = settings.container_interval;
+  config.max_deleted_containers = static_cast<std::size_t>(std::max<std::int64_t>(
       1, settings.containers_per_minute * settings.container_interval / std::chrono::minutes(1)));
   config.unused_container_time = settings.unused_container_time;
   config.allows_ttl = settings.allows_ttl;
@@ -62,13 +62,13 @@ service::ZnodeConfig znode_config_of(const ServiceContext& context, const Zookee
                        {.operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire", .path = std::string(path)});
     };
   }
-  config.on_quota_exceeded = [&context, lines = LineLimit(1)](const znode::ExceededQuota& quota) mutable {
-    if (const std::optional<std::uint64_t> left_out = lines.admit(context.home.loop->now())) {
+  config.on_quota_exceeded = [&context, lines = server::LogRateLimiter(1)](const tree::ExceededQuota& quota) mutable {
+    if (const std::optional<std::uint64_t> suppressed = lines.admit(context.resources.loop->now())) {
       context.log.warn("a quota of ZooKeeper's tree is exceeded",
                        {{"znode", quota.path},
-                        {"usage", znode::Quotas::usage_text(quota.usage)},
-                        {"soft-limit", znode::Quotas::usage_text(quota.limit)},
-                        {"left-out", std::to_string(*left_out)}});
+                        {"usage", tree::Quotas::usage_text(quota.usage)},
+                        {"soft-limit", tree::Quotas::usage_text(quota.limit)},
+                        {"left-out", std::to_string(*suppressed)}});
     }
   };
   return config;
@@ -76,13 +76,13 @@ service::ZnodeConfig znode_config_of(const ServiceContext& context, const Zookee
 
 /// The N in the member's published name, server.N. Before the member's first start, N comes from the line with its
 /// address.
-std::optional<std::uint64_t> find_server_id(const ServiceContext& context, NodeId member, const std::string& address) {
+std::optional<std::uint64_t> find_server_id(const server::ServiceContext& context, NodeId member, const std::string& address) {
   constexpr std::string_view kPrefix = "server.";
   std::string name = member == context.node.identity().self
                          ? context.member.name
-                         : context.node.roster().members().published_name(member).value_or("");
+                         : context.node.member_sync().members().published_name(member).value_or("");
   if (name.empty()) {
-    const node::ServerList servers = read_server_list(context.member);
+    const node::ServerList servers = server::read_server_list(context.member);
     const node::ListedServer* const listed = node::find_by_url(servers, address);
     name = listed == nullptr ? "" : listed->name;
   }
@@ -96,29 +96,29 @@ std::optional<std::uint64_t> find_server_id(const ServiceContext& context, NodeI
 }  // namespace
 
 struct ZookeeperService::FrontEnd {
-  FrontEnd(service::ZnodeService& tree, const ServiceContext& context, const ZookeeperSettings& settings, GroupId group,
-           Duration recovery, zookeeper::FrontEndConfig config)
-      : facts(context, settings, group, tree, recovery),
-        loop(*context.home.loop),
-        protocol(tree, facts, loop, std::move(config)),
+  FrontEnd(ZnodeService& tree, const server::ServiceContext& context, const ZookeeperSettings& settings, GroupId group,
+           Duration recovery, FrontEndConfig config)
+      : info(context, settings, group, tree, recovery),
+        loop(*context.resources.loop),
+        protocol(tree, info, loop, std::move(config)),
         clients([this](rpc::Output& output) { return protocol.accept(output); }, loop, loop, settings.max_connections,
                 &context.client_memory),
-        transport(std::make_unique<env_posix::TcpTransport>(loop)) {}
+        transport(std::make_unique<posix::TcpTransport>(loop)) {}
 
-  const ZookeeperFacts facts;
-  env_posix::EventLoop& loop;
+  const ZookeeperServerInfo info;
+  posix::EventLoop& loop;
   zookeeper::FrontEnd protocol;
   std::unique_ptr<tls::TlsTransport> tls;  ///< outlives the connections; null: there is no port with TLS
-  ClientListener clients;
-  std::unique_ptr<env_posix::TcpTransport> transport;  ///< null: accepts no more connections
+  server::ClientListener clients;
+  std::unique_ptr<posix::TcpTransport> transport;  ///< null: accepts no more connections
   ZookeeperMetrics metrics;
-  NoCalls no_calls;
-  std::unique_ptr<zookeeper::AdminServer> admin;  ///< null, like its port: there is none
-  std::unique_ptr<ClientPort> admin_port;
+  server::UnimplementedHandler no_grpc;
+  std::unique_ptr<AdminServer> admin;  ///< null, like its port: there is none
+  std::unique_ptr<server::ClientPort> admin_port;
   std::unique_ptr<DynamicFile> dynamic_file;  ///< null: there is none, or clients cannot change the servers
 };
 
-ZookeeperService::ZookeeperService(const ServiceContext& context, const ZookeeperSettings& settings)
+ZookeeperService::ZookeeperService(const server::ServiceContext& context, const ZookeeperSettings& settings)
     : context_(context), settings_(settings) {}
 ZookeeperService::~ZookeeperService() = default;
 
@@ -130,9 +130,9 @@ Status ZookeeperService::open() {
   group_ = zookeeper_group_of(**protocol);
   protocol_ = (*protocol)->name();
   const node::GroupSpec spec{.id = group_, .cores = (*protocol)->cores, .has_weights = true};
-  const service::GroupContext place = context_.node.place_of(spec);
+  const service::GroupContext place = context_.node.group_context_of(spec);
   quorum_sizes_ = place.config.quorum_sizes;
-  service::ZnodeConfig config = znode_config_of(context_, settings_, place);
+  ZnodeConfig config = znode_config_of(context_, settings_, place);
   config.entropy = &entropy_;
   config.hash_key = {entropy_.next(), entropy_.next()};
   for (const std::string& line : settings_.server_lines) {
@@ -151,24 +151,24 @@ Status ZookeeperService::open() {
     };
   }
   if (settings_.allows_reconfig) {
-    config.members = &context_.node.roster().members();
+    config.members = &context_.node.member_sync().members();
   }
   config.client_address = (settings_.listen ? settings_.listen : settings_.secure_listen)->address();
-  tree_ = service::ZnodeService::make(config, place);
+  tree_ = ZnodeService::make(config, place);
   if (!context_.node.identity().weights.empty()) {
     context_.log.info("ZooKeeper's tree was founded with weights",
-                      {{"weights", weights_text(context_.node.identity())}});
+                      {{"weights", server::weights_text(context_.node.identity())}});
   }
-  const Instant began = context_.home.loop->now();
+  const Instant began = context_.resources.loop->now();
   const Status added = context_.node.start_following_group(*this, spec, *tree_);
-  recovery_ = context_.home.loop->now() - began;
+  recovery_ = context_.resources.loop->now() - began;
   return added;
 }
 
 Status ZookeeperService::listen() {
-  zookeeper::FrontEndConfig config;
+  FrontEndConfig config;
   config.version = kZookeeperVersion;
-  config.allowed_words = settings_.words;
+  config.allowed_words = settings_.allowed_words;
   if (settings_.serves_read_only) {
     config.allowed_words.emplace_back("isro");  // read-only clients use it to look for a writable server
   }
@@ -185,14 +185,14 @@ Status ZookeeperService::listen() {
   if (settings_.has_ensemble_provider) {
     config.ensemble_names = settings_.ensemble_names;
   }
-  QUORATE_TRY(read_logins(config));
-  config.on_failed_login = [this](std::string_view client, std::string_view why) {
+  QUORATE_TRY(read_sasl_config(config));
+  config.on_failed_login = [this](std::string_view client, std::string_view reason) {
     context_.log.warn("a ZooKeeper client could not log in",
-                      {{"client", std::string(client)}, {"error", std::string(why)}});
+                      {{"client", std::string(client)}, {"error", std::string(reason)}});
   };
   if (settings_.writes_audit_log) {
-    config.on_change = [this](std::int64_t session, const std::vector<znode::Identity>& who, std::int64_t zxid,
-                              const zookeeper::AuditEvent& event) {
+    config.on_change = [this](std::int64_t session, const std::vector<tree::Identity>& who, std::int64_t zxid,
+                              const AuditEvent& event) {
       write_audit_line(context_.log, session, who, zxid, event);
     };
   }
@@ -202,26 +202,26 @@ Status ZookeeperService::listen() {
                        {"limit", std::to_string(limit)},
                        {"next", "--zookeeper-max-client-cnxns, or maxClientCnxns in zoo.cfg"}});
   };
-  config.on_broken_connection = [this, lines = LineLimit(1)](const zookeeper::BrokenConnection& broken) mutable {
+  config.on_broken_connection = [this, lines = server::LogRateLimiter(1)](const BrokenConnection& broken) mutable {
     BrokenConnections& counted = broken_[broken.reason];
     counted = {.count = counted.count + 1,
                .last_client = std::string(broken.client.substr(0, broken.client.rfind(':'))),
                .last_bytes = broken.bytes,
                .limit = broken.limit};
-    if (const std::optional<std::uint64_t> left_out = lines.admit(context_.home.loop->now())) {
+    if (const std::optional<std::uint64_t> suppressed = lines.admit(context_.resources.loop->now())) {
       context_.log.warn("the connection of a ZooKeeper client ended", {{"client", std::string(broken.client)},
                                                                        {"reason", std::string(broken.reason)},
                                                                        {"bytes", std::to_string(broken.bytes)},
                                                                        {"limit", std::to_string(broken.limit)},
-                                                                       {"left-out", std::to_string(*left_out)}});
+                                                                       {"left-out", std::to_string(*suppressed)}});
     }
   };
   front_end_ = std::make_unique<FrontEnd>(*tree_, context_, settings_, group_, recovery_, std::move(config));
   if (settings_.allows_reconfig && !settings_.dynamic_file.empty() && !context_.member.force_new_cluster) {
-    front_end_->dynamic_file = std::make_unique<DynamicFile>(settings_, *tree_, *context_.home.loop, context_.log);
+    front_end_->dynamic_file = std::make_unique<DynamicFile>(settings_, *tree_, *context_.resources.loop, context_.log);
   }
-  const std::optional<Url>& plain = settings_.listen;
-  const std::optional<Url>& secure = settings_.secure_listen;
+  const std::optional<server::Url>& plain = settings_.listen;
+  const std::optional<server::Url>& secure = settings_.secure_listen;
   const bool is_one_port = plain && secure && plain->address() == secure->address();
   if (secure || settings_.unifies_ports) {
     QUORATE_TRY(open_tls());
@@ -239,45 +239,45 @@ Status ZookeeperService::listen() {
   return settings_.admin_listen ? open_admin_server(*settings_.admin_listen) : Status();
 }
 
-Status ZookeeperService::read_logins(zookeeper::FrontEndConfig& config) {
-  const std::string& file = settings_.logins_file;
+Status ZookeeperService::read_sasl_config(FrontEndConfig& config) {
+  const std::string& file = settings_.jaas_file;
   if (file.empty()) {
     return {};
   }
-  Result<std::optional<JavaLogins>> logins = read_java_logins(file, settings_.login_section);
-  QUORATE_TRY(logins);
-  if (!*logins) {
+  Result<std::optional<JaasSection>> jaas = read_jaas_config(file, settings_.jaas_section);
+  QUORATE_TRY(jaas);
+  if (!*jaas) {
     return {};
   }
-  config.sasl_users = std::move((*logins)->users);
+  config.sasl_users = std::move((*jaas)->users);
   if (config.sasl_users->contains("super") && !settings_.super_password.empty()) {
     (*config.sasl_users)["super"] = settings_.super_password;
   }
-  if (const std::optional<KerberosKey>& key = (*logins)->kerberos) {
+  if (const std::optional<KerberosKey>& key = (*jaas)->kerberos) {
     Result<std::shared_ptr<const kerberos::ServiceKey>> opened = kerberos::ServiceKey::open(key->principal, key->file);
     if (!opened) {
       return fail(opened.error().code, "'" + file + "': " + opened.error().text);
     }
-    Result<std::vector<zookeeper::KerberosRule>> rules = zookeeper::parse_kerberos_rules(settings_.kerberos_rules);
+    Result<std::vector<KerberosRule>> rules = parse_kerberos_rules(settings_.kerberos_rules);
     if (!rules) {
       return fail(rules.error().code, "security.auth_to_local: " + rules.error().text);
     }
-    zookeeper::KerberosNames names{.removes_host = settings_.removes_kerberos_host,
+    KerberosNames names{.removes_host = settings_.removes_kerberos_host,
                                    .removes_realm = settings_.removes_kerberos_realm,
                                    .rules = std::move(*rules)};
     config.kerberos =
-        std::make_unique<KerberosThread>(std::move(*opened), std::move(names), context_.home.loop->shared_poster());
+        std::make_unique<KerberosThread>(std::move(*opened), std::move(names), context_.resources.loop->shared_task_runner());
   }
   return {};
 }
 
-Status ZookeeperService::open_admin_server(const Url& place) {
+Status ZookeeperService::open_admin_server(const server::Url& place) {
   FrontEnd& front_end = *front_end_;
-  env_posix::EventLoop& loop = *context_.home.loop;
-  front_end.admin = std::make_unique<zookeeper::AdminServer>(front_end.protocol, *tree_, loop, loop,
+  posix::EventLoop& loop = *context_.resources.loop;
+  front_end.admin = std::make_unique<AdminServer>(front_end.protocol, *tree_, loop, loop,
                                                              settings_.admin_url, settings_.sends_snapshots);
-  front_end.admin_port = std::make_unique<ClientPort>(context_, front_end.no_calls, *front_end.admin);
-  return front_end.admin_port->listen_for_pages({place}, *front_end.admin);
+  front_end.admin_port = std::make_unique<server::ClientPort>(context_, front_end.no_grpc, *front_end.admin);
+  return front_end.admin_port->listen_for_monitoring({place}, *front_end.admin);
 }
 
 Status ZookeeperService::open_tls() {
@@ -294,7 +294,7 @@ Status ZookeeperService::open_tls() {
     return fail(ErrorCode::invalid, "--zookeeper-secure-listen needs a certificate: --cert-file and --key-file");
   }
   Result<std::unique_ptr<tls::TlsTransport>> tls =
-      add_tls(settings, *context_.home.loop, *front_end_->transport, context_.log,
+      server::add_tls(settings, *context_.resources.loop, *front_end_->transport, context_.log,
               "rejected connection of a ZooKeeper client", [this] {
                 front_end_->clients.count_rejected_handshake();
                 front_end_->protocol.count_failed_handshake();
@@ -304,14 +304,14 @@ Status ZookeeperService::open_tls() {
   return {};
 }
 
-void ZookeeperService::begin_to_stop() {
+void ZookeeperService::begin_graceful_stop() {
   front_end_->transport.reset();
   if (front_end_->tls != nullptr) {
     front_end_->tls->stop_accepting();
   }
   front_end_->clients.shut_down();
   if (front_end_->admin_port != nullptr) {
-    front_end_->admin_port->begin_to_stop();
+    front_end_->admin_port->begin_graceful_stop();
   }
 }
 
@@ -320,14 +320,14 @@ bool ZookeeperService::has_clients() const { return front_end_->clients.connecti
 void ZookeeperService::close() { front_end_.reset(); }
 
 /// The page has no login for clients of ZooKeeper. So it shows only what everybody may see.
-void ZookeeperService::add_page_parts(ui::Parts& parts) const {
+void ZookeeperService::add_ui_handlers(ui::ApiHandlers& parts) const {
   if (settings_.listen && settings_.required_schemes.empty()) {
-    parts["znode"] = [this](const ui::Question& question) { return describe_znode(*tree_, question); };
+    parts["znode"] = [this](const ui::ApiRequest& api_request) { return describe_znode(*tree_, api_request); };
   }
 }
 
 health::ServiceReport ZookeeperService::health() const {
-  constexpr std::size_t kMostAddresses = 3;
+  constexpr std::size_t kMaxAddresses = 3;
   health::ServiceReport report = zookeeper_health(group_);
   const auto word = [](bool is_on) { return is_on ? "on" : "off"; };
   report.policy = "jute.maxbuffer " + std::to_string(settings_.max_request_bytes) + ", minSessionTimeout " +
@@ -338,7 +338,7 @@ health::ServiceReport ZookeeperService::health() const {
                   ", linearizable reads " + word(settings_.linearizable_reads);
   report.quorum_sizes = quorum_sizes_;
   report.limits = front_end_->clients.reached_limits("maxCnxns in zoo.cfg");
-  if (const std::vector<std::string> refused = front_end_->protocol.refused_addresses(kMostAddresses);
+  if (const std::vector<std::string> refused = front_end_->protocol.refused_addresses(kMaxAddresses);
       !refused.empty()) {
     report.limits.push_back({.what = "connections from one address",
                              .limit = settings_.connections_per_address,
@@ -349,9 +349,9 @@ health::ServiceReport ZookeeperService::health() const {
 }
 
 /// Only the last client of each reason has a time series, so hostile clients cannot make the page long.
-void ZookeeperService::add_broken_connections(Metrics& metrics) const {
+void ZookeeperService::add_broken_connections(server::Metrics& metrics) const {
   for (const auto& [reason, broken] : broken_) {
-    const Metrics::Labels labels{{"reason", std::string(reason)}};
+    const server::Metrics::Labels labels{{"reason", std::string(reason)}};
     metrics.counter("quorate_zookeeper_broken_connections_total",
                     "Connections of ZooKeeper clients that ended because of the bytes that they sent, or did not read.",
                     static_cast<double>(broken.count), labels);
@@ -362,9 +362,9 @@ void ZookeeperService::add_broken_connections(Metrics& metrics) const {
   }
 }
 
-void ZookeeperService::add_load(std::vector<ServiceLoad>& services) const {
-  const zookeeper::ServerReport report = front_end_->protocol.report_numbers();
-  ServiceLoad load{.name = name(),
+void ZookeeperService::add_load(std::vector<server::ServiceLoad>& services) const {
+  const ServerReport report = front_end_->protocol.report_numbers();
+  server::ServiceLoad load{.name = name(),
                    .protocol = protocol_,
                    .requests = report.traffic.latencies.count,
                    .errors = report.traffic.failed_requests,
@@ -375,11 +375,11 @@ void ZookeeperService::add_load(std::vector<ServiceLoad>& services) const {
   services.push_back(std::move(load));
 }
 
-void ZookeeperService::add_metrics(Metrics& metrics) const {
-  front_end_->metrics.add(metrics, zookeeper::metrics_of(front_end_->protocol.report_numbers()),
-                          context_.home.loop->now());
-  const service::ZnodeStats tree = tree_->stats();
-  const ClientListener& clients = front_end_->clients;
+void ZookeeperService::add_metrics(server::Metrics& metrics) const {
+  front_end_->metrics.add(metrics, metrics_of(front_end_->protocol.report_numbers()),
+                          context_.resources.loop->now());
+  const ZnodeStats tree = tree_->stats();
+  const server::ClientListener& clients = front_end_->clients;
   metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",
                 static_cast<double>(clients.connection_count()), {{"service", "zookeeper"}});
   for (const auto& [reason, count] : clients.ended_connections()) {
@@ -399,4 +399,4 @@ void ZookeeperService::add_metrics(Metrics& metrics) const {
                 static_cast<double>(tree.pending));
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

@@ -17,15 +17,13 @@
 #include "zookeeper/service/znode_service.h"
 
 namespace quorate::zookeeper {
+
 struct FrontEndConfig;
-}
 
-namespace quorate::server {
-
-class ZookeeperService final : public HostedService {
+class ZookeeperService final : public server::HostedService {
  public:
   /// `settings` outlive the service.
-  ZookeeperService(const ServiceContext& context, const ZookeeperSettings& settings);
+  ZookeeperService(const server::ServiceContext& context, const ZookeeperSettings& settings);
   ~ZookeeperService() override;
   ZookeeperService(const ZookeeperService&) = delete;
   ZookeeperService& operator=(const ZookeeperService&) = delete;
@@ -33,20 +31,20 @@ class ZookeeperService final : public HostedService {
   [[nodiscard]] std::string name() const override { return "zookeeper"; }
   [[nodiscard]] Status open() override;
   [[nodiscard]] health::ServiceReport health() const override;
-  [[nodiscard]] bool is_answering() const override { return tree_->stats().pending > 0; }
+  [[nodiscard]] bool has_pending_requests() const override { return tree_->stats().pending > 0; }
   void shut_down() override { tree_->shut_down(); }
   void close() override;
 
   [[nodiscard]] Status listen() override;
-  void begin_to_stop() override;
+  void begin_graceful_stop() override;
   [[nodiscard]] bool has_clients() const override;
-  void add_metrics(Metrics& metrics) const override;
-  void add_load(std::vector<ServiceLoad>& services) const override;
-  void add_page_parts(ui::Parts& parts) const override;
+  void add_metrics(server::Metrics& metrics) const override;
+  void add_load(std::vector<server::ServiceLoad>& services) const override;
+  void add_ui_handlers(ui::ApiHandlers& parts) const override;
 
  private:
   struct FrontEnd;
-  /// The connections that ended for one reason: see zookeeper::BrokenConnection.
+  /// The connections that ended for one reason: see BrokenConnection.
   struct BrokenConnections {
     std::uint64_t count = 0;
     std::string last_client;  ///< without the port, so that one client makes one time series
@@ -55,21 +53,21 @@ class ZookeeperService final : public HostedService {
   };
 
   /// Reads who may log in with SASL.
-  [[nodiscard]] Status read_logins(zookeeper::FrontEndConfig& config);
+  [[nodiscard]] Status read_sasl_config(FrontEndConfig& config);
   [[nodiscard]] Status open_tls();
-  [[nodiscard]] Status open_admin_server(const Url& place);
-  void add_broken_connections(Metrics& metrics) const;
+  [[nodiscard]] Status open_admin_server(const server::Url& place);
+  void add_broken_connections(server::Metrics& metrics) const;
 
-  const ServiceContext context_;
+  const server::ServiceContext context_;
   const ZookeeperSettings& settings_;
   GroupId group_;
   std::string protocol_;
   quorum::PhaseSizes quorum_sizes_;
   Duration recovery_{};  ///< how long it took to load the tree from disk
-  env_posix::SystemEntropy entropy_;
+  posix::SystemEntropy entropy_;
   std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; must outlive the front end, which adds to it
-  std::unique_ptr<service::ZnodeService> tree_;
+  std::unique_ptr<ZnodeService> tree_;
   std::unique_ptr<FrontEnd> front_end_;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::zookeeper

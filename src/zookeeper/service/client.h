@@ -23,11 +23,11 @@
 #include "base/bytes.h"
 #include "zookeeper/tree/protocol.h"
 
-namespace quorate::znode {
-class LongAnswer;
+namespace quorate::zookeeper::tree {
+class LongResponse;
 }
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 /// The fields of a ConnectRequest.
 struct ZnodeConnect {
@@ -46,24 +46,24 @@ struct ZnodeSession {
   bool is_read_only = false;    ///< there is no leader: writes are refused
 };
 
-struct ZnodeAnswer {
+struct ZnodeResponse {
   std::int32_t xid = 0;   ///< as submitted
   std::int64_t zxid = 0;  ///< the zxid of the write, or of the state that was read
-  znode::ErrorCode error = znode::ErrorCode::ok;
+  tree::ErrorCode error = tree::ErrorCode::ok;
   Buffer body;  ///< empty if there is an error
   /// Replaces `body` if the body is long. It carries its own error code. It shows the state at `zxid`, however late it
   /// is read.
-  std::shared_ptr<znode::LongAnswer> long_body{};
+  std::shared_ptr<tree::LongResponse> long_body{};
 };
 
 struct ZnodeEvent {
   std::int64_t zxid = 0;  ///< the zxid of the change; -1: the event was caused by setWatches
-  znode::EventType type{};
+  tree::EventType type{};
   std::string_view path;  ///< valid only during the call
 };
 
 /// Why a connection must be closed, after everything that was reported before.
-enum class ZnodeClosed : std::uint8_t {
+enum class DisconnectReason : std::uint8_t {
   /// The session does not exist, or the password is wrong. If on_connected() was not called: send the ConnectResponse
   /// with zeros, and let the client read it. Otherwise just close.
   session_expired,
@@ -82,13 +82,13 @@ class ZnodeClient {
   virtual ~ZnodeClient() = default;
   /// The session is open. Comes once, before everything else but on_closed().
   virtual void on_connected(const ZnodeSession& session) = 0;
-  virtual void on_answer(const ZnodeAnswer& answer) = 0;
+  virtual void on_response(const ZnodeResponse& response) = 0;
   /// False if the client reads so slowly that its read requests should wait. Call ZnodeConnection::resume() when it is
   /// true again. Events and the answers to writes are reported anyway.
-  [[nodiscard]] virtual bool takes_answers() const = 0;
+  [[nodiscard]] virtual bool accepts_responses() const = 0;
   virtual void on_event(const ZnodeEvent& event) = 0;
   /// The last call. The service has released the connection: do not use it again, not even for close().
-  virtual void on_closed(ZnodeClosed why) = 0;
+  virtual void on_closed(DisconnectReason reason) = 0;
 };
 
 class ZnodeConnection {
@@ -97,23 +97,23 @@ class ZnodeConnection {
 
   /// The identities that the client has proved, with its address ("ip", ...) as the first element. They count for all
   /// later requests, and for events from now on.
-  virtual void set_identities(std::vector<znode::Identity> identities) = 0;
+  virtual void set_identities(std::vector<tree::Identity> identities) = 0;
 
   /// Call it only after on_connected(). Every operation but `auth` and `sasl` is allowed, known or not; `ping` too.
   /// `body` is what follows the RequestHeader.
   virtual void submit(std::int32_t xid, std::int32_t operation, Buffer body) = 0;
 
   /// In place of submit(): the request is not executed. It gets this error, after the answers to earlier requests.
-  virtual void refuse(std::int32_t xid, znode::ErrorCode error) = 0;
+  virtual void refuse(std::int32_t xid, tree::ErrorCode error) = 0;
 
   /// Reports that the client is alive, for a message that is not submitted, such as an auth packet. submit() does this
   /// itself.
   virtual void touch() = 0;
 
-  /// See ZnodeClient::takes_answers().
+  /// See ZnodeClient::accepts_responses().
   virtual void resume() = 0;
 
-  /// If true, stop reading from the client until the next on_answer(), then ask again. Only a connection with
+  /// If true, stop reading from the client until the next on_response(), then ask again. Only a connection with
   /// unanswered requests is full.
   [[nodiscard]] virtual bool is_full() const = 0;
   /// Requests without an answer.
@@ -124,4 +124,4 @@ class ZnodeConnection {
   virtual void close() = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

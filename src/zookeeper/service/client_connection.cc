@@ -11,11 +11,11 @@
 #include "zookeeper/tree/write.h"
 #include "zookeeper/tree/write_request.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
-using znode::ErrorCode;
-using znode::EventType;
-using znode::Operation;
+using tree::ErrorCode;
+using tree::EventType;
+using tree::Operation;
 
 namespace {
 
@@ -24,69 +24,69 @@ constexpr std::size_t kManyReads = 32;
 // Above this many held-back bytes, reads wait until the leader has confirmed the session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;
 // The limit on held-back bytes with events, which cannot wait.
-constexpr std::size_t kMostHeldBytes = 64U << 20;
+constexpr std::size_t kMaxHeldBytes = 64U << 20;
 
 }  // namespace
 
 ClientConnection::ClientConnection(const ConnectionParts& node, std::uint64_t number, const ZnodeConnect& request,
-                                   std::string password, const std::vector<znode::Identity>& identities,
+                                   std::string password, const std::vector<tree::Identity>& identities,
                                    ZnodeClient& client)
     : node_(node),
       number_(number),
       client_(&client),
-      identities_(std::make_shared<const std::string>(znode::Caller::encode(identities))),
+      identities_(std::make_shared<const std::string>(tree::Caller::encode(identities))),
       password_(std::move(password)),
       last_zxid_seen_(request.last_zxid_seen) {
   timeout_ = negotiate_session_timeout(node.tree.config(), request.timeout_ms);
-  heard_ = asked_ = confirmed_ = node.tree.now();
+  heard_ = requested_ = confirmed_ = node.tree.now();
   connecting_ = node_.writes.connect(
       number_,
       {.session = request.session, .timeout_ms = static_cast<std::int32_t>(timeout_.count()), .password = password_});
 }
 
-void ClientConnection::on_connected(const znode::Reply& reply) {
+void ClientConnection::on_connected(const tree::Reply& reply) {
   if (reply.error != ErrorCode::ok) {
-    end(ZnodeClosed::session_expired);
+    end(DisconnectReason::session_expired);
     return;
   }
   session_ = reply.session;
   node_.table.set_session(number_, session_);
   if (last_zxid_seen_ > node_.tree.store().zxid()) {
-    end(ZnodeClosed::behind);
+    end(DisconnectReason::behind);
     return;
   }
-  attachment_ = node_.tree.store().find_session(session_)->attachment;
+  connect_index_ = node_.tree.store().find_session(session_)->connect_index;
   if (node_.config_node.must_client_wait()) {
-    node_.table.welcome_later(number_);
+    node_.table.defer_connect(number_);
   } else {
-    welcome();
+    complete_connect();
   }
 }
 
-void ClientConnection::welcome() {
+void ClientConnection::complete_connect() {
   if (!is_confirmed()) {
-    end(ZnodeClosed::unavailable);  // connecting took so long that the session may have expired
+    end(DisconnectReason::unavailable);  // connecting took so long that the session may have expired
     return;
   }
   client_->on_connected(
       {.id = session_, .timeout_ms = static_cast<std::int32_t>(timeout_.count()), .password = password_});
 }
 
-void ClientConnection::set_identities(std::vector<znode::Identity> identities) {
-  identities_ = std::make_shared<const std::string>(znode::Caller::encode(identities));
+void ClientConnection::set_identities(std::vector<tree::Identity> identities) {
+  identities_ = std::make_shared<const std::string>(tree::Caller::encode(identities));
 }
 
 // ---- the order of requests ------------------------------------------------------------------------------------
 
 ClientConnection::Kind ClientConnection::kind_of(std::int32_t operation) const {
-  if (znode::is_write(operation) || operation == std::to_underlying(Operation::close_session)) {
+  if (tree::is_write(operation) || operation == std::to_underlying(Operation::close_session)) {
     return Kind::write;
   }
   if (operation == std::to_underlying(Operation::reconfigure)) {
     return node_.tree.config().members != nullptr ? Kind::reconfiguration
                                                   : Kind::write;  // refused, but it takes a zxid
   }
-  const bool is_linearizable = node_.tree.config().linearizable_reads && znode::is_read(operation);
+  const bool is_linearizable = node_.tree.config().linearizable_reads && tree::is_read(operation);
   return is_linearizable || operation == std::to_underlying(Operation::sync) ? Kind::sync : Kind::local;
 }
 
@@ -98,13 +98,13 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   touch();
   if (operation == std::to_underlying(Operation::ping) &&
       std::ranges::any_of(operations_, &ClientRequest::changes_members)) {
-    answer(xid, node_.tree.store().zxid(), ErrorCode::ok);  // otherwise the client would give the connection up
+    respond(xid, node_.tree.store().zxid(), ErrorCode::ok);  // otherwise the client would give the connection up
     return;
   }
   operations_.push_back({.xid = xid, .operation = operation, .kind = kind_of(operation), .body = std::move(body)});
   ClientRequest& request = operations_.back();
   if (request.kind == Kind::write &&
-      has_refused_access(static_cast<Operation>(operation), request.body.view(), znode::Caller(*identities_))) {
+      has_invalid_acl(static_cast<Operation>(operation), request.body.view(), tree::Caller(*identities_))) {
     request.kind = Kind::local;
     request.error = ErrorCode::invalid_acl;
   }
@@ -119,13 +119,13 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
       send(request);
     }
   } else if (request.kind == Kind::sync) {
-    using enum RequestEngine::ReadFrom;
+    using enum service::RequestEngine::ReadConsistency;
     request.ticket = node_.tree.engine().barrier_read(
-        QUORATE_INJECTED_BUG(znode_sync_without_leader) ? here : newest, Instant::max(),
-        node_.table.callback<&ClientConnection::on_synced, const Answer&>(number_));
+        QUORATE_INJECTED_BUG(znode_sync_without_leader) ? serializable : linearizable, Instant::max(),
+        node_.table.callback<&ClientConnection::on_synced, const service::Response&>(number_));
     ++syncs_;
   } else if (request.kind == Kind::reconfiguration) {
-    node_.reconfiguration.ask(number_, *identities_, request.body);
+    node_.reconfiguration.submit(number_, *identities_, request.body);
     ++syncs_;
   }
   run();
@@ -144,10 +144,10 @@ void ClientConnection::send(ClientRequest& write) {
   count_in_log(1);
   write.ticket = kCollected;
   collected_.push_back(&write);
-  if (!node_.writes.allows_batches() || collected_.size() == ClientWrites::kMostBatchWrites) {
+  if (!node_.writes.allows_batches() || collected_.size() == ClientWrites::kMaxBatchWrites) {
     send_collected();
   } else if (collected_.size() == 1) {
-    node_.tree.parts().loop.defer(node_.table.callback<&ClientConnection::send_collected>(number_));
+    node_.tree.context().loop.defer(node_.table.callback<&ClientConnection::send_collected>(number_));
   }
 }
 
@@ -157,7 +157,7 @@ void ClientConnection::count_in_log(std::int64_t more) {
 }
 
 void ClientConnection::send_collected() {
-  node_.writes.send({.connection = number_, .session = session_, .attachment = attachment_}, collected_);
+  node_.writes.send({.connection = number_, .session = session_, .connect_index = connect_index_}, collected_);
   collected_.clear();
 }
 
@@ -176,7 +176,7 @@ void ClientConnection::send_waiting() {
 
 /// A read may wait only if none of the client's writes is in the log. Otherwise it could see a later write.
 bool ClientConnection::must_wait() {
-  return in_log_ == 0 && (held_bytes_ > kManyHeldBytes || !client_->takes_answers() || !node_.reads.has_time(number_));
+  return in_log_ == 0 && (held_bytes_ > kManyHeldBytes || !client_->accepts_responses() || !node_.reads.has_time(number_));
 }
 
 void ClientConnection::run() {
@@ -202,13 +202,13 @@ void ClientConnection::run() {
   }
 }
 
-void ClientConnection::on_write_done(std::optional<Executed> applied) {
+void ClientConnection::on_write_done(std::optional<AppliedWrite> applied) {
   if (!applied) {
-    end(ZnodeClosed::unavailable);
+    end(DisconnectReason::unavailable);
     return;
   }
   const Ticket ticket = applied->ticket;
-  znode::Reply& reply = applied->reply;
+  tree::Reply& reply = applied->reply;
   if (ticket == connecting_) {
     connecting_ = 0;
     on_connected(reply);
@@ -223,7 +223,7 @@ void ClientConnection::on_write_done(std::optional<Executed> applied) {
     return;
   }
   if (reply.error == ErrorCode::session_expired || reply.error == ErrorCode::session_moved) {
-    end(reply.error == ErrorCode::session_expired ? ZnodeClosed::session_expired : ZnodeClosed::session_moved);
+    end(reply.error == ErrorCode::session_expired ? DisconnectReason::session_expired : DisconnectReason::session_moved);
     return;
   }
   QUORATE_ASSERT(request == operations_.begin(), "a client's writes are executed in their order", ticket);
@@ -235,16 +235,16 @@ void ClientConnection::on_write_done(std::optional<Executed> applied) {
     confirmed_ = node_.tree.now();  // nothing is held back any more
     release_held();
   }
-  answer(done.xid, reply.zxid, done.error == ErrorCode::ok ? reply.error : done.error, std::move(reply.body));
+  respond(done.xid, reply.zxid, done.error == ErrorCode::ok ? reply.error : done.error, std::move(reply.body));
   if (ends_session) {
-    end(ZnodeClosed::session_closed);
+    end(DisconnectReason::session_closed);
   }
   run();
 }
 
-void ClientConnection::on_synced(const Answer& answer) {
-  if (answer.outcome != Outcome::ok) {
-    end(ZnodeClosed::unavailable);
+void ClientConnection::on_synced(const service::Response& response) {
+  if (response.outcome != service::Outcome::ok) {
+    end(DisconnectReason::unavailable);
     return;
   }
   // Syncs may finish out of order. A finished sync also satisfies all earlier ones, so the oldest is marked as done.
@@ -258,7 +258,7 @@ void ClientConnection::on_synced(const Answer& answer) {
 
 void ClientConnection::on_reconfigured(const Reconfiguration::Result& result) {
   if (!result) {
-    end(ZnodeClosed::unavailable);
+    end(DisconnectReason::unavailable);
     return;
   }
   const auto request = std::ranges::find_if(
@@ -283,26 +283,26 @@ bool ClientConnection::is_full() const {
 
 // ---- to the client --------------------------------------------------------------------------------------------
 
-void ClientConnection::answer(std::int32_t xid, std::int64_t zxid, ErrorCode error, Buffer body,
-                              std::shared_ptr<znode::LongAnswer> long_body) {
+void ClientConnection::respond(std::int32_t xid, std::int64_t zxid, ErrorCode error, Buffer body,
+                              std::shared_ptr<tree::LongResponse> long_body) {
   if (client_ == nullptr) {
     return;
   }
-  ZnodeAnswer answer{.xid = xid,
+  ZnodeResponse response{.xid = xid,
                      .zxid = zxid,
                      .error = error,
                      .body = error == ErrorCode::ok ? std::move(body) : Buffer(),
                      .long_body = std::move(long_body)};
   if (held_.empty() && is_confirmed()) {
-    client_->on_answer(answer);
+    client_->on_response(response);
     return;
   }
-  hold({.answer = std::move(answer), .event = std::nullopt, .path = {}});
+  hold({.response = std::move(response), .event = std::nullopt, .path = {}});
 }
 
-void ClientConnection::on_event(EventType type, std::int64_t zxid, ByteView path, znode::AccessId access) {
-  const znode::Caller caller(*identities_, node_.tree.config().skips_acl);
-  if (caller.may(znode::Permission::read, access, node_.tree.store().tree().access())) {
+void ClientConnection::on_event(EventType type, std::int64_t zxid, ByteView path, tree::AclId acl) {
+  const tree::Caller caller(*identities_, node_.tree.config().skips_acl);
+  if (caller.may(tree::Permission::read, acl, node_.tree.store().tree().acls())) {
     report(type, zxid, path);
   }
 }
@@ -316,22 +316,22 @@ void ClientConnection::report(EventType type, std::int64_t zxid, ByteView path) 
     client_->on_event(event);
     return;
   }
-  hold({.answer = {}, .event = event, .path = std::string(path)});
+  hold({.response = {}, .event = event, .path = std::string(path)});
 }
 
 std::size_t ClientConnection::Held::bytes() const {
-  constexpr std::size_t kLongAnswerBytes = 1U << 20;  // a long answer may keep this much of the tree's old state
-  return (answer.long_body ? kLongAnswerBytes : answer.body.size()) + path.size() + sizeof(Held);
+  constexpr std::size_t kLongResponseBytes = 1U << 20;  // a long answer may keep this much of the tree's old state
+  return (response.long_body ? kLongResponseBytes : response.body.size()) + path.size() + sizeof(Held);
 }
 
 void ClientConnection::hold(Held held) {
   held_bytes_ += held.bytes();
   held_.push_back(std::move(held));
-  if (held_bytes_ > kMostHeldBytes) {
-    end(ZnodeClosed::unavailable);
+  if (held_bytes_ > kMaxHeldBytes) {
+    end(DisconnectReason::unavailable);
     return;
   }
-  if (heard_ > asked_) {
+  if (heard_ > requested_) {
     renew();  // not for a silent client: otherwise events would keep its session alive
   }
 }
@@ -345,7 +345,7 @@ void ClientConnection::release_held() {
       next.event->path = next.path;
       client_->on_event(*next.event);
     } else {
-      client_->on_answer(next.answer);
+      client_->on_response(next.response);
     }
   }
 }
@@ -353,7 +353,7 @@ void ClientConnection::release_held() {
 // ---- the session's time ---------------------------------------------------------------------------------------
 
 bool ClientConnection::is_confirmed() const {
-  return node_.tree.now() - confirmed_ <= timeout_ / 2 || QUORATE_INJECTED_BUG(znode_answers_when_cut_off);
+  return node_.tree.now() - confirmed_ <= timeout_ / 2 || QUORATE_INJECTED_BUG(znode_responds_when_cut_off);
 }
 
 void ClientConnection::touch() {
@@ -367,35 +367,35 @@ void ClientConnection::touch() {
 
 void ClientConnection::renew_if_due() {
   is_renewal_due_ = false;
-  if (client_ != nullptr && heard_ > asked_) {
+  if (client_ != nullptr && heard_ > requested_) {
     renew();
   }
 }
 
 void ClientConnection::renew() {
   if (renewal_ == 0 && session_ != 0) {
-    asked_ = node_.tree.now();
-    renewal_ = node_.tree.engine().ask_expiry(
-        RequestKind::renew, Buffer::adopt(znode::session_key(session_)), node_.tree.now() + timeout_ / 2,
-        node_.table.callback<&ClientConnection::on_renewed, const Answer&>(number_));
+    requested_ = node_.tree.now();
+    renewal_ = node_.tree.engine().query_expiry(
+        service::RequestKind::renew, Buffer::adopt(tree::session_key(session_)), node_.tree.now() + timeout_ / 2,
+        node_.table.callback<&ClientConnection::on_renewed, const service::Response&>(number_));
   }
 }
 
-void ClientConnection::on_renewed(const Answer& answer) {
+void ClientConnection::on_renewed(const service::Response& response) {
   renewal_ = 0;
-  if (answer.outcome != Outcome::ok || answer.body.empty()) {
+  if (response.outcome != service::Outcome::ok || response.body.empty()) {
     if (!held_.empty()) {
-      end(ZnodeClosed::unavailable);
+      end(DisconnectReason::unavailable);
     }
     return;
   }
-  if (static_cast<ExpiryTimes::State>(answer.body.view().front()) != ExpiryTimes::State::live) {
-    end(ZnodeClosed::session_expired);
+  if (static_cast<service::ExpiryTimes::State>(response.body.view().front()) != service::ExpiryTimes::State::live) {
+    end(DisconnectReason::session_expired);
     return;
   }
-  confirmed_ = asked_;
+  confirmed_ = requested_;
   release_held();
-  if (client_ != nullptr && !held_.empty() && heard_ > asked_) {
+  if (client_ != nullptr && !held_.empty() && heard_ > requested_) {
     renew();
   }
   run();
@@ -403,10 +403,10 @@ void ClientConnection::on_renewed(const Answer& answer) {
 
 // ---- the end --------------------------------------------------------------------------------------------------
 
-void ClientConnection::end(ZnodeClosed why) {
+void ClientConnection::end(DisconnectReason reason) {
   if (ZnodeClient* const client = client_; client != nullptr) {
     leave();
-    client->on_closed(why);
+    client->on_closed(reason);
   }
 }
 
@@ -434,4 +434,4 @@ void ClientConnection::leave() {
   node_.table.release(number_);
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -27,14 +27,14 @@
 #include <string>
 #include <vector>
 
-#include "service/answer.h"
+#include "service/response.h"
 #include "zookeeper/service/client.h"
 #include "zookeeper/service/reconfiguration.h"
 #include "zookeeper/service/watch_table.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/store.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 struct ConnectionParts;
 
@@ -50,7 +50,7 @@ struct ClientRequest {
   std::uint64_t sequence = 0;  ///< only for a write
   Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch share one ticket
   Buffer body;
-  znode::ErrorCode error = znode::ErrorCode::ok;  ///< set for a refused request, or a reconfiguration that has ended
+  tree::ErrorCode error = tree::ErrorCode::ok;  ///< set for a refused request, or a reconfiguration that has ended
   std::shared_ptr<const std::string> identities;  ///< the client's identities when this write was checked
 
   [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
@@ -61,12 +61,12 @@ struct ClientRequest {
 class ClientConnection final : public ZnodeConnection {
  public:
   ClientConnection(const ConnectionParts& node, std::uint64_t number, const ZnodeConnect& request, std::string password,
-                   const std::vector<znode::Identity>& identities, ZnodeClient& client);
+                   const std::vector<tree::Identity>& identities, ZnodeClient& client);
 
   // ZnodeConnection
-  void set_identities(std::vector<znode::Identity> identities) override;
+  void set_identities(std::vector<tree::Identity> identities) override;
   void submit(std::int32_t xid, std::int32_t operation, Buffer body) override;
-  void refuse(std::int32_t xid, znode::ErrorCode error) override;
+  void refuse(std::int32_t xid, tree::ErrorCode error) override;
   void touch() override;
   void resume() override { run(); }
   [[nodiscard]] bool is_full() const override;
@@ -74,20 +74,20 @@ class ClientConnection final : public ZnodeConnection {
   void close() override;
 
   // ---- events of the service
-  struct Executed {
+  struct AppliedWrite {
     Ticket ticket = 0;  ///< identifies the write's command
-    znode::Reply reply;
+    tree::Reply reply;
   };
   /// Called when a write or the connect command has ended. Without a result, the connection ends.
-  void on_write_done(std::optional<Executed> applied);
+  void on_write_done(std::optional<AppliedWrite> applied);
   /// Tells the client that its session is open.
-  void welcome();
+  void complete_connect();
   /// The result of the oldest reconfiguration.
   void on_reconfigured(const Reconfiguration::Result& result);
-  void on_event(znode::EventType type, std::int64_t zxid, ByteView path, znode::AccessId access);
+  void on_event(tree::EventType type, std::int64_t zxid, ByteView path, tree::AclId acl);
   void renew_if_due();
   /// Ends the connection, and tells the client why.
-  void end(ZnodeClosed why);
+  void end(DisconnectReason reason);
 
   [[nodiscard]] std::int64_t session() const { return session_; }  ///< 0 until it is connected
   /// True if the client's own request ends the session.
@@ -97,7 +97,7 @@ class ClientConnection final : public ZnodeConnection {
   using Kind = ClientRequest::Kind;
   /// An answer or an event that is held back.
   struct Held {
-    ZnodeAnswer answer;
+    ZnodeResponse response;
     std::optional<ZnodeEvent> event;
     std::string path;
 
@@ -108,8 +108,8 @@ class ClientConnection final : public ZnodeConnection {
   /// The ticket of a write in collected_. No request of the engine has it.
   static constexpr Ticket kCollected = UINT64_MAX;
 
-  void on_connected(const znode::Reply& reply);
-  void on_synced(const Answer& answer);
+  void on_connected(const tree::Reply& reply);
+  void on_synced(const service::Response& response);
   [[nodiscard]] Kind kind_of(std::int32_t operation) const;
   void send(ClientRequest& write);
   /// Gives the writes of this loop iteration to the log.
@@ -122,13 +122,13 @@ class ClientConnection final : public ZnodeConnection {
   /// Executes the requests that need not wait for an earlier one.
   void run();
   void execute(const ClientRequest& request);
-  void answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, Buffer body = {},
-              std::shared_ptr<znode::LongAnswer> long_body = {});
-  void report(znode::EventType type, std::int64_t zxid, ByteView path);
+  void respond(std::int32_t xid, std::int64_t zxid, tree::ErrorCode error, Buffer body = {},
+              std::shared_ptr<tree::LongResponse> long_body = {});
+  void report(tree::EventType type, std::int64_t zxid, ByteView path);
 
   void read(const ClientRequest& request);
   void add_watch(const ClientRequest& request);
-  void look_for_watches(const ClientRequest& request);
+  void check_or_remove_watches(const ClientRequest& request);
   void set_watches(const ClientRequest& request);
 
   /// Sets a watch. Ends the connection if it has too many.
@@ -136,7 +136,7 @@ class ClientConnection final : public ZnodeConnection {
 
   [[nodiscard]] bool is_confirmed() const;
   void renew();
-  void on_renewed(const Answer& answer);
+  void on_renewed(const service::Response& response);
   void hold(Held held);
   void release_held();
   void leave();
@@ -144,12 +144,12 @@ class ClientConnection final : public ZnodeConnection {
   const ConnectionParts& node_;
   const std::uint64_t number_;
   ZnodeClient* client_;                            ///< null: the connection has ended
-  std::shared_ptr<const std::string> identities_;  ///< never null; see znode::Caller
+  std::shared_ptr<const std::string> identities_;  ///< never null; see tree::Caller
   std::string password_;
   std::int64_t last_zxid_seen_ = 0;
   std::int64_t session_ = 0;
-  znode::ReadErrors read_errors_ = znode::ReadErrors::as_zookeeper;
-  std::uint64_t attachment_ = 0;
+  tree::ReadErrors read_errors_ = tree::ReadErrors::as_zookeeper;
+  std::uint64_t connect_index_ = 0;
   std::chrono::milliseconds timeout_{};
   Ticket connecting_ = 0;
 
@@ -163,7 +163,7 @@ class ClientConnection final : public ZnodeConnection {
   bool is_running_ = false;
 
   Instant heard_;      ///< when the client's last message came
-  Instant asked_;      ///< when the last renewal began
+  Instant requested_;      ///< when the last renewal began
   Instant confirmed_;  ///< when the last successful renewal began
   Ticket renewal_ = 0;
   bool is_renewal_due_ = false;  ///< renew_if_due() will be called
@@ -171,4 +171,4 @@ class ClientConnection final : public ZnodeConnection {
   std::size_t held_bytes_ = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

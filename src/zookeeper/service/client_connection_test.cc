@@ -7,20 +7,20 @@
 #include "zookeeper/service/cluster_for_test.h"
 #include "zookeeper/tree/command.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 /// Sets the root `count` times. Each write needs the version that the one before it made, from `version` on.
 void set_root(test::TestClient& client, int count, int version = 0, const std::string& data = "x") {
   for (int i = 0; i < count; ++i) {
-    client.submit(znode::Operation::set_data, znode::test::set_data_body("/", data, version + i));
+    client.submit(tree::Operation::set_data, tree::test::set_data_body("/", data, version + i));
   }
 }
 
 /// The number of writes that succeed, and of the entries that they take.
 std::pair<std::size_t, std::size_t> writes_and_entries(test::TestClient& client) {
   const std::size_t before = client.cluster.log.size();
-  const auto is_ok = [](const std::string& answer) { return answer.starts_with("ok"); };
+  const auto is_ok = [](const std::string& response) { return response.starts_with("ok"); };
   const auto writes = static_cast<std::size_t>(std::ranges::count_if(client.hear(), is_ok));
   return {writes, client.cluster.log.size() - before};
 }
@@ -73,7 +73,7 @@ TEST(znode_batches, have_no_write_that_saves_a_whole_node_again) {
   test::Cluster cluster;
   test::TestClient client(cluster, 2);
   set_root(client, 2);
-  client.submit(znode::Operation::set_acl, znode::test::set_access_body("/", znode::test::kOpen));
+  client.submit(tree::Operation::set_acl, tree::test::set_acl_body("/", tree::test::kOpen));
   set_root(client, 2, 2);
   EXPECT_EQ(writes_and_entries(client), Counts(5, 3));
 }
@@ -81,9 +81,9 @@ TEST(znode_batches, have_no_write_that_saves_a_whole_node_again) {
 TEST(znode_batches, end_where_the_client_proves_an_identity) {
   test::Cluster cluster;
   test::TestClient client(cluster, 2);
-  client.create({.path = "/a", .access = {{31, {"auth", ""}}}});
+  client.create({.path = "/a", .acl = {{31, {"auth", ""}}}});
   client.connection->set_identities({{"digest", "user:" + std::string(28, 'x')}});
-  client.create({.path = "/b", .access = {{31, {"auth", ""}}}});
+  client.create({.path = "/b", .acl = {{31, {"auth", ""}}}});
   EXPECT_EQ(client.hear(), (std::vector<std::string>{"-114 1", "ok 2"}));
 }
 
@@ -94,7 +94,7 @@ TEST(znode_batches, reads_between_their_writes_see_only_the_earlier_ones) {
     test::TestClient client(cluster, 2);
     for (const char* data : {"1", "2", "3"}) {
       client.set("/", data);
-      client.read(znode::Operation::get_data, "/");
+      client.read(tree::Operation::get_data, "/");
     }
     EXPECT_EQ(writes_and_entries(client), Counts(6, 1));
     EXPECT_EQ(client.data(1) + client.data(3) + client.data(5), "123");
@@ -146,7 +146,7 @@ TEST(znode_writes, a_client_may_end_its_session_and_close_at_once) {
   test::Cluster cluster;
   {
     test::TestClient client(cluster, 2);
-    client.submit(znode::Operation::close_session, {});
+    client.submit(tree::Operation::close_session, {});
   }
   cluster.settle();
   EXPECT_EQ(cluster[1].service->stats().sessions, 0U);
@@ -160,33 +160,33 @@ TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_mea
   test::TestClient client(cluster, 1, {.timeout_ms = 1000});
   cluster.pass(std::chrono::milliseconds(600));
   cluster[1].is_cut_off = false;
-  cluster[1].execute();
+  cluster[1].apply_committed();
   EXPECT_EQ(client.session.id, 0);
   EXPECT_EQ(cluster[1].service->stats().connections, 0U);
-  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+  EXPECT_EQ(client.closed, DisconnectReason::unavailable);
 }
 
 // The engine reports a time-out at the end of the loop iteration. Entries may be applied before that.
-TEST(znode_writes, a_later_write_is_not_answered_after_an_earlier_one_has_timed_out) {
+TEST(znode_writes, a_later_write_does_not_complete_after_an_earlier_one_has_timed_out) {
   test::Cluster cluster;
   test::TestClient client(cluster, 1, {.timeout_ms = 40'000});
   test::Node& node = cluster[1];
   struct CatchUp {
-    void on_time_out(std::uint64_t, const Answer&) {
+    void on_time_out(std::uint64_t, const service::Response&) {
       node.is_cut_off = false;
-      node.execute();
+      node.apply_committed();
     }
     test::Node& node;
   } catch_up{node};
   node.is_cut_off = true;
-  node.service->execute(encode(znode::ToolCommand{}), Instant::max(), AnswerTo::to<&CatchUp::on_time_out>(&catch_up));
+  node.service->propose(encode(tree::ToolCommand{}), Instant::max(), service::ResponseCallback::to<&CatchUp::on_time_out>(&catch_up));
   client.set("/", "1");
   cluster.pass(std::chrono::seconds(1));
   client.set("/", "2");
   cluster.pass(ZnodeConfig().request_timeout);
-  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+  EXPECT_EQ(client.closed, DisconnectReason::unavailable);
   EXPECT_TRUE(client.heard.empty());
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

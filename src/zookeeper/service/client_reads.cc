@@ -6,22 +6,22 @@
 #include "zookeeper/service/connection_parts.h"
 #include "zookeeper/service/missed_events.h"
 #include "zookeeper/tree/jute.h"
-#include "zookeeper/tree/keeper_read.h"
+#include "zookeeper/tree/clickhouse_keeper.h"
 #include "zookeeper/tree/path.h"
 #include "zookeeper/tree/read.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
-using znode::ErrorCode;
-using znode::EventType;
-using znode::Operation;
+using tree::ErrorCode;
+using tree::EventType;
+using tree::Operation;
 
 namespace {
 
 /// The limit for one connection. A million watches on paths of 100 bytes need 200 MB.
-constexpr std::size_t kMostWatchedBytes = 256U << 20;
+constexpr std::size_t kMaxWatchedBytes = 256U << 20;
 /// The limit for all connections. Above it, a connection with many watches is closed when it sets another.
-constexpr std::size_t kMostWatchedBytesOfAll = 1U << 30;
+constexpr std::size_t kMaxWatchedBytesOfAll = 1U << 30;
 constexpr std::size_t kFewWatchedBytes = 1U << 20;
 
 }  // namespace
@@ -32,35 +32,35 @@ void ClientConnection::execute(const ClientRequest& request) {
   node_.reads.count(1 + request.body.size() / kBytesAUnit);
   const std::int64_t zxid = node_.tree.store().zxid();
   if (request.error != ErrorCode::ok) {
-    answer(request.xid, zxid, request.error);
+    respond(request.xid, zxid, request.error);
     return;
   }
   switch (static_cast<Operation>(request.operation)) {
-    case Operation::ping: answer(request.xid, zxid, ErrorCode::ok); return;
+    case Operation::ping: respond(request.xid, zxid, ErrorCode::ok); return;
     case Operation::sync:
-    case Operation::reconfigure: answer(request.xid, zxid, ErrorCode::ok, request.body); return;
+    case Operation::reconfigure: respond(request.xid, zxid, ErrorCode::ok, request.body); return;
     case Operation::add_watch: add_watch(request); return;
     case Operation::check_watches:
-    case Operation::remove_watches: look_for_watches(request); return;
+    case Operation::remove_watches: check_or_remove_watches(request); return;
     case Operation::set_watches:
-    case Operation::set_watches_with_persistent: set_watches(request); return;
+    case Operation::set_watches2: set_watches(request); return;
     default: break;
   }
-  if (znode::is_read(request.operation)) {
+  if (tree::is_read(request.operation)) {
     read(request);
     return;
   }
-  answer(request.xid, -1, ErrorCode::unimplemented);
-  end(ZnodeClosed::refused);
+  respond(request.xid, -1, ErrorCode::unimplemented);
+  end(DisconnectReason::refused);
 }
 
 void ClientConnection::read(const ClientRequest& request) {
   const auto operation = static_cast<Operation>(request.operation);
-  znode::ReadResult result =
+  tree::ReadResult result =
       execute_read(node_.tree.store().tree(), operation, request.body.view(),
-                   znode::Caller(*identities_, node_.tree.config().skips_acl), session_, read_errors_);
-  if (operation == Operation::get_data && znode::keeper_node(codec::JuteReader(request.body.view()).string())) {
-    read_errors_ = znode::ReadErrors::as_keeper;  // ClickHouse asks for this node first, and no other client does
+                   tree::Caller(*identities_, node_.tree.config().skips_acl), session_, read_errors_);
+  if (operation == Operation::get_data && tree::keeper_node(tree::JuteReader(request.body.view()).string())) {
+    read_errors_ = tree::ReadErrors::as_keeper;  // ClickHouse asks for this node first, and no other client does
   }
   constexpr std::size_t kNodesAUnit = 16;
   constexpr std::size_t kBytesAUnit = 4096;
@@ -70,39 +70,39 @@ void ClientConnection::read(const ClientRequest& request) {
     const bool is_of_data = operation == Operation::exists || operation == Operation::get_data;
     watch(result.path, is_of_data ? WatchKind::data : WatchKind::children);
   }
-  answer(request.xid, node_.tree.store().zxid(), result.error, Buffer::adopt(std::move(result.body)),
+  respond(request.xid, node_.tree.store().zxid(), result.error, Buffer::adopt(std::move(result.body)),
          std::move(result.long_body));
 }
 
 void ClientConnection::watch(ByteView path, WatchKind kind) {
-  if (client_ == nullptr || !znode::is_valid_path(path)) {
+  if (client_ == nullptr || !tree::is_valid_path(path)) {
     return;  // the connection has ended, or the watch could never fire
   }
   WatchTable& watches = node_.watches;
   watches.add(number_, path, kind);
   const std::size_t own = watches.bytes_of(number_);
-  if (own > kMostWatchedBytes || (watches.bytes() > kMostWatchedBytesOfAll && own > kFewWatchedBytes)) {
-    end(ZnodeClosed::refused);
+  if (own > kMaxWatchedBytes || (watches.bytes() > kMaxWatchedBytesOfAll && own > kFewWatchedBytes)) {
+    end(DisconnectReason::refused);
   }
 }
 
 void ClientConnection::add_watch(const ClientRequest& request) {
-  codec::JuteReader in(request.body.view());
+  tree::JuteReader in(request.body.view());
   const ByteView path = in.string();
   const std::int32_t mode = in.int32();
   if (!in.ok() || mode < 0 || mode > 1) {
-    answer(request.xid, node_.tree.store().zxid(), in.ok() ? ErrorCode::bad_arguments : ErrorCode::marshalling_error);
+    respond(request.xid, node_.tree.store().zxid(), in.ok() ? ErrorCode::bad_arguments : ErrorCode::marshalling_error);
     return;
   }
   watch(path, mode == 0 ? WatchKind::persistent : WatchKind::recursive);
-  codec::JuteWriter out;
+  tree::JuteWriter out;
   out.int32(0);
-  answer(request.xid, node_.tree.store().zxid(), ErrorCode::ok, Buffer::adopt(out.take()));
+  respond(request.xid, node_.tree.store().zxid(), ErrorCode::ok, Buffer::adopt(out.take()));
 }
 
-void ClientConnection::look_for_watches(const ClientRequest& request) {
+void ClientConnection::check_or_remove_watches(const ClientRequest& request) {
   constexpr WatchKinds kAll = 0xFF;
-  codec::JuteReader in(request.body.view());
+  tree::JuteReader in(request.body.view());
   const ByteView path = in.string();
   const std::int32_t type = in.int32();
   WatchKinds kinds = 0;
@@ -121,16 +121,16 @@ void ClientConnection::look_for_watches(const ClientRequest& request) {
                                      : static_cast<WatchKinds>(node_.watches.find(number_, path) & kinds);
     error = found == 0 ? ErrorCode::no_watcher : ErrorCode::ok;
   }
-  answer(request.xid, node_.tree.store().zxid(), error);
+  respond(request.xid, node_.tree.store().zxid(), error);
 }
 
 void ClientConnection::set_watches(const ClientRequest& request) {
   const bool is_well_formed = restore_watches(
       node_.tree.store().tree(), request.body.view(),
-      request.operation == std::to_underlying(Operation::set_watches_with_persistent),
+      request.operation == std::to_underlying(Operation::set_watches2),
       [this](EventType event, ByteView path) { report(event, -1, path); },
       [this](ByteView path, WatchKind kind) { watch(path, kind); });
-  answer(request.xid, node_.tree.store().zxid(), is_well_formed ? ErrorCode::ok : ErrorCode::marshalling_error);
+  respond(request.xid, node_.tree.store().zxid(), is_well_formed ? ErrorCode::ok : ErrorCode::marshalling_error);
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

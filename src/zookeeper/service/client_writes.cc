@@ -5,15 +5,15 @@
 
 #include "codec/writer.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
-using znode::CommandKind;
-using znode::Operation;
+using tree::CommandKind;
+using tree::Operation;
 
 namespace {
 
 /// Larger batches would save hardly any more time.
-constexpr std::size_t kMostBatchBytes = 64U << 10;
+constexpr std::size_t kMaxBatchBytes = 64U << 10;
 constexpr std::size_t kFieldBytes = 40;  // the most bytes that a batch adds to a request or to the identities
 
 /// False for short requests that can change many bytes of records. Batching them could overload the engine, which gets
@@ -26,24 +26,24 @@ bool may_share_entry(std::int32_t operation) {
 }  // namespace
 
 bool ClientWrites::allows_batches() const {
-  const Parts& parts = tree_.parts();
-  return parts.knows_command(std::to_underlying(CommandKind::write_batch), {}, parts.replica->cluster_version());
+  const service::EngineContext& context = tree_.context();
+  return context.knows_command(std::to_underlying(CommandKind::write_batch), {}, context.replica->cluster_version());
 }
 
 bool ClientWrites::is_busy() const {
-  const Parts& parts = tree_.parts();
+  const service::EngineContext& context = tree_.context();
   const ZnodeConfig& config = tree_.config();
   return tree_.engine().pending() > config.max_pending_requests / 2 ||
          std::cmp_greater(in_log_, config.max_pending_requests / 2) ||
          tree_.engine().pending_bytes() > config.max_pending_bytes / 2 ||
-         parts.replica->committed().value() > parts.replica->applied().value() + config.max_unapplied_entries / 2;
+         context.replica->committed().value() > context.replica->applied().value() + config.max_unapplied_entries / 2;
 }
 
 // ---- to the log -----------------------------------------------------------------------------------------------
 
-Ticket ClientWrites::connect(std::uint64_t connection, const znode::ConnectCommand& command) {
+Ticket ClientWrites::connect(std::uint64_t connection, const tree::ConnectCommand& command) {
   if (tree_.lacks_votes()) {
-    return tree_.engine().refuse(Outcome::catching_up, {}, AnswerTo::to<&ClientWrites::on_answer>(this, connection));
+    return tree_.engine().refuse(service::Outcome::catching_up, {}, service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));
   }
   return submit(connection, CommandKind::connect, encode(command));
 }
@@ -60,7 +60,7 @@ void ClientWrites::send(const Sender& sender, std::span<ClientRequest* const> wr
 }
 
 std::size_t ClientWrites::batch_size(std::span<ClientRequest* const> writes) const {
-  const std::size_t most_bytes = std::min(kMostBatchBytes, tree_.config().max_request_bytes);
+  const std::size_t max_bytes = std::min(kMaxBatchBytes, tree_.config().max_request_bytes);
   const ClientRequest& first = *writes.front();
   std::size_t bytes = 2 * kFieldBytes + first.identities->size() + first.body.size();
   std::size_t size = 1;
@@ -68,7 +68,7 @@ std::size_t ClientWrites::batch_size(std::span<ClientRequest* const> writes) con
     const ClientRequest& next = *writes[size];
     bytes += kFieldBytes + next.body.size();
     const bool follows = next.sequence == first.sequence + size;  // writes that are sent again may have gaps
-    if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > most_bytes) {
+    if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > max_bytes) {
       break;
     }
   }
@@ -79,8 +79,8 @@ Ticket ClientWrites::send_batch(const Sender& sender, std::span<ClientRequest* c
   const ClientRequest& first = *writes.front();
   if (writes.size() == 1) {
     return submit(sender.connection, CommandKind::write,
-                  encode(znode::WriteCommand{.session = sender.session,
-                                             .attachment = sender.attachment,
+                  encode(tree::WriteCommand{.session = sender.session,
+                                             .connect_index = sender.connect_index,
                                              .sequence = first.sequence,
                                              .identities = *first.identities,
                                              .operation = first.operation,
@@ -88,13 +88,13 @@ Ticket ClientWrites::send_batch(const Sender& sender, std::span<ClientRequest* c
   }
   codec::Writer encoded;
   // Writes are usually of similar size.
-  encoded.reserve(std::min(kMostBatchBytes, writes.size() * (first.body.size() + kFieldBytes)));
+  encoded.reserve(std::min(kMaxBatchBytes, writes.size() * (first.body.size() + kFieldBytes)));
   for (const ClientRequest* const write : writes) {
-    znode::append_write(encoded, write->operation, write->body.view());
+    tree::append_write(encoded, write->operation, write->body.view());
   }
   return submit(sender.connection, CommandKind::write_batch,
-                encode(znode::WriteBatchCommand{.session = sender.session,
-                                                .attachment = sender.attachment,
+                encode(tree::WriteBatchCommand{.session = sender.session,
+                                                .connect_index = sender.connect_index,
                                                 .sequence = first.sequence,
                                                 .identities = *first.identities,
                                                 .writes = encoded.view()}));
@@ -105,19 +105,19 @@ Ticket ClientWrites::submit(std::uint64_t connection, CommandKind kind, Buffer c
     sent_.pop_front();
   }
   if (kind == CommandKind::write_batch) {
-    tree_.parts().trace(TracePoint::writes_batched, command.size());
+    tree_.context().trace(service::TracePoint::writes_batched, command.size());
   }
   const Instant deadline = kind == CommandKind::connect ? tree_.now() + tree_.config().time_to_connect : Instant::max();
   const Ticket ticket = tree_.engine().write(std::to_underlying(kind), std::move(command), deadline,
-                                             AnswerTo::to<&ClientWrites::on_answer>(this, connection));
+                                             service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));
   sent_.push_back({ticket, connection});
   return ticket;
 }
 
 // ---- back to the connection -----------------------------------------------------------------------------------
 
-bool ClientWrites::take_reply(const state::RequestOrigin& origin, znode::Reply& reply) {
-  if (origin.origin != tree_.parts().self || origin.incarnation != tree_.parts().incarnation) {
+bool ClientWrites::take_reply(const group::RequestOrigin& origin, tree::Reply& reply) {
+  if (origin.origin != tree_.context().self || origin.incarnation != tree_.context().incarnation) {
     return false;
   }
   const auto sent = std::ranges::lower_bound(sent_, origin.number, {}, &Sent::ticket);
@@ -125,29 +125,29 @@ bool ClientWrites::take_reply(const state::RequestOrigin& origin, znode::Reply& 
     return false;
   }
   const std::uint64_t connection = reply.is_last ? std::exchange(sent->connection, 0) : sent->connection;
-  Request* const request = tree_.engine().on_applied(origin);
+  service::Request* const request = tree_.engine().on_applied(origin);
   if (request == nullptr) {
     complete(connection, std::nullopt);  // the request has timed out, so the store has made no body for the reply
     return true;
   }
   if (reply.is_last) {
-    tree_.engine().complete(*request, Answer{});
+    tree_.engine().complete(*request, service::Response{});
   }
-  complete(connection, ClientConnection::Executed{origin.number, std::move(reply)});
+  complete(connection, ClientConnection::AppliedWrite{origin.number, std::move(reply)});
   return true;
 }
 
 /// The engine answers at the end of the loop iteration. A success needs no action, because take_reply() has handled it.
-void ClientWrites::on_answer(std::uint64_t connection, const Answer& answer) {
-  if (answer.outcome != Outcome::ok) {
+void ClientWrites::on_response(std::uint64_t connection, const service::Response& response) {
+  if (response.outcome != service::Outcome::ok) {
     complete(connection, std::nullopt);
   }
 }
 
-void ClientWrites::complete(std::uint64_t connection, std::optional<ClientConnection::Executed> applied) const {
+void ClientWrites::complete(std::uint64_t connection, std::optional<ClientConnection::AppliedWrite> applied) const {
   if (ClientConnection* const client = table_.find(connection)) {
     client->on_write_done(std::move(applied));
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

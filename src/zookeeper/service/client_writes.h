@@ -16,29 +16,29 @@
 #include "zookeeper/service/replicated_tree.h"
 #include "zookeeper/tree/command.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 class ClientWrites {
  public:
-  static constexpr std::size_t kMostBatchWrites = 128;
+  static constexpr std::size_t kMaxBatchWrites = 128;
 
   /// The connection whose writes are sent.
   struct Sender {
     std::uint64_t connection = 0;
     std::int64_t session = 0;
-    std::uint64_t attachment = 0;
+    std::uint64_t connect_index = 0;
   };
 
   ClientWrites(ReplicatedTree& tree, const ConnectionTable& table) : tree_(tree), table_(table) {}
 
-  [[nodiscard]] Ticket connect(std::uint64_t connection, const znode::ConnectCommand& command);
+  [[nodiscard]] Ticket connect(std::uint64_t connection, const tree::ConnectCommand& command);
   /// Sends the writes in as few commands as possible, and sets their tickets.
   void send(const Sender& sender, std::span<ClientRequest* const> writes);
   /// Call it when the store has executed a write. Takes `reply` and returns true if a client of this node sent the
   /// write.
-  [[nodiscard]] bool take_reply(const state::RequestOrigin& origin, znode::Reply& reply);
+  [[nodiscard]] bool take_reply(const group::RequestOrigin& origin, tree::Reply& reply);
 
-  /// True if all members can execute znode::CommandKind::write_batch.
+  /// True if all members can execute tree::CommandKind::write_batch.
   [[nodiscard]] bool allows_batches() const;
   /// Adds `more`, which may be negative, to the number of writes on their way through the log.
   void count(std::int64_t more) { in_log_ += more; }
@@ -55,9 +55,9 @@ class ClientWrites {
   /// How many of `writes`, from the first one on, can share a command. At least one.
   [[nodiscard]] std::size_t batch_size(std::span<ClientRequest* const> writes) const;
   [[nodiscard]] Ticket send_batch(const Sender& sender, std::span<ClientRequest* const> writes);
-  [[nodiscard]] Ticket submit(std::uint64_t connection, znode::CommandKind kind, Buffer command);
-  void on_answer(std::uint64_t connection, const Answer& answer);
-  void complete(std::uint64_t connection, std::optional<ClientConnection::Executed> applied) const;
+  [[nodiscard]] Ticket submit(std::uint64_t connection, tree::CommandKind kind, Buffer command);
+  void on_response(std::uint64_t connection, const service::Response& response);
+  void complete(std::uint64_t connection, std::optional<ClientConnection::AppliedWrite> applied) const;
 
   ReplicatedTree& tree_;
   const ConnectionTable& table_;
@@ -65,4 +65,4 @@ class ClientWrites {
   std::int64_t in_log_ = 0;  ///< a batch is one request of the engine, but each of its writes counts here
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -14,12 +14,12 @@
 #include <gtest/gtest.h>
 
 #include "env/memory/record_store.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "testing/fakes/loop.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/tree/requests_for_test.h"
 
-namespace quorate::service::test {
+namespace quorate::zookeeper::test {
 
 using consensus::Dropped;
 using consensus::Role;
@@ -67,7 +67,7 @@ class Node final : public group::Replica {
   [[nodiscard]] LogIndex applied() const override { return LogIndex(next_entry); }
   [[nodiscard]] NodeId self() const override { return id; }
 
-  void execute(std::uint64_t = 0);
+  void apply_committed(std::uint64_t = 0);
   [[nodiscard]] ZnodeConfig with_entropy(ZnodeConfig config) {
     config.entropy = &entropy;
     return config;
@@ -79,9 +79,9 @@ class Node final : public group::Replica {
   bool is_cut_off = false;  ///< no messages to or from other nodes, and no new entries
   std::size_t next_entry = 0;
   consensus::CoreStatus own;
-  storage::TestEntropy entropy;
-  storage::MemoryRecords memory;
-  storage::MemoryRecordStore records;
+  fakes::TestEntropy entropy;
+  env::MemoryRecords memory;
+  env::MemoryRecordStore records;
   std::unique_ptr<ZnodeService> service;
 };
 
@@ -115,7 +115,7 @@ class Cluster {
         node->own.role = leader == node->id ? Role::leader : Role::follower;
         node->own.term = term;
         node->own.leader = leader;
-        node->execute();
+        node->apply_committed();
         node->service->events().on_role_changed({before, node->own.role, term, leader, "the test said so"});
       }
     }
@@ -142,10 +142,10 @@ class Cluster {
       (*this)[flight.to.value()].service->events().on_service_message(flight.from, flight.message);
     }
   }
-  void answer_read(std::uint64_t number) {
+  void respond_to_read(std::uint64_t number) {
     const auto [node, request_id] = reads[number];
     Node& reader = (*this)[node.value()];
-    reader.execute();
+    reader.apply_committed();
     is_linked(node, leader) ? reader.service->events().on_read_ready(request_id)
                             : reader.service->events().on_dropped(request_id, Dropped::Outcome::never);
   }
@@ -155,7 +155,7 @@ class Cluster {
     NodeId to;
     Buffer message;
   };
-  storage::TestLoop loop;
+  fakes::TestLoop loop;
   DayClock clock{loop};
   NoTraces traces;
   NodeId leader;
@@ -187,7 +187,7 @@ inline Node::Node(Cluster& the_cluster, NodeId the_id, const ZnodeConfig& config
   for (std::uint64_t voter = 1; voter <= 3; ++voter) {
     own.membership.voters.emplace_back(voter);
   }
-  EXPECT_TRUE(service->machine().recover(state::kFirstGeneration).has_value());
+  EXPECT_TRUE(service->state_machine().recover(group::kFirstGeneration).has_value());
   service->attach(*this);
 }
 
@@ -198,7 +198,7 @@ inline bool Node::propose(RequestId request_id, Buffer command, NodeId /*origin*
   }
   cluster.log.push_back({cluster.term, std::move(command)});
   for (auto& node : cluster.nodes) {
-    cluster.loop.arm(cluster.loop.now() + Cluster::kHop * 2, Callback<>::to<&Node::execute>(node.get()));
+    cluster.loop.arm(cluster.loop.now() + Cluster::kHop * 2, Callback<>::to<&Node::apply_committed>(node.get()));
   }
   return true;
 }
@@ -206,7 +206,7 @@ inline bool Node::propose(RequestId request_id, Buffer command, NodeId /*origin*
 inline void Node::read(RequestId request_id) {
   cluster.reads.emplace_back(id, request_id);
   cluster.loop.arm(cluster.loop.now() + Cluster::kHop * 2,
-                   Callback<>::to<&Cluster::answer_read>(&cluster, cluster.reads.size() - 1));
+                   Callback<>::to<&Cluster::respond_to_read>(&cluster, cluster.reads.size() - 1));
 }
 
 inline bool Node::send_service_message(NodeId to, Buffer message) {
@@ -223,18 +223,18 @@ inline Version Node::cluster_version() const { return cluster.version; }
 
 inline LogIndex Node::committed() const { return LogIndex(cluster.log.size()); }
 
-inline void Node::execute(std::uint64_t) {
+inline void Node::apply_committed(std::uint64_t) {
   while (!is_cut_off && next_entry < cluster.log.size()) {
     const Cluster::Entry entry = cluster.log[next_entry];
     const EntryId entry_id{LogIndex(next_entry + 1), entry.term};
     if (entry.command.empty()) {
-      service->machine().skip(entry_id.index);
+      service->state_machine().skip(entry_id.index);
       service->events().on_term_applied(entry.term);
     } else {
-      state::Work work{cluster.work_units};
-      if (service->machine().apply(entry_id, entry.command, work, {}) == state::Execution::paused) {
+      group::Work work{cluster.work_units};
+      if (service->state_machine().apply(entry_id, entry.command, work, {}) == group::WorkStatus::paused) {
         ++cluster.pauses;
-        cluster.loop.arm(cluster.loop.now() + Cluster::kHop, Callback<>::to<&Node::execute>(this));
+        cluster.loop.arm(cluster.loop.now() + Cluster::kHop, Callback<>::to<&Node::apply_committed>(this));
         return;
       }
     }
@@ -259,39 +259,39 @@ class TestClient final : public ZnodeClient {
   TestClient& operator=(const TestClient&) = delete;
 
   void on_connected(const ZnodeSession& opened) override { session = opened; }
-  [[nodiscard]] bool takes_answers() const override { return reads; }
-  void on_answer(const ZnodeAnswer& answer) override {
+  [[nodiscard]] bool accepts_responses() const override { return reads; }
+  void on_response(const ZnodeResponse& response) override {
     const std::string error =
-        answer.error == znode::ErrorCode::ok ? "ok" : std::to_string(std::to_underlying(answer.error));
-    heard.push_back(error + " " + std::to_string(answer.xid));
-    answers.push_back(answer);
+        response.error == tree::ErrorCode::ok ? "ok" : std::to_string(std::to_underlying(response.error));
+    heard.push_back(error + " " + std::to_string(response.xid));
+    responses.push_back(response);
   }
   void on_event(const ZnodeEvent& event) override {
     constexpr std::string_view kNames[] = {"", "created", "deleted", "changed", "children"};
     heard.push_back(std::string(kNames[std::to_underlying(event.type)]) + " " + std::string(event.path));
   }
-  void on_closed(ZnodeClosed why) override {
-    closed = why;
+  void on_closed(DisconnectReason reason) override {
+    closed = reason;
     connection = nullptr;
   }
 
   /// Returns the request's xid.
-  std::int32_t submit(znode::Operation operation, ByteView body) {
+  std::int32_t submit(tree::Operation operation, ByteView body) {
     connection->submit(++last_xid, std::to_underlying(operation), Buffer::copy_of(body));
     return last_xid;
   }
-  void create(const znode::test::Creation& creation) {
-    submit(znode::Operation::create, znode::test::create_body(creation));
+  void create(const tree::test::Creation& creation) {
+    submit(tree::Operation::create, tree::test::create_body(creation));
   }
-  void set(ByteView path, ByteView data) { submit(znode::Operation::set_data, znode::test::set_data_body(path, data)); }
-  void erase(ByteView path) { submit(znode::Operation::erase, znode::test::erase_body(path)); }
-  void read(znode::Operation operation, ByteView path, bool watch = false) {
-    submit(operation, znode::test::read_body(path, watch));
+  void set(ByteView path, ByteView data) { submit(tree::Operation::set_data, tree::test::set_data_body(path, data)); }
+  void erase(ByteView path) { submit(tree::Operation::erase, tree::test::erase_body(path)); }
+  void read(tree::Operation operation, ByteView path, bool watch = false) {
+    submit(operation, tree::test::read_body(path, watch));
   }
-  void ping() { connection->submit(-2, std::to_underlying(znode::Operation::ping), {}); }
+  void ping() { connection->submit(-2, std::to_underlying(tree::Operation::ping), {}); }
   /// The data in the response to a getData.
-  [[nodiscard]] std::string data(std::size_t answer) const {
-    codec::JuteReader in(answers.at(answer).body.view());
+  [[nodiscard]] std::string data(std::size_t response) const {
+    tree::JuteReader in(responses.at(response).body.view());
     return std::string(in.string());
   }
   std::vector<std::string> hear() {
@@ -302,11 +302,11 @@ class TestClient final : public ZnodeClient {
   Cluster& cluster;
   ZnodeSession session;
   std::vector<std::string> heard;
-  std::vector<ZnodeAnswer> answers;
-  std::optional<ZnodeClosed> closed;
+  std::vector<ZnodeResponse> responses;
+  std::optional<DisconnectReason> closed;
   std::int32_t last_xid = 0;
-  bool reads = true;  ///< see takes_answers()
+  bool reads = true;  ///< see accepts_responses()
   ZnodeConnection* connection;
 };
 
-}  // namespace quorate::service::test
+}  // namespace quorate::zookeeper::test

@@ -10,7 +10,7 @@
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/path.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr Duration kCompareInterval = std::chrono::milliseconds(300);
@@ -34,7 +34,7 @@ void ConfigNode::start() {
   }
 }
 
-void ConfigNode::look() {
+void ConfigNode::check() {
   if (!admits_clients_ && timer_.is_armed()) {
     compare_after({});
   }
@@ -43,15 +43,15 @@ void ConfigNode::look() {
 bool ConfigNode::must_client_wait() {
   if (!admits_clients_ && !waited_since_) {
     admits_clients_ = is_complete();
-    waited_since_ = parts_.clock.now();
-    look();
+    waited_since_ = context_.clock.now();
+    check();
   }
   return !admits_clients_;
 }
 
 Ensemble ConfigNode::written() const {
-  const znode::NodeTable& nodes = store_.tree().nodes();
-  return Ensemble::parse(nodes.data(nodes.find(znode::kConfigPath)).value_or(ByteView()));
+  const tree::NodeTable& nodes = store_.tree().nodes();
+  return Ensemble::parse(nodes.data(nodes.find(tree::kConfigPath)).value_or(ByteView()));
 }
 
 bool ConfigNode::needs_addresses(const Ensemble& ensemble) const {
@@ -60,30 +60,30 @@ bool ConfigNode::needs_addresses(const Ensemble& ensemble) const {
 }
 
 bool ConfigNode::is_complete() const {
-  const consensus::Membership members = parts_.replica->status().membership;
+  const consensus::Membership members = context_.replica->status().membership;
   const Ensemble present = written();
-  if (members.all_nodes() == std::vector{parts_.self} && present.servers.empty() && !config_.lists_single_server) {
+  if (members.all_nodes() == std::vector{context_.self} && present.servers.empty() && !config_.lists_single_server) {
     return true;
   }
   const auto is_missing = [&](const consensus::MemberUrls& member) {
     const auto line = std::ranges::find(present.servers, member_address(member.urls), &EnsembleServer::address);
-    const bool runs = member.node == parts_.self || parts_.replica->linked_since(member.node).has_value();
+    const bool runs = member.node == context_.self || context_.replica->linked_since(member.node).has_value();
     return members.contains(member.node) &&
            (line == present.servers.end() || (runs && line->clients.empty() && needs_addresses(present)));
   };
-  return members.contains(parts_.self) && std::ranges::none_of(parts_.replica->member_urls(), is_missing);
+  return members.contains(context_.self) && std::ranges::none_of(context_.replica->member_urls(), is_missing);
 }
 
 std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
-  const consensus::CoreStatus status = parts_.replica->status();
+  const consensus::CoreStatus status = context_.replica->status();
   const std::vector<NodeId> members = status.membership.all_nodes();
-  if (status.is_changing_members || status.membership.is_joint() || !status.membership.contains(parts_.self) ||
+  if (status.is_changing_members || status.membership.is_joint() || !status.membership.contains(context_.self) ||
       (members.size() == 1 && present.servers.empty() && !config_.lists_single_server)) {
     return std::nullopt;
   }
   std::vector<EnsembleMember> wanted;
   std::string own;
-  for (const consensus::MemberUrls& member : parts_.replica->member_urls()) {
+  for (const consensus::MemberUrls& member : context_.replica->member_urls()) {
     if (status.membership.contains(member.node)) {
       const std::string address = member_address(member.urls);
       if (std::ranges::count(wanted, address, &EnsembleMember::address) != 0) {
@@ -95,11 +95,11 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
         wanted.back().group = weight->group;
         wanted.back().weight = weight->weight;
       }
-      own = member.node == parts_.self ? address : own;
+      own = member.node == context_.self ? address : own;
     }
   }
   Ensemble next{present.servers, store_.zxid()};
-  if (parts_.leadership.is_leader()) {
+  if (context_.leadership.is_leader()) {
     if (wanted.size() != members.size()) {
       return std::nullopt;  // an address is not known yet
     }
@@ -125,31 +125,31 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
 }
 
 void ConfigNode::compare(std::uint64_t) {
-  if (!admits_clients_ && waited_since_ && (is_complete() || parts_.clock.now() - *waited_since_ >= kLongestWait)) {
+  if (!admits_clients_ && waited_since_ && (is_complete() || context_.clock.now() - *waited_since_ >= kLongestWait)) {
     admits_clients_ = true;
     on_complete_();
   }
-  const bool has_leader = parts_.leadership.has_leader();
+  const bool has_leader = context_.leadership.has_leader();
   const std::optional<Ensemble> next = has_leader ? correct(written()) : std::nullopt;
   if (!next) {
     compare_after(has_leader && !admits_clients_ && !is_complete() ? kFirstInterval : kCompareInterval);
     return;
   }
-  const znode::NodeIndex node = store_.tree().nodes().find(znode::kConfigPath);
-  codec::JuteWriter body;
-  body.string(znode::kConfigPath);
+  const tree::NodeIndex node = store_.tree().nodes().find(tree::kConfigPath);
+  tree::JuteWriter body;
+  body.string(tree::kConfigPath);
   body.buffer(next->text());
   body.int32(store_.tree().nodes().history(node).version);
   static_cast<void>(
-      engine_.write(std::to_underlying(znode::CommandKind::tool),
-                    encode(znode::ToolCommand{std::to_underlying(znode::Operation::set_data), body.view()}),
-                    parts_.clock.now() + kConfigWriteTimeout, AnswerTo::to<&ConfigNode::on_written>(this)));
+      engine_.write(std::to_underlying(tree::CommandKind::tool),
+                    encode(tree::ToolCommand{std::to_underlying(tree::Operation::set_data), body.view()}),
+                    context_.clock.now() + kConfigWriteTimeout, service::ResponseCallback::to<&ConfigNode::on_written>(this)));
 }
 
-void ConfigNode::on_written(std::uint64_t, const Answer& /*answer*/) {
-  if (!parts_.is_stopped) {
+void ConfigNode::on_written(std::uint64_t, const service::Response& /*response*/) {
+  if (!context_.is_stopped) {
     compare_after(admits_clients_ ? kCompareInterval : kFirstInterval);
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

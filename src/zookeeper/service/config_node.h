@@ -20,44 +20,44 @@
 #include "zookeeper/service/znode_config.h"
 #include "zookeeper/tree/store.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 class ConfigNode {
  public:
   /// `on_complete` is called when clients need not wait any more.
-  ConfigNode(Parts& parts, RequestEngine& engine, const znode::Store& store, const ZnodeConfig& config,
+  ConfigNode(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store, const ZnodeConfig& config,
              Callback<> on_complete)
-      : parts_(parts), engine_(engine), store_(store), config_(config), on_complete_(on_complete) {}
+      : context_(context), engine_(engine), store_(store), config_(config), on_complete_(on_complete) {}
 
   /// Call it after the replica was attached.
   void start();
   void shut_down() { timer_.cancel(); }
   /// Call it when the leader or the members have changed.
-  void look();
+  void check();
   /// Call it when a client's session is open, so that this server has caught up. If it returns true, `on_complete` is
   /// called later.
   [[nodiscard]] bool must_client_wait();
 
  private:
-  void compare_after(Duration time) { timer_.arm(parts_.clock.now() + time); }
+  void compare_after(Duration time) { timer_.arm(context_.clock.now() + time); }
   [[nodiscard]] Ensemble written() const;
   /// True if the node lists all members. If it lists client addresses, it must have that of every running member.
   [[nodiscard]] bool is_complete() const;
   [[nodiscard]] bool needs_addresses(const Ensemble& ensemble) const;
   void compare(std::uint64_t);
-  void on_written(std::uint64_t, const Answer& answer);
+  void on_written(std::uint64_t, const service::Response& response);
   /// The new content in place of `present`. Nothing if `present` is right, or if another member must write.
   [[nodiscard]] std::optional<Ensemble> correct(const Ensemble& present) const;
 
-  Parts& parts_;
-  RequestEngine& engine_;
-  const znode::Store& store_;
+  service::EngineContext& context_;
+  service::RequestEngine& engine_;
+  const tree::Store& store_;
   const ZnodeConfig& config_;
   const Callback<> on_complete_;
   /// Not armed while a write is in progress.
-  env::Timer timer_{parts_.loop, Callback<>::to<&ConfigNode::compare>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&ConfigNode::compare>(this)};
   bool admits_clients_ = config_.client_address.empty();  ///< never becomes false again
   std::optional<Instant> waited_since_;                   ///< when the first client began to wait
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

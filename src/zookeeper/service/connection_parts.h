@@ -11,7 +11,7 @@
 #include "zookeeper/service/watch_removal.h"
 #include "zookeeper/service/watch_table.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 struct ConnectionParts {
   ReplicatedTree& tree;
@@ -25,4 +25,4 @@ struct ConnectionParts {
   Reconfiguration& reconfiguration;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -2,18 +2,18 @@
 
 #include <algorithm>
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 /// All reads of ZooKeeper's API are local, so each client counts as a reader from the start.
 ZnodeConnection& ConnectionTable::add(std::uint64_t number, std::unique_ptr<ClientConnection> connection) {
   ClientConnection& added = *(connections_[number] = std::move(connection));
-  parts_.set_local_readers(connections_.size());
+  context_.set_local_readers(connections_.size());
   return added;
 }
 
 void ConnectionTable::release(std::uint64_t number) {
   if (released_.empty()) {
-    parts_.loop.defer(Callback<>::to<&ConnectionTable::destroy_released>(this));
+    context_.loop.defer(Callback<>::to<&ConnectionTable::destroy_released>(this));
   }
   auto found = connections_.extract(number);
   if (found.empty()) {
@@ -25,16 +25,16 @@ void ConnectionTable::release(std::uint64_t number) {
     sessions_.erase(session);
   }
   released_.push_back(std::move(found.mapped()));
-  parts_.set_local_readers(connections_.size());
+  context_.set_local_readers(connections_.size());
 }
 
 void ConnectionTable::end_read_only() {
   while (!read_only_.empty()) {
-    read_only_.begin()->second->end(ZnodeClosed::unavailable);
+    read_only_.begin()->second->end(DisconnectReason::unavailable);
   }
 }
 
-void ConnectionTable::end_all(ZnodeClosed why) {
+void ConnectionTable::end_all(DisconnectReason reason) {
   end_read_only();
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, connection] : connections_) {
@@ -42,7 +42,7 @@ void ConnectionTable::end_all(ZnodeClosed why) {
   }
   std::ranges::sort(numbers);  // clients must not see the order of a hash table
   for (const std::uint64_t number : numbers) {
-    call<&ClientConnection::end>(number, why);
+    call<&ClientConnection::end>(number, reason);
   }
 }
 
@@ -62,4 +62,4 @@ void ConnectionTable::wake(std::vector<std::uint64_t>& waiting, void (ClientConn
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

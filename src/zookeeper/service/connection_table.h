@@ -14,15 +14,15 @@
 #include <vector>
 
 #include "base/callback.h"
-#include "service/parts.h"
+#include "service/engine_context.h"
 #include "zookeeper/service/client_connection.h"
 #include "zookeeper/service/read_only_connection.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 class ConnectionTable {
  public:
-  explicit ConnectionTable(Parts& parts) : parts_(parts) {}
+  explicit ConnectionTable(service::EngineContext& context) : context_(context) {}
 
   [[nodiscard]] std::uint64_t new_number() { return ++last_number_; }
   ZnodeConnection& add(std::uint64_t number, std::unique_ptr<ClientConnection> connection);
@@ -33,7 +33,7 @@ class ConnectionTable {
   /// The connection has ended.
   void release(std::uint64_t number);
   void end_read_only();
-  void end_all(ZnodeClosed why);
+  void end_all(DisconnectReason reason);
 
   [[nodiscard]] ClientConnection* find(std::uint64_t number) const {
     const auto found = connections_.find(number);
@@ -56,9 +56,9 @@ class ConnectionTable {
   /// Empties `waiting`, and calls the method of each connection in it.
   void wake(std::vector<std::uint64_t>& waiting, void (ClientConnection::*method)()) const;
 
-  /// The connection waits for the ConfigNode. welcome_waiting() calls its ClientConnection::welcome().
-  void welcome_later(std::uint64_t number) { to_welcome_.push_back(number); }
-  void welcome_waiting(std::uint64_t) { wake(to_welcome_, &ClientConnection::welcome); }
+  /// The connection waits for the ConfigNode. complete_deferred_connects() calls its ClientConnection::complete_connect().
+  void defer_connect(std::uint64_t number) { deferred_connects_.push_back(number); }
+  void complete_deferred_connects(std::uint64_t) { wake(deferred_connects_, &ClientConnection::complete_connect); }
 
  private:
   template <auto Method, class... Args>
@@ -69,13 +69,13 @@ class ConnectionTable {
   }
   void destroy_released(std::uint64_t) { released_.clear(); }
 
-  Parts& parts_;
+  service::EngineContext& context_;
   std::uint64_t last_number_ = 0;
   std::unordered_map<std::uint64_t, std::unique_ptr<ClientConnection>> connections_;
   std::map<std::uint64_t, std::unique_ptr<ReadOnlyConnection>> read_only_;
   std::unordered_map<std::int64_t, std::uint64_t> sessions_;
-  std::vector<std::uint64_t> to_welcome_;
+  std::vector<std::uint64_t> deferred_connects_;
   std::vector<std::unique_ptr<ZnodeConnection>> released_;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr std::string_view kServer = "server.";
@@ -165,4 +165,4 @@ std::vector<EnsembleServer> keep_known(const Ensemble& known, std::span<const En
   return servers;
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -18,7 +18,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 struct EnsembleServer {
   std::uint64_t id = 0;  ///< small, as in ZooKeeper
@@ -59,4 +59,4 @@ struct EnsembleMember {
 /// its id from `known`, or gets the lowest free id if it is new or that id is taken.
 [[nodiscard]] std::vector<EnsembleServer> keep_known(const Ensemble& known, std::span<const EnsembleMember> members);
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 // As ZooKeeper 3.9 writes it, but for the second ports.
@@ -74,4 +74,4 @@ TEST(ensemble, a_server_may_have_the_number_0) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

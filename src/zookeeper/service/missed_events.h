@@ -14,15 +14,15 @@
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 /// Reads a SetWatches (`has_persistent`: SetWatches2). For each watch it calls `missed(event, path)` if the event has
 /// happened, else `watch(path, kind)`. Returns false if the request is malformed.
 template <class Missed, class Watch>
-[[nodiscard]] bool restore_watches(const znode::Tree& tree, ByteView request, bool has_persistent, const Missed& missed,
+[[nodiscard]] bool restore_watches(const tree::Tree& tree, ByteView request, bool has_persistent, const Missed& missed,
                                    const Watch& watch) {
-  using znode::EventType;
-  codec::JuteReader in(request);
+  using tree::EventType;
+  tree::JuteReader in(request);
   const std::int64_t since = in.int64();
   const auto each = [&](WatchKind kind, const auto& event_at) {
     for (std::size_t left = in.count(sizeof(std::int32_t)); left > 0; --left) {
@@ -37,21 +37,21 @@ template <class Missed, class Watch>
       }
     }
   };
-  const auto nothing = [](znode::NodeIndex) { return std::optional<EventType>(); };
-  each(WatchKind::data, [&](znode::NodeIndex node) -> std::optional<EventType> {
-    if (node == znode::kNoNode) {
+  const auto nothing = [](tree::NodeIndex) { return std::optional<EventType>(); };
+  each(WatchKind::data, [&](tree::NodeIndex node) -> std::optional<EventType> {
+    if (node == tree::kNoNode) {
       return EventType::deleted;
     }
     const bool has_changed =
-        tree.nodes().history(node).modified_zxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_watch);
+        tree.nodes().history(node).mzxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_watch);
     return has_changed ? std::optional(EventType::data_changed) : std::nullopt;
   });
-  each(WatchKind::data, [&](znode::NodeIndex node) {
-    const bool is_there = node != znode::kNoNode && !QUORATE_INJECTED_BUG(znode_gap_of_creation);
+  each(WatchKind::data, [&](tree::NodeIndex node) {
+    const bool is_there = node != tree::kNoNode && !QUORATE_INJECTED_BUG(znode_gap_of_creation);
     return is_there ? std::optional(EventType::created) : std::nullopt;
   });
-  each(WatchKind::children, [&](znode::NodeIndex node) -> std::optional<EventType> {
-    if (node == znode::kNoNode) {
+  each(WatchKind::children, [&](tree::NodeIndex node) -> std::optional<EventType> {
+    if (node == tree::kNoNode) {
       return EventType::deleted;
     }
     const bool has_changed = tree.children(node).zxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_children);
@@ -64,4 +64,4 @@ template <class Missed, class Watch>
   return in.ok();
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -1,8 +1,8 @@
 #include "zookeeper/service/quota_report.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
-std::map<std::string, QuotaReport> report_quotas(const znode::Tree& tree) {
+std::map<std::string, QuotaReport> report_quotas(const tree::Tree& tree) {
   // If both limits are set, the hard limit is reported.
   const auto limit = [](std::int64_t hard, std::int64_t soft) { return hard > -1 ? hard : soft; };
   std::map<std::string, QuotaReport> reports;
@@ -16,4 +16,4 @@ std::map<std::string, QuotaReport> report_quotas(const znode::Tree& tree) {
   return reports;
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

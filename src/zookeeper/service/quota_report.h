@@ -7,7 +7,7 @@
 
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 /// Sums over all quotas at or below one top-level node. A limit that a quota does not have counts as -1.
 struct QuotaReport {
@@ -18,6 +18,6 @@ struct QuotaReport {
 };
 
 /// By the name of the top-level node, without a slash.
-[[nodiscard]] std::map<std::string, QuotaReport> report_quotas(const znode::Tree& tree);
+[[nodiscard]] std::map<std::string, QuotaReport> report_quotas(const tree::Tree& tree);
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

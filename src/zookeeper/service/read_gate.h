@@ -11,7 +11,7 @@
 #include "zookeeper/service/connection_table.h"
 #include "zookeeper/service/replicated_tree.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 class ReadGate {
  public:
@@ -36,7 +36,7 @@ class ReadGate {
     paused_.push_back(connection);
     return false;
   }
-  /// Counts the work of a read, in units of state::Work.
+  /// Counts the work of a read, in units of group::Work.
   void count(std::uint64_t work) { work_ += work; }
   /// Call it when the store has executed a transaction completely.
   void resume() { table_.wake(paused_, &ClientConnection::resume); }
@@ -55,7 +55,7 @@ class ReadGate {
   const ConnectionTable& table_;
   std::vector<std::uint64_t> paused_;
   std::uint64_t work_ = 0;
-  env::Timer timer_{tree_.parts().loop, Callback<>::to<&ReadGate::on_next_iteration>(this)};
+  env::Timer timer_{tree_.context().loop, Callback<>::to<&ReadGate::on_next_iteration>(this)};
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -7,22 +7,22 @@
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/write_request.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
-using znode::ErrorCode;
-using znode::Operation;
+using tree::ErrorCode;
+using tree::Operation;
 
-ReadOnlyConnection::ReadOnlyConnection(Parts& parts, const znode::Store& store, bool skips_acl, ZnodeSession session,
-                                       const std::vector<znode::Identity>& identities, ZnodeClient& client,
+ReadOnlyConnection::ReadOnlyConnection(service::EngineContext& context, const tree::Store& store, bool skips_acl, ZnodeSession session,
+                                       const std::vector<tree::Identity>& identities, ZnodeClient& client,
                                        Callback<> released)
-    : parts_(parts),
+    : context_(context),
       store_(store),
       skips_acl_(skips_acl),
       session_(std::move(session)),
-      identities_(znode::Caller::encode(identities)),
+      identities_(tree::Caller::encode(identities)),
       client_(&client),
       released_(released) {
-  opening_.arm(parts.clock.now());
+  opening_.arm(context.clock.now());
 }
 
 void ReadOnlyConnection::open(std::uint64_t) {
@@ -31,45 +31,45 @@ void ReadOnlyConnection::open(std::uint64_t) {
   }
 }
 
-void ReadOnlyConnection::set_identities(std::vector<znode::Identity> identities) {
-  identities_ = znode::Caller::encode(identities);
+void ReadOnlyConnection::set_identities(std::vector<tree::Identity> identities) {
+  identities_ = tree::Caller::encode(identities);
 }
 
 void ReadOnlyConnection::submit(std::int32_t xid, std::int32_t operation, Buffer body) {
   if (client_ == nullptr) {
     return;
   }
-  if (parts_.leadership.has_leader()) {
-    end(ZnodeClosed::unavailable);
+  if (context_.leadership.has_leader()) {
+    end(DisconnectReason::unavailable);
     return;
   }
-  znode::ReadResult result = execute(operation, body.view());
+  tree::ReadResult result = execute(operation, body.view());
   if (client_ == nullptr) {
     return;  // ended by an event
   }
   const bool is_refused = result.error == ErrorCode::unimplemented;
-  client_->on_answer({.xid = xid,
+  client_->on_response({.xid = xid,
                       .zxid = is_refused ? -1 : store_.zxid(),
                       .error = result.error,
                       .body = result.error == ErrorCode::ok ? Buffer::adopt(std::move(result.body)) : Buffer(),
                       .long_body = std::move(result.long_body)});
   if (is_refused || operation == std::to_underlying(Operation::close_session)) {
-    end(is_refused ? ZnodeClosed::refused : ZnodeClosed::session_closed);
+    end(is_refused ? DisconnectReason::refused : DisconnectReason::session_closed);
   }
 }
 
 void ReadOnlyConnection::refuse(std::int32_t xid, ErrorCode error) {
   if (client_ != nullptr) {
-    client_->on_answer({.xid = xid, .zxid = store_.zxid(), .error = error});
+    client_->on_response({.xid = xid, .zxid = store_.zxid(), .error = error});
   }
 }
 
-znode::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView body) const {
-  if (znode::is_read(operation)) {
-    return execute_read(store_.tree(), static_cast<Operation>(operation), body, znode::Caller(identities_, skips_acl_),
+tree::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView body) const {
+  if (tree::is_read(operation)) {
+    return execute_read(store_.tree(), static_cast<Operation>(operation), body, tree::Caller(identities_, skips_acl_),
                         session_.id);
   }
-  if (znode::is_write(operation)) {
+  if (tree::is_write(operation)) {
     return {.error = ErrorCode::not_read_only};
   }
   switch (static_cast<Operation>(operation)) {
@@ -79,7 +79,7 @@ znode::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView b
     case Operation::remove_watches: return {.error = ErrorCode::no_watcher};
     case Operation::add_watch: return {.body = std::string(sizeof(std::int32_t), '\0')};
     case Operation::set_watches: return report_missed(body, false);
-    case Operation::set_watches_with_persistent: return report_missed(body, true);
+    case Operation::set_watches2: return report_missed(body, true);
     case Operation::ping:
     case Operation::close_session: return {};
     default: return {.error = ErrorCode::unimplemented};
@@ -88,10 +88,10 @@ znode::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView b
 
 /// The missed events must be sent now. The client records the answer's zxid as seen, so it would not ask for them
 /// again.
-znode::ReadResult ReadOnlyConnection::report_missed(ByteView watches, bool has_persistent) const {
+tree::ReadResult ReadOnlyConnection::report_missed(ByteView watches, bool has_persistent) const {
   const bool is_well_formed = restore_watches(
       store_.tree(), watches, has_persistent,
-      [this](znode::EventType event, ByteView path) {
+      [this](tree::EventType event, ByteView path) {
         if (client_ != nullptr) {
           client_->on_event({.zxid = -1, .type = event, .path = path});
         }
@@ -106,11 +106,11 @@ void ReadOnlyConnection::close() {
   }
 }
 
-void ReadOnlyConnection::end(ZnodeClosed why) {
+void ReadOnlyConnection::end(DisconnectReason reason) {
   if (ZnodeClient* const client = std::exchange(client_, nullptr); client != nullptr) {
     released_();
-    client->on_closed(why);
+    client->on_closed(reason);
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

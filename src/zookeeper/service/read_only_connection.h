@@ -9,44 +9,44 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "service/parts.h"
+#include "service/engine_context.h"
 #include "zookeeper/service/client.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/store.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 class ReadOnlyConnection final : public ZnodeConnection {
  public:
   /// `released` is called once, when the connection has ended. It must not destroy this object at once.
-  ReadOnlyConnection(Parts& parts, const znode::Store& store, bool skips_acl, ZnodeSession session,
-                     const std::vector<znode::Identity>& identities, ZnodeClient& client, Callback<> released);
+  ReadOnlyConnection(service::EngineContext& context, const tree::Store& store, bool skips_acl, ZnodeSession session,
+                     const std::vector<tree::Identity>& identities, ZnodeClient& client, Callback<> released);
 
   // ZnodeConnection
-  void set_identities(std::vector<znode::Identity> identities) override;
+  void set_identities(std::vector<tree::Identity> identities) override;
   void submit(std::int32_t xid, std::int32_t operation, Buffer body) override;
-  void refuse(std::int32_t xid, znode::ErrorCode error) override;
+  void refuse(std::int32_t xid, tree::ErrorCode error) override;
   void touch() override {}
   void resume() override {}
   [[nodiscard]] bool is_full() const override { return false; }
   [[nodiscard]] std::size_t pending() const override { return 0; }
   void close() override;
 
-  void end(ZnodeClosed why);
+  void end(DisconnectReason reason);
 
  private:
   void open(std::uint64_t);
-  [[nodiscard]] znode::ReadResult execute(std::int32_t operation, ByteView body) const;
-  [[nodiscard]] znode::ReadResult report_missed(ByteView watches, bool has_persistent) const;
+  [[nodiscard]] tree::ReadResult execute(std::int32_t operation, ByteView body) const;
+  [[nodiscard]] tree::ReadResult report_missed(ByteView watches, bool has_persistent) const;
 
-  Parts& parts_;
-  const znode::Store& store_;
+  service::EngineContext& context_;
+  const tree::Store& store_;
   const bool skips_acl_;
   const ZnodeSession session_;
   std::string identities_;
   ZnodeClient* client_;  ///< null: the connection has ended
   const Callback<> released_;
-  env::Timer opening_{parts_.loop, Callback<>::to<&ReadOnlyConnection::open>(this)};
+  env::Timer opening_{context_.loop, Callback<>::to<&ReadOnlyConnection::open>(this)};
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -7,7 +7,7 @@
 #include "consensus/contract/membership_codec.h"
 #include "zookeeper/tree/jute.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 /// Calls `visit` for each part that is not empty, without spaces around it.
@@ -81,7 +81,7 @@ bool is_leaving(const ReconfigRequest& request, std::uint64_t id) {
 }
 
 /// True if most voters run, and are not among `moved`.
-bool most_voters_stay(std::span<const PresentMember> members, const std::vector<NodeId>& moved) {
+bool majority_stays(std::span<const PresentMember> members, const std::vector<NodeId>& moved) {
   const auto voters = std::ranges::count(members, true, &PresentMember::will_vote);
   const auto staying = std::ranges::count_if(members, [&moved](const PresentMember& one) {
     return one.will_vote && one.is_running && std::ranges::count(moved, one.node) == 0;
@@ -92,7 +92,7 @@ bool most_voters_stay(std::span<const PresentMember> members, const std::vector<
 }  // namespace
 
 std::optional<ReconfigRequest> ReconfigRequest::decode(ByteView body) {
-  codec::JuteReader in(body);
+  tree::JuteReader in(body);
   ReconfigRequest request;
   request.joining = in.string();
   request.leaving = in.string();
@@ -131,21 +131,21 @@ std::optional<std::vector<EnsembleServer>> wanted_servers(const ReconfigRequest&
   return is_well_formed && voters >= fewest_voters ? std::optional(std::move(servers)) : std::nullopt;
 }
 
-std::expected<std::vector<MemberChange>, znode::ErrorCode> changes_to(std::span<const EnsembleServer> wanted,
+std::expected<std::vector<service::MemberChange>, tree::ErrorCode> changes_to(std::span<const EnsembleServer> wanted,
                                                                       const ReconfigRequest& request,
                                                                       const Ensemble& present,
                                                                       std::span<const PresentMember> members,
                                                                       bool is_leader) {
-  using Kind = MemberChange::Kind;
+  using Kind = service::MemberChange::Kind;
   const bool uses_tls = std::ranges::any_of(members, [](const auto& one) { return one.urls.starts_with("https:"); });
   const auto is_wanted = [wanted](std::string_view address) {
     return std::ranges::count(wanted, address, &EnsembleServer::address) != 0;
   };
-  std::vector<MemberChange> changes;
+  std::vector<service::MemberChange> changes;
   std::vector<NodeId> moved;
   for (const EnsembleServer& server : wanted) {
     const std::string urls = (uses_tls ? "https://" : "http://") + server.address;
-    const MemberChange addition = {.kind = server.is_voter ? Kind::add : Kind::add_learner, .urls = urls};
+    const service::MemberChange addition = {.kind = server.is_voter ? Kind::add : Kind::add_learner, .urls = urls};
     const PresentMember* member = find_member(members, server.address);
     auto before = std::ranges::find(present.servers, server.address, &EnsembleServer::address);
     if (member != nullptr && is_leaving(request, server.id)) {  // an empty server takes its place
@@ -159,7 +159,7 @@ std::expected<std::vector<MemberChange>, znode::ErrorCode> changes_to(std::span<
           before != present.servers.end() && !is_wanted(before->address) && !is_leaving(request, server.id);
       member = has_moved ? find_member(members, before->address) : nullptr;
       if (member != nullptr && !member->is_running && !is_leader) {
-        return std::unexpected(znode::ErrorCode::new_config_no_quorum);
+        return std::unexpected(tree::ErrorCode::new_config_no_quorum);
       }
       if (member == nullptr || !member->is_running) {
         changes.push_back(addition);
@@ -169,10 +169,10 @@ std::expected<std::vector<MemberChange>, znode::ErrorCode> changes_to(std::span<
       moved.push_back(member->node);
     } else if (before != present.servers.end() && !before->clients.empty() &&
                port_of(server.clients) != port_of(before->clients)) {
-      return std::unexpected(znode::ErrorCode::bad_arguments);
+      return std::unexpected(tree::ErrorCode::bad_arguments);
     }
     if (before != present.servers.end() && before->is_voter && !server.is_voter) {
-      return std::unexpected(znode::ErrorCode::bad_arguments);
+      return std::unexpected(tree::ErrorCode::bad_arguments);
     }
     if (server.is_voter && !member->will_vote) {  // a new voter is listed as an observer until it has caught up
       changes.push_back({.kind = Kind::promote, .node = member->node});
@@ -183,10 +183,10 @@ std::expected<std::vector<MemberChange>, znode::ErrorCode> changes_to(std::span<
       changes.insert(member.is_running ? changes.end() : changes.begin(), {.kind = Kind::remove, .node = member.node});
     }
   }
-  if (!moved.empty() && !most_voters_stay(members, moved)) {
-    return std::unexpected(znode::ErrorCode::new_config_no_quorum);
+  if (!moved.empty() && !majority_stays(members, moved)) {
+    return std::unexpected(tree::ErrorCode::new_config_no_quorum);
   }
   return changes;
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

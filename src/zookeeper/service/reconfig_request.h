@@ -15,7 +15,7 @@
 #include "zookeeper/service/ensemble.h"
 #include "zookeeper/tree/protocol.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 struct ReconfigRequest {
   std::string joining{};      ///< "server.5=host:2888:3888:participant;2181,..."
@@ -52,8 +52,8 @@ struct PresentMember {
 /// port. new_config_no_quorum: most voters must run and keep their address, so that a wrong address can be corrected.
 /// This error is also returned if a server with a new address seems stopped and this node is not the leader. This node
 /// may have lost only its own connection to that server.
-[[nodiscard]] std::expected<std::vector<MemberChange>, znode::ErrorCode> changes_to(
+[[nodiscard]] std::expected<std::vector<service::MemberChange>, tree::ErrorCode> changes_to(
     std::span<const EnsembleServer> wanted, const ReconfigRequest& request, const Ensemble& present,
     std::span<const PresentMember> members, bool is_leader);
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

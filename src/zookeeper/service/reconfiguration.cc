@@ -7,10 +7,10 @@
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/path.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
-using znode::ErrorCode;
+using tree::ErrorCode;
 
 constexpr Duration kReconfigurationTimeout = std::chrono::seconds(20);
 constexpr Duration kRetryInterval = std::chrono::milliseconds(100);
@@ -20,25 +20,25 @@ constexpr Duration kTimeToGetSteady = std::chrono::seconds(8);
 constexpr Duration kTimeToConnect = std::chrono::seconds(3);
 
 /// The error for a failed change. Nothing if the change may have happened.
-std::optional<ErrorCode> error_of(Outcome outcome) {
+std::optional<ErrorCode> error_of(service::Outcome outcome) {
   switch (outcome) {
-    case Outcome::bad_member_change:
-    case Outcome::member_not_found:
-    case Outcome::peer_url_exists:
-    case Outcome::too_many_members:
-    case Outcome::not_a_learner: return ErrorCode::bad_arguments;
-    case Outcome::not_enough_started:
-    case Outcome::unhealthy_cluster:
-    case Outcome::learner_not_ready:
-    case Outcome::member_is_needed:
-    case Outcome::quorums_do_not_fit: return ErrorCode::new_config_no_quorum;
+    case service::Outcome::bad_member_change:
+    case service::Outcome::member_not_found:
+    case service::Outcome::peer_url_exists:
+    case service::Outcome::too_many_members:
+    case service::Outcome::not_a_learner: return ErrorCode::bad_arguments;
+    case service::Outcome::not_enough_started:
+    case service::Outcome::unhealthy_cluster:
+    case service::Outcome::learner_not_ready:
+    case service::Outcome::member_is_needed:
+    case service::Outcome::quorums_do_not_fit: return ErrorCode::new_config_no_quorum;
     default: return std::nullopt;
   }
 }
 
 }  // namespace
 
-void Reconfiguration::ask(std::uint64_t connection, std::string identities, Buffer body) {
+void Reconfiguration::submit(std::uint64_t connection, std::string identities, Buffer body) {
   waiting_.push_back({connection, std::move(identities), std::move(body)});
   if (waiting_.size() == 1) {
     begin();
@@ -54,17 +54,17 @@ void Reconfiguration::shut_down() {
 }
 
 void Reconfiguration::begin() {
-  deadline_ = parts_.clock.now() + kReconfigurationTimeout;
+  deadline_ = context_.clock.now() + kReconfigurationTimeout;
   has_changed_ = false;
   static_cast<void>(
-      engine_.barrier_read(RequestEngine::ReadFrom::newest, deadline_, AnswerTo::to<&Reconfiguration::on_fresh>(this)));
+      engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, deadline_, service::ResponseCallback::to<&Reconfiguration::on_fresh>(this)));
 }
 
-void Reconfiguration::on_fresh(std::uint64_t, const Answer& answer) {
+void Reconfiguration::on_fresh(std::uint64_t, const service::Response& response) {
   if (waiting_.empty()) {
     return;  // the service was shut down
   }
-  if (answer.outcome != Outcome::ok) {
+  if (response.outcome != service::Outcome::ok) {
     finish(std::nullopt);
     return;
   }
@@ -72,9 +72,9 @@ void Reconfiguration::on_fresh(std::uint64_t, const Answer& answer) {
 }
 
 void Reconfiguration::consider() {
-  const bool is_alone = fewest_voters_ > 1 && parts_.replica->status().membership.all_nodes().size() == 1;
+  const bool is_alone = fewest_voters_ > 1 && context_.replica->status().membership.all_nodes().size() == 1;
   if (!is_alone && !knows_all_members()) {
-    if (parts_.clock.now() >= deadline_) {
+    if (context_.clock.now() >= deadline_) {
       finish(std::nullopt);
       return;
     }
@@ -83,28 +83,28 @@ void Reconfiguration::consider() {
   }
   const ErrorCode error = check(waiting_.front());
   const bool lacks_server = error == ErrorCode::ok ? replaces_lost_server() : error == ErrorCode::new_config_no_quorum;
-  const Instant now = parts_.clock.now();
+  const Instant now = context_.clock.now();
   if (lacks_server && now < deadline_ - kReconfigurationTimeout + kTimeToConnect) {
     retry_later(&Reconfiguration::consider);
     return;
   }
   if (error != ErrorCode::ok) {
-    finish(znode::ReadResult{.error = error});
+    finish(tree::ReadResult{.error = error});
     return;
   }
   continue_changes();
 }
 
 bool Reconfiguration::replaces_lost_server() const {
-  const auto removes = [](const MemberChange& change) { return change.kind == MemberChange::Kind::remove; };
+  const auto removes = [](const service::MemberChange& change) { return change.kind == service::MemberChange::Kind::remove; };
   return !changes_.empty() && removes(changes_.front()) && !std::ranges::all_of(changes_, removes);
 }
 
 /// False if servers have just started or joined, and ConfigNode has not written them yet. A change of the old list
 /// would remove the new ones.
 bool Reconfiguration::knows_all_members() const {
-  const znode::NodeTable& nodes = store_.tree().nodes();
-  const Ensemble written = Ensemble::parse(nodes.data(nodes.find(znode::kConfigPath)).value_or(ByteView()));
+  const tree::NodeTable& nodes = store_.tree().nodes();
+  const Ensemble written = Ensemble::parse(nodes.data(nodes.find(tree::kConfigPath)).value_or(ByteView()));
   const std::vector<consensus::MemberUrls> members = members_->urls();
   return !written.servers.empty() && std::ranges::all_of(members, [&](const consensus::MemberUrls& member) {
     return std::ranges::count(written.servers, member_address(member.urls), &EnsembleServer::address) != 0;
@@ -118,17 +118,17 @@ std::vector<PresentMember> Reconfiguration::present_members() const {
     members.push_back({.node = one.node,
                        .urls = one.urls,
                        .will_vote = one.will_vote || cluster.is_voter(one.node),
-                       .is_running = one.node == parts_.self || parts_.replica->linked_since(one.node).has_value()});
+                       .is_running = one.node == context_.self || context_.replica->linked_since(one.node).has_value()});
   }
   return members;
 }
 
 /// Checks in ZooKeeper's order, because a client gets the first error.
-ErrorCode Reconfiguration::check(const Asked& asked) {
-  const znode::Tree& tree = store_.tree();
-  const znode::NodeIndex node = tree.nodes().find(znode::kConfigPath);
+ErrorCode Reconfiguration::check(const PendingRequest& requested) {
+  const tree::Tree& tree = store_.tree();
+  const tree::NodeIndex node = tree.nodes().find(tree::kConfigPath);
   const Ensemble present = Ensemble::parse(tree.nodes().data(node).value_or(ByteView()));
-  const std::optional<ReconfigRequest> request = ReconfigRequest::decode(asked.body.view());
+  const std::optional<ReconfigRequest> request = ReconfigRequest::decode(requested.body.view());
   if (!request) {
     return ErrorCode::marshalling_error;
   }
@@ -139,22 +139,22 @@ ErrorCode Reconfiguration::check(const Asked& asked) {
     return ErrorCode::bad_version;
   }
   const std::optional<std::vector<EnsembleServer>> wanted = wanted_servers(*request, present, fewest_voters_);
-  if (!wanted || !parts_.replica->status().membership.weights.empty()) {
+  if (!wanted || !context_.replica->status().membership.weights.empty()) {
     return ErrorCode::bad_arguments;  // ZooKeeper has no such changes of servers with weights either
   }
-  const auto changes = changes_to(*wanted, *request, present, present_members(), parts_.leadership.is_leader());
+  const auto changes = changes_to(*wanted, *request, present, present_members(), context_.leadership.is_leader());
   if (!changes) {
     return changes.error();
   }
-  if (!znode::Caller(asked.identities, skips_acl_)
-           .may(znode::Permission::write, tree.access().list(tree.nodes().at(node).access))) {
+  if (!tree::Caller(requested.identities, skips_acl_)
+           .may(tree::Permission::write, tree.acls().list(tree.nodes().at(node).acl))) {
     return ErrorCode::no_auth;
   }
   wanted_ = *wanted;
   changes_.assign(changes->begin(), changes->end());
   promoted_.clear();
-  for (const MemberChange& change : changes_) {
-    if (change.kind == MemberChange::Kind::promote) {
+  for (const service::MemberChange& change : changes_) {
+    if (change.kind == service::MemberChange::Kind::promote) {
       promoted_.push_back(change.node);
     }
   }
@@ -166,42 +166,42 @@ void Reconfiguration::continue_changes() {
     write_text();
     return;
   }
-  changing_ = members_->change(changes_.front(), deadline_, AnswerTo::to<&Reconfiguration::on_changed>(this));
+  changing_ = members_->change(changes_.front(), deadline_, service::ResponseCallback::to<&Reconfiguration::on_changed>(this));
 }
 
-void Reconfiguration::on_changed(std::uint64_t, const Answer& answer) {
+void Reconfiguration::on_changed(std::uint64_t, const service::Response& response) {
   changing_ = 0;
-  if (answer.outcome == Outcome::ok) {
+  if (response.outcome == service::Outcome::ok) {
     changes_.pop_front();
     has_changed_ = true;
     continue_changes();
     return;
   }
-  const Instant now = parts_.clock.now();
+  const Instant now = context_.clock.now();
   const bool may_be_too_early =
-      answer.outcome == Outcome::unhealthy_cluster || answer.outcome == Outcome::not_enough_started;
+      response.outcome == service::Outcome::unhealthy_cluster || response.outcome == service::Outcome::not_enough_started;
   if (may_be_too_early && now < deadline_ - kReconfigurationTimeout + kTimeToGetSteady) {
     // If no change is done yet, the plan is made again, because a server may have connected meanwhile.
     retry_later(has_changed_ ? &Reconfiguration::continue_changes : &Reconfiguration::consider);
     return;
   }
-  const std::optional<ErrorCode> error = error_of(answer.outcome);
-  finish(error ? Result(znode::ReadResult{.error = *error}) : std::nullopt);
+  const std::optional<ErrorCode> error = error_of(response.outcome);
+  finish(error ? Result(tree::ReadResult{.error = *error}) : std::nullopt);
 }
 
 void Reconfiguration::write_text() {
-  if (parts_.clock.now() >= deadline_) {
+  if (context_.clock.now() >= deadline_) {
     finish(std::nullopt);
     return;
   }
-  const consensus::Membership members = parts_.replica->status().membership;
+  const consensus::Membership members = context_.replica->status().membership;
   const consensus::Membership cluster = members_->status().membership;
   const bool has_promoted = std::ranges::all_of(promoted_, [&](NodeId node) { return members.is_voter(node); });
   if (members.is_joint() || members.all_nodes() != cluster.all_nodes() || !has_promoted) {
     retry_later(&Reconfiguration::write_text);
     return;
   }
-  const znode::NodeIndex node = store_.tree().nodes().find(znode::kConfigPath);
+  const tree::NodeIndex node = store_.tree().nodes().find(tree::kConfigPath);
   Ensemble next{wanted_, store_.zxid()};
   for (const consensus::MemberUrls& member : members_->urls()) {
     const auto server = std::ranges::find(next.servers, member_address(member.urls), &EnsembleServer::address);
@@ -209,37 +209,37 @@ void Reconfiguration::write_text() {
       server->is_voter = members.is_voter(member.node);  // a new one first catches up
     }
   }
-  codec::JuteWriter body;
-  body.string(znode::kConfigPath);
+  tree::JuteWriter body;
+  body.string(tree::kConfigPath);
   body.buffer(next.text());
   body.int32(store_.tree().nodes().history(node).version);
   static_cast<void>(
-      engine_.write(std::to_underlying(znode::CommandKind::tool),
-                    encode(znode::ToolCommand{std::to_underlying(znode::Operation::set_data), body.view()}), deadline_,
-                    AnswerTo::to<&Reconfiguration::on_written>(this)));
+      engine_.write(std::to_underlying(tree::CommandKind::tool),
+                    encode(tree::ToolCommand{std::to_underlying(tree::Operation::set_data), body.view()}), deadline_,
+                    service::ResponseCallback::to<&Reconfiguration::on_written>(this)));
 }
 
-void Reconfiguration::on_written(std::uint64_t, const Answer& answer) {
+void Reconfiguration::on_written(std::uint64_t, const service::Response& response) {
   if (waiting_.empty()) {
     return;  // shut down
   }
-  if (answer.outcome != Outcome::ok) {
+  if (response.outcome != service::Outcome::ok) {
     finish(std::nullopt);
     return;
   }
-  if (codec::JuteReader(answer.body.view()).int32() != 0) {
+  if (tree::JuteReader(response.body.view()).int32() != 0) {
     retry_later(&Reconfiguration::write_text);
     return;  // ConfigNode changed the znode first, so the version did not match
   }
-  codec::JuteWriter body;
-  body.string(znode::kConfigPath);
+  tree::JuteWriter body;
+  body.string(tree::kConfigPath);
   body.boolean(false);
-  finish(execute_read(store_.tree(), znode::Operation::get_data, body.view(), znode::Caller({}, true), 0));
+  finish(execute_read(store_.tree(), tree::Operation::get_data, body.view(), tree::Caller({}, true), 0));
 }
 
 void Reconfiguration::retry_later(Step step) {
   retried_step_ = step;
-  timer_.arm(parts_.clock.now() + kRetryInterval);
+  timer_.arm(context_.clock.now() + kRetryInterval);
 }
 
 void Reconfiguration::finish(Result result) {
@@ -251,4 +251,4 @@ void Reconfiguration::finish(Result result) {
   end_(connection, result);
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

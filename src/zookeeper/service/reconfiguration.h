@@ -22,17 +22,17 @@
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/store.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 class Reconfiguration {
  public:
   /// Empty if the outcome is unknown.
-  using Result = std::optional<znode::ReadResult>;
+  using Result = std::optional<tree::ReadResult>;
   using End = std::function<void(std::uint64_t connection, const Result& result)>;
 
-  /// If `config.members` is null, ask() must not be called.
-  Reconfiguration(Parts& parts, RequestEngine& engine, const znode::Store& store, const ZnodeConfig& config, End end)
-      : parts_(parts),
+  /// If `config.members` is null, submit() must not be called.
+  Reconfiguration(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store, const ZnodeConfig& config, End end)
+      : context_(context),
         engine_(engine),
         store_(store),
         members_(config.members),
@@ -41,52 +41,52 @@ class Reconfiguration {
         end_(std::move(end)) {}
 
   /// `end` is called later, once, unless the service shuts down. `identities`: the client's identities, see
-  /// znode::Caller.
-  void ask(std::uint64_t connection, std::string identities, Buffer body);
+  /// tree::Caller.
+  void submit(std::uint64_t connection, std::string identities, Buffer body);
   void shut_down();
 
  private:
   using Step = void (Reconfiguration::*)();
-  struct Asked {
+  struct PendingRequest {
     std::uint64_t connection = 0;
     std::string identities;
     Buffer body;
   };
 
   void begin();
-  void on_fresh(std::uint64_t, const Answer& answer);
+  void on_fresh(std::uint64_t, const service::Response& response);
   void consider();
   [[nodiscard]] bool knows_all_members() const;
   [[nodiscard]] std::vector<PresentMember> present_members() const;
   /// Also fills `wanted_` and `changes_`.
-  [[nodiscard]] znode::ErrorCode check(const Asked& asked);
+  [[nodiscard]] tree::ErrorCode check(const PendingRequest& requested);
   /// True if a server that is not connected must be replaced by another one.
   [[nodiscard]] bool replaces_lost_server() const;
   void continue_changes();
-  void on_changed(std::uint64_t, const Answer& answer);
+  void on_changed(std::uint64_t, const service::Response& response);
   /// Writes the servers as the client named them, when the tree has the members of the cluster.
   void write_text();
-  void on_written(std::uint64_t, const Answer& answer);
+  void on_written(std::uint64_t, const service::Response& response);
   void retry_later(Step step);
   void on_retry(std::uint64_t) { (this->*retried_step_)(); }
   void finish(Result result);
 
-  Parts& parts_;
-  RequestEngine& engine_;
-  const znode::Store& store_;
-  ClusterMembers* const members_;
+  service::EngineContext& context_;
+  service::RequestEngine& engine_;
+  const tree::Store& store_;
+  service::ClusterMembers* const members_;
   const std::size_t fewest_voters_;  ///< as in ZooKeeper
   const bool skips_acl_;
   const End end_;
-  std::deque<Asked> waiting_;  ///< the first one is served
+  std::deque<PendingRequest> waiting_;  ///< the first one is served
   Instant deadline_;
   std::vector<EnsembleServer> wanted_;
-  std::deque<MemberChange> changes_;  ///< not done yet
+  std::deque<service::MemberChange> changes_;  ///< not done yet
   bool has_changed_ = false;          ///< the first change is done
   std::vector<NodeId> promoted_;  ///< members that get a vote in the tree's group soon after their vote in the cluster
   Ticket changing_ = 0;
   Step retried_step_ = nullptr;
-  env::Timer timer_{parts_.loop, Callback<>::to<&Reconfiguration::on_retry>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&Reconfiguration::on_retry>(this)};
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -9,20 +9,20 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "service/parts.h"
+#include "service/engine_context.h"
 #include "zookeeper/service/connection_table.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 class RenewalTimer {
  public:
-  RenewalTimer(const Parts& parts, const ConnectionTable& table) : parts_(parts), table_(table) {}
+  RenewalTimer(const service::EngineContext& context, const ConnectionTable& table) : context_(context), table_(table) {}
 
   /// Calls ClientConnection::renew_if_due() soon.
   void add(std::uint64_t connection) {
     waiting_.push_back(connection);
     if (!timer_.is_armed()) {
-      timer_.arm(parts_.clock.now() + kDelay);
+      timer_.arm(context_.clock.now() + kDelay);
     }
   }
 
@@ -31,10 +31,10 @@ class RenewalTimer {
 
   void on_due(std::uint64_t) { table_.wake(waiting_, &ClientConnection::renew_if_due); }
 
-  const Parts& parts_;
+  const service::EngineContext& context_;
   const ConnectionTable& table_;
   std::vector<std::uint64_t> waiting_;
-  env::Timer timer_{parts_.loop, Callback<>::to<&RenewalTimer::on_due>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&RenewalTimer::on_due>(this)};
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

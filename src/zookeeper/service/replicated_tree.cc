@@ -5,19 +5,19 @@
 #include "service/node_groups.h"
 #include "zookeeper/service/session_timeout.h"
 #include "zookeeper/tree/jute.h"
-#include "zookeeper/tree/long_answer.h"
+#include "zookeeper/tree/long_response.h"
 #include "zookeeper/tree/read.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
-using znode::CommandKind;
-using znode::Decided;
+using tree::CommandKind;
+using tree::LeaderFlags;
 
 namespace {
 
 /// The error, then the response.
-Buffer tool_reply(znode::ErrorCode error, ByteView body) {
-  codec::JuteWriter out;
+Buffer tool_reply(tree::ErrorCode error, ByteView body) {
+  tree::JuteWriter out;
   out.int32(std::to_underlying(error));
   out.encoded(body);
   return Buffer::adopt(out.take());
@@ -25,25 +25,25 @@ Buffer tool_reply(znode::ErrorCode error, ByteView body) {
 
 }  // namespace
 
-ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const GroupContext& context, znode::StoreObserver& observer,
+ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context, tree::StoreObserver& observer,
                                Callback<> group_changed)
     : config_(config),
-      parts_(config, context.group, context.self, context.incarnation, context.clock, context.loop, context.traces,
+      context_(config, context.group, context.self, context.incarnation, context.clock, context.loop, context.traces,
              *this),
-      engine_(parts_),
-      store_(context.group, context.records, observer, config.version, config.hash_key, config.most_saves_put_off),
+      engine_(context_),
+      store_(context.group, context.records, observer, config.version, config.hash_key, config.max_deferred_saves),
       group_changed_(group_changed) {}
 
 void ReplicatedTree::attach(group::Replica& replica) {
   attached_ = now();
-  leadership_record_ = LeadershipRecord(attached_);
+  leadership_tracker_ = LeadershipTracker(attached_);
   engine_.attach(replica);
 }
 
 void ReplicatedTree::on_group_changed() {
-  if (parts_.replica != nullptr) {
-    const consensus::CoreStatus status = parts_.replica->status();
-    leadership_record_.look(parts_.leadership, status.last, status.commit, now());
+  if (context_.replica != nullptr) {
+    const consensus::CoreStatus status = context_.replica->status();
+    leadership_tracker_.update(context_.leadership, status.last, status.commit, now());
   }
   group_changed_();
 }
@@ -53,30 +53,30 @@ bool ReplicatedTree::lacks_votes() const {
 }
 
 bool ReplicatedTree::is_read_only() const {
-  return !parts_.leadership.has_leader() && !lacks_votes() && now() - attached_ >= config_.read_only_after &&
-         parts_.leadership.time_without_leader(now()) >= config_.read_only_after;
+  return !context_.leadership.has_leader() && !lacks_votes() && now() - attached_ >= config_.read_only_after &&
+         context_.leadership.time_without_leader(now()) >= config_.read_only_after;
 }
 
 ZnodeStats ReplicatedTree::stats() const {
-  const bool is_serving = parts_.leadership.has_leader() && parts_.catch_up_state() == Outcome::ok &&
-                          !parts_.replica->receives_snapshot_since() && !lacks_votes();
+  const bool is_serving = context_.leadership.has_leader() && context_.catch_up_state() == service::Outcome::ok &&
+                          !context_.replica->receives_snapshot_since() && !lacks_votes();
   ZnodeStats stats{.zxid = store_.zxid(),
                    .nodes = store_.tree().nodes().size() + 1,  // ZooKeeper counts the root twice
                    .ephemerals = store_.tree().ephemerals(),
                    .sessions = store_.sessions().size(),
                    .data_bytes = store_.tree().nodes().data_bytes(),
-                   .is_leader = parts_.leadership.is_leader(),
-                   .has_leader = parts_.leadership.has_leader(),
+                   .is_leader = context_.leadership.is_leader(),
+                   .has_leader = context_.leadership.has_leader(),
                    .is_serving = is_serving,
                    .is_read_only = is_read_only(),
                    .lacks_votes = lacks_votes()};
   stats.proposals = proposals_;
   stats.proposed = proposed_;
-  stats.expired_sessions = parts_.stats.expired;
-  stats.sent_snapshots = parts_.stats.sent_snapshots;
+  stats.expired_sessions = context_.stats.expired;
+  stats.sent_snapshots = context_.stats.sent_snapshots;
   stats.saved = saved_;
-  if (parts_.replica != nullptr) {
-    stats.leadership = leadership_record_.stats(parts_.replica->committed(), now());
+  if (context_.replica != nullptr) {
+    stats.leadership = leadership_tracker_.stats(context_.replica->committed(), now());
     stats.leadership.commits += additional_commits_;
   }
   return stats;
@@ -84,40 +84,40 @@ ZnodeStats ReplicatedTree::stats() const {
 
 void ReplicatedTree::on_saved(std::int64_t zxid) {
   constexpr std::int64_t kMsPerSecond = 1000;
-  saved_ = {.zxid = zxid, .unix_s = parts_.clock.wall().unix_ms / kMsPerSecond};
+  saved_ = {.zxid = zxid, .unix_s = context_.clock.wall().unix_ms / kMsPerSecond};
 }
 
 // ---- tools ----------------------------------------------------------------------------------------------------
 
-void ReplicatedTree::answer_tool(const state::RequestOrigin& origin, const znode::Reply& reply) {
-  if (Request* const request = engine_.on_applied(origin)) {
-    engine_.complete(*request, Answer{.revision = revision(), .body = tool_reply(reply.error, reply.body.view())});
+void ReplicatedTree::respond_to_tool(const group::RequestOrigin& origin, const tree::Reply& reply) {
+  if (service::Request* const request = engine_.on_applied(origin)) {
+    engine_.complete(*request, service::Response{.revision = revision(), .body = tool_reply(reply.error, reply.body.view())});
   }
 }
 
-void ReplicatedTree::serve(Request& read) {
+void ReplicatedTree::serve(service::Request& read) {
   if (!store_.is_readable()) {
     paused_queries_.push_back(read.number);
     return;
   }
-  znode::ReadResult result{.error = znode::ErrorCode::marshalling_error};
-  if (const std::optional<znode::ToolCommand> query = znode::decode_tool(read.bytes.view())) {
-    result.error = znode::ErrorCode::unimplemented;
-    if (znode::is_read(query->operation)) {
-      result = execute_read(store_.tree(), static_cast<znode::Operation>(query->operation), query->body,
-                            znode::Caller({}, true), 0);
+  tree::ReadResult result{.error = tree::ErrorCode::marshalling_error};
+  if (const std::optional<tree::ToolCommand> query = tree::decode_tool(read.bytes.view())) {
+    result.error = tree::ErrorCode::unimplemented;
+    if (tree::is_read(query->operation)) {
+      result = execute_read(store_.tree(), static_cast<tree::Operation>(query->operation), query->body,
+                            tree::Caller({}, true), 0);
     }
   }
   if (result.long_body != nullptr) {
     result.body = result.long_body->read_all();
     result.error = result.long_body->error();
   }
-  parts_.finish(read, Answer{.revision = revision(), .body = tool_reply(result.error, result.body)});
+  context_.finish(read, service::Response{.revision = revision(), .body = tool_reply(result.error, result.body)});
 }
 
 void ReplicatedTree::resume_queries() {
   for (const Ticket ticket : std::exchange(paused_queries_, {})) {
-    if (Request* const read = engine_.find_waiting(ticket)) {
+    if (service::Request* const read = engine_.find_waiting(ticket)) {
       serve(*read);
     }
   }
@@ -127,8 +127,8 @@ void ReplicatedTree::resume_queries() {
 
 /// In ZooKeeper's metrics each write is a proposal.
 void ReplicatedTree::count_proposal(std::uint8_t kind, ByteView request) const {
-  std::optional<znode::WriteBatchCommand> batch =
-      kind == std::to_underlying(CommandKind::write_batch) ? znode::decode_write_batch(request) : std::nullopt;
+  std::optional<tree::WriteBatchCommand> batch =
+      kind == std::to_underlying(CommandKind::write_batch) ? tree::decode_write_batch(request) : std::nullopt;
   do {
     proposals_.count(batch ? batch->take_first().body.size() : request.size());
     ++proposed_;
@@ -141,13 +141,13 @@ std::uint64_t ReplicatedTree::decide(std::uint8_t kind, ByteView request) const 
       command != CommandKind::write && command != CommandKind::write_batch && command != CommandKind::tool) {
     return 0;
   }
-  return (config_.allows_ttl ? std::to_underlying(Decided::allows_ttl) : 0U) |
-         (config_.enforces_quota ? std::to_underlying(Decided::enforces_quota) : 0U) |
-         (config_.skips_acl ? std::to_underlying(Decided::skips_acl) : 0U);
+  return (config_.allows_ttl ? std::to_underlying(LeaderFlags::allows_ttl) : 0U) |
+         (config_.enforces_quota ? std::to_underlying(LeaderFlags::enforces_quota) : 0U) |
+         (config_.skips_acl ? std::to_underlying(LeaderFlags::skips_acl) : 0U);
 }
 
-std::vector<Expiring> ReplicatedTree::expiring() const {
-  std::vector<Expiring> sessions;
+std::vector<service::Expiring> ReplicatedTree::expiring() const {
+  std::vector<service::Expiring> sessions;
   sessions.reserve(store_.sessions().size());
   for (const auto& [id, session] : store_.sessions()) {
     sessions.push_back({id, session_time_to_live(session.timeout_ms)});
@@ -155,16 +155,16 @@ std::vector<Expiring> ReplicatedTree::expiring() const {
   return sessions;
 }
 
-Buffer ReplicatedTree::describe(const Request& /*question*/, std::int64_t /*id*/,
-                                const ExpiryTimes::View& times) const {
+Buffer ReplicatedTree::describe(const service::Request& /*question*/, std::int64_t /*id*/,
+                                const service::ExpiryTimes::View& times) const {
   const char state = static_cast<char>(times.state);
   return Buffer::copy_of({&state, 1});
 }
 
-ServiceState::OwnCommand ReplicatedTree::end_of(std::int64_t id) const {
-  const znode::Session* const session = store_.find_session(id);
+service::ServiceState::InternalCommand ReplicatedTree::revoke_command(std::int64_t id) const {
+  const tree::Session* const session = store_.find_session(id);
   return {std::to_underlying(CommandKind::expire),
-          encode(znode::ExpireCommand{id, session == nullptr ? 0 : session->attachment})};
+          encode(tree::ExpireCommand{id, session == nullptr ? 0 : session->connect_index})};
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

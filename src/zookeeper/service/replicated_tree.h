@@ -9,29 +9,29 @@
 #include <vector>
 
 #include "service/request_engine.h"
-#include "zookeeper/service/leadership_record.h"
+#include "zookeeper/service/leadership_tracker.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/tree/store.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
-class ReplicatedTree final : private ServiceState {
+class ReplicatedTree final : private service::ServiceState {
  public:
-  /// `group_changed`: see ServiceState::on_group_changed().
-  ReplicatedTree(const ZnodeConfig& config, const GroupContext& context, znode::StoreObserver& observer,
+  /// `group_changed`: see service::ServiceState::on_group_changed().
+  ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context, tree::StoreObserver& observer,
                  Callback<> group_changed);
 
   void attach(group::Replica& replica);
   [[nodiscard]] const ZnodeConfig& config() const { return config_; }
-  [[nodiscard]] Parts& parts() { return parts_; }
-  [[nodiscard]] const Parts& parts() const { return parts_; }
-  [[nodiscard]] RequestEngine& engine() { return engine_; }
-  [[nodiscard]] const RequestEngine& engine() const { return engine_; }
-  [[nodiscard]] znode::Store& store() { return store_; }
-  [[nodiscard]] const znode::Store& store() const { return store_; }
-  [[nodiscard]] Instant now() const { return parts_.clock.now(); }
+  [[nodiscard]] service::EngineContext& context() { return context_; }
+  [[nodiscard]] const service::EngineContext& context() const { return context_; }
+  [[nodiscard]] service::RequestEngine& engine() { return engine_; }
+  [[nodiscard]] const service::RequestEngine& engine() const { return engine_; }
+  [[nodiscard]] tree::Store& store() { return store_; }
+  [[nodiscard]] const tree::Store& store() const { return store_; }
+  [[nodiscard]] Instant now() const { return context_.clock.now(); }
 
-  /// See NodeGroups::lacks_votes().
+  /// See service::NodeGroups::lacks_votes().
   [[nodiscard]] bool lacks_votes() const;
   /// True if there has been no leader for so long that clients may read without one.
   [[nodiscard]] bool is_read_only() const;
@@ -39,41 +39,41 @@ class ReplicatedTree final : private ServiceState {
   [[nodiscard]] ZnodeStats stats() const;
 
   /// Counts a reply of the store, whoever has asked.
-  void count_reply(const znode::Reply& reply) {
-    additional_commits_ += !reply.is_last && parts_.leadership.is_leader() ? 1 : 0;
+  void count_reply(const tree::Reply& reply) {
+    additional_commits_ += !reply.is_last && context_.leadership.is_leader() ? 1 : 0;
   }
   /// Answers a command of a tool or of the service itself, if it came from this node.
-  void answer_tool(const state::RequestOrigin& origin, const znode::Reply& reply);
+  void respond_to_tool(const group::RequestOrigin& origin, const tree::Reply& reply);
   /// The store has executed a transaction completely: serves the queries that waited for that.
   void resume_queries();
-  /// See znode::StoreObserver::on_saved().
+  /// See tree::StoreObserver::on_saved().
   void on_saved(std::int64_t zxid);
 
  private:
   // ServiceState
   [[nodiscard]] std::int64_t revision() const override { return static_cast<std::int64_t>(store_.applied().value()); }
-  void serve(Request& read) override;
+  void serve(service::Request& read) override;
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
-    return znode::first_version_of(kind);
+    return tree::first_version_of(kind);
   }
   /// See ClientWrites::is_busy(). A refused write would end the connection: ZooKeeper's clients expect no "try again".
   [[nodiscard]] bool slows_clients() const override { return true; }
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   void on_group_changed() override;
-  [[nodiscard]] std::vector<Expiring> expiring() const override;
+  [[nodiscard]] std::vector<service::Expiring> expiring() const override;
   [[nodiscard]] std::optional<std::int64_t> id_in(ByteView question) const override {
-    return znode::session_of(question);
+    return tree::session_of(question);
   }
-  [[nodiscard]] Buffer describe(const Request& question, std::int64_t id,
-                                const ExpiryTimes::View& times) const override;
-  [[nodiscard]] OwnCommand end_of(std::int64_t id) const override;
+  [[nodiscard]] Buffer describe(const service::Request& question, std::int64_t id,
+                                const service::ExpiryTimes::View& times) const override;
+  [[nodiscard]] InternalCommand revoke_command(std::int64_t id) const override;
 
   void count_proposal(std::uint8_t kind, ByteView request) const;
 
   const ZnodeConfig config_;
-  Parts parts_;
-  RequestEngine engine_;
-  znode::Store store_;
+  service::EngineContext context_;
+  service::RequestEngine engine_;
+  tree::Store store_;
   const Callback<> group_changed_;
   std::vector<Ticket> paused_queries_;
   Instant attached_;  ///< when the service began
@@ -81,8 +81,8 @@ class ReplicatedTree final : private ServiceState {
   mutable SizeRange proposals_;  ///< counted where the leader decides
   mutable std::uint64_t proposed_ = 0;
   std::uint64_t additional_commits_ = 0;  ///< writes executed while this node led, except the first of each batch
-  LeadershipRecord leadership_record_{Instant()};
+  LeadershipTracker leadership_tracker_{Instant()};
   SavedState saved_;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -4,26 +4,26 @@
 
 #include "zookeeper/service/cluster_for_test.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 class ServiceRules : public ::testing::Test {
  protected:
   using Heard = std::vector<std::string>;
-  using Mode = znode::CreateMode;
-  using Call = znode::Operation;
+  using Mode = tree::CreateMode;
+  using Call = tree::Operation;
   using Seconds = std::chrono::seconds;
 
   void begin() {
     cluster.emplace(config);
     client.emplace(*cluster, 2);
   }
-  static znode::AccessList without(znode::Permission permission) {
+  static tree::Acl without(tree::Permission permission) {
     return {{31 & ~std::to_underlying(permission), {"world", "anyone"}}};
   }
-  znode::ErrorCode last_error() {
+  tree::ErrorCode last_error() {
     client->hear();
-    return client->answers.back().error;
+    return client->responses.back().error;
   }
   bool has(ByteView path) { return (*cluster)[1].service->data_of(path).has_value(); }
   void pass_with_pings(int seconds) {
@@ -43,10 +43,10 @@ class ServiceRules : public ::testing::Test {
 TEST_F(ServiceRules, AnEventNeedsThePermissionToReadTheNodeThatItNames) {
   begin();
   test::TestClient watcher(*cluster, 3);
-  watcher.submit(Call::add_watch, znode::test::erase_body("/", 1));  // recursive
-  watcher.submit(Call::add_watch, znode::test::erase_body("/secret", 0));
+  watcher.submit(Call::add_watch, tree::test::erase_body("/", 1));  // recursive
+  watcher.submit(Call::add_watch, tree::test::erase_body("/secret", 0));
   watcher.hear();
-  client->create({.path = "/secret", .access = without(znode::Permission::read)});
+  client->create({.path = "/secret", .acl = without(tree::Permission::read)});
   client->set("/secret", "x");
   client->create({.path = "/secret/open"});
   client->erase("/secret/open");
@@ -56,10 +56,10 @@ TEST_F(ServiceRules, AnEventNeedsThePermissionToReadTheNodeThatItNames) {
 
 TEST_F(ServiceRules, ARefusedReadSetsNoWatch) {
   begin();
-  client->create({.path = "/a", .access = without(znode::Permission::read)});
+  client->create({.path = "/a", .acl = without(tree::Permission::read)});
   client->read(Call::exists, "/a", true);
   client->read(Call::get_data, "/a", true);
-  client->submit(Call::set_acl, znode::test::set_access_body("/a", znode::test::kOpen));
+  client->submit(Call::set_acl, tree::test::set_acl_body("/a", tree::test::kOpen));
   client->set("/a", "x");
   EXPECT_EQ(client->hear(), (Heard{"ok 1", "-102 2", "-102 3", "ok 4", "ok 5"}));
 }
@@ -71,7 +71,7 @@ TEST_F(ServiceRules, ListsCountEverywhereUnlessTheyAreSkipped) {
     config.read_only_after = Seconds(1);
     begin();
     client->read(Call::exists, "/a", true);
-    client->create({.path = "/a", .access = without(znode::Permission::all)});
+    client->create({.path = "/a", .acl = without(tree::Permission::all)});
     client->set("/a", "x");
     client->read(Call::get_data, "/a");
     EXPECT_EQ(client->hear(), (skips ? Heard{"-101 1", "created /a", "ok 2", "ok 3", "ok 4"}
@@ -85,38 +85,38 @@ TEST_F(ServiceRules, ListsCountEverywhereUnlessTheyAreSkipped) {
 }
 
 TEST_F(ServiceRules, TheRootIsOwnedByWhoHasEveryPermission) {
-  using enum znode::Permission;
+  using enum tree::Permission;
   begin();
   client->connection->set_identities({{"super", ""}});
   EXPECT_TRUE((*cluster)[1].service->has_root({}));
-  for (const znode::Permission permission : {read, write, create, erase, admin}) {
-    client->submit(Call::set_acl, znode::test::set_access_body("/", without(permission)));
+  for (const tree::Permission permission : {read, write, create, erase, admin}) {
+    client->submit(Call::set_acl, tree::test::set_acl_body("/", without(permission)));
     client->hear();
     EXPECT_FALSE((*cluster)[1].service->has_root({})) << std::to_underlying(permission);
   }
 }
 
 TEST_F(ServiceRules, ReconfigNeedsThePermissionToWriteTheConfigurationNode) {
-  struct Members final : ClusterMembers {
-    Ticket change(MemberChange, Instant, AnswerTo) override { return ++changes; }
+  struct Members final : service::ClusterMembers {
+    Ticket change(service::MemberChange, Instant, service::ResponseCallback) override { return ++changes; }
     void abandon(Ticket) override {}
-    Ticket confirm(Instant, AnswerTo) override { return 1; }
+    Ticket confirm(Instant, service::ResponseCallback) override { return 1; }
     [[nodiscard]] consensus::CoreStatus status() const override { return node->own; }
-    Ticket publish(const PublishedMember&, Instant, AnswerTo) override { return 1; }
-    [[nodiscard]] const StoredUrls& stored_urls() const override { return stored; }
-    [[nodiscard]] PublishedMembers published() const override { return {}; }
+    Ticket publish(const service::PublishedMember&, Instant, service::ResponseCallback) override { return 1; }
+    [[nodiscard]] const service::StoredUrls& stored_urls() const override { return stored; }
+    [[nodiscard]] service::PublishedMembers published() const override { return {}; }
     [[nodiscard]] bool is_linked(NodeId) const override { return true; }
     [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override { return node->member_urls(); }
     const test::Node* node = nullptr;
     Ticket changes = 0;
-    StoredUrls stored;
+    service::StoredUrls stored;
   } members;
   config.members = &members;
   config.client_address = "0.0.0.0:2181";
   begin();
   members.node = &(*cluster)[2];
   cluster->pass(Seconds(1));
-  codec::JuteWriter request;
+  tree::JuteWriter request;
   for (const char* const part : {"", "3", ""}) {  // server 3 leaves
     request.string(part);
   }
@@ -141,10 +141,10 @@ TEST_F(ServiceRules, TheSettingsDecideAboutQuotasAndTimesToLive) {
     client->create({.path = "/zookeeper/quota/a"});
     client->create({.path = "/zookeeper/quota/a/zookeeper_limits", .data = "countHardLimit=0"});
     client->create({.path = "/a"});
-    EXPECT_EQ(last_error(), is_on ? znode::ErrorCode::quota_exceeded : znode::ErrorCode::ok);
+    EXPECT_EQ(last_error(), is_on ? tree::ErrorCode::quota_exceeded : tree::ErrorCode::ok);
     client->submit(Call::create_ttl,
-                   znode::test::create_body({.path = "/t", .mode = Mode::persistent_with_ttl, .ttl_ms = 1}));
-    EXPECT_EQ(last_error(), is_on ? znode::ErrorCode::ok : znode::ErrorCode::unimplemented);
+                   tree::test::create_body({.path = "/t", .mode = Mode::persistent_with_ttl, .ttl_ms = 1}));
+    EXPECT_EQ(last_error(), is_on ? tree::ErrorCode::ok : tree::ErrorCode::unimplemented);
   }
 }
 
@@ -165,7 +165,7 @@ TEST_F(ServiceRules, ASilentSessionLastsForFourThirdsOfItsTimeout) {
   EXPECT_FALSE(has("/e"));
 }
 
-TEST_F(ServiceRules, ASessionIsRenewedBeforeItsAnswersWouldWait) {
+TEST_F(ServiceRules, ASessionIsRenewedBeforeItsResponsesWouldWait) {
   begin();
   for (std::size_t pings = 1; pings <= 10; ++pings) {
     client->ping();
@@ -181,26 +181,26 @@ TEST_F(ServiceRules, AServerThatLagsLearnsFromTheLeaderThatASessionHasEnded) {
   (*cluster)[2].is_cut_off = false;
   client->ping();
   EXPECT_EQ(client->hear(), Heard());
-  EXPECT_EQ(client->closed, ZnodeClosed::session_expired);
+  EXPECT_EQ(client->closed, DisconnectReason::session_expired);
 }
 
 TEST_F(ServiceRules, EventsDoNotKeepASilentSessionAlive) {
   begin();
   test::TestClient silent(*cluster, 3);
-  silent.submit(Call::add_watch, znode::test::erase_body("/", 0));
+  silent.submit(Call::add_watch, tree::test::erase_body("/", 0));
   for (int i = 0; i < 12; ++i) {
     client->set("/", "x");
     pass_with_pings(1);
   }
-  EXPECT_EQ(silent.closed, ZnodeClosed::session_expired);
+  EXPECT_EQ(silent.closed, DisconnectReason::session_expired);
 }
 
 TEST_F(ServiceRules, TheCleanerProposesOnlyNodesWhoseTimeHasEnded) {
-  config.clean_interval = Seconds(1);
+  config.container_check_interval = Seconds(1);
   begin();
   const auto create_with_ttl = [this](const std::string& path) {
     client->submit(Call::create_ttl,
-                   znode::test::create_body({.path = path, .mode = Mode::persistent_with_ttl, .ttl_ms = 3500}));
+                   tree::test::create_body({.path = path, .mode = Mode::persistent_with_ttl, .ttl_ms = 3500}));
   };
   create_with_ttl("/t");
   create_with_ttl("/parent");
@@ -215,9 +215,9 @@ TEST_F(ServiceRules, TheCleanerProposesOnlyNodesWhoseTimeHasEnded) {
 }
 
 TEST_F(ServiceRules, TheCleanerDeletesUnusedContainersLateAndFewAtATime) {
-  config.clean_interval = Seconds(1);
+  config.container_check_interval = Seconds(1);
   config.unused_container_time = std::chrono::milliseconds(2500);
-  config.max_cleaned = 1;
+  config.max_deleted_containers = 1;
   begin();
   client->create({.path = "/a", .mode = Mode::container});
   client->create({.path = "/b", .mode = Mode::container});
@@ -229,10 +229,10 @@ TEST_F(ServiceRules, TheCleanerDeletesUnusedContainersLateAndFewAtATime) {
 }
 
 TEST_F(ServiceRules, ANewLeaderGoesOnCleaning) {
-  config.clean_interval = Seconds(1);
+  config.container_check_interval = Seconds(1);
   begin();
   client->submit(Call::create_ttl,
-                 znode::test::create_body({.path = "/t", .mode = Mode::persistent_with_ttl, .ttl_ms = 1}));
+                 tree::test::create_body({.path = "/t", .mode = Mode::persistent_with_ttl, .ttl_ms = 1}));
   client->hear();
   cluster->elect(3);
   const std::size_t entries = cluster->log.size();
@@ -242,4 +242,4 @@ TEST_F(ServiceRules, ANewLeaderGoesOnCleaning) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -9,7 +9,7 @@
 
 #include "zookeeper/service/znode_config.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 /// The timeout that the client asked for, within the bounds of this server.
 [[nodiscard]] inline std::chrono::milliseconds negotiate_session_timeout(const ZnodeConfig& config,
@@ -23,4 +23,4 @@ namespace quorate::service {
   return std::chrono::milliseconds(timeout_ms) * 4 / 3 + std::chrono::milliseconds(100);
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -9,12 +9,12 @@
 #include "zookeeper/service/znode_report.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 [[nodiscard]] ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& table,
-                                          ZnodeListCursor& place);
-[[nodiscard]] ZnodeListSlice list_ephemerals(const znode::NodeTable& nodes, ZnodeListCursor& place);
-[[nodiscard]] ZnodeNodeReport report_node(const znode::Tree& tree, bool skips_acl, ByteView path, ByteView after,
-                                          std::size_t most);
+                                          ZnodeListCursor& cursor);
+[[nodiscard]] ZnodeListSlice list_ephemerals(const tree::NodeTable& nodes, ZnodeListCursor& cursor);
+[[nodiscard]] ZnodeNodeReport report_node(const tree::Tree& tree, bool skips_acl, ByteView path, ByteView after,
+                                          std::size_t max);
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -12,7 +12,7 @@
 #include "env/timer.h"
 #include "zookeeper/service/watch_table.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 class WatchRemoval {
  public:
@@ -48,4 +48,4 @@ class WatchRemoval {
   env::Timer timer_;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

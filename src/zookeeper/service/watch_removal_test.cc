@@ -6,12 +6,12 @@
 
 #include "testing/fakes/loop.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 TEST(WatchRemoval, each_loop_iteration_removes_one_slice) {
   constexpr std::size_t kSlice = WatchRemoval::kSliceWatches;
-  storage::TestLoop loop;
+  fakes::TestLoop loop;
   WatchTable watches({});
   WatchRemoval removal(watches, loop, loop);
   for (std::size_t i = 0; i < 3 * kSlice; ++i) {
@@ -29,4 +29,4 @@ TEST(WatchRemoval, each_loop_iteration_removes_one_slice) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

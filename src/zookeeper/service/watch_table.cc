@@ -5,7 +5,7 @@
 #include "base/injected_bug.h"
 #include "zookeeper/tree/path.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 constexpr WatchKinds kStandard = WatchKind::data | WatchKind::children;
@@ -17,7 +17,7 @@ std::size_t size_of_watch(ByteView path) {
 }
 
 ByteView above(ByteView path) {
-  const ByteView parent = znode::parent_of(path);
+  const ByteView parent = tree::parent_of(path);
   return parent.empty() ? ByteView("/") : parent;
 }
 
@@ -29,9 +29,9 @@ void WatchTable::add(Watcher watcher, ByteView path, WatchKind kind) {
     found = paths_.emplace(std::string(path), Watches()).first;
   }
   Watches& watches = found->second;
-  auto place = std::ranges::lower_bound(watches, watcher, {}, &Watch::watcher);
-  if (place == watches.end() || place->watcher != watcher) {
-    place = watches.insert(place, {watcher, 0});
+  auto it = std::ranges::lower_bound(watches, watcher, {}, &Watch::watcher);
+  if (it == watches.end() || it->watcher != watcher) {
+    it = watches.insert(it, {watcher, 0});
     Own& own = by_watcher_[watcher];
     own.paths.insert(&found->first);
     own.bytes += size_of_watch(path);
@@ -39,8 +39,8 @@ void WatchTable::add(Watcher watcher, ByteView path, WatchKind kind) {
     ++size_;
   }
   const auto before = static_cast<WatchKinds>(
-      QUORATE_INJECTED_BUG(znode_standard_replaces_persistent) ? place->kinds & kStandard : place->kinds);
-  place->kinds = static_cast<WatchKinds>(before | std::to_underlying(kind));
+      QUORATE_INJECTED_BUG(znode_standard_replaces_persistent) ? it->kinds & kStandard : it->kinds);
+  it->kinds = static_cast<WatchKinds>(before | std::to_underlying(kind));
   recursive_ += kind == WatchKind::recursive && (before & kRecursive) == 0 ? 1 : 0;
 }
 
@@ -49,8 +49,8 @@ WatchKinds WatchTable::find(Watcher watcher, ByteView path) const {
   if (found == paths_.end()) {
     return 0;
   }
-  const auto place = std::ranges::lower_bound(found->second, watcher, {}, &Watch::watcher);
-  return place == found->second.end() || place->watcher != watcher ? WatchKinds{0} : place->kinds;
+  const auto it = std::ranges::lower_bound(found->second, watcher, {}, &Watch::watcher);
+  return it == found->second.end() || it->watcher != watcher ? WatchKinds{0} : it->kinds;
 }
 
 std::size_t WatchTable::bytes_of(Watcher watcher) const {
@@ -64,11 +64,11 @@ WatchKinds WatchTable::remove(Watcher watcher, ByteView path, WatchKinds kinds) 
   if (removed == 0) {
     return 0;
   }
-  const auto place = std::ranges::lower_bound(found->second, watcher, {}, &Watch::watcher);
-  place->kinds = static_cast<WatchKinds>(place->kinds & ~removed);
+  const auto it = std::ranges::lower_bound(found->second, watcher, {}, &Watch::watcher);
+  it->kinds = static_cast<WatchKinds>(it->kinds & ~removed);
   recursive_ -= (removed & kRecursive) != 0 ? 1 : 0;
-  if (place->kinds == 0) {
-    found->second.erase(place);
+  if (it->kinds == 0) {
+    found->second.erase(it);
     forget(watcher, found->first);
   }
   if (found->second.empty()) {
@@ -88,10 +88,10 @@ void WatchTable::forget(Watcher watcher, const std::string& path) {
   }
 }
 
-bool WatchTable::remove_some(Watcher watcher, std::size_t most) {
+bool WatchTable::remove_some(Watcher watcher, std::size_t max) {
   constexpr WatchKinds kAll = 0xFF;
-  for (auto own = by_watcher_.find(watcher); own != by_watcher_.end(); own = by_watcher_.find(watcher), --most) {
-    if (most == 0) {
+  for (auto own = by_watcher_.find(watcher); own != by_watcher_.end(); own = by_watcher_.find(watcher), --max) {
+    if (max == 0) {
       return false;
     }
     remove(watcher, **own->second.paths.begin(), kAll);
@@ -119,18 +119,18 @@ void WatchTable::take(ByteView path, WatchKinds kinds, std::vector<Watcher>& wat
   }
 }
 
-void WatchTable::fire(const znode::Change& change, std::vector<Event>& events) {
-  using Kind = znode::Change::Kind;
-  if (paths_.empty() || change.kind == Kind::access_set) {
+void WatchTable::fire(const tree::Change& change, std::vector<Event>& events) {
+  using Kind = tree::Change::Kind;
+  if (paths_.empty() || change.kind == Kind::acl_set) {
     return;
   }
-  const auto tell = [&](std::vector<Watcher>& watchers, znode::EventType type, ByteView path, znode::AccessId access) {
+  const auto notify = [&](std::vector<Watcher>& watchers, tree::EventType type, ByteView path, tree::AclId acl) {
     std::ranges::sort(watchers);
     if (!QUORATE_INJECTED_BUG(znode_event_for_each_watch)) {
       watchers.erase(std::ranges::unique(watchers).begin(), watchers.end());
     }
     for (const Watcher watcher : watchers) {
-      events.push_back({watcher, type, path, access});
+      events.push_back({watcher, type, path, acl});
     }
   };
   const ByteView path = change.path;
@@ -145,15 +145,15 @@ void WatchTable::fire(const znode::Change& change, std::vector<Event>& events) {
   if (change.kind == Kind::erased) {
     take(path, std::to_underlying(WatchKind::children), watchers);  // one event for both kinds of watches
   }
-  const znode::EventType type = change.kind == Kind::created  ? znode::EventType::created
-                                : change.kind == Kind::erased ? znode::EventType::deleted
-                                                              : znode::EventType::data_changed;
-  tell(watchers, type, path, change.access);
+  const tree::EventType type = change.kind == Kind::created  ? tree::EventType::created
+                                : change.kind == Kind::erased ? tree::EventType::deleted
+                                                              : tree::EventType::data_changed;
+  notify(watchers, type, path, change.acl);
   if (change.kind != Kind::data_set) {
     watchers.clear();
     take(above(path), WatchKind::children | WatchKind::persistent, watchers);
-    tell(watchers, znode::EventType::children_changed, above(path), change.parent_access);
+    notify(watchers, tree::EventType::children_changed, above(path), change.parent_acl);
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

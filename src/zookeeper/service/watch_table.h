@@ -18,10 +18,10 @@
 
 #include "base/bytes.h"
 #include "base/keyed_hash.h"
-#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 enum class WatchKind : std::uint8_t {
   data = 1,        ///< standard: set by exists and getData
@@ -41,9 +41,9 @@ class WatchTable {
   using Watcher = std::uint64_t;
   struct Event {
     Watcher watcher = 0;
-    znode::EventType type{};
+    tree::EventType type{};
     ByteView path;               ///< points into the change
-    znode::AccessId access = 0;  ///< a client that may not read this node does not get the event
+    tree::AclId acl = 0;  ///< a client that may not read this node does not get the event
   };
 
   explicit WatchTable(HashKey hash_key) : paths_(0, KeyedHash{hash_key}) {}
@@ -51,8 +51,8 @@ class WatchTable {
   void add(Watcher watcher, ByteView path, WatchKind kind);
   /// Returns the `kinds` that the watcher had at this path.
   WatchKinds remove(Watcher watcher, ByteView path, WatchKinds kinds);
-  /// Removes the watches of one connection at up to `most` paths. True if it has none left.
-  [[nodiscard]] bool remove_some(Watcher watcher, std::size_t most);
+  /// Removes the watches of one connection at up to `max` paths. True if it has none left.
+  [[nodiscard]] bool remove_some(Watcher watcher, std::size_t max);
   [[nodiscard]] WatchKinds find(Watcher watcher, ByteView path) const;
   /// The memory that the watches of one connection need.
   [[nodiscard]] std::size_t bytes_of(Watcher watcher) const;
@@ -60,7 +60,7 @@ class WatchTable {
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
   /// Appends the events of one change, and removes the standard watches that it ends.
-  void fire(const znode::Change& change, std::vector<Event>& events);
+  void fire(const tree::Change& change, std::vector<Event>& events);
 
   /// A path stays in its bucket until the number of buckets changes.
   [[nodiscard]] std::size_t buckets() const { return paths_.bucket_count(); }
@@ -100,4 +100,4 @@ class WatchTable {
   std::size_t recursive_ = 0;  ///< counts recursive watches; if 0, ancestors need no look-up
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

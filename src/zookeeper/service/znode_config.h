@@ -15,9 +15,9 @@
 #include "service/service_config.h"
 #include "zookeeper/tree/quotas.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
-struct ZnodeConfig : ServiceConfig {
+struct ZnodeConfig : service::ServiceConfig {
   env::Entropy* entropy = nullptr;  ///< needed; makes the passwords of sessions, which nobody may guess
   /// Key for hashing names and paths; a server uses a random one, because clients choose the names.
   HashKey hash_key{};
@@ -46,16 +46,16 @@ struct ZnodeConfig : ServiceConfig {
   /// cluster of one, or shrink a cluster to one.
   bool lists_single_server = false;
   std::size_t max_pending_per_connection = 1000;      ///< see ZnodeConnection::is_full()
-  Duration clean_interval = std::chrono::minutes(1);  ///< time between searches for containers without children
-  std::size_t max_cleaned = 10'000;                   ///< the most nodes that one search deletes
+  Duration container_check_interval = std::chrono::minutes(1);  ///< time between searches for containers without children
+  std::size_t max_deleted_containers = 10'000;                   ///< the most nodes that one search deletes
   std::chrono::milliseconds unused_container_time{};  ///< lifetime of a container that never had a child; 0: no limit
   /// Each read of a client waits for a read round, as `sync` does. So it sees every write that was answered before.
   bool linearizable_reads = false;
   /// While the same nodes change again and again, the tree leaves out so many batches for the engine in a row. The log
   /// has those changes, and the engine then gets each record only once.
-  std::uint32_t most_saves_put_off = 0;
+  std::uint32_t max_deferred_saves = 0;
   /// Carries out `reconfig`; null if that is disabled.
-  ClusterMembers* members = nullptr;
+  service::ClusterMembers* members = nullptr;
   /// ZooKeeper's extendedTypesEnabled, enforceQuota and skipACL. The leader's values count, for all servers.
   bool allows_ttl = true;
   bool enforces_quota = false;
@@ -63,7 +63,7 @@ struct ZnodeConfig : ServiceConfig {
   /// Called when a node was deleted because its session ended. May be null.
   std::function<void(std::int64_t session, std::int64_t zxid, ByteView path)> on_ephemeral_deleted{};
   /// A subtree has passed the soft limit of its quota. Called only on the leader.
-  std::function<void(const znode::ExceededQuota&)> on_quota_exceeded{};
+  std::function<void(const tree::ExceededQuota&)> on_quota_exceeded{};
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

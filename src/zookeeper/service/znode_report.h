@@ -13,7 +13,7 @@
 #include "zookeeper/tree/protocol.h"
 #include "zookeeper/tree/stat.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 /// Sizes of messages, in bytes; -1: none yet.
 struct SizeRange {
@@ -41,12 +41,12 @@ struct WatcherCounts {
   Histogram data_changed{kCountBounds};
   Histogram children_changed{kCountBounds};
 
-  [[nodiscard]] Histogram& of(znode::EventType type) {
+  [[nodiscard]] Histogram& of(tree::EventType type) {
     switch (type) {
-      case znode::EventType::created: return created;
-      case znode::EventType::deleted: return deleted;
-      case znode::EventType::data_changed: return data_changed;
-      case znode::EventType::children_changed: break;
+      case tree::EventType::created: return created;
+      case tree::EventType::deleted: return deleted;
+      case tree::EventType::data_changed: return data_changed;
+      case tree::EventType::children_changed: break;
     }
     return children_changed;
   }
@@ -79,10 +79,10 @@ struct ZnodeListSlice {
 
 /// A node of the tree, as a client without any proved identity sees it.
 struct ZnodeNodeReport {
-  znode::ErrorCode error = znode::ErrorCode::ok;  ///< with an error, all other fields are empty
-  znode::Stat stat;
+  tree::ErrorCode error = tree::ErrorCode::ok;  ///< with an error, all other fields are empty
+  tree::Stat stat;
   std::string data;
   std::vector<std::string> children;  ///< some names, sorted
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -11,32 +11,32 @@
 #include "base/injected_bug.h"
 #include "service/next_version_mark.h"
 #include "zookeeper/service/connection_parts.h"
-#include "zookeeper/service/container_cleaner.h"
+#include "zookeeper/service/container_manager.h"
 #include "zookeeper/service/session_timeout.h"
 #include "zookeeper/service/tree_reports.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
-class ZnodeServiceImpl final : public ZnodeService, private znode::StoreObserver {
+class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver {
  public:
-  ZnodeServiceImpl(const ZnodeConfig& config, const GroupContext& context);
+  ZnodeServiceImpl(const ZnodeConfig& config, const service::GroupContext& context);
   ~ZnodeServiceImpl() override {
-    tree_.parts().is_stopped = true;
+    tree_.context().is_stopped = true;
     stop_timers();
   }
 
   // ReplicatedService
-  state::StateMachine& machine() override { return store_; }
+  group::StateMachine& state_machine() override { return store_; }
   group::GroupEvents& events() override { return tree_.engine(); }
   void attach(group::Replica& replica) override;
-  Ticket execute(Buffer command, Instant deadline, AnswerTo to) override {
-    return tree_.engine().write(std::to_underlying(znode::CommandKind::tool), std::move(command), deadline, to);
+  Ticket propose(Buffer command, Instant deadline, service::ResponseCallback to) override {
+    return tree_.engine().write(std::to_underlying(tree::CommandKind::tool), std::move(command), deadline, to);
   }
-  Ticket read(Buffer query, Instant deadline, AnswerTo to) override {
-    return tree_.engine().read(0, std::move(query), RequestEngine::ReadFrom::newest, deadline, to);
+  Ticket read(Buffer query, Instant deadline, service::ResponseCallback to) override {
+    return tree_.engine().read(0, std::move(query), service::RequestEngine::ReadConsistency::linearizable, deadline, to);
   }
-  Ticket change_members(MemberChange change, Instant deadline, AnswerTo to) override {
+  Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) override {
     return tree_.engine().change_members(std::move(change), deadline, to);
   }
   void abandon(Ticket ticket) override { tree_.engine().abandon(ticket); }
@@ -44,39 +44,39 @@ class ZnodeServiceImpl final : public ZnodeService, private znode::StoreObserver
   void shut_down() override;
 
   // ZnodeService
-  ZnodeConnection& connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
+  ZnodeConnection& connect(const ZnodeConnect& request, std::vector<tree::Identity> identities,
                            ZnodeClient& client) override;
   [[nodiscard]] ZnodeStats stats() const override;
-  void pin_records(Callback<group::PinnedRecords> to) override { tree_.parts().replica->pin_records(to); }
-  [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override;
+  void pin_records(Callback<group::PinnedRecords> to) override { tree_.context().replica->pin_records(to); }
+  [[nodiscard]] bool has_root(const std::vector<tree::Identity>& identities) const override;
   [[nodiscard]] std::optional<std::string> data_of(ByteView path) const override;
   [[nodiscard]] std::vector<ZnodeSessionReport> report_sessions() const override;
   ZnodeListSlice list_watches(ZnodeListCursor& context) const override {
-    return service::list_watches(watches_, table_, context);
+    return zookeeper::list_watches(watches_, table_, context);
   }
   ZnodeListSlice list_ephemerals(ZnodeListCursor& context) const override {
-    return service::list_ephemerals(store_.tree().nodes(), context);
+    return zookeeper::list_ephemerals(store_.tree().nodes(), context);
   }
   [[nodiscard]] std::map<std::string, QuotaReport> report_quotas() const override {
-    return store_.is_readable() ? service::report_quotas(store_.tree()) : std::map<std::string, QuotaReport>();
+    return store_.is_readable() ? zookeeper::report_quotas(store_.tree()) : std::map<std::string, QuotaReport>();
   }
   [[nodiscard]] std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,
-                                                           std::size_t most) const override {
+                                                           std::size_t max) const override {
     return store_.is_readable()
-               ? std::optional(service::report_node(store_.tree(), config_.skips_acl, path, after, most))
+               ? std::optional(zookeeper::report_node(store_.tree(), config_.skips_acl, path, after, max))
                : std::nullopt;
   }
 
  private:
-  // znode::StoreObserver
-  [[nodiscard]] bool wants_reply(const state::RequestOrigin& origin) const override {
+  // tree::StoreObserver
+  [[nodiscard]] bool wants_reply(const group::RequestOrigin& origin) const override {
     return tree_.engine().wants_reply(origin);
   }
-  void on_changes(std::int64_t zxid, std::span<const znode::Change> changes) override;
-  void on_quota_exceeded(const znode::ExceededQuota& quota) override;
-  void on_session_connected(std::int64_t id, const znode::Session& session) override;
+  void on_changes(std::int64_t zxid, std::span<const tree::Change> changes) override;
+  void on_quota_exceeded(const tree::ExceededQuota& quota) override;
+  void on_session_connected(std::int64_t id, const tree::Session& session) override;
   void on_session_ended(std::int64_t id) override;
-  void on_reply(const state::RequestOrigin& origin, znode::Reply reply) override;
+  void on_reply(const group::RequestOrigin& origin, tree::Reply reply) override;
   void on_replaced() override;
   void on_saved(std::int64_t zxid) override { tree_.on_saved(zxid); }
 
@@ -84,33 +84,33 @@ class ZnodeServiceImpl final : public ZnodeService, private znode::StoreObserver
   void stop_timers();
   /// Null if this client must wait for a leader.
   [[nodiscard]] ZnodeConnection* connect_read_only(const ZnodeConnect& request,
-                                                   const std::vector<znode::Identity>& identities, ZnodeClient& client);
+                                                   const std::vector<tree::Identity>& identities, ZnodeClient& client);
   [[nodiscard]] std::string new_password() const;
   void count_watchers();
 
   ReplicatedTree tree_;
   const ZnodeConfig& config_ = tree_.config();
-  znode::Store& store_ = tree_.store();
-  ConnectionTable table_{tree_.parts()};
+  tree::Store& store_ = tree_.store();
+  ConnectionTable table_{tree_.context()};
   ClientWrites writes_{tree_, table_};
   ReadGate reads_{tree_, table_};
-  RenewalTimer renewals_{tree_.parts(), table_};
+  RenewalTimer renewals_{tree_.context(), table_};
   WatchTable watches_{config_.hash_key};
-  Cleaner cleaner_{tree_.parts(), tree_.engine(), store_, config_};
-  ConfigNode config_node_{tree_.parts(), tree_.engine(), store_, config_,
-                          Callback<>::to<&ConnectionTable::welcome_waiting>(&table_)};
+  ContainerManager container_manager_{tree_.context(), tree_.engine(), store_, config_};
+  ConfigNode config_node_{tree_.context(), tree_.engine(), store_, config_,
+                          Callback<>::to<&ConnectionTable::complete_deferred_connects>(&table_)};
   Reconfiguration reconfiguration_;
-  NextVersionMark mark_{tree_.parts(), tree_.engine(), std::to_underlying(znode::CommandKind::next_version_mark)};
-  WatchRemoval watch_removal_{watches_, tree_.parts().clock, tree_.parts().loop};
+  service::NextVersionMark mark_{tree_.context(), tree_.engine(), std::to_underlying(tree::CommandKind::next_version_mark)};
+  WatchRemoval watch_removal_{watches_, tree_.context().clock, tree_.context().loop};
   const ConnectionParts shared_{tree_,    table_,         writes_,      reads_,          renewals_,
                                 watches_, watch_removal_, config_node_, reconfiguration_};
   std::vector<WatchTable::Event> fired_;  ///< a member so that its memory is reused
   WatcherCounts watchers_;
 };
 
-ZnodeServiceImpl::ZnodeServiceImpl(const ZnodeConfig& config, const GroupContext& context)
+ZnodeServiceImpl::ZnodeServiceImpl(const ZnodeConfig& config, const service::GroupContext& context)
     : tree_(config, context, *this, Callback<>::to<&ZnodeServiceImpl::on_group_changed>(this)),
-      reconfiguration_(tree_.parts(), tree_.engine(), store_, config_,
+      reconfiguration_(tree_.context(), tree_.engine(), store_, config_,
                        [this](std::uint64_t number, const Reconfiguration::Result& result) {
                          if (ClientConnection* const connection = table_.find(number)) {
                            connection->on_reconfigured(result);
@@ -119,49 +119,49 @@ ZnodeServiceImpl::ZnodeServiceImpl(const ZnodeConfig& config, const GroupContext
 
 void ZnodeServiceImpl::attach(group::Replica& replica) {
   tree_.attach(replica);
-  cleaner_.look();
+  container_manager_.check();
   config_node_.start();
 }
 
 void ZnodeServiceImpl::on_group_changed(std::uint64_t) {
-  cleaner_.look();
-  config_node_.look();
-  mark_.look();
-  if (tree_.parts().leadership.has_leader()) {
+  container_manager_.check();
+  config_node_.check();
+  mark_.maybe_propose();
+  if (tree_.context().leadership.has_leader()) {
     table_.end_read_only();
   }
 }
 
 void ZnodeServiceImpl::shut_down() {
-  table_.end_all(ZnodeClosed::unavailable);
+  table_.end_all(DisconnectReason::unavailable);
   stop_timers();
   tree_.engine().shut_down();
 }
 
 void ZnodeServiceImpl::stop_timers() {
-  cleaner_.shut_down();
+  container_manager_.shut_down();
   config_node_.shut_down();
   reconfiguration_.shut_down();
 }
 
 // ---- connections ----------------------------------------------------------------------------------------------
 
-ZnodeConnection& ZnodeServiceImpl::connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
+ZnodeConnection& ZnodeServiceImpl::connect(const ZnodeConnect& request, std::vector<tree::Identity> identities,
                                            ZnodeClient& client) {
   if (ZnodeConnection* const reader = connect_read_only(request, identities, client)) {
     return *reader;
   }
   const std::uint64_t number = table_.new_number();
   std::string password = request.session == 0 ? new_password() : request.password;
-  password.resize(znode::kPasswordBytes);
+  password.resize(tree::kPasswordBytes);
   return table_.add(
       number, std::make_unique<ClientConnection>(shared_, number, request, std::move(password), identities, client));
 }
 
 ZnodeConnection* ZnodeServiceImpl::connect_read_only(const ZnodeConnect& request,
-                                                     const std::vector<znode::Identity>& identities,
+                                                     const std::vector<tree::Identity>& identities,
                                                      ZnodeClient& client) {
-  const znode::Session* const known = store_.find_session(request.session);
+  const tree::Session* const known = store_.find_session(request.session);
   const bool is_welcome =
       request.session == 0 || (known != nullptr && std::ranges::equal(known->password, request.password));
   const bool is_behind = request.last_zxid_seen > store_.zxid() && !QUORATE_INJECTED_BUG(znode_reader_goes_back);
@@ -179,15 +179,15 @@ ZnodeConnection* ZnodeServiceImpl::connect_read_only(const ZnodeConnect& request
   }
   const std::uint64_t number = table_.new_number();
   return &table_.add(number, std::make_unique<ReadOnlyConnection>(
-                                 tree_.parts(), store_, config_.skips_acl, std::move(session), identities, client,
+                                 tree_.context(), store_, config_.skips_acl, std::move(session), identities, client,
                                  Callback<>::to<&ConnectionTable::release>(&table_, number)));
 }
 
 /// The password is random. ZooKeeper computes it from the session id, which everybody can see.
 std::string ZnodeServiceImpl::new_password() const {
   std::string password;
-  while (password.size() < znode::kPasswordBytes) {
-    password += znode::session_key(static_cast<std::int64_t>(config_.entropy->next()));
+  while (password.size() < tree::kPasswordBytes) {
+    password += tree::session_key(static_cast<std::int64_t>(config_.entropy->next()));
   }
   return password;
 }
@@ -204,19 +204,19 @@ ZnodeStats ZnodeServiceImpl::stats() const {
   return stats;
 }
 
-bool ZnodeServiceImpl::has_root(const std::vector<znode::Identity>& identities) const {
-  using enum znode::Permission;
-  const std::string encoded = znode::Caller::encode(identities);
-  const znode::Caller caller(encoded, config_.skips_acl);
-  return std::ranges::all_of(std::array{read, write, create, erase, admin}, [&](znode::Permission permission) {
-    return store_.tree().allows(caller, permission, znode::kRoot);
+bool ZnodeServiceImpl::has_root(const std::vector<tree::Identity>& identities) const {
+  using enum tree::Permission;
+  const std::string encoded = tree::Caller::encode(identities);
+  const tree::Caller caller(encoded, config_.skips_acl);
+  return std::ranges::all_of(std::array{read, write, create, erase, admin}, [&](tree::Permission permission) {
+    return store_.tree().allows(caller, permission, tree::kRoot);
   });
 }
 
 std::optional<std::string> ZnodeServiceImpl::data_of(ByteView path) const {
-  const znode::NodeTable& nodes = store_.tree().nodes();
-  const znode::NodeIndex node = nodes.find(path);
-  const std::optional<ByteView> data = node == znode::kNoNode ? std::nullopt : nodes.data(node);
+  const tree::NodeTable& nodes = store_.tree().nodes();
+  const tree::NodeIndex node = nodes.find(path);
+  const std::optional<ByteView> data = node == tree::kNoNode ? std::nullopt : nodes.data(node);
   return data.transform([](ByteView bytes) { return std::string(bytes); });
 }
 
@@ -231,25 +231,25 @@ std::vector<ZnodeSessionReport> ZnodeServiceImpl::report_sessions() const {
 
 // ---- events of the store --------------------------------------------------------------------------------------
 
-void ZnodeServiceImpl::on_changes(std::int64_t zxid, std::span<const znode::Change> changes) {
-  for (const znode::Change& change : changes) {
-    if (config_.on_ephemeral_deleted && store_.ending_session() != 0 && change.kind == znode::Change::Kind::erased) {
-      config_.on_ephemeral_deleted(store_.ending_session(), zxid, change.path);
+void ZnodeServiceImpl::on_changes(std::int64_t zxid, std::span<const tree::Change> changes) {
+  for (const tree::Change& change : changes) {
+    if (config_.on_ephemeral_deleted && store_.closing_session() != 0 && change.kind == tree::Change::Kind::erased) {
+      config_.on_ephemeral_deleted(store_.closing_session(), zxid, change.path);
     }
     fired_.clear();
     watches_.fire(change, fired_);
     count_watchers();
     for (const WatchTable::Event& event : fired_) {
       if (ClientConnection* const connection = table_.find(event.watcher)) {
-        connection->on_event(event.type, zxid, event.path, event.access);
+        connection->on_event(event.type, zxid, event.path, event.acl);
       }
     }
   }
-  cleaner_.look();
+  container_manager_.check();
 }
 
-void ZnodeServiceImpl::on_quota_exceeded(const znode::ExceededQuota& quota) {
-  if (config_.on_quota_exceeded && tree_.parts().leadership.is_leader()) {
+void ZnodeServiceImpl::on_quota_exceeded(const tree::ExceededQuota& quota) {
+  if (config_.on_quota_exceeded && tree_.context().leadership.is_leader()) {
     config_.on_quota_exceeded(quota);
   }
 }
@@ -264,10 +264,10 @@ void ZnodeServiceImpl::count_watchers() {
   }
 }
 
-void ZnodeServiceImpl::on_session_connected(std::int64_t id, const znode::Session& session) {
+void ZnodeServiceImpl::on_session_connected(std::int64_t id, const tree::Session& session) {
   tree_.engine().expiry().on_created({id, session_time_to_live(session.timeout_ms)});
   if (ClientConnection* const before = table_.find_session(id)) {
-    before->end(ZnodeClosed::session_moved);
+    before->end(DisconnectReason::session_moved);
   }
 }
 
@@ -275,32 +275,32 @@ void ZnodeServiceImpl::on_session_ended(std::int64_t id) {
   tree_.engine().expiry().on_removed(id);
   if (ClientConnection* const connection = table_.find_session(id);
       connection != nullptr && !connection->is_closing_session()) {
-    connection->end(ZnodeClosed::session_expired);
+    connection->end(DisconnectReason::session_expired);
   }
   reads_.resume();
   tree_.resume_queries();
 }
 
-void ZnodeServiceImpl::on_reply(const state::RequestOrigin& origin, znode::Reply reply) {
+void ZnodeServiceImpl::on_reply(const group::RequestOrigin& origin, tree::Reply reply) {
   tree_.count_reply(reply);
   if (!writes_.take_reply(origin, reply)) {
-    tree_.answer_tool(origin, reply);
+    tree_.respond_to_tool(origin, reply);
   }
 }
 
 /// Clients here may have missed events and answers. They connect again, and their setWatches finds what they missed.
 void ZnodeServiceImpl::on_replaced() {
   tree_.engine().on_state_replaced();
-  table_.end_all(ZnodeClosed::unavailable);
+  table_.end_all(DisconnectReason::unavailable);
   reads_.resume();
   tree_.resume_queries();
-  cleaner_.look();
+  container_manager_.check();
 }
 
 }  // namespace
 
-std::unique_ptr<ZnodeService> ZnodeService::make(const ZnodeConfig& config, const GroupContext& context) {
+std::unique_ptr<ZnodeService> ZnodeService::make(const ZnodeConfig& config, const service::GroupContext& context) {
   return std::make_unique<ZnodeServiceImpl>(config, context);
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -13,12 +13,12 @@
 #include "service/members/change.h"
 #include "service/replicated_service.h"
 #include "zookeeper/service/client.h"
-#include "zookeeper/service/leadership_record.h"
+#include "zookeeper/service/leadership_tracker.h"
 #include "zookeeper/service/quota_report.h"
 #include "zookeeper/service/znode_config.h"
 #include "zookeeper/service/znode_report.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 
 /// Figures for ZooKeeper's four-letter words and metrics.
 struct ZnodeStats {
@@ -46,30 +46,30 @@ struct ZnodeStats {
   bool lacks_votes = false;   ///< see NodeGroups::lacks_votes()
 };
 
-class ZnodeService : public ReplicatedService {
+class ZnodeService : public service::ReplicatedService {
  public:
   /// `place.config` is not used.
-  [[nodiscard]] static std::unique_ptr<ZnodeService> make(const ZnodeConfig& config, const GroupContext& context);
+  [[nodiscard]] static std::unique_ptr<ZnodeService> make(const ZnodeConfig& config, const service::GroupContext& context);
 
   /// Opens a session or continues one, for `client`, which must live until on_closed() or close(). Never reports inside
   /// this call. `identities`: see ZnodeConnection::set_identities().
-  virtual ZnodeConnection& connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
+  virtual ZnodeConnection& connect(const ZnodeConnect& request, std::vector<tree::Identity> identities,
                                    ZnodeClient& client) = 0;
 
-  // For tools, which have no session (znode::ToolCommand).
+  // For tools, which have no session (tree::ToolCommand).
   /// Executes `command` on every replica. On any node. The answer has the reply, and as its revision the log index of
   /// the command. A time-out means that the command may still be executed.
-  virtual Ticket execute(Buffer command, Instant deadline, AnswerTo to) = 0;
+  virtual Ticket propose(Buffer command, Instant deadline, service::ResponseCallback to) = 0;
   /// Answers `query` from a state that has everything that was committed before this call. The answer's revision is the
   /// log index up to which the state was executed.
-  virtual Ticket read(Buffer query, Instant deadline, AnswerTo to) = 0;
+  virtual Ticket read(Buffer query, Instant deadline, service::ResponseCallback to) = 0;
 
   [[nodiscard]] virtual ZnodeStats stats() const = 0;
 
   /// See group::Replica::pin_records().
   virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
   /// True if a client with these identities has all permissions on the root.
-  [[nodiscard]] virtual bool has_root(const std::vector<znode::Identity>& identities) const = 0;
+  [[nodiscard]] virtual bool has_root(const std::vector<tree::Identity>& identities) const = 0;
   /// The data of a node, whatever its access list says. Nothing if there is no such node, or its data is null.
   [[nodiscard]] virtual std::optional<std::string> data_of(ByteView path) const = 0;
 
@@ -82,10 +82,10 @@ class ZnodeService : public ReplicatedService {
   [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListCursor& context) const = 0;
   /// The next slice of the ephemeral nodes of all sessions.
   [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListCursor& context) const = 0;
-  /// The part of a node that every client may read, whatever its address, with the first `most` children after the
+  /// The part of a node that every client may read, whatever its address, with the first `max` children after the
   /// name `after`. Nothing if a change is half executed: then ask again.
   [[nodiscard]] virtual std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,
-                                                                   std::size_t most) const = 0;
+                                                                   std::size_t max) const = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

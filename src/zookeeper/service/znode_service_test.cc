@@ -4,30 +4,30 @@
 
 #include "zookeeper/service/cluster_for_test.h"
 #include "zookeeper/tree/command.h"
-#include "zookeeper/tree/long_answer.h"
+#include "zookeeper/tree/long_response.h"
 
-namespace quorate::service {
+namespace quorate::zookeeper {
 namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 using test::Cluster;
 using test::TestClient;
-using znode::CreateMode;
-using znode::Operation;
+using tree::CreateMode;
+using tree::Operation;
 using Strings = std::vector<std::string>;
 
 bool exists(Cluster& cluster, std::uint64_t node, ByteView path) {
-  const Buffer query = encode(znode::ToolCommand{std::to_underlying(Operation::exists), znode::test::read_body(path)});
-  struct Asked {
-    void on_answer(std::uint64_t, const Answer& answer) {
-      found = answer.body.view().substr(0, 4) == std::string(4, 0);
+  const Buffer query = encode(tree::ToolCommand{std::to_underlying(Operation::exists), tree::test::read_body(path)});
+  struct Submitted {
+    void on_response(std::uint64_t, const service::Response& response) {
+      found = response.body.view().substr(0, 4) == std::string(4, 0);
     }
     bool found = false;
-  } asked;
-  cluster[node].service->read(query, Instant::max(), AnswerTo::to<&Asked::on_answer>(&asked));
+  } requested;
+  cluster[node].service->read(query, Instant::max(), service::ResponseCallback::to<&Submitted::on_response>(&requested));
   cluster.settle();
-  return asked.found;
+  return requested.found;
 }
 
 /// The client lives on: it sends a ping each second.
@@ -52,16 +52,16 @@ TEST(znode_service, opens_a_session_and_serves_it_on_any_node) {
   EXPECT_EQ(first.data(0), "1");
 }
 
-TEST(znode_service, answers_a_refused_request_in_its_order) {
+TEST(znode_service, responds_to_a_refused_request_in_its_order) {
   Cluster cluster;
   TestClient client(cluster, 2);
   client.create({.path = "/a"});
-  client.connection->refuse(++client.last_xid, znode::ErrorCode::throttled);
+  client.connection->refuse(++client.last_xid, tree::ErrorCode::throttled);
   client.set("/a", "1");
   EXPECT_EQ(client.hear(), (Strings{"ok 1", "-127 2", "ok 3"}));
 }
 
-TEST(znode_service, slows_a_client_and_keeps_it_while_execution_is_far_behind) {
+TEST(znode_service, slows_a_client_and_keeps_it_while_applying_is_far_behind) {
   ZnodeConfig config;
   config.max_unapplied_entries = 4;
   Cluster cluster(config);
@@ -87,8 +87,8 @@ TEST(znode_service, uses_a_new_command_only_when_all_members_know_it) {
   const auto marks = [&cluster] {
     cluster.settle();
     return std::ranges::count_if(cluster.log, [](const Cluster::Entry& entry) {
-      const auto command = state::decode_command(entry.command.view());
-      return command && command->header.kind == std::to_underlying(znode::CommandKind::next_version_mark);
+      const auto command = group::decode_command(entry.command.view());
+      return command && command->header.kind == std::to_underlying(tree::CommandKind::next_version_mark);
     });
   };
   cluster.elect(2);
@@ -101,12 +101,12 @@ TEST(znode_service, uses_a_new_command_only_when_all_members_know_it) {
 TEST(znode_service, reports_to_everybody_only_what_everybody_may_read) {
   Cluster cluster;
   TestClient client(cluster, 1);
-  const znode::AccessList own = {{.permissions = 31, .who = {"ip", "127.0.0.1"}}};  // of the test's clients
+  const tree::Acl own = {{.permissions = 31, .grantee = {"ip", "127.0.0.1"}}};  // of the test's clients
   client.create({.path = "/a", .data = "1"});
   for (const char* path : {"/a/z", "/a/x", "/a/y"}) {
     client.create({.path = path});
   }
-  client.create({.path = "/own", .data = "2", .access = own});
+  client.create({.path = "/own", .data = "2", .acl = own});
   cluster.settle();
   const auto report = [&cluster](ByteView path, ByteView after) {
     return *cluster[1].service->report_node(path, after, 2);
@@ -115,12 +115,12 @@ TEST(znode_service, reports_to_everybody_only_what_everybody_may_read) {
   EXPECT_EQ(report("/a", "").stat.child_count, 3);
   EXPECT_EQ(report("/a", "").children, (Strings{"x", "y"}));
   EXPECT_EQ(report("/a", "y").children, Strings{"z"});
-  EXPECT_EQ(report("/own", "").error, znode::ErrorCode::no_auth);
+  EXPECT_EQ(report("/own", "").error, tree::ErrorCode::no_auth);
   EXPECT_EQ(report("/own", "").data, "");
-  EXPECT_EQ(report("/b", "").error, znode::ErrorCode::no_node);
+  EXPECT_EQ(report("/b", "").error, tree::ErrorCode::no_node);
 }
 
-TEST(znode_service, reads_wait_while_their_client_does_not_take_answers) {
+TEST(znode_service, reads_wait_while_their_client_does_not_take_responses) {
   Cluster cluster;
   TestClient client(cluster, 2);
   client.create({.path = "/a", .data = "1"});
@@ -146,8 +146,8 @@ TEST(znode_service, a_long_list_shows_no_write_of_its_client_that_comes_after_it
   client.erase("/a" + name);
   client.create({.path = "/later"});
   ASSERT_EQ(client.hear().size(), 6U);
-  ASSERT_NE(client.answers[3].long_body, nullptr);
-  EXPECT_TRUE(znode::test::read_names(client.answers[3].long_body->read_all()) ==
+  ASSERT_NE(client.responses[3].long_body, nullptr);
+  EXPECT_TRUE(tree::test::read_names(client.responses[3].long_body->read_all()) ==
               (Strings{"a" + name, "b" + name, "c" + name, "zookeeper"}));
 }
 
@@ -165,10 +165,10 @@ TEST(znode_service, lists_each_watch_and_ephemeral_node_once_while_more_come) {
   };
   make(20);
   for (const auto list : {&ZnodeService::list_watches, &ZnodeService::list_ephemerals}) {
-    ZnodeListCursor place;
+    ZnodeListCursor cursor;
     Strings listed;
     for (int slices = 0;; ++slices) {
-      const ZnodeListSlice slice = (*cluster[2].service.*list)(place);
+      const ZnodeListSlice slice = (*cluster[2].service.*list)(cursor);
       EXPECT_LT(slice.entries.size(), 20U);
       listed.resize(slice.is_first ? 0 : listed.size());
       for (const ZnodePathReport& entry : slice.entries) {
@@ -195,7 +195,7 @@ TEST(znode_service, many_reads_leave_other_clients_their_turn) {
   EXPECT_EQ(client.hear().size(), 1U + kReads);
 }
 
-TEST(znode_service, answers_pipelined_requests_in_order_and_reads_between_writes) {
+TEST(znode_service, responds_to_pipelined_requests_in_order_and_reads_between_writes) {
   Cluster cluster;
   TestClient client(cluster, 2);
   TestClient other(cluster, 1);
@@ -203,7 +203,7 @@ TEST(znode_service, answers_pipelined_requests_in_order_and_reads_between_writes
   client.read(Operation::get_data, "/a");
   client.set("/a", "2");
   client.read(Operation::get_data, "/a");
-  client.submit(Operation::sync, znode::test::read_body("/a"));
+  client.submit(Operation::sync, tree::test::read_body("/a"));
   client.read(Operation::get_data, "/a");
   client.set("/a", "3");
   client.ping();
@@ -262,7 +262,7 @@ TEST(znode_service, lets_clients_read_without_a_leader) {
   reader.ping();
   EXPECT_EQ(reader.hear(), (Strings{"ok 1", "-119 2", "ok -2"}));
   EXPECT_EQ(reader.data(0), "1");
-  codec::JuteWriter watches;
+  tree::JuteWriter watches;
   watches.int64(0);  // nothing seen yet
   watches.count(1);
   watches.string("/a");
@@ -271,7 +271,7 @@ TEST(znode_service, lets_clients_read_without_a_leader) {
   reader.submit(Operation::set_watches, watches.view());
   EXPECT_EQ(reader.hear(), (Strings{"changed /a", "ok 3"})) << "it will not ask again";
   cluster.elect(2);
-  EXPECT_EQ(reader.closed, ZnodeClosed::unavailable) << "it connects again, and may write then";
+  EXPECT_EQ(reader.closed, DisconnectReason::unavailable) << "it connects again, and may write then";
 }
 
 TEST(znode_service, keeps_the_order_of_writes_while_leaders_change) {
@@ -282,7 +282,7 @@ TEST(znode_service, keeps_the_order_of_writes_while_leaders_change) {
   for (int i = 1; i <= 30; ++i) {
     // Some writes reach a leader that drops them, and later ones a leader that does not.
     cluster.drops_proposals = i % 3 == 0;
-    client.submit(Operation::set_data, znode::test::set_data_body("/a", std::to_string(i), i - 1));
+    client.submit(Operation::set_data, tree::test::set_data_body("/a", std::to_string(i), i - 1));
     cluster.pass(Cluster::kHop);
     if (i % 10 == 0) {
       cluster.elect(static_cast<std::uint64_t>(1 + i / 10 % 2));
@@ -318,7 +318,7 @@ TEST(znode_service, keeps_persistent_watches) {
   Cluster cluster;
   TestClient watcher(cluster, 2);
   const auto add = [&](ByteView path, std::int32_t mode) {
-    codec::JuteWriter body;
+    tree::JuteWriter body;
     body.string(path);
     body.int32(mode);
     watcher.submit(Operation::add_watch, body.view());
@@ -334,7 +334,7 @@ TEST(znode_service, keeps_persistent_watches) {
   EXPECT_EQ(watcher.hear(),
             (Strings{"created /a", "created /a/b", "children /a", "changed /a", "deleted /a/b", "children /a"}));
   const auto remove = [&](std::int32_t type) {
-    codec::JuteWriter body;
+    tree::JuteWriter body;
     body.string("/");
     body.int32(type);
     watcher.submit(Operation::remove_watches, body.view());
@@ -354,7 +354,7 @@ TEST(znode_service, does_not_tell_of_nodes_that_the_watcher_may_not_read) {
   watcher.read(Operation::exists, "/secret", true);
   watcher.read(Operation::get_children, "/", true);
   watcher.hear();
-  writer.create({.path = "/secret", .access = {{31, {"ip", "10.0.0.1"}}}});
+  writer.create({.path = "/secret", .acl = {{31, {"ip", "10.0.0.1"}}}});
   EXPECT_EQ(watcher.hear(), Strings{"children /"});
 }
 
@@ -365,14 +365,14 @@ TEST(znode_service, reports_what_a_client_missed_when_it_sets_its_watches_again)
     writer.create({.path = path});
   }
   writer.hear();
-  const std::int64_t seen = writer.answers.back().zxid;
+  const std::int64_t seen = writer.responses.back().zxid;
   writer.set("/changed", "x");
   writer.erase("/gone");
   writer.create({.path = "/new"});
   writer.create({.path = "/parent/child"});
   writer.hear();
   TestClient client(cluster, 3);
-  codec::JuteWriter body;
+  tree::JuteWriter body;
   const auto paths = [&](const Strings& list) {
     body.count(list.size());
     for (const std::string& path : list) {
@@ -385,7 +385,7 @@ TEST(znode_service, reports_what_a_client_missed_when_it_sets_its_watches_again)
   paths({"/same", "/parent", "/gone"});
   paths({"/same"});
   paths({});
-  client.submit(Operation::set_watches_with_persistent, body.view());
+  client.submit(Operation::set_watches2, body.view());
   EXPECT_EQ(client.hear(), (Strings{"changed /changed", "deleted /gone", "created /new", "children /parent",
                                     "deleted /gone", "ok 1"}));
   writer.create({.path = "/none"});
@@ -448,7 +448,7 @@ TEST(znode_service, ends_a_silent_session_and_never_a_living_one) {
   EXPECT_TRUE(exists(cluster, 1, "/silent")) << "its timeout has not passed";
   live(cluster, living, seconds(4));
   EXPECT_FALSE(exists(cluster, 1, "/silent"));
-  EXPECT_EQ(silent.closed, ZnodeClosed::session_expired);
+  EXPECT_EQ(silent.closed, DisconnectReason::session_expired);
   live(cluster, living, seconds(60));
   EXPECT_TRUE(exists(cluster, 1, "/living"));
   EXPECT_EQ(living.closed, std::nullopt);
@@ -472,13 +472,13 @@ TEST(znode_service, continues_a_session_on_another_node) {
   before.create({.path = "/e", .mode = CreateMode::ephemeral});
   before.hear();
   TestClient after(cluster, 2, {.timeout_ms = 6000, .session = before.session.id, .password = before.session.password});
-  EXPECT_EQ(before.closed, ZnodeClosed::session_moved);
+  EXPECT_EQ(before.closed, DisconnectReason::session_moved);
   EXPECT_EQ(after.session.id, before.session.id);
   live(cluster, after, seconds(20));
   EXPECT_TRUE(exists(cluster, 1, "/e"));
   after.submit(Operation::close_session, {});
   EXPECT_EQ(after.hear().back(), "ok 1");
-  EXPECT_EQ(after.closed, ZnodeClosed::session_closed);
+  EXPECT_EQ(after.closed, DisconnectReason::session_closed);
   EXPECT_FALSE(exists(cluster, 1, "/e"));
 }
 
@@ -486,11 +486,11 @@ TEST(znode_service, refuses_strangers_and_clients_from_the_future) {
   Cluster cluster;
   const TestClient client(cluster, 1);
   const TestClient unknown(cluster, 1, {.timeout_ms = 6000, .session = 77, .password = client.session.password});
-  EXPECT_EQ(unknown.closed, ZnodeClosed::session_expired);
+  EXPECT_EQ(unknown.closed, DisconnectReason::session_expired);
   const TestClient thief(cluster, 1, {.timeout_ms = 6000, .session = client.session.id, .password = "guessed"});
-  EXPECT_EQ(thief.closed, ZnodeClosed::session_expired);
+  EXPECT_EQ(thief.closed, DisconnectReason::session_expired);
   const TestClient future(cluster, 1, {.last_zxid_seen = std::int64_t{1} << 60, .timeout_ms = 6000, .password = {}});
-  EXPECT_EQ(future.closed, ZnodeClosed::behind);
+  EXPECT_EQ(future.closed, DisconnectReason::behind);
   EXPECT_EQ(client.closed, std::nullopt);
 }
 
@@ -501,7 +501,7 @@ TEST(znode_service, sends_a_client_away_if_there_is_no_leader) {
   cluster.pass(seconds(1));
   EXPECT_EQ(client.closed, std::nullopt) << "an election takes less";
   cluster.pass(seconds(2));
-  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+  EXPECT_EQ(client.closed, DisconnectReason::unavailable);
 }
 
 TEST(znode_service, tells_nothing_to_clients_while_the_leader_does_not_hear_of_them) {
@@ -519,35 +519,35 @@ TEST(znode_service, tells_nothing_to_clients_while_the_leader_does_not_hear_of_t
     cluster.pass(milliseconds(500));
     last = client.heard.empty() ? last : cluster.loop.now();
   }
-  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+  EXPECT_EQ(client.closed, DisconnectReason::unavailable);
   EXPECT_LE(last - cut, seconds(3) + milliseconds(500)) << "half of the timeout";
   EXPECT_TRUE(exists(cluster, 1, "/lock")) << "the client believes in its session for 4 s more at most";
   live(cluster, other, seconds(8));
   EXPECT_FALSE(exists(cluster, 1, "/lock"));
 }
 
-TEST(znode_service, answers_unknown_operations_and_closes) {
+TEST(znode_service, responds_to_unknown_operations_and_closes) {
   Cluster cluster;
   for (const std::int32_t operation : {0, 13, 20, -1, -10, 999}) {
     TestClient client(cluster, 1);
     client.connection->submit(5, operation, {});
     EXPECT_EQ(client.hear(), Strings{"-6 5"}) << operation;
-    EXPECT_EQ(client.closed, ZnodeClosed::refused);
+    EXPECT_EQ(client.closed, DisconnectReason::refused);
   }
 }
 
-TEST(znode_service, answers_pings_while_the_servers_change) {
-  struct Members final : ClusterMembers {
-    Ticket change(MemberChange, Instant, AnswerTo) override { return 1; }
+TEST(znode_service, responds_to_pings_while_the_servers_change) {
+  struct Members final : service::ClusterMembers {
+    Ticket change(service::MemberChange, Instant, service::ResponseCallback) override { return 1; }
     void abandon(Ticket) override {}
-    Ticket confirm(Instant, AnswerTo) override { return 1; }
+    Ticket confirm(Instant, service::ResponseCallback) override { return 1; }
     [[nodiscard]] consensus::CoreStatus status() const override { return {}; }
-    Ticket publish(const PublishedMember&, Instant, AnswerTo) override { return 1; }
-    [[nodiscard]] const StoredUrls& stored_urls() const override { return stored; }
-    [[nodiscard]] PublishedMembers published() const override { return {}; }
+    Ticket publish(const service::PublishedMember&, Instant, service::ResponseCallback) override { return 1; }
+    [[nodiscard]] const service::StoredUrls& stored_urls() const override { return stored; }
+    [[nodiscard]] service::PublishedMembers published() const override { return {}; }
     [[nodiscard]] bool is_linked(NodeId) const override { return true; }
     [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override { return {}; }
-    StoredUrls stored;
+    service::StoredUrls stored;
   } members;
   ZnodeConfig config;
   config.members = &members;
@@ -565,31 +565,31 @@ TEST(znode_service, a_refused_reconfig_takes_a_zxid) {  // as in ZooKeeper, like
   client.create({.path = "/a"});
   client.submit(Operation::reconfigure, {});
   EXPECT_EQ(client.hear().size(), 2U);
-  EXPECT_EQ(client.answers[1].error, znode::ErrorCode::reconfiguration_disabled);
-  EXPECT_EQ(client.answers[1].zxid, client.answers[0].zxid + 1);
+  EXPECT_EQ(client.responses[1].error, tree::ErrorCode::reconfiguration_disabled);
+  EXPECT_EQ(client.responses[1].zxid, client.responses[0].zxid + 1);
 }
 
 TEST(znode_service, refuses_a_long_access_list_before_the_leader_hears_of_it) {
   Cluster cluster;
   TestClient client(cluster, 2);
-  std::vector<znode::Identity> users;
-  znode::AccessList everybody;
+  std::vector<tree::Identity> users;
+  tree::Acl everybody;
   for (std::uint32_t i = 0; i < 90; ++i) {
     users.push_back({"digest", "user" + std::to_string(i) + ":" + std::string(28, 'x')});
-    everybody.push_back({.permissions = i, .who = {"auth", ""}});
+    everybody.push_back({.permissions = i, .grantee = {"auth", ""}});
   }
   client.connection->set_identities(users);
   client.hear();
   const std::size_t entries = cluster.log.size();
-  client.create({.path = "/a", .access = everybody});
+  client.create({.path = "/a", .acl = everybody});
   client.submit(
       Operation::multi,
-      znode::test::multi_body({{Operation::create, znode::test::create_body({.path = "/a", .access = everybody})}}));
+      tree::test::multi_body({{Operation::create, tree::test::create_body({.path = "/a", .acl = everybody})}}));
   client.read(Operation::exists, "/a");
   EXPECT_EQ(client.hear(), (Strings{"-114 1", "-114 2", "-101 3"}));
   EXPECT_EQ(cluster.log.size(), entries);
   everybody.resize(5);
-  client.create({.path = "/a", .access = everybody});
+  client.create({.path = "/a", .acl = everybody});
   EXPECT_EQ(client.hear(), Strings{"ok 4"});
 }
 
@@ -597,9 +597,9 @@ TEST(znode_service, refuses_names_that_are_none_for_their_scheme) {
   Cluster cluster;
   TestClient client(cluster, 2);
   const auto is_taken = [&client](const std::string& scheme, const std::string& id) {
-    client.create({.path = "/a", .mode = CreateMode::persistent_sequential, .access = {{31, {scheme, id}}}});
+    client.create({.path = "/a", .mode = CreateMode::persistent_sequential, .acl = {{31, {scheme, id}}}});
     client.hear();
-    return client.answers.back().error != znode::ErrorCode::invalid_acl;
+    return client.responses.back().error != tree::ErrorCode::invalid_acl;
   };
   for (const char* const name : {"a", "a/b/c", "a@B", "a/host@B"}) {
     EXPECT_TRUE(is_taken("sasl", name)) << name;
@@ -615,7 +615,7 @@ TEST(znode_service, a_write_has_the_identities_with_which_it_was_checked) {
   Cluster cluster;
   TestClient client(cluster, 2);
   client.read(Operation::sync, "/");
-  client.create({.path = "/a", .access = {{31, {"auth", ""}}}});  // waits for the sync
+  client.create({.path = "/a", .acl = {{31, {"auth", ""}}}});  // waits for the sync
   client.connection->set_identities({{"digest", "user:" + std::string(28, 'x')}});
   EXPECT_EQ(client.hear(), (Strings{"ok 1", "-114 2"})) << "the client had none";
 }
@@ -656,8 +656,8 @@ TEST(znode_service, reports_nodes_that_end_with_their_session) {
 TEST(znode_service, reports_a_quota_once_when_its_soft_limit_is_passed) {
   Strings exceeded;
   ZnodeConfig config;
-  config.on_quota_exceeded = [&exceeded](const znode::ExceededQuota& quota) {
-    exceeded.push_back(quota.path + " " + znode::Quotas::usage_text(quota.usage));
+  config.on_quota_exceeded = [&exceeded](const tree::ExceededQuota& quota) {
+    exceeded.push_back(quota.path + " " + tree::Quotas::usage_text(quota.usage));
   };
   Cluster cluster(config);
   TestClient client(cluster, 2);
@@ -685,20 +685,20 @@ TEST(znode_service, may_lose_a_client_inside_its_own_callback) {
       connection->submit(1, std::to_underlying(Operation::ping), {});
       connection->submit(2, std::to_underlying(Operation::ping), {});
     }
-    [[nodiscard]] bool takes_answers() const override { return true; }
-    void on_answer(const ZnodeAnswer& answer) override {
-      ++answers;
-      connection->submit(answer.xid + 10, std::to_underlying(Operation::ping), {});
+    [[nodiscard]] bool accepts_responses() const override { return true; }
+    void on_response(const ZnodeResponse& response) override {
+      ++responses;
+      connection->submit(response.xid + 10, std::to_underlying(Operation::ping), {});
       connection->close();
     }
     void on_event(const ZnodeEvent&) override {}
-    void on_closed(ZnodeClosed) override { ADD_FAILURE() << "it closed the connection itself"; }
+    void on_closed(DisconnectReason) override { ADD_FAILURE() << "it closed the connection itself"; }
     ZnodeConnection* connection = nullptr;
-    int answers = 0;
+    int responses = 0;
   } client;
   client.connection = &cluster[2].service->connect({.timeout_ms = 6000, .password = {}}, {}, client);
   cluster.settle();
-  EXPECT_EQ(client.answers, 1);
+  EXPECT_EQ(client.responses, 1);
   EXPECT_EQ(cluster[2].service->stats().connections, 0U);
 }
 
@@ -719,9 +719,9 @@ TEST(znode_service, shows_all_ephemerals_of_a_session_or_none) {
   }
   cluster.settle();
   EXPECT_GT(cluster.pauses, kNodes / 10);
-  ASSERT_EQ(reader.answers.size(), 2U * kNodes);
-  for (const ZnodeAnswer& answer : reader.answers) {
-    const std::int32_t children = codec::JuteReader(answer.body.view()).int32();
+  ASSERT_EQ(reader.responses.size(), 2U * kNodes);
+  for (const ZnodeResponse& response : reader.responses) {
+    const std::int32_t children = tree::JuteReader(response.body.view()).int32();
     EXPECT_TRUE(children == kNodes + 1 || children == 1) << children;
   }
 }
@@ -732,7 +732,7 @@ TEST(znode_service, keeps_the_servers_in_the_configuration_node) {
   Cluster cluster(config);
   TestClient client(cluster, 1);
   live(cluster, client, seconds(3));
-  client.answers.clear();
+  client.responses.clear();
   client.read(Operation::get_data, "/zookeeper/config", true);
   client.hear();
   const std::string text = client.data(0);
@@ -802,16 +802,16 @@ TEST(znode_service, a_server_that_hangs_does_not_keep_the_first_client_out) {
   EXPECT_TRUE(first_configuration(known, 2).ends_with("server.3=c:1:2:participant;c:2181\n"));
 }
 
-TEST(znode_service, a_client_that_asks_for_the_features_of_clickhouse_keeper_gets_its_answers) {
+TEST(znode_service, a_client_that_asks_for_the_features_of_clickhouse_keeper_gets_its_responses) {
   Cluster cluster;
   TestClient client(cluster, 1);
-  const std::string request = znode::test::multi_body({{Operation::get_data, znode::test::read_body("/none")}});
+  const std::string request = tree::test::multi_body({{Operation::get_data, tree::test::read_body("/none")}});
   client.submit(Operation::multi_read, request);
   client.read(Operation::get_data, "/keeper/feature_flags");
   client.submit(Operation::multi_read, request);
   client.hear();
-  const auto type = [&client](std::size_t answer) {
-    return codec::JuteReader(client.answers.at(answer).body.view()).int32();
+  const auto type = [&client](std::size_t response) {
+    return tree::JuteReader(client.responses.at(response).body.view()).int32();
   };
   EXPECT_EQ(type(0), std::to_underlying(Operation::error));
   EXPECT_EQ(type(2), std::to_underlying(Operation::get_data));
@@ -828,7 +828,7 @@ TEST(znode_service, the_configuration_node_has_addresses_of_clients_for_all_serv
   const auto text = [&] {
     live(cluster, client, seconds(3));
     client.hear();
-    client.answers.clear();
+    client.responses.clear();
     client.read(Operation::get_data, "/zookeeper/config");
     client.hear();
     return client.data(0);
@@ -843,4 +843,4 @@ TEST(znode_service, the_configuration_node_has_addresses_of_clients_for_all_serv
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::zookeeper

@@ -20,14 +20,14 @@ constexpr std::string_view kQuota = "/zookeeper/quota/limited";
 
 /// A multi that creates two ephemeral nodes.
 std::string pair_body(const std::string& path) {
-  return multi_body(std::array{std::pair(znode::Operation::create, create_body(path + "a", kEphemeral)),
-                               std::pair(znode::Operation::create, create_body(path + "b", kEphemeral))});
+  return multi_body(std::array{std::pair(zookeeper::tree::Operation::create, create_body(path + "a", kEphemeral)),
+                               std::pair(zookeeper::tree::Operation::create, create_body(path + "b", kEphemeral))});
 }
 
 }  // namespace
 
-ZnodeTestClient::ZnodeTestClient(Surroundings surroundings, std::uint32_t number, Random random)
-    : around_(std::move(surroundings)),
+ZnodeTestClient::ZnodeTestClient(Dependencies deps, std::uint32_t number, Random random)
+    : deps_(std::move(deps)),
       number_(number),
       random_(random),
       timeout_(static_cast<std::int64_t>(random_.between(250, 1200))) {}
@@ -35,7 +35,7 @@ ZnodeTestClient::ZnodeTestClient(Surroundings surroundings, std::uint32_t number
 // ---- connections ----------------------------------------------------------------------------------------------
 
 void ZnodeTestClient::wait(Duration time) {
-  around_.cluster.queue().schedule(now() + time, Owner{}, Callback<>::to<&ZnodeTestClient::act>(this, ++generation_));
+  deps_.cluster.queue().schedule(now() + time, Owner{}, Callback<>::to<&ZnodeTestClient::act>(this, ++generation_));
 }
 
 void ZnodeTestClient::act(std::uint64_t generation) {
@@ -59,15 +59,15 @@ void ZnodeTestClient::act(std::uint64_t generation) {
 }
 
 void ZnodeTestClient::connect() {
-  const auto node = static_cast<std::uint32_t>(random_.between(1, around_.cluster.node_count()));
-  if (!around_.cluster.node(node).is_alive()) {
+  const auto node = static_cast<std::uint32_t>(random_.between(1, deps_.cluster.node_count()));
+  if (!deps_.cluster.node(node).is_alive()) {
     return;
   }
   node_ = node;
   is_deaf_ = is_slow_ = false;
   event_zxid_ = 0;
   heard_ = now();
-  auto& service = static_cast<service::ZnodeService&>(around_.cluster.node(node).replicated_service(GroupId(1)));
+  auto& service = static_cast<zookeeper::ZnodeService&>(deps_.cluster.node(node).replicated_service(GroupId(1)));
   connection_ = &service.connect({.last_zxid_seen = zxid_,
                                   .timeout_ms = static_cast<std::int32_t>(timeout_.count()),
                                   .session = session_.is_read_only ? 0 : session_.id,
@@ -100,14 +100,14 @@ void ZnodeTestClient::on_process_ended(std::uint32_t node) {
   }
 }
 
-void ZnodeTestClient::on_closed(service::ZnodeClosed why) {
+void ZnodeTestClient::on_closed(zookeeper::DisconnectReason reason) {
   connection_ = nullptr;
   is_connected_ = false;
-  if (why == service::ZnodeClosed::refused || why == service::ZnodeClosed::session_closed) {
+  if (reason == zookeeper::DisconnectReason::refused || reason == zookeeper::DisconnectReason::session_closed) {
     fail("ZK-1", "a connection was closed without a reason");
   }
-  if (why == service::ZnodeClosed::session_expired) {
-    if (now() - told_ <= timeout_ * 2 / 3) {
+  if (reason == zookeeper::DisconnectReason::session_expired) {
+    if (now() - last_heard_ <= timeout_ * 2 / 3) {
       fail("ZK-5", "its session has ended although a server answered it a moment ago");
     }
     session_ = {};
@@ -117,39 +117,39 @@ void ZnodeTestClient::on_closed(service::ZnodeClosed why) {
   }
 }
 
-void ZnodeTestClient::on_connected(const service::ZnodeSession& session) {
+void ZnodeTestClient::on_connected(const zookeeper::ZnodeSession& session) {
   is_connected_ = true;
   heard_ = now();
   is_read_only_ = session.is_read_only;
-  told_ = is_read_only_ ? told_ : now();
+  last_heard_ = is_read_only_ ? last_heard_ : now();
   if (!is_read_only_ || session_.id == 0) {
     session_ = session;
   }
-  asked_.clear();
-  ask(Asked::other, znode::Operation::set_watches_with_persistent, watcher_.reconnect(zxid_));
+  requested_.clear();
+  send_request(Purpose::other, zookeeper::tree::Operation::set_watches2, watcher_.reconnect(zxid_));
   knows_own_node_ = knows_lock_ = false;
   if (is_read_only_) {
     return;
   }
-  ask(Asked::own_node, znode::Operation::get_data, path_body(own_path(), false));
-  ask(Asked::lock_owner, znode::Operation::exists, path_body(kLock, false));
+  send_request(Purpose::own_node, zookeeper::tree::Operation::get_data, path_body(own_path(), false));
+  send_request(Purpose::lock_owner, zookeeper::tree::Operation::exists, path_body(kLock, false));
 }
 
 // ---- requests -------------------------------------------------------------------------------------------------
 
-void ZnodeTestClient::ask(Asked what, znode::Operation operation, std::string body) {
-  asked_.push_back({what, around_.witness.newest_zxid});
+void ZnodeTestClient::send_request(Purpose what, zookeeper::tree::Operation operation, std::string body) {
+  requested_.push_back({what, deps_.history.newest_zxid});
   sent_ = now();
   connection_->submit(0, std::to_underlying(operation), Buffer::adopt(std::move(body)));
 }
 
 void ZnodeTestClient::do_something() {
   if (now() - sent_ > timeout_ / 3) {
-    ask(Asked::other, znode::Operation::ping, {});
+    send_request(Purpose::other, zookeeper::tree::Operation::ping, {});
   }
   if (is_read_only_) {
     auto [operation, body] = watcher_.next_request(random_, true);
-    ask(Asked::watched, operation, std::move(body));
+    send_request(Purpose::watched, operation, std::move(body));
     return;
   }
   if (has_lock_ && !is_calm_ && random_.chance(9, 10)) {
@@ -162,10 +162,10 @@ void ZnodeTestClient::do_something() {
       case 2:
       case 3: {
         auto [operation, body] = watcher_.next_request(random_, false);
-        ask(Asked::watched, operation, std::move(body));
+        send_request(Purpose::watched, operation, std::move(body));
         break;
       }
-      case 4: ask(Asked::sync, znode::Operation::sync, path_body("/")); break;
+      case 4: send_request(Purpose::sync, zookeeper::tree::Operation::sync, path_body("/")); break;
       case 5:
       case 6:
         if (!knows_lock_) {
@@ -173,28 +173,28 @@ void ZnodeTestClient::do_something() {
         }
         if (has_lock_) {
           has_lock_ = false;
-          ask(Asked::unlock, znode::Operation::erase, delete_body(kLock));
+          send_request(Purpose::unlock, zookeeper::tree::Operation::erase, delete_body(kLock));
         } else {
-          ask(Asked::lock, znode::Operation::create, create_body(kLock, kEphemeral));
+          send_request(Purpose::lock, zookeeper::tree::Operation::create, create_body(kLock, kEphemeral));
         }
         break;
       case 7:
-        ask(Asked::number, znode::Operation::create, create_body(std::string(kQueue) + "/n-", kEphemeralSequential));
+        send_request(Purpose::number, zookeeper::tree::Operation::create, create_body(std::string(kQueue) + "/n-", kEphemeralSequential));
         break;
       case 8:
-        ask(Asked::pair, znode::Operation::multi, pair_body(std::string(kPairs) + "/" + std::to_string(session_.id)));
+        send_request(Purpose::pair, zookeeper::tree::Operation::multi, pair_body(std::string(kPairs) + "/" + std::to_string(session_.id)));
         break;
-      case 9: ask(Asked::pairs, znode::Operation::get_children, path_body(kPairs, false)); break;
+      case 9: send_request(Purpose::pairs, zookeeper::tree::Operation::get_children, path_body(kPairs, false)); break;
       case 10:
         if (knows_own_node_) {
-          ask(Asked::get_own, znode::Operation::get_data, path_body(own_path(), false));
+          send_request(Purpose::get_own, zookeeper::tree::Operation::get_data, path_body(own_path(), false));
         }
         break;
       case 11: write_by_flags(); break;
       default:
         if (knows_own_node_) {
           ++submitted_;
-          ask(Asked::set_own, znode::Operation::set_data,
+          send_request(Purpose::set_own, zookeeper::tree::Operation::set_data,
               set_body(own_path(), std::to_string(submitted_), submitted_ - 1));
         }
         break;
@@ -205,102 +205,102 @@ void ZnodeTestClient::do_something() {
 void ZnodeTestClient::write_by_flags() {
   const std::string child = std::string(kLimited) + "/" + std::to_string(random_.between(1, 4));
   switch (random_.between(0, 3)) {
-    case 0: ask(Asked::other, znode::Operation::create_ttl, create_ttl_body(child)); break;
-    case 1: ask(Asked::other, znode::Operation::create, create_body(child, kPersistent)); break;
-    case 2: ask(Asked::other, znode::Operation::erase, delete_body(child)); break;
-    default: ask(Asked::guarded, znode::Operation::set_data, set_body(kGuarded, "x", -1)); break;
+    case 0: send_request(Purpose::other, zookeeper::tree::Operation::create_ttl, create_ttl_body(child)); break;
+    case 1: send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(child, kPersistent)); break;
+    case 2: send_request(Purpose::other, zookeeper::tree::Operation::erase, delete_body(child)); break;
+    default: send_request(Purpose::guarded, zookeeper::tree::Operation::set_data, set_body(kGuarded, "x", -1)); break;
   }
 }
 
 void ZnodeTestClient::make_flags_matter() {
-  ask(Asked::other, znode::Operation::create, create_body(kGuarded, kPersistent, "0", {"ip", "10.0.0.9"}));
-  ask(Asked::other, znode::Operation::create, create_body(kLimited, kPersistent));
-  ask(Asked::other, znode::Operation::create, create_body(kQuota, kPersistent));
-  ask(Asked::other, znode::Operation::create,
+  send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(kGuarded, kPersistent, "0", {"ip", "10.0.0.9"}));
+  send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(kLimited, kPersistent));
+  send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(kQuota, kPersistent));
+  send_request(Purpose::other, zookeeper::tree::Operation::create,
       create_body(std::string(kQuota) + "/zookeeper_limits", kPersistent, "countHardLimit=3"));
 }
 
-void ZnodeTestClient::on_answer(const service::ZnodeAnswer& answer) {
+void ZnodeTestClient::on_response(const zookeeper::ZnodeResponse& response) {
   if (is_deaf_) {
     return;
   }
   heard_ = now();
-  told_ = is_read_only_ ? told_ : now();
-  check_zxid(answer.zxid);
-  zxid_ = answer.zxid;
-  if (asked_.empty()) {
+  last_heard_ = is_read_only_ ? last_heard_ : now();
+  check_zxid(response.zxid);
+  zxid_ = response.zxid;
+  if (requested_.empty()) {
     fail("ZK-1", "an answer without a request");
     return;
   }
-  const auto [what, newest_zxid] = asked_.front();
-  asked_.pop_front();
-  ++answered_;
+  const auto [what, newest_zxid] = requested_.front();
+  requested_.pop_front();
+  ++completed_;
   read_only_ += is_read_only_ ? 1 : 0;
-  around_.witness.newest_zxid = std::max(around_.witness.newest_zxid, answer.zxid);
-  const bool is_ok = answer.error == znode::ErrorCode::ok;
+  deps_.history.newest_zxid = std::max(deps_.history.newest_zxid, response.zxid);
+  const bool is_ok = response.error == zookeeper::tree::ErrorCode::ok;
   switch (what) {
-    case Asked::own_node: on_own_node(answer); break;
-    case Asked::create_own:
+    case Purpose::own_node: on_own_node(response); break;
+    case Purpose::create_own:
       if (!is_ok) {
         fail("ZK-1", "its node exists already, although the client had not seen it");
       }
       has_own_node_ = knows_own_node_ = true;
       break;
-    case Asked::set_own: {
-      codec::JuteReader in(answer.body.view());
+    case Purpose::set_own: {
+      zookeeper::tree::JuteReader in(response.body.view());
       ++written_;
-      if (!is_ok || znode::Stat::read(in).version != written_) {
+      if (!is_ok || zookeeper::tree::Stat::read(in).version != written_) {
         fail("ZK-1", "write " + std::to_string(written_) + " was not executed behind the one before it: error " +
-                         std::to_string(std::to_underlying(answer.error)));
+                         std::to_string(std::to_underlying(response.error)));
       }
       ++acknowledged_;
       break;
     }
-    case Asked::get_own: {
-      codec::JuteReader in(answer.body.view());
+    case Purpose::get_own: {
+      zookeeper::tree::JuteReader in(response.body.view());
       if (const std::string data(in.string()); !is_ok || data != std::to_string(written_)) {
         fail("ZK-1", "it read " + data + " behind write " + std::to_string(written_));
       }
       break;
     }
-    case Asked::sync:
-      if (answer.zxid < newest_zxid) {
-        fail("ZK-7", "its sync ended at zxid " + std::to_string(answer.zxid) + ", but a client had seen " +
+    case Purpose::sync:
+      if (response.zxid < newest_zxid) {
+        fail("ZK-7", "its sync ended at zxid " + std::to_string(response.zxid) + ", but a client had seen " +
                          std::to_string(newest_zxid) + " before it began");
       }
       break;
-    case Asked::number: on_number(answer); break;
-    case Asked::pairs: on_pairs(answer); break;
-    case Asked::watched: check_watches(watcher_.on_answer(answer)); break;
-    case Asked::lock:
+    case Purpose::number: on_number(response); break;
+    case Purpose::pairs: on_pairs(response); break;
+    case Purpose::watched: check_watches(watcher_.on_response(response)); break;
+    case Purpose::lock:
       if (is_ok) {
         take_lock();
       }
       break;
-    case Asked::lock_owner: on_lock_owner(answer); break;
-    case Asked::guarded:
-      if (answer.error == znode::ErrorCode::no_node) {
+    case Purpose::lock_owner: on_lock_owner(response); break;
+    case Purpose::guarded:
+      if (response.error == zookeeper::tree::ErrorCode::no_node) {
         make_flags_matter();
       }
       break;
-    case Asked::unlock:
-    case Asked::pair:
-    case Asked::other: break;
+    case Purpose::unlock:
+    case Purpose::pair:
+    case Purpose::other: break;
   }
 }
 
 /// After a reconnection, a prefix of the unanswered writes may have been executed.
-void ZnodeTestClient::on_own_node(const service::ZnodeAnswer& answer) {
-  if (answer.error == znode::ErrorCode::no_node) {
+void ZnodeTestClient::on_own_node(const zookeeper::ZnodeResponse& response) {
+  if (response.error == zookeeper::tree::ErrorCode::no_node) {
     if (has_own_node_) {
       fail("ZK-1", "its node is lost");
     }
-    ask(Asked::create_own, znode::Operation::create, create_body(own_path(), kPersistent));
+    send_request(Purpose::create_own, zookeeper::tree::Operation::create, create_body(own_path(), kPersistent));
     return;
   }
-  codec::JuteReader in(answer.body.view());
+  zookeeper::tree::JuteReader in(response.body.view());
   const std::string data(in.string());
-  const std::int32_t version = znode::Stat::read(in).version;
+  const std::int32_t version = zookeeper::tree::Stat::read(in).version;
   if (version < written_ || version > submitted_ || data != std::to_string(version)) {
     fail("ZK-1", "of " + std::to_string(submitted_) + " writes, " + std::to_string(written_) +
                      " were answered, but its node has version " + std::to_string(version) + " and data " + data);
@@ -309,29 +309,29 @@ void ZnodeTestClient::on_own_node(const service::ZnodeAnswer& answer) {
   has_own_node_ = knows_own_node_ = true;
 }
 
-void ZnodeTestClient::on_number(const service::ZnodeAnswer& answer) {
-  if (answer.error != znode::ErrorCode::ok) {
-    ask(Asked::other, znode::Operation::create, create_body(kQueue, kPersistent));
+void ZnodeTestClient::on_number(const zookeeper::ZnodeResponse& response) {
+  if (response.error != zookeeper::tree::ErrorCode::ok) {
+    send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(kQueue, kPersistent));
     return;
   }
   constexpr std::size_t kDigits = 10;
-  codec::JuteReader in(answer.body.view());
+  zookeeper::tree::JuteReader in(response.body.view());
   const std::string path(in.string());
   const std::int64_t number = std::stoll(path.substr(path.size() - kDigits));
-  const auto [place, is_new] = around_.witness.zxid_of_number.emplace(number, answer.zxid);
-  const auto next = std::next(place);
-  const bool is_behind_last = place == around_.witness.zxid_of_number.begin() || std::prev(place)->second < answer.zxid;
-  if (!is_new || !is_behind_last || (next != around_.witness.zxid_of_number.end() && next->second < answer.zxid)) {
+  const auto [it, is_new] = deps_.history.zxid_of_number.emplace(number, response.zxid);
+  const auto next = std::next(it);
+  const bool is_behind_last = it == deps_.history.zxid_of_number.begin() || std::prev(it)->second < response.zxid;
+  if (!is_new || !is_behind_last || (next != deps_.history.zxid_of_number.end() && next->second < response.zxid)) {
     fail("ZK-8", "the number of " + path + " was given twice, or not in the order of the zxids");
   }
 }
 
-void ZnodeTestClient::on_pairs(const service::ZnodeAnswer& answer) {
-  if (answer.error != znode::ErrorCode::ok) {
-    ask(Asked::other, znode::Operation::create, create_body(kPairs, kPersistent));
+void ZnodeTestClient::on_pairs(const zookeeper::ZnodeResponse& response) {
+  if (response.error != zookeeper::tree::ErrorCode::ok) {
+    send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(kPairs, kPersistent));
     return;
   }
-  codec::JuteReader in(answer.body.view());
+  zookeeper::tree::JuteReader in(response.body.view());
   std::map<std::string, int> halves;
   for (std::size_t left = in.count(sizeof(std::int32_t)); left > 0; --left) {
     std::string name(in.string());
@@ -346,12 +346,12 @@ void ZnodeTestClient::on_pairs(const service::ZnodeAnswer& answer) {
 }
 
 /// As in ZooKeeper's clients, only answers count for the last zxid: the other events of this change may be lost.
-void ZnodeTestClient::on_event(const service::ZnodeEvent& event) {
+void ZnodeTestClient::on_event(const zookeeper::ZnodeEvent& event) {
   if (is_deaf_) {
     return;
   }
   heard_ = now();
-  told_ = is_read_only_ ? told_ : now();
+  last_heard_ = is_read_only_ ? last_heard_ : now();
   ++events_;
   if (event.zxid > 0) {
     check_zxid(event.zxid);
@@ -366,9 +366,9 @@ void ZnodeTestClient::check_watches(const std::string& wrong) {
   }
 }
 
-void ZnodeTestClient::on_lock_owner(const service::ZnodeAnswer& answer) {
-  codec::JuteReader in(answer.body.view());
-  const bool is_own = answer.error == znode::ErrorCode::ok && znode::Stat::read(in).ephemeral_owner == session_.id;
+void ZnodeTestClient::on_lock_owner(const zookeeper::ZnodeResponse& response) {
+  zookeeper::tree::JuteReader in(response.body.view());
+  const bool is_own = response.error == zookeeper::tree::ErrorCode::ok && zookeeper::tree::Stat::read(in).ephemeral_owner == session_.id;
   if (is_own && !has_lock_) {
     take_lock();  // the answer to an earlier request was lost
   }
@@ -379,7 +379,7 @@ void ZnodeTestClient::on_lock_owner(const service::ZnodeAnswer& answer) {
 void ZnodeTestClient::take_lock() {
   has_lock_ = true;
   ++locks_;
-  around_.on_lock(*this);
+  deps_.on_lock(*this);
 }
 
 bool ZnodeTestClient::believes_in_lock() const { return has_lock_ && is_connected_ && !is_read_only_ && is_heard(); }
@@ -391,7 +391,7 @@ void ZnodeTestClient::check_zxid(std::int64_t zxid) {
 }
 
 void ZnodeTestClient::fail(std::string_view invariant, const std::string& what) {
-  around_.fail(invariant, "client " + std::to_string(number_) + " on n" + std::to_string(node_) + ": " + what);
+  deps_.fail(invariant, "client " + std::to_string(number_) + " on n" + std::to_string(node_) + ": " + what);
 }
 
 }  // namespace quorate::sim

@@ -20,23 +20,23 @@
 namespace quorate::sim {
 
 /// Everything that the clients of a run have seen, taken together.
-struct ZnodeWitness {
+struct ZnodeHistory {
   std::int64_t newest_zxid = 0;
   std::map<std::int64_t, std::int64_t> zxid_of_number;  ///< for sequential nodes: the zxid of each number
 };
 
-class ZnodeTestClient final : public service::ZnodeClient {
+class ZnodeTestClient final : public zookeeper::ZnodeClient {
  public:
-  struct Surroundings {
+  struct Dependencies {
     Cluster& cluster;
-    ZnodeWitness& witness;
+    ZnodeHistory& history;
     /// `invariant`: such as "ZK-1".
     std::function<void(std::string_view invariant, const std::string& what)> fail;
     /// The client has got the lock.
     std::function<void(const ZnodeTestClient& holder)> on_lock;
   };
 
-  ZnodeTestClient(Surroundings surroundings, std::uint32_t number, Random random);
+  ZnodeTestClient(Dependencies deps, std::uint32_t number, Random random);
 
   void start() { wait(Duration()); }
   /// From now on the client never pauses, and it writes often, even while it has the lock.
@@ -49,21 +49,21 @@ class ZnodeTestClient final : public service::ZnodeClient {
   [[nodiscard]] bool believes_in_lock() const;
   [[nodiscard]] std::uint32_t number() const { return number_; }
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }  ///< writes to its own node
-  [[nodiscard]] std::uint64_t answered() const { return answered_; }
+  [[nodiscard]] std::uint64_t completed() const { return completed_; }
   [[nodiscard]] std::uint64_t sessions_lost() const { return sessions_lost_; }
   [[nodiscard]] std::uint64_t events() const { return events_; }
   [[nodiscard]] std::uint64_t read_only() const { return read_only_; }  ///< answers of servers without a leader
   [[nodiscard]] std::uint64_t locks() const { return locks_; }
 
-  // service::ZnodeClient
-  void on_connected(const service::ZnodeSession& session) override;
-  void on_answer(const service::ZnodeAnswer& answer) override;
-  [[nodiscard]] bool takes_answers() const override { return !is_slow_; }
-  void on_event(const service::ZnodeEvent& event) override;
-  void on_closed(service::ZnodeClosed why) override;
+  // zookeeper::ZnodeClient
+  void on_connected(const zookeeper::ZnodeSession& session) override;
+  void on_response(const zookeeper::ZnodeResponse& response) override;
+  [[nodiscard]] bool accepts_responses() const override { return !is_slow_; }
+  void on_event(const zookeeper::ZnodeEvent& event) override;
+  void on_closed(zookeeper::DisconnectReason reason) override;
 
  private:
-  enum class Asked : std::uint8_t {
+  enum class Purpose : std::uint8_t {
     own_node,  ///< reads the client's own node, to learn which writes succeeded before it reconnected
     create_own,
     set_own,
@@ -81,7 +81,7 @@ class ZnodeTestClient final : public service::ZnodeClient {
   };
 
   struct Request {
-    Asked what = Asked::other;
+    Purpose what = Purpose::other;
     std::int64_t newest_zxid = 0;  ///< the newest zxid that any client had seen before
   };
 
@@ -89,24 +89,24 @@ class ZnodeTestClient final : public service::ZnodeClient {
   void act(std::uint64_t generation);
   void connect();
   void disconnect();
-  void ask(Asked what, znode::Operation operation, std::string body);
+  void send_request(Purpose what, zookeeper::tree::Operation operation, std::string body);
   void do_something();
   /// A write whose result depends on the flags of the leader.
   void write_by_flags();
   void make_flags_matter();
-  void on_own_node(const service::ZnodeAnswer& answer);
-  void on_number(const service::ZnodeAnswer& answer);
-  void on_pairs(const service::ZnodeAnswer& answer);
-  void on_lock_owner(const service::ZnodeAnswer& answer);
+  void on_own_node(const zookeeper::ZnodeResponse& response);
+  void on_number(const zookeeper::ZnodeResponse& response);
+  void on_pairs(const zookeeper::ZnodeResponse& response);
+  void on_lock_owner(const zookeeper::ZnodeResponse& response);
   void check_zxid(std::int64_t zxid);
   void check_watches(const std::string& wrong);
   void take_lock();
   void fail(std::string_view invariant, const std::string& what);
-  [[nodiscard]] Instant now() const { return around_.cluster.now(); }
+  [[nodiscard]] Instant now() const { return deps_.cluster.now(); }
   [[nodiscard]] bool is_heard() const { return now() - heard_ <= timeout_ * 2 / 3; }
   [[nodiscard]] std::string own_path() const { return "/c" + std::to_string(number_); }
 
-  Surroundings around_;
+  Dependencies deps_;
   const std::uint32_t number_;
   Random random_;
   const std::chrono::milliseconds timeout_;
@@ -114,17 +114,17 @@ class ZnodeTestClient final : public service::ZnodeClient {
   bool is_calm_ = false;
   bool is_stopped_ = false;
 
-  service::ZnodeConnection* connection_ = nullptr;
+  zookeeper::ZnodeConnection* connection_ = nullptr;
   std::uint32_t node_ = 0;
   bool is_connected_ = false;
   bool is_deaf_ = false;       ///< the connection is breaking: what the server sends is lost
   bool is_read_only_ = false;  ///< the server has no leader
   bool is_slow_ = false;       ///< the client reads no answers for a moment
-  service::ZnodeSession session_;
+  zookeeper::ZnodeSession session_;
   Instant heard_;  ///< when the connection began or last received something
-  Instant told_;   ///< when a server that is not read-only last sent something
+  Instant last_heard_;   ///< when a server that is not read-only last sent something
   Instant sent_;
-  std::deque<Request> asked_;
+  std::deque<Request> requested_;
   std::int64_t zxid_ = 0;        ///< the zxid of the last answer
   std::int64_t event_zxid_ = 0;  ///< the zxid of the last event on this connection
 
@@ -138,7 +138,7 @@ class ZnodeTestClient final : public service::ZnodeClient {
   bool has_lock_ = false;
   bool knows_lock_ = false;  ///< false after a reconnection: an answer may have been lost, so the client must ask
   std::uint64_t acknowledged_ = 0;
-  std::uint64_t answered_ = 0;
+  std::uint64_t completed_ = 0;
   std::uint64_t sessions_lost_ = 0;
   std::uint64_t events_ = 0;
   std::uint64_t read_only_ = 0;

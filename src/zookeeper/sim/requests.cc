@@ -1,12 +1,12 @@
 #include "zookeeper/sim/requests.h"
 
-#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::sim {
 
 std::string path_body(std::string_view path, std::optional<bool> watch) {
-  codec::JuteWriter out;
+  zookeeper::tree::JuteWriter out;
   out.string(path);
   if (watch) {
     out.boolean(*watch);
@@ -14,11 +14,11 @@ std::string path_body(std::string_view path, std::optional<bool> watch) {
   return out.take();
 }
 
-std::string create_body(std::string_view path, std::int32_t mode, std::string_view data, const znode::Identity& owner) {
-  codec::JuteWriter out;
+std::string create_body(std::string_view path, std::int32_t mode, std::string_view data, const zookeeper::tree::Identity& owner) {
+  zookeeper::tree::JuteWriter out;
   out.string(path);
   out.buffer(data);
-  out.encoded(znode::encode_access({{31, owner}}));
+  out.encoded(zookeeper::tree::encode_acl({{31, owner}}));
   out.int32(mode);
   return out.take();
 }
@@ -26,14 +26,14 @@ std::string create_body(std::string_view path, std::int32_t mode, std::string_vi
 std::string create_ttl_body(std::string_view path) {
   constexpr std::int32_t kPersistentWithTtl = 5;
   constexpr std::int64_t kTtlMs = 1000;
-  codec::JuteWriter out;
+  zookeeper::tree::JuteWriter out;
   out.encoded(create_body(path, kPersistentWithTtl));
   out.int64(kTtlMs);
   return out.take();
 }
 
 std::string set_body(std::string_view path, std::string_view data, std::int32_t version) {
-  codec::JuteWriter out;
+  zookeeper::tree::JuteWriter out;
   out.string(path);
   out.buffer(data);
   out.int32(version);
@@ -41,19 +41,19 @@ std::string set_body(std::string_view path, std::string_view data, std::int32_t 
 }
 
 std::string delete_body(std::string_view path) {
-  codec::JuteWriter out;
+  zookeeper::tree::JuteWriter out;
   out.string(path);
   out.int32(-1);
   return out.take();
 }
 
-std::string multi_body(std::span<const std::pair<znode::Operation, std::string>> parts) {
-  const auto header = [](codec::JuteWriter& out, std::int32_t type, bool is_last) {
+std::string multi_body(std::span<const std::pair<zookeeper::tree::Operation, std::string>> parts) {
+  const auto header = [](zookeeper::tree::JuteWriter& out, std::int32_t type, bool is_last) {
     out.int32(type);
     out.boolean(is_last);
     out.int32(-1);
   };
-  codec::JuteWriter out;
+  zookeeper::tree::JuteWriter out;
   for (const auto& [operation, body] : parts) {
     header(out, std::to_underlying(operation), false);
     out.encoded(body);

@@ -21,12 +21,12 @@ inline constexpr std::int32_t kEphemeralSequential = 3;
 /// `watch`: only for reads that can set one.
 [[nodiscard]] std::string path_body(std::string_view path, std::optional<bool> watch = std::nullopt);
 [[nodiscard]] std::string create_body(std::string_view path, std::int32_t mode, std::string_view data = "0",
-                                      const znode::Identity& owner = {"world", "anyone"});
+                                      const zookeeper::tree::Identity& owner = {"world", "anyone"});
 /// A node with a time to live of one second.
 [[nodiscard]] std::string create_ttl_body(std::string_view path);
 [[nodiscard]] std::string set_body(std::string_view path, std::string_view data, std::int32_t version);
 [[nodiscard]] std::string delete_body(std::string_view path);
 /// The body of a multi with these operations and their bodies.
-[[nodiscard]] std::string multi_body(std::span<const std::pair<znode::Operation, std::string>> parts);
+[[nodiscard]] std::string multi_body(std::span<const std::pair<zookeeper::tree::Operation, std::string>> parts);
 
 }  // namespace quorate::sim

@@ -12,11 +12,11 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::array<std::string_view, 4> kPaths = {"/watched", "/watched/a", "/watched/b", "/watched/a/c"};
-constexpr std::array kReads = {znode::Operation::exists, znode::Operation::get_data,
-                               znode::Operation::get_children_with_stat};
+constexpr std::array kReads = {zookeeper::tree::Operation::exists, zookeeper::tree::Operation::get_data,
+                               zookeeper::tree::Operation::get_children2};
 
 std::string watch_body(std::string_view path, std::int32_t kind) {
-  codec::JuteWriter out;
+  zookeeper::tree::JuteWriter out;
   out.string(path);
   out.int32(kind);
   return out.take();
@@ -24,40 +24,40 @@ std::string watch_body(std::string_view path, std::int32_t kind) {
 
 }  // namespace
 
-std::pair<znode::Operation, std::string> ZnodeWatcher::next_request(Random& random, bool only_reads) {
+std::pair<zookeeper::tree::Operation, std::string> ZnodeWatcher::next_request(Random& random, bool only_reads) {
   Request request{.path = std::string(kPaths.at(random.between(0, kPaths.size() - 1)))};
   const std::string& path = request.path;
   std::string body;
   switch (random.between(only_reads ? 9 : 0, 15)) {
     case 0:
-      request.operation = znode::Operation::add_watch;
+      request.operation = zookeeper::tree::Operation::add_watch;
       request.kind = static_cast<std::int32_t>(random.between(0, 1));
       body = watch_body(path, request.kind);
       break;
     case 1:
     case 2:
-      request.operation = znode::Operation::remove_watches;
+      request.operation = zookeeper::tree::Operation::remove_watches;
       request.kind = static_cast<std::int32_t>(random.between(1, 5));
       body = watch_body(path, request.kind);
       break;
     case 3:
     case 4:
-      request.operation = znode::Operation::set_data;
+      request.operation = zookeeper::tree::Operation::set_data;
       body = set_body(path, "x", -1);
       break;
     case 5:
     case 6:
-      request.operation = znode::Operation::create;
+      request.operation = zookeeper::tree::Operation::create;
       body = create_body(path, random.chance(1, 4) ? kEphemeral : kPersistent);
       break;
     case 7:
-      request.operation = znode::Operation::erase;
+      request.operation = zookeeper::tree::Operation::erase;
       body = delete_body(path);
       break;
     case 8:
-      request.operation = znode::Operation::multi;
-      body = multi_body(std::array{std::pair(znode::Operation::erase, delete_body(path)),
-                                   std::pair(znode::Operation::create, create_body(path, kPersistent))});
+      request.operation = zookeeper::tree::Operation::multi;
+      body = multi_body(std::array{std::pair(zookeeper::tree::Operation::erase, delete_body(path)),
+                                   std::pair(zookeeper::tree::Operation::create, create_body(path, kPersistent))});
       break;
     default:
       request.operation = kReads.at(random.between(0, kReads.size() - 1));
@@ -65,32 +65,32 @@ std::pair<znode::Operation, std::string> ZnodeWatcher::next_request(Random& rand
       body = path_body(path, request.watches);
       break;
   }
-  asked_.push_back(std::move(request));
-  return {asked_.back().operation, std::move(body)};
+  requested_.push_back(std::move(request));
+  return {requested_.back().operation, std::move(body)};
 }
 
-std::string ZnodeWatcher::on_answer(const service::ZnodeAnswer& answer) {
-  const Request request = std::move(asked_.front());
-  asked_.pop_front();
-  const bool is_ok = answer.error == znode::ErrorCode::ok;
-  codec::JuteReader in(answer.body.view());
+std::string ZnodeWatcher::on_response(const zookeeper::ZnodeResponse& response) {
+  const Request request = std::move(requested_.front());
+  requested_.pop_front();
+  const bool is_ok = response.error == zookeeper::tree::ErrorCode::ok;
+  zookeeper::tree::JuteReader in(response.body.view());
   switch (request.operation) {
-    case znode::Operation::exists: break;
-    case znode::Operation::get_data: static_cast<void>(in.string()); break;
-    case znode::Operation::get_children_with_stat:
+    case zookeeper::tree::Operation::exists: break;
+    case zookeeper::tree::Operation::get_data: static_cast<void>(in.string()); break;
+    case zookeeper::tree::Operation::get_children2:
       for (std::size_t left = in.count(sizeof(std::int32_t)); left > 0; --left) {
         static_cast<void>(in.string());
       }
       break;
-    case znode::Operation::add_watch: {
+    case zookeeper::tree::Operation::add_watch: {
       Node& node = nodes_[request.path];
       (request.kind == 0 ? node.is_persistent : node.is_recursive) = true;
       return is_ok ? "" : "a watch on " + request.path + " was refused";
     }
-    case znode::Operation::remove_watches: return on_removed(request, is_ok);
+    case zookeeper::tree::Operation::remove_watches: return on_removed(request, is_ok);
     default: return {};
   }
-  return on_read(request, is_ok ? std::optional(znode::Stat::read(in)) : std::nullopt);
+  return on_read(request, is_ok ? std::optional(zookeeper::tree::Stat::read(in)) : std::nullopt);
 }
 
 bool ZnodeWatcher::covers(std::string_view path, Part part) const {
@@ -101,7 +101,7 @@ bool ZnodeWatcher::covers(std::string_view path, Part part) const {
   if (part == &Node::children) {
     return false;
   }
-  for (std::string_view top = path; !top.empty(); top = znode::parent_of(top)) {
+  for (std::string_view top = path; !top.empty(); top = zookeeper::tree::parent_of(top)) {
     if (const auto above = nodes_.find(top); above != nodes_.end() && above->second.is_recursive) {
       return true;
     }
@@ -109,10 +109,10 @@ bool ZnodeWatcher::covers(std::string_view path, Part part) const {
   return false;
 }
 
-std::string ZnodeWatcher::on_read(const Request& request, const std::optional<znode::Stat>& stat) {
+std::string ZnodeWatcher::on_read(const Request& request, const std::optional<zookeeper::tree::Stat>& stat) {
   Node& node = nodes_[request.path];
-  const bool is_of_children = request.operation == znode::Operation::get_children_with_stat;
-  if (request.watches && (stat || request.operation == znode::Operation::exists)) {
+  const bool is_of_children = request.operation == zookeeper::tree::Operation::get_children2;
+  if (request.watches && (stat || request.operation == zookeeper::tree::Operation::exists)) {
     (is_of_children ? node.children : node.data).has_watch = true;
   }
   std::string wrong;
@@ -132,8 +132,8 @@ std::string ZnodeWatcher::on_read(const Request& request, const std::optional<zn
     one.seen = now;
     one.knowledge = covers(request.path, part) ? Knowledge::exact : Knowledge::nothing;
   };
-  compare(&Node::data, stat ? Version{stat->modified_zxid, stat->version} : Version(), "data");
-  compare(&Node::children, stat ? Version{stat->children_zxid, stat->children_version} : Version(), "children");
+  compare(&Node::data, stat ? Version{stat->mzxid, stat->version} : Version(), "data");
+  compare(&Node::children, stat ? Version{stat->pzxid, stat->cversion} : Version(), "children");
   return wrong;
 }
 
@@ -160,7 +160,7 @@ std::string ZnodeWatcher::on_removed(const Request& request, bool was_there) {
   return had_watch == was_there ? "" : "its watch on " + request.path + (was_there ? " had ended" : " was lost");
 }
 
-std::string ZnodeWatcher::on_event(const service::ZnodeEvent& event) {
+std::string ZnodeWatcher::on_event(const zookeeper::ZnodeEvent& event) {
   const std::string path(event.path);
   bool has_watch = false;
   bool is_possible = true;
@@ -169,8 +169,8 @@ std::string ZnodeWatcher::on_event(const service::ZnodeEvent& event) {
     is_possible = on_missed(nodes_[path], event.type);
   } else {
     for (const Part part : {&Node::data, &Node::children}) {
-      const znode::EventType of_other =
-          part == &Node::data ? znode::EventType::children_changed : znode::EventType::data_changed;
+      const zookeeper::tree::EventType of_other =
+          part == &Node::data ? zookeeper::tree::EventType::children_changed : zookeeper::tree::EventType::data_changed;
       if (event.type != of_other && covers(path, part)) {
         has_watch = true;
         is_possible = on_change(path, part, event) && is_possible;
@@ -184,17 +184,17 @@ std::string ZnodeWatcher::on_event(const service::ZnodeEvent& event) {
          std::to_string(event.zxid) + (has_watch ? " does not fit what it had seen" : " came without a watch");
 }
 
-bool ZnodeWatcher::on_change(const std::string& path, Part part, const service::ZnodeEvent& event) {
+bool ZnodeWatcher::on_change(const std::string& path, Part part, const zookeeper::ZnodeEvent& event) {
   WatchedPart& one = nodes_[path].*part;
   one.has_watch = false;
-  const bool is_created = event.type == znode::EventType::created;
+  const bool is_created = event.type == zookeeper::tree::EventType::created;
   const bool is_exact = one.knowledge == Knowledge::exact;
   if (is_exact && is_created == (one.seen.zxid != 0)) {
     return false;
   }
-  if ((is_exact || is_created || event.type == znode::EventType::deleted) && covers(path, part)) {
+  if ((is_exact || is_created || event.type == zookeeper::tree::EventType::deleted) && covers(path, part)) {
     one.seen = is_created                                ? Version{event.zxid, 0}
-               : event.type == znode::EventType::deleted ? Version()
+               : event.type == zookeeper::tree::EventType::deleted ? Version()
                                                          : Version{event.zxid, one.seen.number + 1};
     one.knowledge = Knowledge::exact;
   } else if (is_exact) {
@@ -203,17 +203,17 @@ bool ZnodeWatcher::on_change(const std::string& path, Part part, const service::
   return true;
 }
 
-bool ZnodeWatcher::on_missed(Node& node, znode::EventType type) {
+bool ZnodeWatcher::on_missed(Node& node, zookeeper::tree::EventType type) {
   const bool is_of_children =
-      type == znode::EventType::children_changed || (type == znode::EventType::deleted && !node.data.has_watch);
+      type == zookeeper::tree::EventType::children_changed || (type == zookeeper::tree::EventType::deleted && !node.data.has_watch);
   WatchedPart& part = is_of_children ? node.children : node.data;
   part.knowledge = Knowledge::outdated;
-  return std::exchange(part.has_watch, false) && (type == znode::EventType::created) == (part.seen.zxid == 0);
+  return std::exchange(part.has_watch, false) && (type == zookeeper::tree::EventType::created) == (part.seen.zxid == 0);
 }
 
 std::string ZnodeWatcher::reconnect(std::int64_t since) {
-  asked_.clear();
-  codec::JuteWriter out;
+  requested_.clear();
+  zookeeper::tree::JuteWriter out;
   out.int64(since);
   const auto list = [&](const auto& belongs) {
     const auto fits = [&](const auto& one) { return belongs(one.second); };

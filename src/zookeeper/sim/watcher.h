@@ -30,12 +30,12 @@ namespace quorate::sim {
 
 class ZnodeWatcher {
  public:
-  /// Returns a random read. Unless `only_reads`, it may also be a watch or a write. on_answer() must get its answer.
-  [[nodiscard]] std::pair<znode::Operation, std::string> next_request(Random& random, bool only_reads);
+  /// Returns a random read. Unless `only_reads`, it may also be a watch or a write. on_response() must get its answer.
+  [[nodiscard]] std::pair<zookeeper::tree::Operation, std::string> next_request(Random& random, bool only_reads);
 
   // These return an empty text, or what was wrong.
-  [[nodiscard]] std::string on_answer(const service::ZnodeAnswer& answer);
-  [[nodiscard]] std::string on_event(const service::ZnodeEvent& event);
+  [[nodiscard]] std::string on_response(const zookeeper::ZnodeResponse& response);
+  [[nodiscard]] std::string on_event(const zookeeper::ZnodeEvent& event);
 
   /// The client has a new connection. Returns a setWatches2 for it. `since`: the last zxid that the client saw.
   [[nodiscard]] std::string reconnect(std::int64_t since);
@@ -66,22 +66,22 @@ class ZnodeWatcher {
   };
   using Part = WatchedPart Node::*;
   struct Request {
-    znode::Operation operation{};
+    zookeeper::tree::Operation operation{};
     std::string path;
     bool watches = false;
     std::int32_t kind = 0;  ///< the kind of the watch to add or remove
   };
 
   [[nodiscard]] bool covers(std::string_view path, Part part) const;
-  [[nodiscard]] std::string on_read(const Request& request, const std::optional<znode::Stat>& stat);
+  [[nodiscard]] std::string on_read(const Request& request, const std::optional<zookeeper::tree::Stat>& stat);
   [[nodiscard]] std::string on_removed(const Request& request, bool was_there);
   /// False if the event cannot follow what the client knows.
-  [[nodiscard]] bool on_change(const std::string& path, Part part, const service::ZnodeEvent& event);
+  [[nodiscard]] bool on_change(const std::string& path, Part part, const zookeeper::ZnodeEvent& event);
   /// Like on_change(), for an event that setWatches2 found.
-  [[nodiscard]] static bool on_missed(Node& node, znode::EventType type);
+  [[nodiscard]] static bool on_missed(Node& node, zookeeper::tree::EventType type);
 
   std::map<std::string, Node, std::less<>> nodes_;
-  std::deque<Request> asked_;
+  std::deque<Request> requested_;
 };
 
 }  // namespace quorate::sim

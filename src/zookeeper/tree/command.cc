@@ -6,7 +6,7 @@
 #include "codec/short_writer.h"
 #include "codec/writer.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 std::int64_t signed64(codec::Reader& in) { return static_cast<std::int64_t>(in.u64()); }
@@ -22,7 +22,7 @@ template <class Command>
 codec::ShortWriter encode_sender(const Command& command) {
   codec::ShortWriter out;
   out.u64(static_cast<std::uint64_t>(command.session));
-  out.varint(command.attachment);
+  out.varint(command.connect_index);
   out.varint(command.sequence);
   out.varint(command.identities.size());
   return out;
@@ -32,7 +32,7 @@ template <class Command>
 Command decode_sender(codec::Reader& in) {
   Command command;
   command.session = signed64(in);
-  command.attachment = in.varint();
+  command.connect_index = in.varint();
   command.sequence = in.varint();
   command.identities = in.sized_bytes();
   return command;
@@ -43,7 +43,7 @@ Command decode_sender(codec::Reader& in) {
 WriteCommand WriteBatchCommand::take_first() {
   codec::Reader in(writes);
   const WriteCommand first{.session = session,
-                           .attachment = attachment,
+                           .connect_index = connect_index,
                            .sequence = sequence++,
                            .identities = identities,
                            .operation = signed32(in),
@@ -60,10 +60,10 @@ void append_write(codec::Writer& writes, std::int32_t operation, ByteView body) 
   writes.bytes(body);
 }
 
-Result<state::Command> decode_command(ByteView bytes, quorate::Version runs_as) {
-  Result<state::Command> command = state::decode_command(bytes);
+Result<group::Command> decode_command(ByteView bytes, Version runs_as) {
+  Result<group::Command> command = group::decode_command(bytes);
   if (command) {
-    QUORATE_TRY(state::check_kind(command->header.kind, first_version_of(command->header.kind), runs_as));
+    QUORATE_TRY(group::check_kind(command->header.kind, first_version_of(command->header.kind), runs_as));
   }
   return command;
 }
@@ -89,7 +89,7 @@ Buffer encode(const WriteBatchCommand& command) {
 Buffer encode(const ExpireCommand& command) {
   codec::Writer out;
   out.u64(static_cast<std::uint64_t>(command.session));
-  out.u64(command.attachment);
+  out.u64(command.connect_index);
   return out.take_buffer();
 }
 
@@ -132,7 +132,7 @@ std::optional<ExpireCommand> decode_expire(ByteView bytes) {
   codec::Reader in(bytes);
   ExpireCommand command;
   command.session = signed64(in);
-  command.attachment = in.u64();
+  command.connect_index = in.u64();
   return if_good(in, command);
 }
 
@@ -144,4 +144,4 @@ std::optional<ToolCommand> decode_tool(ByteView bytes) {
   return if_good(in, command);
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

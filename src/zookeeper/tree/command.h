@@ -1,5 +1,5 @@
 #pragma once
-// The commands of the znode store, after the header of group/machine/command.h. docs/internals/formats/znode.md
+// The commands of the znode store, after the header of group/state_machine/command.h. docs/internals/formats/znode.md
 // describes the bytes.
 //
 // Views point into the decoded bytes. Values.
@@ -10,10 +10,10 @@
 #include "base/bytes.h"
 #include "base/version.h"
 #include "codec/writer.h"
-#include "group/machine/command.h"
+#include "group/state_machine/command.h"
 #include "zookeeper/tree/protocol.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 /// An operation that a later version adds needs a kind of its own: an older program executes an unknown operation as an
 /// error, but stops at an unknown kind.
@@ -29,7 +29,7 @@ enum class CommandKind : std::uint8_t {
 };
 
 /// The first version that can execute commands of this kind. Nothing: no version that this program knows.
-[[nodiscard]] constexpr std::optional<quorate::Version> first_version_of(std::uint8_t kind) {
+[[nodiscard]] constexpr std::optional<Version> first_version_of(std::uint8_t kind) {
   switch (static_cast<CommandKind>(kind)) {
     case CommandKind::connect:
     case CommandKind::write:
@@ -41,8 +41,8 @@ enum class CommandKind : std::uint8_t {
   return std::nullopt;
 }
 
-/// As state::decode_command; also fails on an unknown kind. `runs_as`: the version that this node runs as.
-[[nodiscard]] Result<state::Command> decode_command(ByteView bytes, quorate::Version runs_as);
+/// As group::decode_command; also fails on an unknown kind. `runs_as`: the version that this node runs as.
+[[nodiscard]] Result<group::Command> decode_command(ByteView bytes, Version runs_as);
 
 inline constexpr std::size_t kPasswordBytes = 16;
 
@@ -56,7 +56,7 @@ struct ConnectCommand {
 /// the writes of that connection from 1, it keeps the order of a client's writes: see store.h.
 struct WriteCommand {
   std::int64_t session = 0;
-  std::uint64_t attachment = 0;
+  std::uint64_t connect_index = 0;
   std::uint64_t sequence = 0;
   ByteView identities;  ///< Caller::encode()
   std::int32_t operation = 0;
@@ -67,7 +67,7 @@ struct WriteCommand {
 /// (docs/internals/decisions/write-batches.md).
 struct WriteBatchCommand {
   std::int64_t session = 0;
-  std::uint64_t attachment = 0;
+  std::uint64_t connect_index = 0;
   std::uint64_t sequence = 0;  ///< the sequence number of the first write
   ByteView identities;
   ByteView writes;  ///< made with append_write(); at least one
@@ -81,10 +81,10 @@ void append_write(codec::Writer& writes, std::int32_t operation, ByteView body);
 
 struct ExpireCommand {
   std::int64_t session = 0;
-  std::uint64_t attachment = 0;  ///< if the session has a later attachment, the client has reconnected
+  std::uint64_t connect_index = 0;  ///< if the session has a later attachment, the client has reconnected
 };
 
-/// A request without a client session, from ZnodeService::execute() or read(). Access lists do not apply.
+/// A request without a client session, from ZnodeService::apply() or read(). Access lists do not apply.
 struct ToolCommand {
   std::int32_t operation = 0;
   ByteView body;
@@ -103,7 +103,7 @@ struct ToolCommand {
 [[nodiscard]] std::optional<ExpireCommand> decode_expire(ByteView bytes);
 [[nodiscard]] std::optional<ToolCommand> decode_tool(ByteView bytes);
 
-/// state::CommandHeader::decided of `write`, `write_batch` and `tool`: the leader's settings.
-enum class Decided : std::uint8_t { allows_ttl = 1, enforces_quota = 2, skips_acl = 4 };
+/// group::CommandHeader::decided of `write`, `write_batch` and `tool`: the leader's settings.
+enum class LeaderFlags : std::uint8_t { allows_ttl = 1, enforces_quota = 2, skips_acl = 4 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

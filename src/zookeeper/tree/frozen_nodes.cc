@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 FrozenNodes::~FrozenNodes() {
   if (const std::shared_ptr<FrozenReaders> readers = readers_.lock()) {
@@ -29,7 +29,7 @@ void FrozenNodes::charge(std::size_t bytes) {
   bytes_ += bytes;
   readers.bytes_ += bytes;
   if (readers.bytes_ >
-      (bytes_ > FrozenReaders::kFewBytes ? FrozenReaders::kMostBytes : FrozenReaders::kMostBytesOfAll)) {
+      (bytes_ > FrozenReaders::kFewBytes ? FrozenReaders::kMaxBytes : FrozenReaders::kMaxBytesOfAll)) {
     is_lost_ = true;
     links_ = decltype(links_)();
     contents_ = decltype(contents_)();
@@ -106,4 +106,4 @@ void FrozenReaders::save(FrozenNodes::Part part, std::int64_t id, NodeIndex node
   }
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

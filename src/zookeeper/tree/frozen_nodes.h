@@ -8,7 +8,7 @@
 //   1. Unless is_lost(), the chosen parts read as they did when they were chosen.
 //   2. The saved values of all readers have a limit. Above the limit, a reader with many saved values becomes invalid
 //      (is_lost()).
-// Owned by a LongAnswer, on the loop.
+// Owned by a LongResponse, on the loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +23,7 @@
 #include "base/bytes.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 class FrozenNodes {
  public:
@@ -95,9 +95,9 @@ class FrozenNodes {
 /// The FrozenNodes of one tree, by the parts that they keep. Owned by the tree.
 class FrozenReaders {
  public:
-  static constexpr std::size_t kMostBytes = 256U << 20;
-  static constexpr std::size_t kFewBytes = 1U << 20;  ///< a reader with fewer bytes is lost only above kMostBytesOfAll
-  static constexpr std::size_t kMostBytesOfAll = kMostBytes + kMostBytes / 4;
+  static constexpr std::size_t kMaxBytes = 256U << 20;
+  static constexpr std::size_t kFewBytes = 1U << 20;  ///< a reader with fewer bytes is lost only above kMaxBytesOfAll
+  static constexpr std::size_t kMaxBytesOfAll = kMaxBytes + kMaxBytes / 4;
 
   [[nodiscard]] bool empty() const { return by_part_.empty(); }
   /// The stat, the data or the access list of the node is about to change.
@@ -113,4 +113,4 @@ class FrozenReaders {
   std::size_t bytes_ = 0;
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 std::optional<unsigned> number(ByteView text, int base, std::size_t max_digits, unsigned max) {
@@ -107,4 +107,4 @@ bool is_in_ip_range(ByteView address, ByteView range) {
          (rest == 0 || (bytes[whole] ^ wanted->address[whole]) >> (8 - rest) == 0);
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -5,11 +5,11 @@
 
 #include "base/bytes.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 /// True for an IPv4 or IPv6 address, with or without "/bits".
 [[nodiscard]] bool is_ip_range(ByteView text);
 /// True if `address` is inside `range`. False if one of them is malformed.
 [[nodiscard]] bool is_in_ip_range(ByteView address, ByteView range);
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -18,7 +18,7 @@
 #include "base/bytes.h"
 #include "codec/endian.h"
 
-namespace quorate::codec {
+namespace quorate::zookeeper::tree {
 
 class JuteReader {
  public:
@@ -79,7 +79,7 @@ class JuteReader {
       set_failed();
       return 0;
     }
-    return load<Unsigned, std::endian::big>(take(sizeof(Unsigned)).data());
+    return codec::load<Unsigned, std::endian::big>(take(sizeof(Unsigned)).data());
   }
 
   ByteView bytes_;
@@ -101,7 +101,7 @@ class JuteWriter {
   void integers(Integers... values) {
     std::array<char, (sizeof(Integers) + ...)> raw;
     char* to = raw.data();
-    ((to = store<std::endian::big>(to, values)), ...);
+    ((to = codec::store<std::endian::big>(to, values)), ...);
     out_.append(raw.data(), raw.size());
   }
   void buffer(std::optional<ByteView> value) {
@@ -133,4 +133,4 @@ class JuteWriter {
   std::string out_;
 };
 
-}  // namespace quorate::codec
+}  // namespace quorate::zookeeper::tree

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::codec {
+namespace quorate::zookeeper::tree {
 namespace {
 
 using namespace std::string_literals;
@@ -77,4 +77,4 @@ TEST(Jute, RefusesLengthsThatTheBytesCannotHold) {
 }
 
 }  // namespace
-}  // namespace quorate::codec
+}  // namespace quorate::zookeeper::tree

@@ -4,7 +4,7 @@
 
 #include "zookeeper/tree/store_world_for_test.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 using test::Client;
@@ -12,14 +12,14 @@ using test::World;
 using Strings = std::vector<std::string>;
 
 std::string limited(ByteView path, std::int32_t limit) {
-  codec::JuteWriter out;
+  JuteWriter out;
   out.string(path);
   out.int32(limit);
   return out.take();
 }
 
 std::string list_request(ByteView path, std::string_view options) {
-  codec::JuteWriter out;
+  JuteWriter out;
   out.string(path);
   out.boolean(false);
   out.encoded(options);
@@ -95,7 +95,7 @@ TEST_F(KeeperTest, ChecksInsideAMulti) {
   EXPECT_EQ(check(Operation::check_not_exists, test::check_body("/a", 5)), 0);
   EXPECT_EQ(check(Operation::check_not_exists, test::check_body("/a", 0)), std::to_underlying(ErrorCode::node_exists));
   const auto with_stat = [](const Stat& stat) {
-    codec::JuteWriter out;
+    JuteWriter out;
     out.encoded(test::check_body("/a", -1));
     stat.write(out);
     return out.take();
@@ -118,7 +118,7 @@ TEST_F(KeeperTest, ListsWhatIsAskedFor) {
   EXPECT_EQ(test::read_names(read(Operation::list_recursive, limited("/a", 1)).body).size(), 1U);
 
   const std::string body = read(Operation::list_with_data, list_request("/a", std::string_view("\2\1\1", 3))).body;
-  codec::JuteReader in(body);
+  JuteReader in(body);
   EXPECT_EQ(in.count(1), 1U);
   EXPECT_EQ(in.string(), "e");
   EXPECT_EQ(Stat::read(in).child_count, 2);
@@ -146,18 +146,18 @@ TEST_F(KeeperTest, AFailedReadInAMultiReadKeepsItsType) {
   const std::string request = test::multi_body({{Operation::exists, test::read_body("/none")}});
   const ReadResult result = execute_read(world_.store->tree(), Operation::multi_read, request,
                                          Caller(client_.identities, false), client_.session, ReadErrors::as_keeper);
-  codec::JuteReader in(result.body);
+  JuteReader in(result.body);
   const MultiHeader first = MultiHeader::read(in);
   EXPECT_EQ(first.type, std::to_underlying(Operation::exists));
   EXPECT_EQ(first.error, std::to_underlying(ErrorCode::no_node));
   EXPECT_TRUE(MultiHeader::read(in).is_last && in.at_end());
 }
 
-TEST_F(KeeperTest, TellsItsFeatures) {
+TEST_F(KeeperTest, ReportsItsFeatures) {
   EXPECT_EQ(read(Operation::get_data, test::read_body("/keeper/feature_flags")).body.substr(0, 6),
             std::string("\0\0\0\2\xFB\xF0", 6));
   EXPECT_EQ(read(Operation::get_data, test::read_body("/keeper")).error, ErrorCode::no_node);
 }
 
 }  // namespace
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

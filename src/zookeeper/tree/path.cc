@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 /// Takes one code point from the front of `text`. Returns a forbidden one if the bytes are not UTF-8.
@@ -74,4 +74,4 @@ bool is_permanent(ByteView path) {
   return std::ranges::find(kPermanent, path) != kPermanent.end();
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

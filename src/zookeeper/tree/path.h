@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 /// The part before the last '/': "" for a child of the root.
 [[nodiscard]] ByteView parent_of(ByteView path);
@@ -27,4 +27,4 @@ namespace quorate::znode {
 inline constexpr std::string_view kQuotaRoot = "/zookeeper/quota";
 inline constexpr std::string_view kConfigPath = "/zookeeper/config";
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 /// The type of a request. Any other number is answered with `unimplemented`.
 enum class Operation : std::int32_t {
@@ -23,10 +23,10 @@ enum class Operation : std::int32_t {
   get_children = 8,
   sync = 9,
   ping = 11,
-  get_children_with_stat = 12,  ///< getChildren2
+  get_children2 = 12,  ///< getChildren2
   check = 13,                   ///< only inside a multi
   multi = 14,
-  create_with_stat = 15,  ///< create2
+  create2 = 15,  ///< create2
   reconfigure = 16,
   check_watches = 17,
   remove_watches = 18,
@@ -39,7 +39,7 @@ enum class Operation : std::int32_t {
   sasl = 102,
   get_ephemerals = 103,
   get_all_children_number = 104,
-  set_watches_with_persistent = 105,  ///< setWatches2
+  set_watches2 = 105,  ///< setWatches2
   add_watch = 106,
   who_am_i = 107,
   // Operations of ClickHouse Keeper.
@@ -96,4 +96,4 @@ struct Identity {
 inline constexpr std::string_view kWorld = "world";
 inline constexpr std::string_view kAnyone = "anyone";
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

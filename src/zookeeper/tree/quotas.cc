@@ -4,7 +4,7 @@
 
 #include "zookeeper/tree/path.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 constexpr std::string_view kLimits = "zookeeper_limits";
@@ -60,4 +60,4 @@ std::pair<const std::string, Quotas::Quota>* Quotas::nearest(ByteView path) {
   return nullptr;
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 /// How many nodes, and how many bytes of data.
 struct Usage {
@@ -66,4 +66,4 @@ class Quotas {
   std::map<std::string, Quota, std::less<>> quotas_;
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

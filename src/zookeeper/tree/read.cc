@@ -7,61 +7,61 @@
 #include <vector>
 
 #include "zookeeper/tree/jute.h"
-#include "zookeeper/tree/keeper_read.h"
-#include "zookeeper/tree/long_answer.h"
+#include "zookeeper/tree/clickhouse_keeper.h"
+#include "zookeeper/tree/long_response.h"
 #include "zookeeper/tree/write_request.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 /// How much a request may still copy at once. The rest becomes gaps.
-struct Room {
+struct Budget {
   std::size_t names = 8192;
   std::size_t bytes = 1U << 20;
 };
 
-void write_children(const Tree& tree, NodeIndex node, Room& room, codec::JuteWriter& out, std::vector<Gap>& gaps) {
+void write_children(const Tree& tree, NodeIndex node, Budget& budget, JuteWriter& out, std::vector<Gap>& gaps) {
   const NodeExtra extra = tree.nodes().extra(node);
-  if (extra.child_count <= room.names) {
+  if (extra.child_count <= budget.names) {
     out.count(extra.child_count);
-    for (NodeIndex child = extra.first_child; child != kNoNode && out.size() <= room.bytes;
+    for (NodeIndex child = extra.first_child; child != kNoNode && out.size() <= budget.bytes;
          child = tree.nodes().at(child).next) {
       out.string(tree.nodes().name(child));
     }
-    if (out.size() <= room.bytes) {
-      room = {room.names - extra.child_count, room.bytes - out.size()};
+    if (out.size() <= budget.bytes) {
+      budget = {budget.names - extra.child_count, budget.bytes - out.size()};
       return;
     }
-    room = {0, 0};
+    budget = {0, 0};
     out.clear();
   }
   gaps.push_back({.kind = Gap::Kind::names, .id = node, .first = extra.first_child});
 }
 
-void write_data(const Tree& tree, NodeIndex node, Room& room, codec::JuteWriter& out, std::vector<Gap>& gaps) {
+void write_data(const Tree& tree, NodeIndex node, Budget& budget, JuteWriter& out, std::vector<Gap>& gaps) {
   const std::optional<ByteView> data = tree.nodes().data(node);
-  if (const std::size_t bytes = data.value_or(ByteView()).size(); bytes <= room.bytes || bytes <= Gap::kBytes) {
-    room.bytes -= std::min(bytes, room.bytes);
+  if (const std::size_t bytes = data.value_or(ByteView()).size(); bytes <= budget.bytes || bytes <= Gap::kBytes) {
+    budget.bytes -= std::min(bytes, budget.bytes);
     out.buffer(data);
   } else {
     gaps.push_back({.kind = Gap::Kind::data, .id = node, .first = node});
   }
 }
 
-void write_access(const Tree& tree, NodeIndex node, const Caller& caller, codec::JuteWriter& out) {
-  const AccessList& list = tree.access_of(node);
-  out.encoded(encode_access(tree.allows(caller, Permission::admin, node) ? list : hide_passwords(list)));
+void write_acl(const Tree& tree, NodeIndex node, const Caller& caller, JuteWriter& out) {
+  const Acl& list = tree.acl_of(node);
+  out.encoded(encode_acl(tree.allows(caller, Permission::admin, node) ? list : hide_passwords(list)));
 }
 
 /// The response for a node that exists and that the caller may read.
-void write_node(const Tree& tree, Operation operation, NodeIndex node, const Caller& caller, Room& room,
+void write_node(const Tree& tree, Operation operation, NodeIndex node, const Caller& caller, Budget& budget,
                 ReadResult& result) {
-  codec::JuteWriter out;
+  JuteWriter out;
   switch (operation) {
-    case Operation::get_data: write_data(tree, node, room, out, result.gaps); break;
-    case Operation::get_acl: write_access(tree, node, caller, out); break;
+    case Operation::get_data: write_data(tree, node, budget, out, result.gaps); break;
+    case Operation::get_acl: write_acl(tree, node, caller, out); break;
     case Operation::get_children:
-    case Operation::get_children_with_stat: write_children(tree, node, room, out, result.gaps); break;
+    case Operation::get_children2: write_children(tree, node, budget, out, result.gaps); break;
     case Operation::get_all_children_number: {
       const std::uint64_t count = tree.count_below(node);
       out.int32(static_cast<std::int32_t>(count));
@@ -85,7 +85,7 @@ Gap ephemerals(const Tree& tree, ByteView prefix, std::int64_t session) {
 }
 
 std::string who_am_i(const Caller& caller) {
-  codec::JuteWriter out;
+  JuteWriter out;
   out.count(caller.identities().size());
   for (const Identity& one : caller.identities()) {
     out.string(one.scheme);
@@ -101,7 +101,7 @@ bool is_keeper_list(Operation operation) {
 
 bool has_watch(Operation operation) {
   return operation == Operation::exists || operation == Operation::get_data || operation == Operation::get_children ||
-         operation == Operation::get_children_with_stat || operation == Operation::list_filtered ||
+         operation == Operation::get_children2 || operation == Operation::list_filtered ||
          operation == Operation::list_with_data;
 }
 
@@ -112,8 +112,8 @@ bool is_allowed_in_multi_read(Operation operation) {
 
 /// A read of one path. Its result may have gaps.
 ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const Caller& caller, std::int64_t session,
-                    Room& room) {
-  codec::JuteReader in(body);
+                    Budget& budget) {
+  JuteReader in(body);
   ReadResult result;
   result.path = in.string();
   result.wants_watch = has_watch(operation) && in.boolean();
@@ -135,7 +135,7 @@ ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const 
       result.error = ErrorCode::no_node;
       return result;
     }
-    codec::JuteWriter out;
+    JuteWriter out;
     out.buffer(data);
     Stat{.data_length = static_cast<std::int32_t>(data->size())}.write(out);
     return {.body = out.take()};
@@ -147,7 +147,7 @@ ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const 
     return result;
   }
   if (operation == Operation::list_filtered && list.filter == KeeperList::Filter::all) {
-    operation = Operation::get_children_with_stat;
+    operation = Operation::get_children2;
   }
   if (is_keeper_list(operation)) {
     ReadResult listed = list_as_keeper(tree, operation, node, list, caller);
@@ -155,11 +155,11 @@ ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const 
     listed.wants_watch = result.wants_watch;
     return listed;
   }
-  write_node(tree, operation, node, caller, room, result);
+  write_node(tree, operation, node, caller, budget, result);
   return result;
 }
 
-void write_failure(std::int32_t type, ErrorCode error, ReadErrors errors, codec::JuteWriter& out) {
+void write_failure(std::int32_t type, ErrorCode error, ReadErrors errors, JuteWriter& out) {
   const std::int32_t code = std::to_underlying(error);
   const bool has_record = errors == ReadErrors::as_zookeeper;
   MultiHeader{has_record ? std::to_underlying(Operation::error) : type, false, code}.write(out);
@@ -169,7 +169,7 @@ void write_failure(std::int32_t type, ErrorCode error, ReadErrors errors, codec:
 }
 
 /// Appends the result of one read to that of a multiRead.
-void write_part(std::int32_t type, ReadResult part, ReadErrors errors, codec::JuteWriter& out, std::vector<Gap>& gaps) {
+void write_part(std::int32_t type, ReadResult part, ReadErrors errors, JuteWriter& out, std::vector<Gap>& gaps) {
   if (part.error != ErrorCode::ok) {
     write_failure(type, part.error, errors, out);
     return;
@@ -179,7 +179,7 @@ void write_part(std::int32_t type, ReadResult part, ReadErrors errors, codec::Ju
   for (Gap& gap : part.gaps) {
     gap.at += out.size();
     if (gap.kind == Gap::Kind::check) {  // a failure of this read must not fail the other reads
-      codec::JuteWriter failure;
+      JuteWriter failure;
       write_failure(type, ErrorCode::no_auth, errors, failure);
       gap.text = failure.take();
       gap.at = begin;
@@ -192,10 +192,10 @@ void write_part(std::int32_t type, ReadResult part, ReadErrors errors, codec::Ju
 }
 
 ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std::int64_t session, ReadErrors errors,
-                      Room& room) {
+                      Budget& budget) {
   constexpr std::uint64_t kMaxVisited = 1'000'000;
-  codec::JuteReader in(body);
-  codec::JuteWriter out;
+  JuteReader in(body);
+  JuteWriter out;
   ReadResult result;
   for (MultiHeader header = MultiHeader::read(in); !header.is_last; header = MultiHeader::read(in)) {
     if (out.size() + result.gaps.size() * Gap::kBytes > kMaxReadBytes || result.visited > kMaxVisited) {
@@ -213,7 +213,7 @@ ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std
     if (is_keeper_list(operation)) {
       static_cast<void>(KeeperList::read(operation, in));
     }
-    ReadResult part = read_one(tree, operation, rest.substr(0, rest.size() - in.remaining()), caller, session, room);
+    ReadResult part = read_one(tree, operation, rest.substr(0, rest.size() - in.remaining()), caller, session, budget);
     result.visited += part.visited;
     write_part(header.type, std::move(part), errors, out, result.gaps);
   }
@@ -225,18 +225,18 @@ ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std
   return result;
 }
 
-/// Fills the gaps at once if one slice is enough. Otherwise the result gets a LongAnswer.
+/// Fills the gaps at once if one slice is enough. Otherwise the result gets a LongResponse.
 void fill_gaps(const Tree& tree, const Caller& caller, ReadResult& result) {
-  auto answer =
-      std::make_shared<LongAnswer>(tree, caller, std::exchange(result.body, {}), std::exchange(result.gaps, {}));
-  answer->measure();
-  result.visited += answer->visited();
-  if (answer->is_measured()) {
-    result.error = answer->error();
-    result.body = answer->read_all();
+  auto response =
+      std::make_shared<LongResponse>(tree, caller, std::exchange(result.body, {}), std::exchange(result.gaps, {}));
+  response->measure();
+  result.visited += response->visited();
+  if (response->is_measured()) {
+    result.error = response->error();
+    result.body = response->read_all();
   } else {
-    answer->freeze();
-    result.long_body = std::move(answer);
+    response->freeze();
+    result.long_body = std::move(response);
   }
 }
 
@@ -248,7 +248,7 @@ bool is_read(std::int32_t operation) {
     case Operation::get_data:
     case Operation::get_acl:
     case Operation::get_children:
-    case Operation::get_children_with_stat:
+    case Operation::get_children2:
     case Operation::get_all_children_number:
     case Operation::get_ephemerals:
     case Operation::who_am_i:
@@ -265,13 +265,13 @@ ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, co
   if (operation == Operation::who_am_i) {
     return {.body = who_am_i(caller)};
   }
-  Room room;
-  ReadResult result = operation == Operation::multi_read ? read_multi(tree, body, caller, session, errors, room)
-                                                         : read_one(tree, operation, body, caller, session, room);
+  Budget budget;
+  ReadResult result = operation == Operation::multi_read ? read_multi(tree, body, caller, session, errors, budget)
+                                                         : read_one(tree, operation, body, caller, session, budget);
   if (!result.gaps.empty()) {
     fill_gaps(tree, caller, result);
   }
   return result;
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -11,18 +11,18 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/protocol.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
-class LongAnswer;
+class LongResponse;
 
 /// The limit for the parts of an answer that are made at once: a recursive list, and the short fields of a multiRead.
 inline constexpr std::size_t kMaxReadBytes = 16U << 20;
 
-/// A part of an answer that may be long. A LongAnswer fills it.
+/// A part of an answer that may be long. A LongResponse fills it.
 struct Gap {
   static constexpr std::size_t kBytes = 256;  ///< memory for one gap, including its entries in tables
   enum class Kind : std::uint8_t {
@@ -54,7 +54,7 @@ struct ReadResult {
   bool wants_watch = false;
   std::uint64_t visited = 0;                ///< nodes that were looked at and are not in the body
   std::vector<Gap> gaps{};                  ///< in `body`; none in a result of execute_read()
-  std::shared_ptr<LongAnswer> long_body{};  ///< replaces `body`; it may still fail with an error
+  std::shared_ptr<LongResponse> long_body{};  ///< replaces `body`; it may still fail with an error
 };
 
 /// How a multiRead says that one of its reads has failed. ZooKeeper's clients expect a record of the error. ClickHouse
@@ -68,4 +68,4 @@ enum class ReadErrors : std::uint8_t { as_zookeeper, as_keeper };
 [[nodiscard]] ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, const Caller& caller,
                                       std::int64_t session, ReadErrors errors = ReadErrors::as_zookeeper);
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

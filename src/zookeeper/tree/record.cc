@@ -9,13 +9,13 @@
 #include "codec/varint.h"
 #include "codec/writer.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 constexpr std::uint8_t kFormat = 1;
 constexpr std::uint8_t kFormatWithAddedFields = 2;  ///< only later programs write it
 
-enum Flags : std::uint8_t { kHasData = 1, kHasAccess = 2, kHasOwner = 4, kKnownFlags = 7 };
+enum Flags : std::uint8_t { kHasData = 1, kHasAcl = 2, kHasOwner = 4, kKnownFlags = 7 };
 
 codec::Writer begin() {
   codec::Writer out;
@@ -70,19 +70,19 @@ std::string encode(const StateRecord& state) {
   return out.take();
 }
 
-std::string encode(const NodeImage& image, const AccessTable& access) {
+std::string encode(const NodeImage& image, const AclTable& acl) {
   codec::Writer out = begin();
-  const bool has_access = image.access != kOpenAccess;
-  out.u8(static_cast<std::uint8_t>((image.data ? kHasData : 0) | (has_access ? kHasAccess : 0) |
+  const bool has_acl = image.acl != kOpenAcl;
+  out.u8(static_cast<std::uint8_t>((image.data ? kHasData : 0) | (has_acl ? kHasAcl : 0) |
                                    (image.owner != 0 ? kHasOwner : 0)));
-  write_signed(out, image.created_zxid);
-  write_difference(out, image.modified_zxid, image.created_zxid);
-  write_signed(out, image.created_ms);
-  write_difference(out, image.modified_ms, image.created_ms);
+  write_signed(out, image.czxid);
+  write_difference(out, image.mzxid, image.czxid);
+  write_signed(out, image.ctime_ms);
+  write_difference(out, image.mtime_ms, image.ctime_ms);
   write_signed(out, image.version);
-  write_signed(out, image.access_version);
-  if (has_access) {
-    out.sized_bytes(encode_access(access.list(image.access)));
+  write_signed(out, image.aversion);
+  if (has_acl) {
+    out.sized_bytes(encode_acl(acl.list(image.acl)));
   }
   if (image.owner != 0) {
     out.u64(static_cast<std::uint64_t>(image.owner));
@@ -100,7 +100,7 @@ std::string encode(const ChildrenImage& children) {
 
 std::string encode(const Session& session) {
   codec::Writer out = begin();
-  out.varint(session.attachment);
+  out.varint(session.connect_index);
   out.varint(session.sequence);
   out.u32(static_cast<std::uint32_t>(session.timeout_ms));
   out.bytes({session.password.data(), session.password.size()});
@@ -115,31 +115,31 @@ bool decode(ByteView bytes, StateRecord& state, codec::UnknownField* unknown) {
   return is_known && in.finished();
 }
 
-bool decode(ByteView bytes, NodeImage& image, AccessTable& access, codec::UnknownField* unknown) {
+bool decode(ByteView bytes, NodeImage& image, AclTable& acl, codec::UnknownField* unknown) {
   codec::Reader in(bytes);
   const bool is_known = knows_format(in, unknown);
   const std::uint8_t flags = in.u8();
-  image.created_zxid = read_signed(in);
-  image.modified_zxid = read_difference(in, image.created_zxid);
-  image.created_ms = read_signed(in);
-  image.modified_ms = read_difference(in, image.created_ms);
+  image.czxid = read_signed(in);
+  image.mzxid = read_difference(in, image.czxid);
+  image.ctime_ms = read_signed(in);
+  image.mtime_ms = read_difference(in, image.ctime_ms);
   image.version = static_cast<std::int32_t>(read_signed(in));
-  image.access_version = static_cast<std::int32_t>(read_signed(in));
-  const ByteView list_bytes = (flags & kHasAccess) != 0 ? in.sized_bytes() : ByteView();
+  image.aversion = static_cast<std::int32_t>(read_signed(in));
+  const ByteView list_bytes = (flags & kHasAcl) != 0 ? in.sized_bytes() : ByteView();
   image.owner = (flags & kHasOwner) != 0 ? static_cast<std::int64_t>(in.u64()) : 0;
   const ByteView data = in.rest();
   if (!is_known || !in.ok() || (flags & ~kKnownFlags) != 0) {
     return false;
   }
   image.data = (flags & kHasData) != 0 ? std::optional(std::string(data)) : std::nullopt;
-  image.access = kOpenAccess;
+  image.acl = kOpenAcl;
   if (list_bytes.empty()) {
-    access.use_again(kOpenAccess);
+    acl.use_again(kOpenAcl);
     return true;
   }
-  const std::optional<AccessList> list = decode_access(list_bytes);
+  const std::optional<Acl> list = decode_acl(list_bytes);
   if (list) {
-    image.access = access.use(*list);
+    image.acl = acl.use(*list);
   }
   return list.has_value();
 }
@@ -155,7 +155,7 @@ bool decode(ByteView bytes, ChildrenImage& children, codec::UnknownField* unknow
 bool decode(ByteView bytes, Session& session, codec::UnknownField* unknown) {
   codec::Reader in(bytes);
   const bool is_known = knows_format(in, unknown);
-  session.attachment = in.varint();
+  session.connect_index = in.varint();
   session.sequence = in.varint();
   session.timeout_ms = static_cast<std::int32_t>(in.u32());
   const ByteView password = in.bytes(kPasswordBytes);
@@ -163,4 +163,4 @@ bool decode(ByteView bytes, Session& session, codec::UnknownField* unknown) {
   return is_known && in.finished();
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/command.h"
 #include "zookeeper/tree/tree.h"
 
@@ -19,12 +19,12 @@ namespace quorate::codec {
 struct UnknownField;
 }
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 enum class RecordKind : char { state = 1, node = 2, children = 3, session = 4 };
 
 struct Session {
-  std::uint64_t attachment = 0;  ///< log index of its last connect command
+  std::uint64_t connect_index = 0;  ///< log index of its last connect command
   std::uint64_t sequence = 0;    ///< the sequence number of the last write that was executed since then
   std::int32_t timeout_ms = 0;
   std::array<char, kPasswordBytes> password{};
@@ -36,21 +36,21 @@ struct StateRecord {
   std::int64_t zxid = 0;
 };
 
-/// `space`: see state::RecordSpace::first().
+/// `space`: see group::RecordSpace::first().
 [[nodiscard]] Buffer record_key(const Buffer& space, RecordKind kind, ByteView name);
 [[nodiscard]] std::string session_key(std::int64_t id);
 [[nodiscard]] std::optional<std::int64_t> session_of(ByteView key);  ///< `key`: without the kind
 
 [[nodiscard]] std::string encode(const StateRecord& state);
-[[nodiscard]] std::string encode(const NodeImage& image, const AccessTable& access);
+[[nodiscard]] std::string encode(const NodeImage& image, const AclTable& acl);
 [[nodiscard]] std::string encode(const ChildrenImage& children);
 [[nodiscard]] std::string encode(const Session& session);
 
 // False if damaged, or written by a newer program. `unknown`, if given, is set to a critical field of a later version.
 [[nodiscard]] bool decode(ByteView bytes, StateRecord& state, codec::UnknownField* unknown = nullptr);
-[[nodiscard]] bool decode(ByteView bytes, NodeImage& image, AccessTable& access,
+[[nodiscard]] bool decode(ByteView bytes, NodeImage& image, AclTable& acl,
                           codec::UnknownField* unknown = nullptr);
 [[nodiscard]] bool decode(ByteView bytes, ChildrenImage& children, codec::UnknownField* unknown = nullptr);
 [[nodiscard]] bool decode(ByteView bytes, Session& session, codec::UnknownField* unknown = nullptr);
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

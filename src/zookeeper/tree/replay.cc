@@ -9,7 +9,7 @@
 #include "zookeeper/tree/path.h"
 #include "zookeeper/tree/protocol.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 constexpr std::int32_t kNotCounted = -1;  // old logs do not have the counter of the parent
@@ -20,17 +20,17 @@ class Replay {
   Replay(Tree& tree, const Transaction& transaction)
       : tree_(tree), session_(transaction.session), stamp_{transaction.zxid, transaction.time_ms} {}
 
-  [[nodiscard]] bool apply(std::int32_t type, codec::JuteReader& in) {
+  [[nodiscard]] bool apply(std::int32_t type, JuteReader& in) {
     switch (static_cast<Operation>(type)) {
       case Operation::create:
-      case Operation::create_with_stat:
+      case Operation::create2:
       case Operation::create_container:
       case Operation::create_ttl: create(static_cast<Operation>(type), in); return in.ok();
       case Operation::erase:
       case Operation::delete_container: erase(in.string()); return in.ok();
       case Operation::set_data:
       case Operation::reconfigure: set_data(in); return in.ok();
-      case Operation::set_acl: set_access(in); return in.ok();
+      case Operation::set_acl: set_acl(in); return in.ok();
       case Operation::check:
         static_cast<void>(in.string());
         static_cast<void>(in.int32());
@@ -43,11 +43,11 @@ class Replay {
   }
 
  private:
-  void create(Operation operation, codec::JuteReader& in) {
+  void create(Operation operation, JuteReader& in) {
     const ByteView path = in.string();
     const std::optional<ByteView> data = in.buffer();
-    const AccessList access = take_access(in);
-    const bool is_plain = operation == Operation::create || operation == Operation::create_with_stat;
+    const Acl acl = take_acl(in);
+    const bool is_plain = operation == Operation::create || operation == Operation::create2;
     std::int64_t owner = is_plain && in.boolean() ? session_ : 0;
     const std::int32_t counted = is_plain && in.at_end() ? kNotCounted : in.int32();
     if (operation == Operation::create_container) {
@@ -61,13 +61,13 @@ class Replay {
     }
     const ChildrenImage before = tree_.children(parent);
     if (const NodeIndex node = tree_.nodes().find(path); node == kNoNode) {
-      static_cast<void>(tree_.create(parent, path, data, tree_.access().use(access), owner, stamp_));
-    } else if (tree_.nodes().history(node).created_zxid == stamp_.zxid) {
+      static_cast<void>(tree_.create(parent, path, data, tree_.acls().use(acl), owner, stamp_));
+    } else if (tree_.nodes().history(node).czxid == stamp_.zxid) {
       // A snapshot may have the node without its access list. If the list changed later, later transactions set it
       // again.
-      const std::int32_t version = tree_.image(node).access_version;
-      tree_.set_access(node, tree_.access().use(access));
-      tree_.set_access_version(node, version);
+      const std::int32_t version = tree_.image(node).aversion;
+      tree_.set_acl(node, tree_.acls().use(acl));
+      tree_.set_aversion(node, version);
     }
     const std::uint32_t created = counted == kNotCounted ? before.created + 1 : static_cast<std::uint32_t>(counted);
     tree_.set_children(parent, created > before.created ? ChildrenImage{stamp_.zxid, created} : before);
@@ -95,7 +95,7 @@ class Replay {
     tree_.set_children(parent, {std::max(before.zxid, stamp_.zxid), before.created});
   }
 
-  void set_data(codec::JuteReader& in) {
+  void set_data(JuteReader& in) {
     const ByteView path = in.string();
     const std::optional<ByteView> data = in.buffer();
     const std::int32_t version = in.int32();
@@ -105,17 +105,17 @@ class Replay {
     }
   }
 
-  void set_access(codec::JuteReader& in) {
+  void set_acl(JuteReader& in) {
     const ByteView path = in.string();
-    const AccessList access = take_access(in);
+    const Acl acl = take_acl(in);
     const std::int32_t version = in.int32();
     if (const NodeIndex node = tree_.nodes().find(path); in.ok() && node != kNoNode) {
-      tree_.set_access(node, tree_.access().use(access));
-      tree_.set_access_version(node, version);
+      tree_.set_acl(node, tree_.acls().use(acl));
+      tree_.set_aversion(node, version);
     }
   }
 
-  bool apply_all(codec::JuteReader& in) {
+  bool apply_all(JuteReader& in) {
     std::vector<std::pair<std::int32_t, ByteView>> parts;
     for (std::size_t left = in.count(8); left > 0; --left) {
       const std::int32_t type = in.int32();
@@ -126,13 +126,13 @@ class Replay {
       return in.ok();  // one operation failed, so none was executed
     }
     return std::ranges::all_of(parts, [this](const auto& part) {
-      codec::JuteReader body(part.second);
+      JuteReader body(part.second);
       return apply(part.first, body);
     });
   }
 
   /// Before ZooKeeper 3.6, this transaction does not list the session's ephemeral nodes.
-  void close_session(codec::JuteReader& in) {
+  void close_session(JuteReader& in) {
     for (std::size_t left = in.count(4); left > 0; --left) {
       erase(in.string());
     }
@@ -149,7 +149,7 @@ class Replay {
 }  // namespace
 
 std::optional<Transaction> decode_transaction(ByteView bytes) {
-  codec::JuteReader in(bytes);
+  JuteReader in(bytes);
   Transaction transaction;
   transaction.session = in.int64();
   transaction.cxid = in.int32();
@@ -161,7 +161,7 @@ std::optional<Transaction> decode_transaction(ByteView bytes) {
 }
 
 bool replay(Tree& tree, const Transaction& transaction, std::optional<LoggedDigest>& digest) {
-  codec::JuteReader in(transaction.body);
+  JuteReader in(transaction.body);
   const bool is_good = transaction.type == Transaction::kCreateSession
                            ? (static_cast<void>(in.int32()), in.ok())
                            : Replay(tree, transaction).apply(transaction.type, in);
@@ -173,6 +173,6 @@ bool replay(Tree& tree, const Transaction& transaction, std::optional<LoggedDige
   return is_good;
 }
 
-std::int32_t opened_timeout_ms(const Transaction& transaction) { return codec::JuteReader(transaction.body).int32(); }
+std::int32_t opened_timeout_ms(const Transaction& transaction) { return JuteReader(transaction.body).int32(); }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

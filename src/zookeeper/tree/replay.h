@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 struct Transaction {
   static constexpr std::int32_t kCreateSession = -10;
@@ -42,4 +42,4 @@ struct LoggedDigest {
 /// The timeout in the body of a kCreateSession.
 [[nodiscard]] std::int32_t opened_timeout_ms(const Transaction& transaction);
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -11,14 +11,14 @@
 #include "base/bytes.h"
 #include "zookeeper/tree/jute.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 class ReplyWriter {
  public:
   /// Returns an empty writer for the next body.
-  [[nodiscard]] codec::JuteWriter& begin() {
+  [[nodiscard]] JuteWriter& begin() {
     if (writer_.use_count() != 1) {
-      writer_ = std::make_shared<codec::JuteWriter>();
+      writer_ = std::make_shared<JuteWriter>();
     }
     writer_->clear();
     return *writer_;
@@ -36,7 +36,7 @@ class ReplyWriter {
  private:
   static constexpr std::size_t kShortBytes = 256;
 
-  std::shared_ptr<codec::JuteWriter> writer_;
+  std::shared_ptr<JuteWriter> writer_;
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

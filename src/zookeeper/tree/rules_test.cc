@@ -5,15 +5,15 @@
 #include "zookeeper/tree/store_world_for_test.h"
 #include "zookeeper/tree/write.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 class TreeRules : public ::testing::Test {
  protected:
   /// A list that gives everybody all permissions but these.
-  static AccessList without(std::uint32_t permissions) { return {{31 & ~permissions, {"world", "anyone"}}}; }
-  static AccessList without(Permission permission) { return without(std::to_underlying(permission)); }
-  static AccessList only(Permission permission) { return without(~std::to_underlying(permission)); }
+  static Acl without(std::uint32_t permissions) { return {{31 & ~permissions, {"world", "anyone"}}}; }
+  static Acl without(Permission permission) { return without(std::to_underlying(permission)); }
+  static Acl only(Permission permission) { return without(~std::to_underlying(permission)); }
   static std::string with_limit(ByteView path) { return test::erase_body(path, 100); }
 
   ErrorCode write(Operation operation, ByteView body) { return world.write(client, operation, body, decided).error; }
@@ -21,10 +21,10 @@ class TreeRules : public ::testing::Test {
   ErrorCode set(ByteView path, ByteView data) { return write(Operation::set_data, test::set_data_body(path, data)); }
   /// As the leader does it, without checks of rights.
   ErrorCode tool(Operation operation, ByteView body) {
-    return world.execute(CommandKind::tool, encode(ToolCommand{std::to_underlying(operation), body})).error;
+    return world.apply(CommandKind::tool, encode(ToolCommand{std::to_underlying(operation), body})).error;
   }
-  void set_access(ByteView path, const AccessList& list) {
-    ASSERT_EQ(tool(Operation::set_acl, test::set_access_body(path, list)), ErrorCode::ok);
+  void set_acl(ByteView path, const Acl& list) {
+    ASSERT_EQ(tool(Operation::set_acl, test::set_acl_body(path, list)), ErrorCode::ok);
   }
   ReadResult read(Operation operation, ByteView body) const {
     return execute_read(world.store->tree(), operation, body, Caller(client.identities), client.session);
@@ -37,7 +37,7 @@ class TreeRules : public ::testing::Test {
 
   test::World world;
   test::Client client = world.connect();
-  std::uint64_t decided = std::to_underlying(Decided::allows_ttl) | std::to_underlying(Decided::enforces_quota);
+  std::uint64_t decided = std::to_underlying(LeaderFlags::allows_ttl) | std::to_underlying(LeaderFlags::enforces_quota);
 };
 
 // ---- rights
@@ -58,24 +58,24 @@ TEST_F(TreeRules, EachWriteNeedsOnePermissionOnOneNode) {
       {Operation::erase_recursive, with_limit("/a"), "/a", Permission::erase},
       {Operation::erase_recursive, with_limit("/a"), "/a/b", Permission::erase},
       {Operation::set_data, test::set_data_body("/a", "x"), "/a", Permission::write},
-      {Operation::set_acl, test::set_access_body("/a", test::kOpen), "/a", Permission::admin},
+      {Operation::set_acl, test::set_acl_body("/a", test::kOpen), "/a", Permission::admin},
       {Operation::check, test::check_body("/a", -1), "/a", Permission::read},
       {Operation::check_not_exists, test::check_body("/a", 99), "/a", Permission::read}};
   for (const Case& one : cases) {
     SCOPED_TRACE(std::to_string(std::to_underlying(one.operation)) + " " + one.node);
     ASSERT_EQ(create({.path = "/a"}), ErrorCode::ok);
     create({.path = "/a/b"});
-    set_access(one.node, without(one.permission));
+    set_acl(one.node, without(one.permission));
     EXPECT_EQ(write(one.operation, one.body), ErrorCode::no_auth);
     EXPECT_TRUE(world.exists("/a/b"));
-    set_access(one.node, only(one.permission));
+    set_acl(one.node, only(one.permission));
     EXPECT_EQ(write(one.operation, one.body), ErrorCode::ok);
     tool(Operation::erase_recursive, with_limit("/a"));
   }
 }
 
 TEST_F(TreeRules, OneOperationOfAMultiDoesNotLendItsPermissionToTheNext) {
-  create({.path = "/a", .access = only(Permission::read)});
+  create({.path = "/a", .acl = only(Permission::read)});
   const Reply reply = world.write(client, Operation::multi,
                                   test::multi_body({{Operation::check, test::check_body("/a", -1)},
                                                     {Operation::set_data, test::set_data_body("/a", "x")}}));
@@ -83,9 +83,9 @@ TEST_F(TreeRules, OneOperationOfAMultiDoesNotLendItsPermissionToTheNext) {
 }
 
 TEST_F(TreeRules, OnlyTheLeaderDecidesThatListsAreSkipped) {
-  create({.path = "/a", .access = without(Permission::all)});
+  create({.path = "/a", .acl = without(Permission::all)});
   EXPECT_EQ(set("/a", "x"), ErrorCode::no_auth);
-  decided = std::to_underlying(Decided::skips_acl);
+  decided = std::to_underlying(LeaderFlags::skips_acl);
   EXPECT_EQ(set("/a", "x"), ErrorCode::ok);
 }
 
@@ -99,14 +99,14 @@ TEST_F(TreeRules, EachReadNeedsThePermissionToRead) {
   create({.path = "/a"});
   const std::string body = test::read_body("/a") + std::string(3, '\0');  // long enough for each of them
   for (const Operation operation : {Operation::exists, Operation::get_data, Operation::get_children,
-                                    Operation::get_children_with_stat, Operation::get_all_children_number,
+                                    Operation::get_children2, Operation::get_all_children_number,
                                     Operation::list_filtered, Operation::list_with_data, Operation::list_recursive}) {
-    set_access("/a", without(Permission::read));
+    set_acl("/a", without(Permission::read));
     EXPECT_EQ(read(operation, body).error, ErrorCode::no_auth) << std::to_underlying(operation);
-    set_access("/a", only(Permission::read));
+    set_acl("/a", only(Permission::read));
     EXPECT_EQ(read(operation, body).error, ErrorCode::ok) << std::to_underlying(operation);
   }
-  set_access("/a", without(Permission::read));
+  set_acl("/a", without(Permission::read));
   const std::string multi =
       read(Operation::multi_read, test::multi_body({{Operation::get_data, test::read_body("/a")}})).body;
   EXPECT_EQ(test::multi_errors(multi), std::vector{std::to_underlying(ErrorCode::no_auth)});
@@ -114,11 +114,11 @@ TEST_F(TreeRules, EachReadNeedsThePermissionToRead) {
 
 TEST_F(TreeRules, AnAccessListIsShownToReadersAndAdministrators) {
   create({.path = "/a"});
-  const auto shown = [this](AccessList list) {
+  const auto shown = [this](Acl list) {
     list.push_back({1, {"digest", "alice:hash"}});
-    set_access("/a", list);
+    set_acl("/a", list);
     const ReadResult result = read(Operation::get_acl, test::read_body("/a"));
-    return result.error == ErrorCode::ok ? decode_access(result.body)->back().who.id : "refused";
+    return result.error == ErrorCode::ok ? decode_acl(result.body)->back().grantee.id : "refused";
   };
   EXPECT_EQ(shown(only(Permission::admin)), "alice:hash");
   EXPECT_EQ(shown(without(Permission::admin)), "alice:x");
@@ -127,7 +127,7 @@ TEST_F(TreeRules, AnAccessListIsShownToReadersAndAdministrators) {
 
 TEST_F(TreeRules, ListsShowOnlyTheNameOfAChildThatMayNotBeRead) {
   create({.path = "/a"});
-  create({.path = "/a/secret", .access = without(Permission::read)});
+  create({.path = "/a/secret", .acl = without(Permission::read)});
   create({.path = "/a/secret/below"});
   const auto list = [this](char filter, char stats, char data) {
     return read(Operation::list_with_data, test::read_body("/a") + filter + stats + data).error;
@@ -142,37 +142,37 @@ TEST_F(TreeRules, ListsShowOnlyTheNameOfAChildThatMayNotBeRead) {
 
 TEST_F(TreeRules, AListNamesOnlyIdentitiesThatCanBeProved) {
   const std::string anonymous = Caller::encode({{"ip", "10.0.0.1"}, {"super", ""}});
-  const auto is_valid = [&anonymous](const Identity& who) {
-    return resolve_access({{1, {"world", "anyone"}}, {31, who}}, Caller(anonymous)).has_value();
+  const auto is_valid = [&anonymous](const Identity& grantee) {
+    return resolve_acl({{1, {"world", "anyone"}}, {31, grantee}}, Caller(anonymous)).has_value();
   };
-  for (const Identity& who :
+  for (const Identity& grantee :
        std::vector<Identity>{{"digest", "a:b"}, {"ip", "10.0.0.0/8"}, {"sasl", "a"}, {"x509", "CN=a"}}) {
-    EXPECT_TRUE(is_valid(who)) << who.scheme;
+    EXPECT_TRUE(is_valid(grantee)) << grantee.scheme;
   }
-  for (const Identity& who : std::vector<Identity>{{"world", "alice"},
+  for (const Identity& grantee : std::vector<Identity>{{"world", "alice"},
                                                    {"digest", "a"},
                                                    {"digest", "a:b:c"},
                                                    {"ip", "a"},
                                                    {"sasl", ""},
                                                    {"super", "a"},
                                                    {"auth", ""}}) {
-    EXPECT_FALSE(is_valid(who)) << who.scheme << ":" << who.id;
+    EXPECT_FALSE(is_valid(grantee)) << grantee.scheme << ":" << grantee.id;
   }
-  EXPECT_FALSE(resolve_access({}, Caller(anonymous)));
+  EXPECT_FALSE(resolve_acl({}, Caller(anonymous)));
 }
 
 TEST_F(TreeRules, ListsOfImportedNodesAreReadAsInZooKeeper) {
   const Caller caller(client.identities);
-  EXPECT_TRUE(caller.may(Permission::write, AccessList()));
+  EXPECT_TRUE(caller.may(Permission::write, Acl()));
   EXPECT_FALSE(caller.may(Permission::write, {{31, {"world", "alice"}}}));
   EXPECT_FALSE(caller.may(Permission::write, {{31, {"sasl", "anyone"}}}));
 }
 
 TEST_F(TreeRules, TheListsOfAMultiHaveALimitTogether) {
   const std::string identities = Caller::encode({{"digest", "a:" + std::string(16U << 10, 'x')}});
-  const test::MultiOperation one{Operation::create, test::create_body({.path = "/a", .access = {{31, {"auth", ""}}}})};
-  EXPECT_FALSE(has_refused_access(Operation::multi, test::multi_body(std::vector(1000, one)), Caller(identities)));
-  EXPECT_TRUE(has_refused_access(Operation::multi, test::multi_body(std::vector(1024, one)), Caller(identities)));
+  const test::MultiOperation one{Operation::create, test::create_body({.path = "/a", .acl = {{31, {"auth", ""}}}})};
+  EXPECT_FALSE(has_invalid_acl(Operation::multi, test::multi_body(std::vector(1000, one)), Caller(identities)));
+  EXPECT_TRUE(has_invalid_acl(Operation::multi, test::multi_body(std::vector(1024, one)), Caller(identities)));
 }
 
 // ---- quotas
@@ -270,4 +270,4 @@ TEST_F(TreeRules, ANodeLivesForItsWholeTimeAfterTheLastWrite) {
 }
 
 }  // namespace
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

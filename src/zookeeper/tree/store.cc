@@ -6,29 +6,29 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "codec/added_fields.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "zookeeper/tree/path.h"
 #include "zookeeper/tree/write.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
-bool has_decided(const state::CommandHeader& header, Decided what) {
+bool has_decided(const group::CommandHeader& header, LeaderFlags what) {
   return (header.decided & std::to_underlying(what)) != 0;
 }
 
 }  // namespace
 
-Store::Store(GroupId group, env::RecordStore& records, StoreObserver& observer, quorate::Version runs_as,
-             HashKey hash_key, std::uint32_t most_put_off)
+Store::Store(GroupId group, env::RecordStore& records, StoreObserver& observer, Version runs_as,
+             HashKey hash_key, std::uint32_t max_deferred_saves)
     : group_(group),
       records_(records),
       observer_(observer),
       runs_as_(runs_as),
       hash_key_(hash_key),
-      most_put_off_(most_put_off),
+      max_deferred_saves_(max_deferred_saves),
       live_(std::make_unique<State>(hash_key)) {
-  live_->generation = state::kFirstGeneration;
+  live_->generation = group::kFirstGeneration;
 }
 
 const Session* Store::find_session(std::int64_t id) const {
@@ -38,15 +38,15 @@ const Session* Store::find_session(std::int64_t id) const {
 
 // ---- commands -------------------------------------------------------------------------------------------------
 
-state::Execution Store::apply(const EntryId& id, const Buffer& bytes, state::Work& work, Callback<> /*ready*/) {
+group::WorkStatus Store::apply(const EntryId& id, const Buffer& bytes, group::Work& work, Callback<> /*ready*/) {
   QUORATE_ASSERT(id.index > live_->index, "an entry is executed once", id.index, live_->index);
   const LogIndex before = std::exchange(live_->index, id.index);
   do {
-    if (!ending_) {
+    if (!closing_) {
       begin_transaction(bytes, id, work);
     }
-    if (ending_ && erase_ephemerals(work)) {
-      finish_ending();
+    if (closing_ && erase_ephemerals(work)) {
+      finish_closing_session();
     }
   } while (is_applying() && !work.is_used_up());
   if (QUORATE_INJECTED_BUG(znode_paused_batch_forgotten)) {
@@ -54,13 +54,13 @@ state::Execution Store::apply(const EntryId& id, const Buffer& bytes, state::Wor
   }
   if (is_applying()) {
     live_->index = before;
-    return state::Execution::paused;
+    return group::WorkStatus::paused;
   }
   end_full_step();
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-void Store::begin_transaction(const Buffer& bytes, const EntryId& id, state::Work& work) {
+void Store::begin_transaction(const Buffer& bytes, const EntryId& id, group::Work& work) {
   constexpr std::uint64_t kNodesAUnit = 16;
   if (batch_) {
     ++additional_writes_;
@@ -73,7 +73,7 @@ void Store::begin_transaction(const Buffer& bytes, const EntryId& id, state::Wor
 }
 
 void Store::begin(const Buffer& bytes, const EntryId& id) {
-  const Result<state::Command> command = decode_command(bytes.view(), runs_as_);
+  const Result<group::Command> command = decode_command(bytes.view(), runs_as_);
   if (!command) {
     QUORATE_ASSERT(command.error().code != quorate::ErrorCode::newer_format, command.error().text, id.index);
     return;
@@ -83,7 +83,7 @@ void Store::begin(const Buffer& bytes, const EntryId& id) {
     case CommandKind::write: write_one(*command, id); break;
     case CommandKind::write_batch: begin_batch(bytes, *command, id); break;
     case CommandKind::expire: expire(*command, id); break;
-    case CommandKind::tool: execute_tool_command(*command, id); break;
+    case CommandKind::tool: apply_tool_command(*command, id); break;
     case CommandKind::next_version_mark: count_mark(*command, id); break;
   }
 }
@@ -110,7 +110,7 @@ std::int64_t Store::new_session(const EntryId& id, NodeId origin) const {
   return session;
 }
 
-void Store::connect(const state::Command& command, const EntryId& id) {
+void Store::connect(const group::Command& command, const EntryId& id) {
   const std::optional<ConnectCommand> request = decode_connect(command.request);
   if (!request) {
     report_reply(command.header.request, {.error = ErrorCode::marshalling_error, .zxid = live_->zxid});
@@ -128,7 +128,7 @@ void Store::connect(const state::Command& command, const EntryId& id) {
     return;
   }
   Session& session = found->second;
-  session.attachment = id.index.value();
+  session.connect_index = id.index.value();
   session.sequence = 0;
   session.timeout_ms = request->timeout_ms;
   unsaved_.note_session(session_id);
@@ -136,7 +136,7 @@ void Store::connect(const state::Command& command, const EntryId& id) {
   report_reply(command.header.request, {.zxid = live_->zxid, .session = session_id});
 }
 
-void Store::write_one(const state::Command& command, const EntryId& id) {
+void Store::write_one(const group::Command& command, const EntryId& id) {
   if (const std::optional<WriteCommand> request = decode_write(command.request)) {
     write(*request, command.header, id);
   } else {
@@ -144,7 +144,7 @@ void Store::write_one(const state::Command& command, const EntryId& id) {
   }
 }
 
-void Store::begin_batch(const Buffer& bytes, const state::Command& command, const EntryId& id) {
+void Store::begin_batch(const Buffer& bytes, const group::Command& command, const EntryId& id) {
   if (const std::optional<WriteBatchCommand> writes = decode_write_batch(command.request)) {
     batch_ = Batch{bytes, command.header, *writes};
     continue_batch(id);
@@ -160,8 +160,8 @@ void Store::continue_batch(const EntryId& id) {
   }
 }
 
-void Store::write(const WriteCommand& request, const state::CommandHeader& header, const EntryId& id) {
-  const state::RequestOrigin& origin = header.request;
+void Store::write(const WriteCommand& request, const group::CommandHeader& header, const EntryId& id) {
+  const group::RequestOrigin& origin = header.request;
   if (live_->last_writer == nullptr || live_->last_writer->first != request.session) {
     const auto found = live_->sessions.find(request.session);
     if (found == live_->sessions.end()) {
@@ -171,7 +171,7 @@ void Store::write(const WriteCommand& request, const state::CommandHeader& heade
     live_->last_writer = &*found;
   }
   Session& session = live_->last_writer->second;
-  if (session.attachment != request.attachment) {
+  if (session.connect_index != request.connect_index) {
     report_reply(origin, {.error = ErrorCode::session_moved, .zxid = live_->zxid});
     return;
   }
@@ -182,29 +182,29 @@ void Store::write(const WriteCommand& request, const state::CommandHeader& heade
   session.sequence = request.sequence;
   const auto operation = static_cast<Operation>(request.operation);
   if (operation == Operation::close_session) {
-    ending_ = Ending{request.session, {next_zxid(id.term), header.time.unix_ms}, origin};
+    closing_ = ClosingSession{request.session, {next_zxid(id.term), header.time.unix_ms}, origin};
     return;
   }
-  const Caller caller(request.identities, has_decided(header, Decided::skips_acl));
+  const Caller caller(request.identities, has_decided(header, LeaderFlags::skips_acl));
   Reply reply = change(operation, request.body, caller, request.session, header, id);
   unsaved_.note_session(request.session);
   report_changes(live_->zxid);
   report_reply(origin, std::move(reply));
 }
 
-void Store::expire(const state::Command& command, const EntryId& id) {
+void Store::expire(const group::Command& command, const EntryId& id) {
   const std::optional<ExpireCommand> request = decode_expire(command.request);
   const Session* const session = request ? find_session(request->session) : nullptr;
-  const bool is_silent = session != nullptr && session->attachment == request->attachment;
+  const bool is_silent = session != nullptr && session->connect_index == request->connect_index;
   if ((is_silent && command.header.decided == id.term.value()) ||
       (session != nullptr && QUORATE_INJECTED_BUG(znode_expires_returned_session))) {
-    ending_ = Ending{request->session, {next_zxid(id.term), command.header.time.unix_ms}, command.header.request};
+    closing_ = ClosingSession{request->session, {next_zxid(id.term), command.header.time.unix_ms}, command.header.request};
     return;
   }
   report_reply(command.header.request, {.zxid = live_->zxid});
 }
 
-void Store::execute_tool_command(const state::Command& command, const EntryId& id) {
+void Store::apply_tool_command(const group::Command& command, const EntryId& id) {
   Reply reply{.error = ErrorCode::marshalling_error, .zxid = live_->zxid};
   if (const std::optional<ToolCommand> request = decode_tool(command.request)) {
     reply = change(static_cast<Operation>(request->operation), request->body, Caller({}, true), 0, command.header, id);
@@ -213,42 +213,42 @@ void Store::execute_tool_command(const state::Command& command, const EntryId& i
   report_reply(command.header.request, std::move(reply));
 }
 
-void Store::count_mark(const state::Command& command, const EntryId& id) {
+void Store::count_mark(const group::Command& command, const EntryId& id) {
   const std::int64_t zxid = take_zxid(id.term);
   report_reply(command.header.request, {.zxid = zxid});
 }
 
 Reply Store::change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
-                    const state::CommandHeader& header, const EntryId& id) {
+                    const group::CommandHeader& header, const EntryId& id) {
   const std::int64_t zxid = take_zxid(id.term);
   const WriteContext context{.caller = caller,
                              .session = session,
-                             .rules = {.allows_ttl = has_decided(header, Decided::allows_ttl),
-                                       .enforces_quota = has_decided(header, Decided::enforces_quota)},
+                             .rules = {.allows_ttl = has_decided(header, LeaderFlags::allows_ttl),
+                                       .enforces_quota = has_decided(header, LeaderFlags::enforces_quota)},
                              .stamp = {zxid, header.time.unix_ms},
                              .wants_result = observer_.wants_reply(header.request)};
-  const ErrorCode error = execute_write(live_->tree, operation, body, context, replies_.begin());
+  const ErrorCode error = apply_write(live_->tree, operation, body, context, replies_.begin());
   return {.error = error, .zxid = zxid, .body = replies_.finish()};
 }
 
-bool Store::erase_ephemerals(state::Work& work) {
+bool Store::erase_ephemerals(group::Work& work) {
   constexpr std::uint64_t kUnitsANode = 4;  // cost of a node: its record, the lists that it is in, and its watches
-  NodeIndex next = live_->tree.first_owned(ending_->session);
+  NodeIndex next = live_->tree.first_owned(closing_->session);
   while (next != kNoNode) {
-    live_->tree.erase(next, ending_->stamp);
+    live_->tree.erase(next, closing_->stamp);
     work.spend(kUnitsANode);
-    next = live_->tree.first_owned(ending_->session);
+    next = live_->tree.first_owned(closing_->session);
     if (work.is_used_up()) {
       break;
     }
   }
-  report_changes(ending_->stamp.zxid);
+  report_changes(closing_->stamp.zxid);
   live_->tree.finish();
   return next == kNoNode;
 }
 
-void Store::finish_ending() {
-  const Ending ended = *std::exchange(ending_, std::nullopt);
+void Store::finish_closing_session() {
+  const ClosingSession ended = *std::exchange(closing_, std::nullopt);
   live_->zxid = ended.stamp.zxid;
   live_->last_writer = nullptr;
   live_->sessions.erase(ended.session);
@@ -257,7 +257,7 @@ void Store::finish_ending() {
   report_reply(ended.origin, {.zxid = live_->zxid});
 }
 
-void Store::report_reply(const state::RequestOrigin& origin, Reply reply) {
+void Store::report_reply(const group::RequestOrigin& origin, Reply reply) {
   reply.is_last = !batch_ || batch_->rest.writes.empty();
   observer_.on_reply(origin, std::move(reply));
 }
@@ -276,7 +276,7 @@ void Store::report_changes(std::int64_t zxid) {
 
 void Store::end_step() {
   step_end_ = live_->index;
-  put_off_ = 0;
+  deferred_saves_ = 0;
   unsaved_.end_step({live_->index, live_->zxid}, live_->tree, live_->sessions, {group_, live_->generation});
 }
 
@@ -286,14 +286,14 @@ void Store::end_full_step() {
   }
 }
 
-bool Store::put_off_step() {
-  const bool is_busy = std::exchange(put_off_at_, live_->index) != live_->index;
-  return is_busy && unsaved_.is_repetitive() && ++put_off_ <= most_put_off_;
+bool Store::defer_step() {
+  const bool is_busy = std::exchange(deferred_at_, live_->index) != live_->index;
+  return is_busy && unsaved_.is_repetitive() && ++deferred_saves_ <= max_deferred_saves_;
 }
 
 /// The latest entries are usually not durable yet. So a step that ends now may stay here until a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
-  if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !put_off_step()) {
+  if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !defer_step()) {
     end_step();
   }
   if (const std::optional<StateRecord> end = unsaved_.take_step(durable, batch)) {
@@ -316,12 +316,12 @@ void Store::on_saved(LogIndex index) {
 
 Result<LogIndex> Store::recover(Generation generation) {
   begin_restore(generation);
-  const state::RecordSpace space{group_, generation};
+  const group::RecordSpace space{group_, generation};
   const auto cursor = records_.scan(space.first().view(), space.end_key().view());
   bool is_empty = true;
   for (; cursor->valid(); cursor->next()) {
     is_empty = false;
-    QUORATE_TRY(restore(cursor->key().substr(state::kSpaceBytes), cursor->value()));
+    QUORATE_TRY(restore(cursor->key().substr(group::kSpaceBytes), cursor->value()));
   }
   QUORATE_TRY(cursor->status());
   if (!is_empty) {
@@ -345,7 +345,7 @@ Status Store::restore(ByteView key, ByteView value) {
   codec::UnknownField unknown;
   const auto damaged = [&](const char* what) {
     const std::string group = "group " + std::to_string(group_.value());
-    return unknown.is_there()
+    return unknown.is_present()
                ? fail(quorate::ErrorCode::newer_format, group + " has a record of " + what + " with " + unknown.text())
                : fail(quorate::ErrorCode::newer_format,
                       group + " has an unreadable record of " + what + ": another version of the program wrote it");
@@ -368,7 +368,7 @@ Status Store::restore(ByteView key, ByteView value) {
     case RecordKind::node: {
       NodeImage image;
       const bool is_good =
-          decode(value, image, restored_->tree.access(), &unknown) && restored_->tree.restore(name, image);
+          decode(value, image, restored_->tree.acls(), &unknown) && restored_->tree.restore(name, image);
       return is_good ? Status() : damaged("a node");
     }
     case RecordKind::children: {
@@ -401,7 +401,7 @@ Result<LogIndex> Store::finish_restore() {
 
 void Store::adopt_restored() {
   live_ = std::move(restored_);
-  ending_.reset();
+  closing_.reset();
   batch_.reset();
   unsaved_ = {};
   collected_ = step_end_ = live_->index;
@@ -418,4 +418,4 @@ void Store::hash_into(Hasher& hasher) const {
   live_->tree.hash_into(hasher);
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

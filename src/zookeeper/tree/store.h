@@ -24,8 +24,8 @@
 #include <vector>
 
 #include "env/record_store.h"
-#include "group/machine/command.h"
-#include "group/machine/state_machine.h"
+#include "group/state_machine/command.h"
+#include "group/state_machine/state_machine.h"
 #include "zookeeper/tree/command.h"
 #include "zookeeper/tree/protocol.h"
 #include "zookeeper/tree/record.h"
@@ -33,7 +33,7 @@
 #include "zookeeper/tree/tree.h"
 #include "zookeeper/tree/unsaved_records.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 struct Reply {
   ErrorCode error = ErrorCode::ok;
@@ -50,7 +50,7 @@ class StoreObserver {
  public:
   virtual ~StoreObserver() = default;
   /// False if on_reply() would ignore the body of the reply to this request.
-  [[nodiscard]] virtual bool wants_reply(const state::RequestOrigin& origin) const = 0;
+  [[nodiscard]] virtual bool wants_reply(const group::RequestOrigin& origin) const = 0;
 
   /// The changes of one zxid. Their access ids are valid during the call.
   virtual void on_changes(std::int64_t zxid, std::span<const Change> changes) = 0;
@@ -59,34 +59,34 @@ class StoreObserver {
   /// A session was opened, or continued on another connection.
   virtual void on_session_connected(std::int64_t id, const Session& session) = 0;
   virtual void on_session_ended(std::int64_t id) = 0;
-  virtual void on_reply(const state::RequestOrigin& origin, Reply reply) = 0;
+  virtual void on_reply(const group::RequestOrigin& origin, Reply reply) = 0;
   /// A snapshot replaced the state.
   virtual void on_replaced() = 0;
   /// The state of this transaction is durable without the log. Not called inside apply().
   virtual void on_saved(std::int64_t /*zxid*/) {}
 };
 
-class Store final : public state::StateMachine {
+class Store final : public group::StateMachine {
  public:
-  /// `runs_as`: the version that this node runs as. `most_put_off`: see ZnodeConfig::most_saves_put_off.
-  Store(GroupId group, env::RecordStore& records, StoreObserver& observer, quorate::Version runs_as = kNewestVersion,
-        HashKey hash_key = {}, std::uint32_t most_put_off = 0);
+  /// `runs_as`: the version that this node runs as. `max_deferred_saves`: see ZnodeConfig::max_deferred_saves.
+  Store(GroupId group, env::RecordStore& records, StoreObserver& observer, Version runs_as = kNewestVersion,
+        HashKey hash_key = {}, std::uint32_t max_deferred_saves = 0);
 
   [[nodiscard]] const Tree& tree() const { return live_->tree; }
   [[nodiscard]] std::int64_t zxid() const { return live_->zxid; }
   [[nodiscard]] const std::map<std::int64_t, Session>& sessions() const { return live_->sessions; }
   [[nodiscard]] const Session* find_session(std::int64_t id) const;
   /// The session that the present entry ends; 0: none.
-  [[nodiscard]] std::int64_t ending_session() const { return ending_ ? ending_->session : 0; }
+  [[nodiscard]] std::int64_t closing_session() const { return closing_ ? closing_->session : 0; }
 
   /// False while the tree has only a part of a transaction.
-  [[nodiscard]] bool is_readable() const { return !ending_.has_value(); }
+  [[nodiscard]] bool is_readable() const { return !closing_.has_value(); }
 
-  // state::StateMachine
+  // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
-  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
+  [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
                                        Callback<> ready) override;
-  [[nodiscard]] bool is_applying() const override { return ending_.has_value() || batch_.has_value(); }
+  [[nodiscard]] bool is_applying() const override { return closing_.has_value() || batch_.has_value(); }
   [[nodiscard]] std::uint64_t additional_writes() const override { return additional_writes_; }
   void skip(LogIndex index) override { live_->index = index; }
   [[nodiscard]] LogIndex applied() const override { return live_->index; }
@@ -111,67 +111,67 @@ class Store final : public state::StateMachine {
     bool has_record = false;  ///< used only during a restore: the state record was found
   };
   /// The session that the present entry ends, while its nodes are deleted.
-  struct Ending {
+  struct ClosingSession {
     std::int64_t session = 0;
     Stamp stamp;
-    state::RequestOrigin origin;
+    group::RequestOrigin origin;
   };
   /// The writes of the present entry that have not begun.
   struct Batch {
     Buffer bytes;  ///< owns the views of `rest`
-    state::CommandHeader header;
+    group::CommandHeader header;
     WriteBatchCommand rest;
   };
 
-  /// Executes the next transaction of the entry. If it ends a session, it only sets ending_.
-  void begin_transaction(const Buffer& bytes, const EntryId& id, state::Work& work);
+  /// Executes the next transaction of the entry. If it ends a session, it only sets closing_.
+  void begin_transaction(const Buffer& bytes, const EntryId& id, group::Work& work);
   void begin(const Buffer& bytes, const EntryId& id);
-  void connect(const state::Command& command, const EntryId& id);
-  void write_one(const state::Command& command, const EntryId& id);
-  void begin_batch(const Buffer& bytes, const state::Command& command, const EntryId& id);
+  void connect(const group::Command& command, const EntryId& id);
+  void write_one(const group::Command& command, const EntryId& id);
+  void begin_batch(const Buffer& bytes, const group::Command& command, const EntryId& id);
   void continue_batch(const EntryId& id);
-  void write(const WriteCommand& request, const state::CommandHeader& header, const EntryId& id);
-  void expire(const state::Command& command, const EntryId& id);
-  void execute_tool_command(const state::Command& command, const EntryId& id);
-  void count_mark(const state::Command& command, const EntryId& id);
+  void write(const WriteCommand& request, const group::CommandHeader& header, const EntryId& id);
+  void expire(const group::Command& command, const EntryId& id);
+  void apply_tool_command(const group::Command& command, const EntryId& id);
+  void count_mark(const group::Command& command, const EntryId& id);
   /// Changes the tree, and returns the reply.
   [[nodiscard]] Reply change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
-                             const state::CommandHeader& header, const EntryId& id);
+                             const group::CommandHeader& header, const EntryId& id);
   /// False if nodes are left.
-  [[nodiscard]] bool erase_ephemerals(state::Work& work);
-  void finish_ending();
+  [[nodiscard]] bool erase_ephemerals(group::Work& work);
+  void finish_closing_session();
   [[nodiscard]] std::int64_t new_session(const EntryId& id, NodeId origin) const;
   [[nodiscard]] std::int64_t next_zxid(Term term) const;
   /// Allocates the next zxid.
   [[nodiscard]] std::int64_t take_zxid(Term term);
 
-  void report_reply(const state::RequestOrigin& origin, Reply reply);
+  void report_reply(const group::RequestOrigin& origin, Reply reply);
   /// Reports the changes to the observer and to unsaved_.
   void report_changes(std::int64_t zxid);
   void end_step();
   /// Ends the step if it is full, so that no step keeps the loop busy for long. Called after each entry.
   void end_full_step();
   /// True if the open step should take more entries, because they will probably change the same records.
-  [[nodiscard]] bool put_off_step();
+  [[nodiscard]] bool defer_step();
 
   const GroupId group_;
   env::RecordStore& records_;
   StoreObserver& observer_;
-  const quorate::Version runs_as_;
+  const Version runs_as_;
   const HashKey hash_key_;
-  const std::uint32_t most_put_off_;
+  const std::uint32_t max_deferred_saves_;
   std::unique_ptr<State> live_;
   std::unique_ptr<State> restored_;
-  std::optional<Ending> ending_;
+  std::optional<ClosingSession> closing_;
   std::optional<Batch> batch_;
   std::uint64_t additional_writes_ = 0;
   ReplyWriter replies_;
   UnsavedRecords unsaved_;
   LogIndex step_end_;                    ///< log index of the last step in unsaved_
-  std::uint32_t put_off_ = 0;            ///< how often collect() has left the open step open
-  LogIndex put_off_at_;                  ///< the applied index when it last did so
+  std::uint32_t deferred_saves_ = 0;            ///< how often collect() has left the open step open
+  LogIndex deferred_at_;                  ///< the applied index when it last did so
   LogIndex collected_;                   ///< log index of the last step that the engine got
   std::deque<StateRecord> unconfirmed_;  ///< the ends of steps that the engine may not have made durable yet
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -9,7 +9,7 @@
 #include "zookeeper/tree/path.h"
 #include "zookeeper/tree/store_world_for_test.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 using test::Client;
@@ -32,9 +32,9 @@ class Model {
       nodes[path].data = "";
     }
     nodes["/"].stat.child_count = 1;
-    nodes["/"].stat.children_version = -1;
+    nodes["/"].stat.cversion = -1;
     nodes["/zookeeper"].stat.child_count = 2;
-    nodes["/zookeeper"].stat.children_version = -2;
+    nodes["/zookeeper"].stat.cversion = -2;
   }
 
   ErrorCode create(std::string path, const Creation& creation, std::int64_t session, Stamp stamp) {
@@ -56,16 +56,16 @@ class Model {
     const bool is_ephemeral =
         creation.mode == CreateMode::ephemeral || creation.mode == CreateMode::ephemeral_sequential;
     ++above->second.created;
-    ++above->second.stat.children_version;
+    ++above->second.stat.cversion;
     ++above->second.stat.child_count;
-    above->second.stat.children_zxid = stamp.zxid;
-    nodes[path] = {.stat = {.created_zxid = stamp.zxid,
-                            .modified_zxid = stamp.zxid,
-                            .created_ms = stamp.time_ms,
-                            .modified_ms = stamp.time_ms,
+    above->second.stat.pzxid = stamp.zxid;
+    nodes[path] = {.stat = {.czxid = stamp.zxid,
+                            .mzxid = stamp.zxid,
+                            .ctime_ms = stamp.time_ms,
+                            .mtime_ms = stamp.time_ms,
                             .ephemeral_owner = is_ephemeral ? session : 0,
                             .data_length = length(creation.data),
-                            .children_zxid = stamp.zxid},
+                            .pzxid = stamp.zxid},
                    .data = creation.data};
     events.push_back("+" + path);
     last_created = path;
@@ -87,9 +87,9 @@ class Model {
     }
     nodes.erase(found);
     Stat& above = nodes.at(parent(path)).stat;
-    ++above.children_version;
+    ++above.cversion;
     --above.child_count;
-    above.children_zxid = stamp.zxid;
+    above.pzxid = stamp.zxid;
     events.push_back("-" + path);
     return ErrorCode::ok;
   }
@@ -101,8 +101,8 @@ class Model {
     ModelNode& node = nodes.at(path);
     node.data = data;
     node.stat.data_length = length(data);
-    node.stat.modified_zxid = stamp.zxid;
-    node.stat.modified_ms = stamp.time_ms;
+    node.stat.mzxid = stamp.zxid;
+    node.stat.mtime_ms = stamp.time_ms;
     ++node.stat.version;
     events.push_back("=" + path);
     return ErrorCode::ok;
@@ -168,8 +168,8 @@ class RandomRun {
       const Made made = make(client, stamp, model_);
       const Reply reply = world_.write(client, made.request.operation, made.request.body);
       ASSERT_EQ(reply.error, made.error) << std::to_underlying(made.request.operation);
-      if (made.error == ErrorCode::ok && made.request.operation == Operation::create_with_stat) {
-        codec::JuteReader in(reply.body.view());
+      if (made.error == ErrorCode::ok && made.request.operation == Operation::create2) {
+        JuteReader in(reply.body.view());
         ASSERT_EQ(in.string(), model_.last_created);
         ASSERT_EQ(Stat::read(in), model_.nodes.at(model_.last_created).stat);
       }
@@ -204,14 +204,14 @@ class RandomRun {
     world_.save(world_.store->applied());
     const std::uint64_t hash = world_.hash();
     const Generation next = world_.generation.next();
-    const state::RecordSpace space{GroupId(1), world_.generation};
+    const group::RecordSpace space{GroupId(1), world_.generation};
     env::RecordBatch copy;
     world_.store->begin_restore(next);
     for (const auto cursor = world_.records.scan(space.first().view(), space.end_key().view()); cursor->valid();
          cursor->next()) {
-      const ByteView key = cursor->key().substr(state::kSpaceBytes);
+      const ByteView key = cursor->key().substr(group::kSpaceBytes);
       ASSERT_TRUE(world_.store->restore(key, cursor->value()).has_value());
-      const std::string moved = std::string(state::RecordSpace{GroupId(1), next}.first().view()).append(key);
+      const std::string moved = std::string(group::RecordSpace{GroupId(1), next}.first().view()).append(key);
       copy.put(Buffer::copy_of(moved), Buffer::copy_of(cursor->value()));
     }
     ASSERT_TRUE(world_.records.write(std::move(copy)).has_value());
@@ -255,7 +255,7 @@ class RandomRun {
       }
       default: {
         const Creation creation{.path = where, .data = data(), .mode = static_cast<CreateMode>(below(5))};
-        return {{Operation::create_with_stat, test::create_body(creation)},
+        return {{Operation::create2, test::create_body(creation)},
                 model.create(where, creation, client.session, stamp)};
       }
     }
@@ -287,10 +287,10 @@ class RandomRun {
 };
 
 TEST(znode_store_model, random_commands_have_the_results_of_the_model) {
-  for (std::uint64_t seed = 1; seed <= 20 && !testing::Test::HasFatalFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= 20 && !::testing::Test::HasFatalFailure(); ++seed) {
     SCOPED_TRACE(seed);
     RandomRun run(seed);
-    for (int i = 0; i < 1500 && !testing::Test::HasFatalFailure(); ++i) {
+    for (int i = 0; i < 1500 && !::testing::Test::HasFatalFailure(); ++i) {
       run.step();
       if (i % 50 == 0) {
         run.compare();
@@ -309,4 +309,4 @@ TEST(znode_store_model, random_commands_have_the_results_of_the_model) {
 }
 
 }  // namespace
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

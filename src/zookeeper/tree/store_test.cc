@@ -11,7 +11,7 @@
 #include "zookeeper/tree/path.h"
 #include "zookeeper/tree/store_world_for_test.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 using test::Client;
@@ -26,7 +26,7 @@ TEST(znode_store, begins_as_a_new_zookeeper) {
   EXPECT_EQ(test::read_names(world.read(nobody, Operation::get_children, "/").body), Strings{"zookeeper"});
   EXPECT_EQ(test::read_names(world.read(nobody, Operation::get_children, "/zookeeper").body),
             (Strings{"config", "quota"}));
-  EXPECT_EQ(world.stat("/"), (Stat{.children_version = -1, .child_count = 1}));
+  EXPECT_EQ(world.stat("/"), (Stat{.cversion = -1, .child_count = 1}));
 }
 
 TEST(znode_store, keeps_stats_as_zookeeper_does) {
@@ -35,25 +35,25 @@ TEST(znode_store, keeps_stats_as_zookeeper_does) {
   const std::int64_t first = (std::int64_t{1} << 32) + 1;
   EXPECT_EQ(world.store->zxid(), first) << "the new session";
   EXPECT_EQ(world.create(client, {.path = "/a", .data = "xyz"}).zxid, first + 1);
-  EXPECT_EQ(world.stat("/a"), (Stat{.created_zxid = first + 1,
-                                    .modified_zxid = first + 1,
-                                    .created_ms = 1001,
-                                    .modified_ms = 1001,
+  EXPECT_EQ(world.stat("/a"), (Stat{.czxid = first + 1,
+                                    .mzxid = first + 1,
+                                    .ctime_ms = 1001,
+                                    .mtime_ms = 1001,
                                     .data_length = 3,
-                                    .children_zxid = first + 1}));
+                                    .pzxid = first + 1}));
   world.create(client, {.path = "/a/b"});
   world.write(client, Operation::set_data, test::set_data_body("/a", "longer"));
-  world.write(client, Operation::set_acl, test::set_access_body("/a", test::kOpen));
+  world.write(client, Operation::set_acl, test::set_acl_body("/a", test::kOpen));
   world.write(client, Operation::erase, test::erase_body("/a/b"));
-  EXPECT_EQ(world.stat("/a"), (Stat{.created_zxid = first + 1,
-                                    .modified_zxid = first + 3,
-                                    .created_ms = 1001,
-                                    .modified_ms = 1003,
+  EXPECT_EQ(world.stat("/a"), (Stat{.czxid = first + 1,
+                                    .mzxid = first + 3,
+                                    .ctime_ms = 1001,
+                                    .mtime_ms = 1003,
                                     .version = 1,
-                                    .children_version = 2,
-                                    .access_version = 1,
+                                    .cversion = 2,
+                                    .aversion = 1,
                                     .data_length = 6,
-                                    .children_zxid = first + 5}));
+                                    .pzxid = first + 5}));
   EXPECT_EQ(world.events, (Strings{"+/a", "+/a/b", "=/a", "!/a", "-/a/b"}));
 }
 
@@ -79,7 +79,7 @@ TEST(znode_store, zxids_go_on_in_the_same_term_when_their_lower_32_bits_end) {  
   constexpr std::int64_t kEpoch = std::int64_t{1} << 32;
   World world;
   world.term = Term(7);
-  world.store->begin_restore(state::kFirstGeneration);
+  world.store->begin_restore(group::kFirstGeneration);
   const std::string key(1, static_cast<char>(RecordKind::state));
   ASSERT_TRUE(world.store->restore(key, encode(StateRecord{.index = {}, .zxid = 8 * kEpoch - 3})));
   ASSERT_TRUE(world.store->finish_restore());
@@ -107,12 +107,12 @@ TEST(znode_store, numbers_sequential_nodes_by_all_children_ever_created) {
 TEST(znode_store, checks_in_the_order_of_zookeeper) {
   World world;
   Client client = world.connect();
-  const AccessList read_only{{1, {"world", "anyone"}}};
-  const AccessList unknown{{31, {"nonsense", "x"}}};
-  world.create(client, {.path = "/locked", .access = read_only});
+  const Acl read_only{{1, {"world", "anyone"}}};
+  const Acl unknown{{31, {"nonsense", "x"}}};
+  world.create(client, {.path = "/locked", .acl = read_only});
   world.create(client, {.path = "/e", .mode = CreateMode::ephemeral});
-  EXPECT_EQ(world.created(client, {.path = "nowhere", .access = unknown}), error(ErrorCode::bad_arguments));
-  EXPECT_EQ(world.created(client, {.path = "/none/x", .access = unknown}), error(ErrorCode::invalid_acl));
+  EXPECT_EQ(world.created(client, {.path = "nowhere", .acl = unknown}), error(ErrorCode::bad_arguments));
+  EXPECT_EQ(world.created(client, {.path = "/none/x", .acl = unknown}), error(ErrorCode::invalid_acl));
   EXPECT_EQ(world.created(client, {.path = "/none/."}), error(ErrorCode::no_node));
   EXPECT_EQ(world.created(client, {.path = "/locked/."}), error(ErrorCode::no_auth));
   EXPECT_EQ(world.created(client, {.path = "/e/."}), error(ErrorCode::bad_arguments));
@@ -129,8 +129,8 @@ TEST(znode_store, hides_nodes_and_password_hashes_from_strangers) {
   World world;
   Client owner = world.connect();
   owner.identities = Caller::encode({{"ip", "127.0.0.1"}, {"digest", "me:secret"}});
-  world.create(owner, {.path = "/mine", .access = {{31, {"auth", ""}}}});
-  world.create(owner, {.path = "/shown", .access = {{31, {"auth", ""}}, {1, {"ip", "10.1.0.0/16"}}}});
+  world.create(owner, {.path = "/mine", .acl = {{31, {"auth", ""}}}});
+  world.create(owner, {.path = "/shown", .acl = {{31, {"auth", ""}}, {1, {"ip", "10.1.0.0/16"}}}});
   Client stranger = world.connect();
   EXPECT_EQ(world.read(stranger, Operation::get_data, "/mine").error, ErrorCode::no_auth);
   EXPECT_EQ(world.read(owner, Operation::get_data, "/mine").error, ErrorCode::ok);
@@ -139,7 +139,7 @@ TEST(znode_store, hides_nodes_and_password_hashes_from_strangers) {
   EXPECT_TRUE(world.read(stranger, Operation::get_acl, "/shown").body.contains("me:x"));
   EXPECT_FALSE(world.read(stranger, Operation::get_acl, "/shown").body.contains("secret"));
   EXPECT_TRUE(world.read(owner, Operation::get_acl, "/shown").body.contains("me:secret"));
-  EXPECT_EQ(world.create(stranger, {.path = "/x", .access = {{31, {"auth", ""}}}}).error, ErrorCode::invalid_acl)
+  EXPECT_EQ(world.create(stranger, {.path = "/x", .acl = {{31, {"auth", ""}}}}).error, ErrorCode::invalid_acl)
       << "an address proves nothing";
 }
 
@@ -186,7 +186,7 @@ TEST(znode_store, deletes_many_ephemerals_in_steps_with_the_same_result) {
   EXPECT_EQ(in_steps.hash(), at_once.hash());
 }
 
-TEST(znode_store, executes_writes_of_the_last_connection_in_their_order) {
+TEST(znode_store, applies_writes_of_the_last_connection_in_their_order) {
   World world;
   Client before = world.connect();
   Client now = world.connect(before.session);
@@ -205,24 +205,24 @@ TEST(znode_store, refuses_a_wrong_password) {
   World world;
   const Client client = world.connect();
   const ConnectCommand thief{.session = client.session, .timeout_ms = 1, .password = "fedcba9876543210"};
-  EXPECT_EQ(world.execute(CommandKind::connect, encode(thief)).error, ErrorCode::session_expired);
-  EXPECT_EQ(world.store->find_session(client.session)->attachment, client.attachment);
+  EXPECT_EQ(world.apply(CommandKind::connect, encode(thief)).error, ErrorCode::session_expired);
+  EXPECT_EQ(world.store->find_session(client.session)->connect_index, client.connect_index);
 }
 
 TEST(znode_store, expires_only_for_its_leader_and_only_the_silent) {
   World world;
   const Client client = world.connect();
-  const ExpireCommand expire{client.session, client.attachment};
-  world.execute(CommandKind::expire, encode(expire), world.term.value() + 1);
+  const ExpireCommand expire{client.session, client.connect_index};
+  world.apply(CommandKind::expire, encode(expire), world.term.value() + 1);
   EXPECT_TRUE(world.ended.empty()) << "another term";
   world.connect(client.session);
-  world.execute(CommandKind::expire, encode(expire), world.term.value());
+  world.apply(CommandKind::expire, encode(expire), world.term.value());
   EXPECT_TRUE(world.ended.empty()) << "the client has come back";
-  world.execute(CommandKind::expire, encode(ExpireCommand{client.session, world.log.size() - 1}), world.term.value());
+  world.apply(CommandKind::expire, encode(ExpireCommand{client.session, world.log.size() - 1}), world.term.value());
   EXPECT_EQ(world.ended, std::vector{client.session});
 }
 
-TEST(znode_store, executes_a_multi_completely_or_not_at_all) {
+TEST(znode_store, applies_a_multi_completely_or_not_at_all) {
   World world;
   Client client = world.connect();
   world.create(client, {.path = "/old", .data = "1"});
@@ -231,7 +231,7 @@ TEST(znode_store, executes_a_multi_completely_or_not_at_all) {
   const Stat old = world.stat("/old");
   const std::vector<test::MultiOperation> good{
       {Operation::create, test::create_body({.path = "/p"})},
-      {Operation::create_with_stat, test::create_body({.path = "/p/s", .mode = CreateMode::persistent_sequential})},
+      {Operation::create2, test::create_body({.path = "/p/s", .mode = CreateMode::persistent_sequential})},
       {Operation::set_data, test::set_data_body("/old", "2", 0)},
       {Operation::check, test::check_body("/old", 1)},
       {Operation::erase, test::erase_body("/old")}};
@@ -315,10 +315,10 @@ TEST(znode_store, lets_the_cleaner_delete_only_containers_and_nodes_with_a_time_
   EXPECT_EQ(world.create(client, {.path = "/x", .mode = CreateMode::persistent_with_ttl, .ttl_ms = 5}, 0).error,
             ErrorCode::unimplemented);
   const auto clean = [&](ByteView path) {
-    codec::JuteWriter body;
+    JuteWriter body;
     body.string(path);
     return world
-        .execute(CommandKind::tool, encode(ToolCommand{std::to_underlying(Operation::delete_container), body.view()}))
+        .apply(CommandKind::tool, encode(ToolCommand{std::to_underlying(Operation::delete_container), body.view()}))
         .error;
   };
   EXPECT_EQ(clean("/c"), ErrorCode::not_empty);
@@ -347,7 +347,7 @@ TEST(znode_store, tells_which_state_is_durable_without_the_log) {
 TEST(znode_store, counts_and_limits_a_subtree_with_a_quota) {
   World world;
   Client client = world.connect();
-  constexpr std::uint64_t kEnforced = std::to_underlying(Decided::enforces_quota);
+  constexpr std::uint64_t kEnforced = std::to_underlying(LeaderFlags::enforces_quota);
   world.create(client, {.path = "/a", .data = "12"});
   world.create(client, {.path = "/a/b", .data = "345"});
   world.create(client, {.path = "/zookeeper/quota/a"});
@@ -442,7 +442,7 @@ TEST(znode_store, the_engine_gets_many_or_large_records_in_several_batches) {
   Client client = world.connect();
   for (int i = 0; i < 100; ++i) {
     const std::string name = "/a" + std::to_string(i);
-    world.create(client, {.path = name, .access = {{31, {"digest", ":" + std::string(30'000, 'x')}}}});
+    world.create(client, {.path = name, .acl = {{31, {"digest", ":" + std::string(30'000, 'x')}}}});
   }
   EXPECT_FALSE(is_one_batch()) << "access lists";
   const std::string large(600'000, 'x');
@@ -473,7 +473,7 @@ TEST(znode_store, refuses_damaged_records) {
 TEST(znode_store, a_command_of_the_next_version_needs_that_version) {
   World world(kNextVersion);
   const std::int64_t before = world.store->zxid();
-  const std::int64_t after = world.execute(CommandKind::next_version_mark, {}).zxid;
+  const std::int64_t after = world.apply(CommandKind::next_version_mark, {}).zxid;
   EXPECT_GT(after, before);
   world.save(world.store->applied());
   world.restart();
@@ -482,9 +482,9 @@ TEST(znode_store, a_command_of_the_next_version_needs_that_version) {
 
 TEST(znode_store_death, an_older_program_stops_at_a_newer_command) {
   World world(kNextVersion - 1);
-  EXPECT_DEATH((void)world.execute(CommandKind::next_version_mark, {}),
+  EXPECT_DEATH((void)world.apply(CommandKind::next_version_mark, {}),
                "unknown kind 5, which a newer version has added; this node runs as version 2");
-  EXPECT_DEATH((void)world.execute(static_cast<CommandKind>(200), {}), "unknown kind 200");
+  EXPECT_DEATH((void)world.apply(static_cast<CommandKind>(200), {}), "unknown kind 200");
 }
 
 TEST(znode_store, names_the_critical_field_that_it_does_not_know) {
@@ -533,4 +533,4 @@ TEST(ip_ranges, match_by_their_first_bits) {
 }
 
 }  // namespace
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -10,41 +10,41 @@
 #include <gtest/gtest.h>
 
 #include "env/memory/record_store.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "testing/fakes/loop.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/requests_for_test.h"
 #include "zookeeper/tree/store.h"
 
-namespace quorate::znode::test {
+namespace quorate::zookeeper::tree::test {
 
 inline const std::string kPassword = "0123456789abcdef";
 inline const std::string kNobody = Caller::encode({{"ip", "127.0.0.1"}});
 
 struct Client {
   std::int64_t session = 0;
-  std::uint64_t attachment = 0;
+  std::uint64_t connect_index = 0;
   std::uint64_t sequence = 0;
   std::string identities = kNobody;
 };
 
 class World final : public StoreObserver {
  public:
-  explicit World(quorate::Version the_version = kNewestVersion, std::uint32_t most_put_off = 0)
+  explicit World(Version the_version = kNewestVersion, std::uint32_t max_deferred_saves = 0)
       : version(the_version),
         records(memory, loop, loop, entropy),
-        store(std::make_unique<Store>(GroupId(1), records, *this, version, HashKey{}, most_put_off)) {
-    EXPECT_TRUE(store->recover(state::kFirstGeneration).has_value());
+        store(std::make_unique<Store>(GroupId(1), records, *this, version, HashKey{}, max_deferred_saves)) {
+    EXPECT_TRUE(store->recover(group::kFirstGeneration).has_value());
   }
 
-  Reply execute(CommandKind kind, const Buffer& request, std::uint64_t decided = 1) {
-    const state::CommandHeader header{.kind = std::to_underlying(kind),
+  Reply apply(CommandKind kind, const Buffer& request, std::uint64_t decided = 1) {
+    const group::CommandHeader header{.kind = std::to_underlying(kind),
                                       .request = {NodeId(1), Incarnation(1), log.size() + 1},
                                       .time = {fixed_time_ms.value_or(static_cast<std::int64_t>(1000 + log.size()))},
                                       .decided = decided};
-    log.push_back({{LogIndex(log.size() + 1), term}, state::encode_command(header, request.view())});
-    state::Work work{work_units};
-    while (store->apply(log.back().id, log.back().command, work, {}) != state::Execution::done) {
+    log.push_back({{LogIndex(log.size() + 1), term}, group::encode_command(header, request.view())});
+    group::Work work{work_units};
+    while (store->apply(log.back().id, log.back().command, work, {}) != group::WorkStatus::done) {
       EXPECT_TRUE(store->is_applying());
       EXPECT_LT(store->applied(), log.back().id.index) << "a crash must not leave a part of the entry";
       if (crashes_when_paused) {
@@ -59,15 +59,15 @@ class World final : public StoreObserver {
     return std::exchange(reply, {});
   }
   Client connect(std::int64_t session = 0) {
-    const Reply opened = execute(
+    const Reply opened = apply(
         CommandKind::connect, encode(ConnectCommand{.session = session, .timeout_ms = 10'000, .password = kPassword}));
     EXPECT_EQ(opened.error, ErrorCode::ok);
-    return {.session = opened.session, .attachment = log.size()};
+    return {.session = opened.session, .connect_index = log.size()};
   }
   Reply write(Client& client, Operation operation, ByteView body, std::uint64_t decided = 1) {
-    return execute(CommandKind::write,
+    return apply(CommandKind::write,
                    encode(WriteCommand{.session = client.session,
-                                       .attachment = client.attachment,
+                                       .connect_index = client.connect_index,
                                        .sequence = ++client.sequence,
                                        .identities = client.identities,
                                        .operation = std::to_underlying(operation),
@@ -75,13 +75,13 @@ class World final : public StoreObserver {
                    decided);
   }
   Reply create(Client& client, const Creation& creation, std::uint64_t decided = 1) {
-    return write(client, creation.ttl_ms ? Operation::create_ttl : Operation::create_with_stat, create_body(creation),
+    return write(client, creation.ttl_ms ? Operation::create_ttl : Operation::create2, create_body(creation),
                  decided);
   }
   /// The name that a create request was answered with, or its error.
   std::string created(Client& client, const Creation& creation) {
     const Reply made = create(client, creation);
-    codec::JuteReader in(made.body.view());
+    JuteReader in(made.body.view());
     return made.error == ErrorCode::ok ? std::string(in.string()) : std::to_string(std::to_underlying(made.error));
   }
   Reply end(Client& client) { return write(client, Operation::close_session, {}); }
@@ -116,7 +116,7 @@ class World final : public StoreObserver {
     const Result<LogIndex> recovered = store->recover(generation);
     ASSERT_TRUE(recovered.has_value()) << recovered.error().text;
     for (std::size_t next = recovered->value(); next < log.size(); ++next) {
-      state::Work work;
+      group::Work work;
       static_cast<void>(store->apply(log[next].id, log[next].command, work, {}));
     }
     reply = {};
@@ -124,7 +124,7 @@ class World final : public StoreObserver {
   }
 
   // StoreObserver
-  [[nodiscard]] bool wants_reply(const state::RequestOrigin&) const override { return true; }
+  [[nodiscard]] bool wants_reply(const group::RequestOrigin&) const override { return true; }
   void on_changes(std::int64_t, std::span<const Change> changes) override {
     for (const Change& change : changes) {
       constexpr std::string_view kSigns = "+-=!";
@@ -133,7 +133,7 @@ class World final : public StoreObserver {
   }
   void on_session_connected(std::int64_t id, const Session&) override { connected = id; }
   void on_session_ended(std::int64_t id) override { ended.push_back(id); }
-  void on_reply(const state::RequestOrigin&, Reply the_reply) override {
+  void on_reply(const group::RequestOrigin&, Reply the_reply) override {
     replies.push_back(the_reply);
     reply = std::move(the_reply);
   }
@@ -144,12 +144,12 @@ class World final : public StoreObserver {
     EntryId id;
     Buffer command;
   };
-  const quorate::Version version;  ///< as which the store runs
-  storage::TestLoop loop;
-  storage::TestEntropy entropy{1};
-  storage::MemoryRecords memory;
-  storage::MemoryRecordStore records;
-  Generation generation = state::kFirstGeneration;
+  const Version version;  ///< as which the store runs
+  fakes::TestLoop loop;
+  fakes::TestEntropy entropy{1};
+  env::MemoryRecords memory;
+  env::MemoryRecordStore records;
+  Generation generation = group::kFirstGeneration;
   std::unique_ptr<Store> store;
   std::vector<Entry> log;
   Term term{1};
@@ -167,4 +167,4 @@ class World final : public StoreObserver {
   int replaced = 0;
 };
 
-}  // namespace quorate::znode::test
+}  // namespace quorate::zookeeper::tree::test

@@ -6,7 +6,7 @@
 #include "zookeeper/tree/frozen_nodes.h"
 #include "zookeeper/tree/path.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 /// All containers share one list, and all nodes with a time to live share another.
@@ -17,10 +17,10 @@ std::int64_t list_of(std::int64_t owner) {
 std::int64_t size_of(const std::optional<ByteView>& data) { return data ? static_cast<std::int64_t>(data->size()) : 0; }
 
 NodeHistory history_of(const NodeImage& image) {
-  return {.created_zxid = image.created_zxid,
-          .modified_zxid = image.modified_zxid,
-          .created_ms = image.created_ms,
-          .modified_ms = image.modified_ms,
+  return {.czxid = image.czxid,
+          .mzxid = image.mzxid,
+          .ctime_ms = image.ctime_ms,
+          .mtime_ms = image.mtime_ms,
           .version = image.version};
 }
 
@@ -33,12 +33,12 @@ std::int32_t next_version(std::int32_t version) {
 
 bool Tree::is_session(std::int64_t owner) { return owner != 0 && owner != kContainer && list_of(owner) != kTimeToLive; }
 
-Tree::Tree(HashKey hash_key) : nodes_(hash_key), access_(hash_key) {
+Tree::Tree(HashKey hash_key) : nodes_(hash_key), acls_(hash_key) {
   const NodeIndex zookeeper = nodes_.add(kRoot, "zookeeper", {}, ByteView());
   static_cast<void>(nodes_.add(zookeeper, "quota", {}, ByteView()));
-  nodes_.at(nodes_.add(zookeeper, "config", {}, ByteView())).access = kReadOnlyAccess;
+  nodes_.at(nodes_.add(zookeeper, "config", {}, ByteView())).acl = kReadOnlyAcl;
   for (const NodeIndex node : {kRoot, zookeeper, nodes_.find(kQuotaRoot), nodes_.find(kConfigPath)}) {
-    access_.use_again(nodes_.at(node).access);
+    acls_.use_again(nodes_.at(node).acl);
   }
 }
 
@@ -46,18 +46,18 @@ Stat Tree::stat(NodeIndex index) const {
   const NodeContent content = nodes_.content(index);
   const NodeHistory& history = content.history;
   const NodeExtra extra = nodes_.extra(index, history);
-  return {.created_zxid = history.created_zxid,
-          .modified_zxid = history.modified_zxid,
-          .created_ms = history.created_ms,
-          .modified_ms = history.modified_ms,
+  return {.czxid = history.czxid,
+          .mzxid = history.mzxid,
+          .ctime_ms = history.ctime_ms,
+          .mtime_ms = history.mtime_ms,
           .version = history.version,
           // This is creations plus deletions. Only creations are stored, because they number the sequential names.
-          .children_version = static_cast<std::int32_t>(2 * extra.created_children - extra.child_count),
-          .access_version = extra.access_version,
+          .cversion = static_cast<std::int32_t>(2 * extra.created_children - extra.child_count),
+          .aversion = extra.aversion,
           .ephemeral_owner = is_session(extra.owner) ? extra.owner : 0,
           .data_length = static_cast<std::int32_t>(size_of(content.data)),
           .child_count = static_cast<std::int32_t>(extra.child_count),
-          .children_zxid = extra.children_zxid};
+          .pzxid = extra.pzxid};
 }
 
 Usage Tree::usage_of(NodeIndex top) const {
@@ -124,7 +124,7 @@ void Tree::before_change(NodeIndex node) {
   }
 }
 
-NodeIndex Tree::create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AccessId access,
+NodeIndex Tree::create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AclId acl,
                        std::int64_t owner, Stamp stamp) {
   const ChildrenImage before = children(parent);
   if (undo_) {
@@ -134,12 +134,12 @@ NodeIndex Tree::create(NodeIndex parent, ByteView path, std::optional<ByteView> 
     }
   }
   const NodeIndex node = link(parent, path,
-                              {.created_zxid = stamp.zxid,
-                               .modified_zxid = stamp.zxid,
-                               .created_ms = stamp.time_ms,
-                               .modified_ms = stamp.time_ms,
+                              {.czxid = stamp.zxid,
+                               .mzxid = stamp.zxid,
+                               .ctime_ms = stamp.time_ms,
+                               .mtime_ms = stamp.time_ms,
                                .owner = owner,
-                               .access = access},
+                               .acl = acl},
                               data);
   set_children(parent, {stamp.zxid, before.created + 1});
   note(Change::Kind::created, node, path);
@@ -156,7 +156,7 @@ void Tree::erase(NodeIndex node, Stamp stamp) {
     undo_->push_back({Change::Kind::erased, node, path, image(node), children(node), before,
                       quota == nullptr ? std::nullopt : std::optional(*quota)});
   }
-  access_.release(nodes_.at(node).access);
+  acls_.release(nodes_.at(node).acl);
   unlink(node, path);
   set_children(parent, {stamp.zxid, before.created});
 }
@@ -169,27 +169,27 @@ void Tree::set_data(NodeIndex index, ByteView path, std::optional<ByteView> data
   NodeContent before = nodes_.content(index);
   const std::int64_t more = size_of(data) - size_of(before.data);
   NodeHistory& history = before.history;
-  history.modified_zxid = stamp.zxid;
-  history.modified_ms = stamp.time_ms;
+  history.mzxid = stamp.zxid;
+  history.mtime_ms = stamp.time_ms;
   history.version = next_version(history.version);
   nodes_.change(index, history, data);
   account(path, {0, more});
   note(Change::Kind::data_set, index, path);
 }
 
-void Tree::set_access(NodeIndex index, AccessId access) {
+void Tree::set_acl(NodeIndex index, AclId acl) {
   QUORATE_ASSERT(!undo_, "a multi never changes access lists", index);
   before_change(index);
   Node& node = nodes_.at(index);
-  access_.release(std::exchange(node.access, access));
+  acls_.release(std::exchange(node.acl, acl));
   NodeExtra& extra = nodes_.mutable_extra(index);
-  extra.access_version = next_version(extra.access_version);
-  note(Change::Kind::access_set, index, nodes_.path(index));
+  extra.aversion = next_version(extra.aversion);
+  note(Change::Kind::acl_set, index, nodes_.path(index));
 }
 
-void Tree::set_access_version(NodeIndex node, std::int32_t version) {
+void Tree::set_aversion(NodeIndex node, std::int32_t version) {
   before_change(node);
-  nodes_.mutable_extra(node).access_version = version;
+  nodes_.mutable_extra(node).aversion = version;
 }
 
 void Tree::set_version(NodeIndex node, std::int32_t version) {
@@ -206,7 +206,7 @@ void Tree::roll_back() {
     const NodeIndex parent = nodes_.find(parent_of(undo.path));
     switch (undo.kind) {
       case Change::Kind::created:
-        access_.release(nodes_.at(node).access);
+        acls_.release(nodes_.at(node).acl);
         unlink(node, undo.path);
         set_children(parent, undo.siblings);
         if (undo.usage) {
@@ -214,7 +214,7 @@ void Tree::roll_back() {
         }
         break;
       case Change::Kind::erased: {
-        access_.use_again(undo.image.access);
+        acls_.use_again(undo.image.acl);
         const NodeIndex again = link(parent, undo.path, undo.image, undo.image.data, undo.quota);
         QUORATE_ASSERT(again == undo.node, "a node comes back at its index: see Change::node", again, undo.node);
         set_children(again, undo.children);
@@ -227,7 +227,7 @@ void Tree::roll_back() {
         account(undo.path, {0, more});
         break;
       }
-      case Change::Kind::access_set: QUORATE_UNREACHABLE("see set_access()");
+      case Change::Kind::acl_set: QUORATE_UNREACHABLE("see set_access()");
     }
   }
   undo_.reset();
@@ -239,7 +239,7 @@ void Tree::finish() {
   changes_.clear();
   exceeded_quotas_.clear();
   counted_ = visited_ = 0;
-  access_.sweep();
+  acls_.sweep();
 }
 
 void Tree::note(Change::Kind kind, NodeIndex node, ByteView path) {
@@ -248,19 +248,19 @@ void Tree::note(Change::Kind kind, NodeIndex node, ByteView path) {
   changes_.push_back({.kind = kind,
                       .path = std::string(path),
                       .node = node,
-                      .access = nodes_.at(node).access,
+                      .acl = nodes_.at(node).acl,
                       .had_children = kind == Change::Kind::erased && nodes_.extra(node).created_children != 0,
                       .parent = parent,
-                      .parent_access = has_parent ? nodes_.at(parent).access : kOpenAccess});
+                      .parent_acl = has_parent ? nodes_.at(parent).acl : kOpenAcl});
 }
 
 NodeIndex Tree::link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
                      const std::optional<Quotas::Quota>& quota) {
   before_change(parent);
   const NodeIndex index = nodes_.add(parent, name_of(path), history_of(image), data);
-  nodes_.at(index).access = image.access;
-  if (image.access_version != 0) {
-    nodes_.mutable_extra(index).access_version = image.access_version;
+  nodes_.at(index).acl = image.acl;
+  if (image.aversion != 0) {
+    nodes_.mutable_extra(index).aversion = image.aversion;
   }
   if (image.owner != 0) {
     own(index, image.owner);
@@ -297,7 +297,7 @@ void Tree::unlink(NodeIndex node, ByteView path) {
 void Tree::set_children(NodeIndex node, const ChildrenImage& children) {
   before_change(node);
   NodeExtra& extra = nodes_.mutable_extra(node);
-  extra.children_zxid = children.zxid;
+  extra.pzxid = children.zxid;
   extra.created_children = children.created;
 }
 
@@ -396,20 +396,20 @@ NodeImage Tree::image(NodeIndex index) const {
   const NodeContent content = nodes_.content(index);
   const NodeHistory& history = content.history;
   const NodeExtra extra = nodes_.extra(index, history);
-  return {.created_zxid = history.created_zxid,
-          .modified_zxid = history.modified_zxid,
-          .created_ms = history.created_ms,
-          .modified_ms = history.modified_ms,
+  return {.czxid = history.czxid,
+          .mzxid = history.mzxid,
+          .ctime_ms = history.ctime_ms,
+          .mtime_ms = history.mtime_ms,
           .version = history.version,
-          .access_version = extra.access_version,
+          .aversion = extra.aversion,
           .owner = extra.owner,
-          .access = nodes_.at(index).access,
+          .acl = nodes_.at(index).acl,
           .data = content.data.transform([](ByteView data) { return std::string(data); })};
 }
 
 ChildrenImage Tree::children(NodeIndex node) const {
   const NodeExtra extra = nodes_.extra(node);
-  return {extra.children_zxid, extra.created_children};
+  return {extra.pzxid, extra.created_children};
 }
 
 bool Tree::restore(ByteView path, const NodeImage& image) {
@@ -424,8 +424,8 @@ bool Tree::restore(ByteView path, const NodeImage& image) {
     return true;
   }
   // The node exists already, so it is one of the permanent nodes.
-  access_.release(std::exchange(nodes_.at(node).access, image.access));
-  nodes_.mutable_extra(node).access_version = image.access_version;
+  acls_.release(std::exchange(nodes_.at(node).acl, image.acl));
+  nodes_.mutable_extra(node).aversion = image.aversion;
   nodes_.change(node, history_of(image), image.data);
   return true;
 }
@@ -466,11 +466,11 @@ void Tree::hash_into(Hasher& hasher) const {
   while (!left.empty()) {
     const Hashed top = left.back();
     left.pop_back();
-    codec::JuteWriter bytes;
+    JuteWriter bytes;
     stat(top.node).write(bytes);
     bytes.int64(nodes_.extra(top.node).owner);
     bytes.buffer(nodes_.data(top.node));
-    bytes.encoded(encode_access(access_of(top.node)));
+    bytes.encoded(encode_acl(acl_of(top.node)));
     Hasher one;
     one.add(top.path);
     one.add(bytes.view());
@@ -486,4 +486,4 @@ void Tree::hash_into(Hasher& hasher) const {
   hasher.add(std::uint64_t{nodes_.size()});
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

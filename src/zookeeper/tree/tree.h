@@ -17,12 +17,12 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/memory/node_table.h"
 #include "zookeeper/tree/quotas.h"
 #include "zookeeper/tree/stat.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 class FrozenReaders;
 
@@ -33,27 +33,27 @@ struct Stamp {
 };
 
 struct Change {
-  enum class Kind : std::uint8_t { created, erased, data_set, access_set };
+  enum class Kind : std::uint8_t { created, erased, data_set, acl_set };
   Kind kind = Kind::created;
   std::string path;
   NodeIndex node = kNoNode;  ///< a later change of the same multi may have deleted it
-  AccessId access = kOpenAccess;
+  AclId acl = kOpenAcl;
   bool had_children = false;  ///< only for an erased node
   // The next two fields are only for created and erased nodes.
   NodeIndex parent = kNoNode;
-  AccessId parent_access = kOpenAccess;
+  AclId parent_acl = kOpenAcl;
 };
 
 /// Everything about a node but its place and its children.
 struct NodeImage {
-  std::int64_t created_zxid = 0;
-  std::int64_t modified_zxid = 0;
-  std::int64_t created_ms = 0;
-  std::int64_t modified_ms = 0;
+  std::int64_t czxid = 0;
+  std::int64_t mzxid = 0;
+  std::int64_t ctime_ms = 0;
+  std::int64_t mtime_ms = 0;
   std::int32_t version = 0;
-  std::int32_t access_version = 0;
+  std::int32_t aversion = 0;
   std::int64_t owner = 0;
-  AccessId access = kOpenAccess;
+  AclId acl = kOpenAcl;
   std::optional<std::string> data{};
 };
 
@@ -77,11 +77,11 @@ class Tree {
   explicit Tree(HashKey hash_key = {});
 
   [[nodiscard]] const NodeTable& nodes() const { return nodes_; }
-  [[nodiscard]] const AccessTable& access() const { return access_; }
-  [[nodiscard]] AccessTable& access() { return access_; }
-  [[nodiscard]] const AccessList& access_of(NodeIndex node) const { return access_.list(nodes_.at(node).access); }
+  [[nodiscard]] const AclTable& acls() const { return acls_; }
+  [[nodiscard]] AclTable& acls() { return acls_; }
+  [[nodiscard]] const Acl& acl_of(NodeIndex node) const { return acls_.list(nodes_.at(node).acl); }
   [[nodiscard]] bool allows(const Caller& caller, Permission permission, NodeIndex node) const {
-    return caller.may(permission, nodes_.at(node).access, access_);
+    return caller.may(permission, nodes_.at(node).acl, acls_);
   }
   [[nodiscard]] Stat stat(NodeIndex node) const;
   /// All nodes below, without the node itself.
@@ -99,22 +99,22 @@ class Tree {
   [[nodiscard]] std::span<const ExceededQuota> exceeded_quotas() const { return exceeded_quotas_; }
   /// Nodes that new quotas have counted since the last finish().
   [[nodiscard]] std::uint64_t counted() const { return counted_; }
-  /// Nodes that single requests have looked at since the last finish(), if there were many. For state::Work.
+  /// Nodes that single requests have looked at since the last finish(), if there were many. For group::Work.
   [[nodiscard]] std::uint64_t visited() const { return visited_; }
   void add_visited(std::uint64_t nodes) { visited_ += nodes; }
   /// Readers that need an earlier state of some nodes: see frozen_nodes.h.
   [[nodiscard]] const std::shared_ptr<FrozenReaders>& frozen_readers() const;
 
-  // ---- changes. The caller has checked them. Each takes over one use of its AccessId: see AccessTable::use().
-  NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AccessId access, std::int64_t owner,
+  // ---- changes. The caller has checked them. Each takes over one use of its AclId: see AclTable::use().
+  NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AclId acl, std::int64_t owner,
                    Stamp stamp);
   void erase(NodeIndex node, Stamp stamp);
   void set_data(NodeIndex node, ByteView path, std::optional<ByteView> data, Stamp stamp);
-  void set_access(NodeIndex node, AccessId access);
+  void set_acl(NodeIndex node, AclId acl);
 
   // These overwrite the counters of a node with those in a transaction of ZooKeeper.
   void set_version(NodeIndex node, std::int32_t version);
-  void set_access_version(NodeIndex node, std::int32_t version);
+  void set_aversion(NodeIndex node, std::int32_t version);
   void set_children(NodeIndex node, const ChildrenImage& children);
 
   void begin() { undo_.emplace(); }
@@ -166,7 +166,7 @@ class Tree {
   [[nodiscard]] Usage usage_of(NodeIndex node) const;
 
   NodeTable nodes_;
-  AccessTable access_;
+  AclTable acls_;
   Quotas quotas_;
   std::vector<ExceededQuota> exceeded_quotas_;
   std::map<std::int64_t, NodeIndex> owned_;  ///< the first node of each owner
@@ -179,4 +179,4 @@ class Tree {
   bool is_restoring_ = false;                              ///< quotas are counted at the end
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

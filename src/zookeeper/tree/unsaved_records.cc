@@ -6,18 +6,18 @@
 
 #include "base/injected_bug.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 using Op = env::RecordBatch::Op;
 
-constexpr std::size_t kManyPlaces = 4096;
+constexpr std::size_t kManyChanges = 4096;
 
 }  // namespace
 
 void UnsavedRecords::note(const Tree& tree, std::span<const Change> changes) {
   for (const Change& change : changes) {
-    const std::size_t bytes = change.path.size() + tree.access().bytes(change.access);
+    const std::size_t bytes = change.path.size() + tree.acls().bytes(change.acl);
     if (change.kind == Change::Kind::erased) {
       erased_.push_back({change.path, change.had_children});
       bytes_ += bytes;
@@ -46,17 +46,17 @@ void UnsavedRecords::note_session(std::int64_t id) { sessions_.insert(id); }
 
 bool UnsavedRecords::is_step_full() const {
   constexpr std::size_t kManyBytes = 1U << 20;
-  return nodes_.size() + erased_.size() + sessions_.size() >= kManyPlaces || bytes_ >= kManyBytes;
+  return nodes_.size() + erased_.size() + sessions_.size() >= kManyChanges || bytes_ >= kManyBytes;
 }
 
 /// Waiting saves nothing for the other records, and the loop would have to make many of them at once.
 bool UnsavedRecords::is_repetitive() const {
-  constexpr std::size_t kFewPlaces = 64;
-  return rare_nodes_ + erased_.size() <= kFewPlaces;
+  constexpr std::size_t kFewChanges = 64;
+  return rare_nodes_ + erased_.size() <= kFewChanges;
 }
 
 void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const Sessions& sessions,
-                              state::RecordSpace space) {
+                              group::RecordSpace space) {
   const Buffer prefix = space.first();
   std::vector<Op>& ops = steps_.emplace_back(Step{.end = state, .ops = {}}).ops;
   const auto put = [&](RecordKind kind, ByteView name, std::string value) {
@@ -75,7 +75,7 @@ void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const 
   std::ranges::sort(nodes_);
   for (const NodeIndex node : nodes_) {
     if (tree.nodes().is_used(node)) {
-      put(RecordKind::node, tree.nodes().path(node), encode(tree.image(node), tree.access()));
+      put(RecordKind::node, tree.nodes().path(node), encode(tree.image(node), tree.acls()));
     }
   }
   std::ranges::sort(parents_);
@@ -102,7 +102,7 @@ void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const 
   if (!QUORATE_INJECTED_BUG(znode_repeated_change_unsaved)) {
     ++step_;
   }
-  if (recent_.size() > kManyPlaces) {
+  if (recent_.size() > kManyChanges) {
     recent_.clear();
   }
 }
@@ -121,4 +121,4 @@ std::optional<StateRecord> UnsavedRecords::take_step(LogIndex durable, env::Reco
   return step.end;
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

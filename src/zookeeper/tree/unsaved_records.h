@@ -21,11 +21,11 @@
 #include <vector>
 
 #include "env/record_store.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "zookeeper/tree/record.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 class UnsavedRecords {
  public:
@@ -40,7 +40,7 @@ class UnsavedRecords {
   [[nodiscard]] bool is_repetitive() const;
 
   /// Ends a step at `state`: makes the records of everything that was noted.
-  void end_step(const StateRecord& state, const Tree& tree, const Sessions& sessions, state::RecordSpace space);
+  void end_step(const StateRecord& state, const Tree& tree, const Sessions& sessions, group::RecordSpace space);
   [[nodiscard]] bool has_step() const { return !steps_.empty(); }
   /// Moves the first step to `batch`, if its entry is not after `durable`. Returns the state at its end.
   [[nodiscard]] std::optional<StateRecord> take_step(LogIndex durable, env::RecordBatch& batch);
@@ -76,4 +76,4 @@ class UnsavedRecords {
   std::deque<Step> steps_;
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

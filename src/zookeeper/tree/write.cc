@@ -12,7 +12,7 @@
 #include "zookeeper/tree/quotas.h"
 #include "zookeeper/tree/write_request.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 /// The node that an operation changed or looked at; kNoNode after a failure or a deletion.
@@ -69,9 +69,9 @@ bool may(const Tree& tree, NodeIndex node, Permission permission, const WriteCon
 }
 
 /// The stored list for the one that the client sent. Nothing if it is invalid.
-std::optional<AccessList> access_for(const WriteRequest& request, const WriteContext& context) {
-  const std::optional<AccessList> list = decode_access(request.access);
-  return list ? resolve_access(*list, context.caller) : std::nullopt;
+std::optional<Acl> acl_for(const WriteRequest& request, const WriteContext& context) {
+  const std::optional<Acl> list = decode_acl(request.acl);
+  return list ? resolve_acl(*list, context.caller) : std::nullopt;
 }
 
 Done create(Tree& tree, const WriteRequest& request, const WriteContext& context) {
@@ -82,8 +82,8 @@ Done create(Tree& tree, const WriteRequest& request, const WriteContext& context
   if (!has_parent(request.path)) {
     return {ErrorCode::bad_arguments};
   }
-  const std::optional<AccessList> access = access_for(request, context);
-  if (!access) {
+  const std::optional<Acl> acl = acl_for(request, context);
+  if (!acl) {
     return {ErrorCode::invalid_acl};
   }
   const NodeIndex parent = tree.nodes().find(parent_of(request.path));
@@ -113,7 +113,7 @@ Done create(Tree& tree, const WriteRequest& request, const WriteContext& context
   if (context.rules.enforces_quota && tree.exceeds_quota(path, {1, bytes})) {
     return {ErrorCode::quota_exceeded};
   }
-  return {.node = tree.create(parent, path, request.data, tree.access().use(*access),
+  return {.node = tree.create(parent, path, request.data, tree.acls().use(*acl),
                               owner_for(mode, request, context.session), context.stamp)};
 }
 
@@ -154,7 +154,7 @@ Done erase_container(Tree& tree, const WriteRequest& request, const WriteContext
   }
   const bool has_time_left =
       extra.owner != Tree::kContainer &&
-      tree.nodes().history(node).modified_ms >= context.stamp.time_ms - (extra.owner & Tree::kMaxTimeToLive);
+      tree.nodes().history(node).mtime_ms >= context.stamp.time_ms - (extra.owner & Tree::kMaxTimeToLive);
   if (extra.owner == 0 || Tree::is_session(extra.owner) || has_time_left) {
     return {ErrorCode::bad_version};  // a client may have written to it since the cleaner looked
   }
@@ -187,12 +187,12 @@ Done set_data(Tree& tree, const WriteRequest& request, const WriteContext& conte
   return {.node = node};
 }
 
-Done set_access(Tree& tree, const WriteRequest& request, const WriteContext& context) {
+Done set_acl(Tree& tree, const WriteRequest& request, const WriteContext& context) {
   if (!is_valid_path(request.path)) {
     return {ErrorCode::bad_arguments};
   }
-  const std::optional<AccessList> access = access_for(request, context);
-  if (!access) {
+  const std::optional<Acl> acl = acl_for(request, context);
+  if (!acl) {
     return {ErrorCode::invalid_acl};
   }
   const NodeIndex node = tree.nodes().find(request.path);
@@ -202,10 +202,10 @@ Done set_access(Tree& tree, const WriteRequest& request, const WriteContext& con
   if (!may(tree, node, Permission::admin, context)) {
     return {ErrorCode::no_auth};
   }
-  if (request.version != -1 && request.version != tree.nodes().extra(node).access_version) {
+  if (request.version != -1 && request.version != tree.nodes().extra(node).aversion) {
     return {ErrorCode::bad_version};
   }
-  tree.set_access(node, tree.access().use(*access));
+  tree.set_acl(node, tree.acls().use(*acl));
   return {.node = node};
 }
 
@@ -240,7 +240,7 @@ Done try_erase(Tree& tree, const WriteRequest& request, const WriteContext& cont
 }
 
 Done erase_recursive(Tree& tree, const WriteRequest& request, const WriteContext& context) {
-  constexpr std::size_t kMostNodes = 100'000;  // the most in one request: everything else waits meanwhile
+  constexpr std::size_t kMaxNodes = 100'000;  // the most in one request: everything else waits meanwhile
   if (!has_parent(request.path) || is_permanent(request.path)) {
     return {ErrorCode::bad_arguments};
   }
@@ -248,19 +248,19 @@ Done erase_recursive(Tree& tree, const WriteRequest& request, const WriteContext
   if (parent != kNoNode && !may(tree, parent, Permission::erase, context)) {
     return {ErrorCode::no_auth};
   }
-  const std::size_t most = std::min<std::size_t>(request.limit, kMostNodes);
+  const std::size_t max = std::min<std::size_t>(request.limit, kMaxNodes);
   std::vector<NodeIndex> nodes;
   if (const NodeIndex top = tree.nodes().find(request.path); top != kNoNode) {
     nodes.push_back(top);
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (nodes.size() > most) {
+    if (nodes.size() > max) {
       return {ErrorCode::not_empty};
     }
     if (!may(tree, nodes[i], Permission::erase, context)) {
       return {ErrorCode::no_auth};
     }
-    for (NodeIndex child = tree.nodes().extra(nodes[i]).first_child; child != kNoNode && nodes.size() <= most;
+    for (NodeIndex child = tree.nodes().extra(nodes[i]).first_child; child != kNoNode && nodes.size() <= max;
          child = tree.nodes().at(child).next) {
       tree.add_visited(1);
       nodes.push_back(child);
@@ -288,25 +288,25 @@ Done check_stat(const Tree& tree, const WriteRequest& request, const WriteContex
   const Stat is = tree.stat(found.node);
   const Stat& wanted = request.stat;
   const auto fits = [](auto want, auto have) { return want == -1 || want == have; };
-  const bool is_good = fits(wanted.created_zxid, is.created_zxid) && fits(wanted.modified_zxid, is.modified_zxid) &&
-                       fits(wanted.created_ms, is.created_ms) && fits(wanted.modified_ms, is.modified_ms) &&
-                       fits(wanted.version, is.version) && fits(wanted.children_version, is.children_version) &&
-                       fits(wanted.access_version, is.access_version) &&
+  const bool is_good = fits(wanted.czxid, is.czxid) && fits(wanted.mzxid, is.mzxid) &&
+                       fits(wanted.ctime_ms, is.ctime_ms) && fits(wanted.mtime_ms, is.mtime_ms) &&
+                       fits(wanted.version, is.version) && fits(wanted.cversion, is.cversion) &&
+                       fits(wanted.aversion, is.aversion) &&
                        fits(wanted.ephemeral_owner, is.ephemeral_owner) && fits(wanted.data_length, is.data_length) &&
-                       fits(wanted.child_count, is.child_count) && fits(wanted.children_zxid, is.children_zxid);
+                       fits(wanted.child_count, is.child_count) && fits(wanted.pzxid, is.pzxid);
   return {is_good ? ErrorCode::ok : ErrorCode::bad_version, found.node};
 }
 
-Done execute_one(Tree& tree, const WriteRequest& request, const WriteContext& context) {
+Done apply_one(Tree& tree, const WriteRequest& request, const WriteContext& context) {
   switch (request.operation) {
     case Operation::create:
-    case Operation::create_with_stat:
+    case Operation::create2:
     case Operation::create_container:
     case Operation::create_ttl: return create(tree, request, context);
     case Operation::erase: return erase(tree, request, context);
     case Operation::delete_container: return erase_container(tree, request, context);
     case Operation::set_data: return set_data(tree, request, context);
-    case Operation::set_acl: return set_access(tree, request, context);
+    case Operation::set_acl: return set_acl(tree, request, context);
     case Operation::check: return check(tree, request, context);
     case Operation::create_if_not_exists: return create_if_not_exists(tree, request, context);
     case Operation::try_erase: return try_erase(tree, request, context);
@@ -318,28 +318,28 @@ Done execute_one(Tree& tree, const WriteRequest& request, const WriteContext& co
 }
 
 /// Three kinds of requests are answered as create2.
-bool is_answered_with_stat(const WriteRequest& request) {
+bool responds_with_stat(const WriteRequest& request) {
   return request.is_create() && request.operation != Operation::create &&
          request.operation != Operation::create_if_not_exists;
 }
 
-void write_result(const Tree& tree, const WriteRequest& request, NodeIndex node, codec::JuteWriter& out) {
+void write_result(const Tree& tree, const WriteRequest& request, NodeIndex node, JuteWriter& out) {
   if (request.is_create()) {
     out.string(tree.nodes().path(node));
   }
-  if (is_answered_with_stat(request) || request.operation == Operation::set_data ||
+  if (responds_with_stat(request) || request.operation == Operation::set_data ||
       request.operation == Operation::set_acl) {
     tree.stat(node).write(out);
   }
 }
 
 std::int32_t result_type(const WriteRequest& request) {
-  return std::to_underlying(is_answered_with_stat(request) ? Operation::create_with_stat : request.operation);
+  return std::to_underlying(responds_with_stat(request) ? Operation::create2 : request.operation);
 }
 
 /// The operations of a multi. Nothing if the whole request is malformed.
 std::optional<std::vector<WriteRequest>> read_multi(ByteView body) {
-  codec::JuteReader in(body);
+  JuteReader in(body);
   std::vector<WriteRequest> requests;
   for (MultiHeader header = MultiHeader::read(in); !header.is_last; header = MultiHeader::read(in)) {
     if (!in.ok() || !is_allowed_in_multi(header.type)) {
@@ -353,13 +353,13 @@ std::optional<std::vector<WriteRequest>> read_multi(ByteView body) {
   return in.ok() ? std::optional(std::move(requests)) : std::nullopt;
 }
 
-void write_error(ErrorCode error, codec::JuteWriter& out) {
+void write_error(ErrorCode error, JuteWriter& out) {
   const std::int32_t code = std::to_underlying(error);
   MultiHeader{std::to_underlying(Operation::error), false, code}.write(out);
   out.int32(code);
 }
 
-ErrorCode execute_multi(Tree& tree, ByteView body, const WriteContext& context, codec::JuteWriter& out) {
+ErrorCode apply_multi(Tree& tree, ByteView body, const WriteContext& context, JuteWriter& out) {
   const std::optional<std::vector<WriteRequest>> requests = read_multi(body);
   if (!requests) {
     return ErrorCode::marshalling_error;
@@ -367,7 +367,7 @@ ErrorCode execute_multi(Tree& tree, ByteView body, const WriteContext& context, 
   tree.begin();
   for (std::size_t i = 0; i < requests->size(); ++i) {
     const WriteRequest& request = (*requests)[i];
-    const Done done = execute_one(tree, request, context);
+    const Done done = apply_one(tree, request, context);
     if (done.error != ErrorCode::ok) {
       tree.roll_back();
       static_cast<void>(out.take());  // also frees the memory, which may be large
@@ -389,41 +389,41 @@ ErrorCode execute_multi(Tree& tree, ByteView body, const WriteContext& context, 
 
 }  // namespace
 
-bool has_refused_access(Operation operation, ByteView body, const Caller& caller) {
+bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller) {
   if (operation == Operation::set_data || operation == Operation::erase) {
     return false;  // the most frequent writes have no list
   }
-  constexpr std::size_t kMostBytes = 32U << 10;  // limits one list, because each change of a node writes its list again
-  constexpr std::size_t kMostBytesOfAll = 16U << 20;
+  constexpr std::size_t kMaxBytes = 32U << 10;  // limits one list, because each change of a node writes its list again
+  constexpr std::size_t kMaxBytesOfAll = 16U << 20;
   std::size_t bytes_of_all = 0;
   const auto is_refused = [&](const WriteRequest& request) {
-    const std::size_t bytes = resolved_bytes(request.access, caller, kMostBytes);
+    const std::size_t bytes = resolved_bytes(request.acl, caller, kMaxBytes);
     bytes_of_all += bytes;
-    return bytes > kMostBytes || bytes_of_all > kMostBytesOfAll || has_malformed_name(request.access);
+    return bytes > kMaxBytes || bytes_of_all > kMaxBytesOfAll || has_malformed_name(request.acl);
   };
   if (operation == Operation::multi) {
     const std::optional<std::vector<WriteRequest>> requests = read_multi(body);
     return requests && std::ranges::any_of(*requests, is_refused);
   }
-  codec::JuteReader in(body);
+  JuteReader in(body);
   return is_refused(read_write_request(operation, in));
 }
 
-ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
-                        codec::JuteWriter& result) {
+ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
+                        JuteWriter& result) {
   if (operation == Operation::multi) {
-    return execute_multi(tree, body, context, result);
+    return apply_multi(tree, body, context, result);
   }
-  codec::JuteReader in(body);
+  JuteReader in(body);
   const WriteRequest request = read_write_request(operation, in);
   if (!in.ok()) {
     return ErrorCode::marshalling_error;
   }
-  const Done done = execute_one(tree, request, context);
+  const Done done = apply_one(tree, request, context);
   if (done.error == ErrorCode::ok && context.wants_result) {
     write_result(tree, request, done.node, result);
   }
   return done.error;
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

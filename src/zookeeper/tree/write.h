@@ -6,12 +6,12 @@
 #include <cstdint>
 
 #include "base/bytes.h"
-#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/protocol.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 /// The decisions of the leader for all replicas.
 struct WriteRules {
@@ -29,12 +29,12 @@ struct WriteContext {
 
 /// `body`: the client's request after its header. A write that fails changes nothing. `result` must be empty. It gets
 /// the answer as on the wire, after the header, and stays empty if there is an error.
-[[nodiscard]] ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
-                                      codec::JuteWriter& result);
+[[nodiscard]] ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
+                                      JuteWriter& result);
 
 /// True if the request has an access list with a malformed name, or one that would take each replica too long. Call it
-/// before the request is logged. execute_write() accepts such lists, because members of all versions must get the same
+/// before the request is logged. apply_write() accepts such lists, because members of all versions must get the same
 /// result.
-[[nodiscard]] bool has_refused_access(Operation operation, ByteView body, const Caller& caller);
+[[nodiscard]] bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller);
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -6,7 +6,7 @@
 
 #include "zookeeper/tree/store_world_for_test.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 struct BatchedWrite {
@@ -25,15 +25,15 @@ Buffer batch_of(test::Client& client, const BatchedWrites& writes) {
     append_write(encoded, std::to_underlying(write.operation), write.body);
   }
   return encode(WriteBatchCommand{.session = client.session,
-                                  .attachment = client.attachment,
+                                  .connect_index = client.connect_index,
                                   .sequence = std::exchange(client.sequence, client.sequence + writes.size()) + 1,
                                   .identities = client.identities,
                                   .writes = encoded.view()});
 }
 
-std::vector<Reply> execute_batch(test::World& world, test::Client& client, const BatchedWrites& writes) {
+std::vector<Reply> apply_batch(test::World& world, test::Client& client, const BatchedWrites& writes) {
   world.replies.clear();
-  world.execute(CommandKind::write_batch, batch_of(client, writes));
+  world.apply(CommandKind::write_batch, batch_of(client, writes));
   return world.replies;
 }
 
@@ -65,7 +65,7 @@ TEST(znode_batch, has_the_replies_events_and_state_of_single_writes) {
   for (int round = 0; round < 200; ++round) {
     batched.work_units = 1 + random() % 8;
     const BatchedWrites writes = random_writes(random);
-    const std::vector<Reply> replies = execute_batch(batched, batching_client, writes);
+    const std::vector<Reply> replies = apply_batch(batched, batching_client, writes);
     ASSERT_EQ(replies.size(), writes.size());
     for (std::size_t i = 0; i < writes.size(); ++i) {
       const Reply expected = single.write(single_client, writes[i].operation, writes[i].body);
@@ -85,7 +85,7 @@ TEST(znode_batch, changes_nothing_if_an_earlier_write_is_missing) {
   test::Client client = world.connect();
   const std::uint64_t before = world.hash();
   ++client.sequence;
-  const std::vector<Reply> replies = execute_batch(world, client, {creation_of("/a"), creation_of("/b")});
+  const std::vector<Reply> replies = apply_batch(world, client, {creation_of("/a"), creation_of("/b")});
   EXPECT_EQ(std::ranges::count_if(replies, &Reply::is_out_of_order), 2);
   EXPECT_EQ(world.hash(), before);
 }
@@ -94,7 +94,7 @@ TEST(znode_batch, may_end_its_session_before_its_last_write) {
   test::World world;
   world.work_units = 1;
   test::Client client = world.connect();
-  const std::vector<Reply> replies = execute_batch(world, client,
+  const std::vector<Reply> replies = apply_batch(world, client,
                                                    {creation_of("/a", CreateMode::ephemeral),
                                                     creation_of("/b", CreateMode::ephemeral),
                                                     {Operation::close_session, ""},
@@ -112,7 +112,7 @@ TEST(znode_batch, is_complete_after_a_crash_between_its_writes) {
   const std::int64_t before = world.store->zxid();
   world.work_units = 1;
   world.crashes_when_paused = true;
-  execute_batch(world, client, {creation_of("/a"), creation_of("/b"), creation_of("/c")});
+  apply_batch(world, client, {creation_of("/a"), creation_of("/b"), creation_of("/c")});
   EXPECT_TRUE(world.exists("/a") && world.exists("/b") && world.exists("/c"));
   EXPECT_EQ(world.store->zxid(), before + 3);
 }
@@ -120,10 +120,10 @@ TEST(znode_batch, is_complete_after_a_crash_between_its_writes) {
 TEST(znode_batch, is_forgotten_when_a_snapshot_replaces_the_state) {
   test::World world;
   test::Client client = world.connect();
-  const Buffer command = state::encode_command({.kind = std::to_underlying(CommandKind::write_batch)},
+  const Buffer command = group::encode_command({.kind = std::to_underlying(CommandKind::write_batch)},
                                                batch_of(client, {creation_of("/a"), creation_of("/b")}).view());
-  state::Work work{1};
-  ASSERT_EQ(world.store->apply({LogIndex(2), Term(1)}, command, work, {}), state::Execution::paused);
+  group::Work work{1};
+  ASSERT_EQ(world.store->apply({LogIndex(2), Term(1)}, command, work, {}), group::WorkStatus::paused);
   EXPECT_TRUE(world.store->is_readable());
   world.store->begin_restore(Generation(2));
   world.store->adopt_restored();
@@ -137,7 +137,7 @@ TEST(znode_batch, changes_nothing_if_it_is_cut_off_or_empty) {
   const Buffer whole = batch_of(client, {creation_of("/a"), creation_of("/b")});
   client.sequence = 0;
   for (const Buffer& bytes : {whole.slice(0, whole.size() - 1), batch_of(client, {})}) {
-    const Reply reply = world.execute(CommandKind::write_batch, bytes);
+    const Reply reply = world.apply(CommandKind::write_batch, bytes);
     EXPECT_NE(reply.error, ErrorCode::ok);
     EXPECT_TRUE(reply.is_last);
   }
@@ -145,4 +145,4 @@ TEST(znode_batch, changes_nothing_if_it_is_cut_off_or_empty) {
 }
 
 }  // namespace
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

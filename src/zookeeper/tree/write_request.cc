@@ -2,12 +2,12 @@
 
 #include <cstddef>
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 constexpr std::size_t kMinAclBytes = 12;  ///< the smallest ACL record
 
-ByteView read_access(codec::JuteReader& in) {
+ByteView read_acl(JuteReader& in) {
   const ByteView from_here = in.rest();
   for (std::size_t left = in.count(kMinAclBytes); left > 0; --left) {
     static_cast<void>(in.int32());
@@ -20,16 +20,16 @@ ByteView read_access(codec::JuteReader& in) {
 }  // namespace
 
 bool WriteRequest::is_create() const {
-  return operation == Operation::create || operation == Operation::create_with_stat ||
+  return operation == Operation::create || operation == Operation::create2 ||
          operation == Operation::create_container || operation == Operation::create_ttl ||
          operation == Operation::create_if_not_exists;
 }
 
-WriteRequest read_write_request(Operation operation, codec::JuteReader& in) {
+WriteRequest read_write_request(Operation operation, JuteReader& in) {
   WriteRequest request{.operation = operation, .path = in.string()};
   if (request.is_create()) {
     request.data = in.buffer();
-    request.access = read_access(in);
+    request.acl = read_acl(in);
     request.flags = in.int32();
     if (operation == Operation::create_ttl) {
       request.ttl_ms = in.int64();
@@ -39,7 +39,7 @@ WriteRequest read_write_request(Operation operation, codec::JuteReader& in) {
   if (operation == Operation::set_data) {
     request.data = in.buffer();
   } else if (operation == Operation::set_acl) {
-    request.access = read_access(in);
+    request.acl = read_acl(in);
   }
   if (operation == Operation::erase_recursive) {
     request.limit = static_cast<std::uint32_t>(in.int32());
@@ -55,7 +55,7 @@ WriteRequest read_write_request(Operation operation, codec::JuteReader& in) {
 bool is_allowed_in_multi(std::int32_t operation) {
   switch (static_cast<Operation>(operation)) {
     case Operation::create:
-    case Operation::create_with_stat:
+    case Operation::create2:
     case Operation::create_container:
     case Operation::create_ttl:
     case Operation::erase:
@@ -81,16 +81,16 @@ bool is_write(std::int32_t operation) {
   }
 }
 
-MultiHeader MultiHeader::read(codec::JuteReader& in) {
+MultiHeader MultiHeader::read(JuteReader& in) {
   const std::int32_t type = in.int32();
   const bool is_last = in.boolean();
   return {type, is_last, in.int32()};
 }
 
-void MultiHeader::write(codec::JuteWriter& out) const {
+void MultiHeader::write(JuteWriter& out) const {
   out.int32(type);
   out.boolean(is_last);
   out.int32(error);
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -11,7 +11,7 @@
 #include "zookeeper/tree/protocol.h"
 #include "zookeeper/tree/stat.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 /// ZooKeeper's CreateMode.
 enum class CreateMode : std::int32_t {
@@ -29,7 +29,7 @@ struct WriteRequest {
   Operation operation = Operation::check;
   ByteView path;
   std::optional<ByteView> data{};
-  ByteView access{};          ///< a vector of ACL records
+  ByteView acl{};          ///< a vector of ACL records
   std::int32_t flags = 0;     ///< a CreateMode, if it is known
   std::int64_t ttl_ms = -1;   ///< -1: the request has none
   std::int32_t version = -1;  ///< -1: any
@@ -40,7 +40,7 @@ struct WriteRequest {
 };
 
 /// Reads one request, alone or from a multi. Check `in.ok()` afterwards.
-[[nodiscard]] WriteRequest read_write_request(Operation operation, codec::JuteReader& in);
+[[nodiscard]] WriteRequest read_write_request(Operation operation, JuteReader& in);
 
 /// True for the operations that change the tree when they are alone.
 [[nodiscard]] bool is_write(std::int32_t operation);
@@ -52,8 +52,8 @@ struct MultiHeader {
   std::int32_t type = -1;
   bool is_last = false;
   std::int32_t error = -1;
-  [[nodiscard]] static MultiHeader read(codec::JuteReader& in);
-  void write(codec::JuteWriter& out) const;
+  [[nodiscard]] static MultiHeader read(JuteReader& in);
+  void write(JuteWriter& out) const;
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

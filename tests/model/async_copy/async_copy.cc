@@ -92,8 +92,8 @@ class AsyncCopy final : public Core {
   [[nodiscard]] LogIndex last() const { return LogIndex(terms_.size()); }
   [[nodiscard]] EntryId id_at(LogIndex at) const { return {at, at.is_none() ? Term() : terms_[at.value() - 1]}; }
   void await_primary() { emit(SetTimer{TimerKind::election, config_.election_timeout, 2 * config_.election_timeout}); }
-  void enter(Term era, Role role, NodeId primary, std::string_view why) {
-    emit(RoleChanged{std::exchange(role_, role), role, era, primary, why});
+  void enter(Term era, Role role, NodeId primary, std::string_view reason) {
+    emit(RoleChanged{std::exchange(role_, role), role, era, primary, reason});
     era_ = era;
     primary_ = primary;
     persist({SetState{bytes_of({era.value()})}});

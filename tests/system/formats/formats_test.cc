@@ -28,23 +28,23 @@
 #include "consensus/multipaxos/messages_for_test.h"
 #include "consensus/paxos/cell.h"
 #include "consensus/paxos/messages_for_test.h"
-#include "consensus/prefix_log/hard_state.h"
+#include "consensus/replicated_log/hard_state.h"
 #include "consensus/raft/messages_for_test.h"
 #include "consensus/zab/messages_for_test.h"
 #include "env/memory/record_store.h"
 #include "etcd/auth/auth_state.h"
 #include "etcd/store/command.h"
-#include "etcd/store/image.h"
+#include "etcd/store/loaded_state.h"
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
-#include "group/host/member_url_book.h"
+#include "group/host/member_url_table.h"
 #include "group/message.h"
 #include "group/repair/payload_repair_message.h"
 #include "group/snapshot/message.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/heartbeat.h"
-#include "node/member_machine.h"
+#include "node/member_state_machine.h"
 #include "service/members/change.h"
 #include "service/service_message.h"
 #include "testing/fakes/loop.h"
@@ -176,7 +176,7 @@ void add_memberships(std::vector<Format>& formats) {
 
 // ---- groups ---------------------------------------------------------------------------------------------
 
-std::string group_message(ByteView core_bytes, std::span<const storage::LogEntry> entries) {
+std::string group_message(ByteView core_bytes, std::span<const wal::LogEntry> entries) {
   std::string scratch;
   std::vector<Buffer> parts;
   group::encode_message(core_bytes, entries, scratch, parts);
@@ -188,7 +188,7 @@ std::string group_message_again(const Buffer& bytes) {
   if (!group::decode_message(bytes, message)) {
     return {};
   }
-  std::vector<storage::LogEntry> entries;
+  std::vector<wal::LogEntry> entries;
   for (const consensus::Entry& entry : message.entries) {
     entries.push_back({entry.id, static_cast<std::uint8_t>(entry.kind), entry.payload});
   }
@@ -197,9 +197,9 @@ std::string group_message_again(const Buffer& bytes) {
 
 void add_groups(std::vector<Format>& formats) {
   using namespace group;  // NOLINT(google-build-using-namespace)
-  const std::array entries = {storage::LogEntry{{LogIndex(7), Term(3)}, 0, {}},
-                              storage::LogEntry{{LogIndex(8), Term(3)}, 1, Buffer::copy_of("first")},
-                              storage::LogEntry{{LogIndex(9), Term(5)}, 2, Buffer::copy_of("second")}};
+  const std::array entries = {wal::LogEntry{{LogIndex(7), Term(3)}, 0, {}},
+                              wal::LogEntry{{LogIndex(8), Term(3)}, 1, Buffer::copy_of("first")},
+                              wal::LogEntry{{LogIndex(9), Term(5)}, 2, Buffer::copy_of("second")}};
   formats.push_back({"group.message", group_message("core", entries), group_message_again});
   formats.push_back({"group.message_without_entries", group_message("core", {}), group_message_again});
 
@@ -212,11 +212,11 @@ void add_groups(std::vector<Format>& formats) {
       .session = 3, .number = 5, .sizes = {{3, 4}, {1, 0}}, .bytes = Buffer::copy_of("keyvalu!"), .whole = {}};
   add_snapshot("offer", SnapshotOffer{1, {LogIndex(300), Term(3)}, some_configuration().membership});
   add_snapshot("offer_for_payloads", SnapshotOffer{1, {LogIndex(300), Term(3)}, some_configuration().membership, true});
-  add_snapshot("want", SnapshotWant{.session = 2, .next = 3, .end = 19, .again = true});
+  add_snapshot("want", SnapshotChunkRequest{.session = 2, .next = 3, .end = 19, .again = true});
   add_snapshot("chunk", chunk);
-  chunk.whole = SnapshotChunk::Whole{.sum = 0xDEADBEEF, .records = 1000};
+  chunk.whole = SnapshotChunk::Trailer{.sum = 0xDEADBEEF, .records = 1000};
   add_snapshot("last_chunk", chunk);
-  add_snapshot("end", SnapshotEnd{.session = 4, .outcome = SnapshotEnd::Outcome::has_it});
+  add_snapshot("end", SnapshotEnd{.session = 4, .outcome = SnapshotEnd::Outcome::succeeded});
 
   const auto repair_again =
       again([](const Buffer& bytes) { return decode_payload_repair_message(bytes); },
@@ -224,15 +224,15 @@ void add_groups(std::vector<Format>& formats) {
   const auto add_repair = [&](const std::string& name, const PayloadRepairMessage& message) {
     formats.push_back({"payload_repair." + name, joined(encode_payload_repair_message(message)), repair_again});
   };
-  add_repair("question", PayloadQuestion{{{LogIndex(7), Term(2)}, {LogIndex(300), Term(3)}}});
-  add_repair("question_with_snapshot", PayloadQuestion{{{LogIndex(7), Term(2)}}, true});
-  add_repair("answer", PayloadAnswer{{LogIndex(7), Term(2)}, Buffer::copy_of("payload")});
-  add_repair("needless", PayloadNeedless{});
+  add_repair("question", PayloadRequest{{{LogIndex(7), Term(2)}, {LogIndex(300), Term(3)}}});
+  add_repair("question_with_snapshot", PayloadRequest{{{LogIndex(7), Term(2)}}, true});
+  add_repair("answer", PayloadResponse{{LogIndex(7), Term(2)}, Buffer::copy_of("payload")});
+  add_repair("needless", PayloadNotNeeded{});
 
-  const MembersAnswer answer{ClusterId(7), some_configuration(), {.phase_1 = 4, .phase_2 = 2}};
-  formats.push_back({"peer.members", text(encode_members_answer(answer)),
-                     again([](const Buffer& bytes) { return decode_members_answer(bytes.view()); },
-                           [](const MembersAnswer& one) { return text(encode_members_answer(one)); })});
+  const MembersReply response{ClusterId(7), some_configuration(), {.phase_1 = 4, .phase_2 = 2}};
+  formats.push_back({"peer.members", text(encode_members_reply(response)),
+                     again([](const Buffer& bytes) { return decode_members_reply(bytes.view()); },
+                           [](const MembersReply& one) { return text(encode_members_reply(one)); })});
 }
 
 // ---- peers ----------------------------------------------------------------------------------------------
@@ -269,8 +269,8 @@ void add_peers(std::vector<Format>& formats) {
   formats.push_back({"peer.hello", encode_hello(hello),
                      again([](const Buffer& bytes) { return decode_hello(bytes.view()); },
                            [](const Hello& one) { return encode_hello(one); })});
-  formats.push_back({"peer.question", encode_question({}), [](const Buffer& bytes) {
-                       return is_question(bytes.view()) ? encode_question({}) : std::string();
+  formats.push_back({"peer.question", encode_members_request({}), [](const Buffer& bytes) {
+                       return is_members_request(bytes.view()) ? encode_members_request({}) : std::string();
                      }});
   formats.push_back({"peer.refusal", encode_refusal({RefusalCode::wrong_node, "wrong node"}),
                      again([](const Buffer& bytes) { return decode_refusal(bytes.view()); },
@@ -308,8 +308,8 @@ void add_services(std::vector<Format>& formats) {
   write_head(message, {.from = Incarnation(7), .to = Incarnation(9), .sequence = 11});
   write_item(message, {.kind = ItemKind::propose, .detail = 3, .number = 300, .attempt = 5, .bytes = "request"});
   write_item(message, {.kind = ItemKind::refuse, .detail = 2, .number = 6, .attempt = 7});
-  write_item(message, {.kind = ItemKind::ask, .detail = 1, .number = 6, .attempt = 7, .bytes = "question"});
-  write_item(message, {.kind = ItemKind::answer, .number = 6, .attempt = 7, .bytes = "answer"});
+  write_item(message, {.kind = ItemKind::query, .detail = 1, .number = 6, .attempt = 7, .bytes = "question"});
+  write_item(message, {.kind = ItemKind::response, .number = 6, .attempt = 7, .bytes = "answer"});
   write_item(message,
              {.kind = ItemKind::propose_in_term, .detail = 1, .number = 5, .term = Term(300), .bytes = "request"});
   write_item(message, {.kind = ItemKind::hello});
@@ -329,48 +329,48 @@ void add_services(std::vector<Format>& formats) {
 
 // ---- storage --------------------------------------------------------------------------------------------
 
-constexpr storage::SegmentIdentity kSegment{.log_id = 7, .sequence = 2};
+constexpr wal::SegmentIdentity kSegment{.log_id = 7, .sequence = 2};
 
 /// One frame at the beginning of a segment.
-std::string log_frame(GroupId group, WriteSeq write_seq, const std::vector<storage::LogOp>& ops) {
-  std::string bytes(storage::kFrameHeadBytes, '\0');
+std::string log_frame(GroupId group, WriteSeq write_seq, const std::vector<wal::LogOp>& ops) {
+  std::string bytes(wal::kFrameHeadBytes, '\0');
   std::vector<std::uint32_t> checksums;
-  storage::append_group_meta(bytes, group, write_seq, ops, checksums);
-  const auto meta_size = static_cast<std::uint32_t>(bytes.size() - storage::kFrameHeadBytes);
-  for (const storage::LogOp& op : ops) {
+  wal::append_group_meta(bytes, group, write_seq, ops, checksums);
+  const auto meta_size = static_cast<std::uint32_t>(bytes.size() - wal::kFrameHeadBytes);
+  for (const wal::LogOp& op : ops) {
     bytes += op.entry.payload.view();
   }
-  storage::seal_frame(bytes, 0,
+  wal::seal_frame(bytes, 0,
                       {.batch_start = 4096, .size = static_cast<std::uint32_t>(bytes.size()), .meta_size = meta_size},
                       kSegment, 4096);
   return bytes;
 }
 
-std::string log_end(storage::FrameKind kind, const storage::EndFrame& end) {
+std::string log_end(wal::FrameKind kind, const wal::EndFrame& end) {
   std::string bytes;
-  storage::append_end_frame(bytes, kind, end);
+  wal::append_end_frame(bytes, kind, end);
   const auto size = static_cast<std::uint32_t>(bytes.size());
-  storage::seal_frame(
+  wal::seal_frame(
       bytes, 0,
-      {.batch_start = 4096, .size = size, .meta_size = size - static_cast<std::uint32_t>(storage::kFrameHeadBytes)},
+      {.batch_start = 4096, .size = size, .meta_size = size - static_cast<std::uint32_t>(wal::kFrameHeadBytes)},
       kSegment, 4096);
   return bytes;
 }
 
 std::string log_frame_again(const Buffer& bytes) {
-  std::optional<storage::Frame> frame = storage::decode_frame(bytes.view());
+  std::optional<wal::Frame> frame = wal::decode_frame(bytes.view());
   if (!frame) {
     return {};
   }
-  for (const storage::Frame::Payload& payload : frame->payloads) {
+  for (const wal::Frame::Payload& payload : frame->payloads) {
     frame->ops[payload.op].entry.payload = bytes.slice(payload.offset, payload.size);
   }
-  return frame->kind == storage::FrameKind::group ? log_frame(frame->group, frame->write_seq, frame->ops)
+  return frame->kind == wal::FrameKind::group ? log_frame(frame->group, frame->write_seq, frame->ops)
                                                   : log_end(frame->kind, frame->end);
 }
 
 void add_log(std::vector<Format>& formats) {
-  using namespace storage;  // NOLINT(google-build-using-namespace)
+  using namespace wal;  // NOLINT(google-build-using-namespace)
   using Kind = LogOp::Kind;
   const EntryId id{LogIndex(300), Term(3)};
   const Buffer blob = Buffer::copy_of("blob");
@@ -412,27 +412,27 @@ void add_log(std::vector<Format>& formats) {
 // ---- the key-value store --------------------------------------------------------------------------------
 
 std::string revision_again(const Buffer& bytes) {
-  const Result<kv::RecordView> view = kv::read_record(bytes.view());
+  const Result<etcd::store::RecordView> view = etcd::store::read_record(bytes.view());
   if (!view) {
     return {};
   }
-  kv::NewRecord record = kv::NewRecord::make({}, view->kv, view->tombstone);
+  etcd::store::NewRecord record = etcd::store::NewRecord::make({}, view->kv, view->tombstone);
   if (view->last) {
     record.mark_last();
   }
-  return text(record.buffer()).substr(kv::kRevisionKeyBytes);
+  return text(record.buffer()).substr(etcd::store::kRevisionKeyBytes);
 }
 
 void add_store(std::vector<Format>& formats) {
-  using namespace kv;  // NOLINT(google-build-using-namespace)
-  const state::CommandHeader header{.kind = std::to_underlying(CommandKind::lease_revoke),
+  using namespace etcd::store;  // NOLINT(google-build-using-namespace)
+  const group::CommandHeader header{.kind = std::to_underlying(CommandKind::lease_revoke),
                                     .request = {NodeId(1), Incarnation(9), 300},
                                     .time = {1'700'000'000'000},
                                     .decided = 77};
   formats.push_back(
-      {"command", text(state::encode_command(header, "request")),
-       again([](const Buffer& bytes) { return state::decode_command(bytes.view()); },
-             [](const state::Command& one) { return text(state::encode_command(one.header, one.request)); })});
+      {"command", text(group::encode_command(header, "request")),
+       again([](const Buffer& bytes) { return group::decode_command(bytes.view()); },
+             [](const group::Command& one) { return text(group::encode_command(one.header, one.request)); })});
   formats.push_back({"kv.meta", text(encode_meta({.applied = LogIndex(300), .revision = 40, .compact_revision = 7})),
                      again([](const Buffer& bytes) { return decode_meta(bytes.view()); },
                            [](const Meta& one) { return text(encode_meta(one)); })});
@@ -451,40 +451,40 @@ void add_store(std::vector<Format>& formats) {
        [](const Buffer& bytes) {
          return consensus::member_urls_text(consensus::member_urls_from_text(NodeId(1), bytes.view()));
        }});
-  formats.push_back({"kv.auth_status", text(auth::encode_status({.is_enabled = true, .revision = 300})),
-                     again([](const Buffer& bytes) { return auth::read_status(bytes.view()); },
-                           [](const auth::AuthStatus& one) { return text(auth::encode_status(one)); })});
-  const auth::User user{.password = "hash", .roles = {"reader", "root"}};
-  formats.push_back({"kv.user", text(auth::encode_user("name", user)),
-                     again([](const Buffer& bytes) { return auth::read_user(bytes.view()); },
-                           [](const auth::User& one) { return text(auth::encode_user("name", one)); })});
-  const auth::Role role{.permissions = {{auth::Permission::write, "a", "b"}, {auth::Permission::read_write, "c", ""}}};
-  formats.push_back({"kv.role", text(auth::encode_role("name", role)),
-                     again([](const Buffer& bytes) { return auth::read_role(bytes.view()); },
-                           [](const auth::Role& one) { return text(auth::encode_role("name", one)); })});
-  const auth::Request request{.name = "name",
+  formats.push_back({"kv.auth_status", text(etcd::auth::encode_status({.is_enabled = true, .revision = 300})),
+                     again([](const Buffer& bytes) { return etcd::auth::read_status(bytes.view()); },
+                           [](const etcd::auth::AuthStatus& one) { return text(etcd::auth::encode_status(one)); })});
+  const etcd::auth::User user{.password = "hash", .roles = {"reader", "root"}};
+  formats.push_back({"kv.user", text(etcd::auth::encode_user("name", user)),
+                     again([](const Buffer& bytes) { return etcd::auth::read_user(bytes.view()); },
+                           [](const etcd::auth::User& one) { return text(etcd::auth::encode_user("name", one)); })});
+  const etcd::auth::Role role{.permissions = {{etcd::auth::Permission::write, "a", "b"}, {etcd::auth::Permission::read_write, "c", ""}}};
+  formats.push_back({"kv.role", text(etcd::auth::encode_role("name", role)),
+                     again([](const Buffer& bytes) { return etcd::auth::read_role(bytes.view()); },
+                           [](const etcd::auth::Role& one) { return text(etcd::auth::encode_role("name", one)); })});
+  const etcd::auth::Request request{.name = "name",
                               .role = "role",
                               .no_password = true,
                               .password = "hash",
                               .has_permission = true,
                               .permission = role.permissions[0],
                               .token = "token"};
-  formats.push_back({"kv.auth_request", text(auth::encode_request(request)),
-                     again([](const Buffer& bytes) { return auth::read_request(bytes.view()); },
-                           [](const auth::Request& one) { return text(auth::encode_request(one)); })});
-  const auth::CallersRequest asked{
-      .caller = {.kind = auth::Caller::Kind::user, .user = "name", .revision = 300}, .kind = 1, .request = "request"};
-  formats.push_back({"kv.callers_request", text(auth::encode(asked)),
-                     again([](const Buffer& bytes) { return auth::read_callers_request(bytes.view()); },
-                           [](const auth::CallersRequest& one) { return text(auth::encode(one)); })});
+  formats.push_back({"kv.auth_request", text(etcd::auth::encode_request(request)),
+                     again([](const Buffer& bytes) { return etcd::auth::read_request(bytes.view()); },
+                           [](const etcd::auth::Request& one) { return text(etcd::auth::encode_request(one)); })});
+  const etcd::auth::AuthenticatedRequest requested{
+      .caller = {.kind = etcd::auth::Caller::Kind::user, .user = "name", .revision = 300}, .kind = 1, .request = "request"};
+  formats.push_back({"kv.callers_request", text(etcd::auth::encode(requested)),
+                     again([](const Buffer& bytes) { return etcd::auth::read_authenticated_request(bytes.view()); },
+                           [](const etcd::auth::AuthenticatedRequest& one) { return text(etcd::auth::encode(one)); })});
   formats.push_back({"kv.version_raise",
                      text(encode_version_raise({.version = 1, .members = {NodeId(1), NodeId(300)}})),
                      again([](const Buffer& bytes) { return read_version_raise(bytes.view()); },
                            [](const VersionRaise& one) { return text(encode_version_raise(one)); })});
-  const codec::KeyValue pair{
+  const etcd::wire::KeyValue pair{
       .key = "key", .create_revision = 2, .mod_revision = 300, .version = 4, .value = "value", .lease = 77};
   for (const bool is_tombstone : {false, true}) {
-    NewRecord record = NewRecord::make({}, is_tombstone ? codec::KeyValue{.key = "key"} : pair, is_tombstone);
+    NewRecord record = NewRecord::make({}, is_tombstone ? etcd::wire::KeyValue{.key = "key"} : pair, is_tombstone);
     record.mark_last();
     formats.push_back({is_tombstone ? "kv.tombstone" : "kv.revision", text(record.buffer()).substr(kRevisionKeyBytes),
                        revision_again});
@@ -494,36 +494,36 @@ void add_store(std::vector<Format>& formats) {
 // ---- the member table -----------------------------------------------------------------------------------
 
 /// Its state machine, which reads and writes its record as part of a snapshot.
-class TableOfMembers final : public node::MemberMachine::Observer {
+class TableOfMembers final : public node::MemberStateMachine::Observer {
  public:
-  void execute(const Buffer& request) {
-    state::Work work;
+  void apply(const Buffer& request) {
+    group::Work work;
     static_cast<void>(
-        machine_.apply({machine_.applied().next(), Term(1)}, state::encode_command({}, request.view()), work, {}));
+        state_machine_.apply({state_machine_.applied().next(), Term(1)}, group::encode_command({}, request.view()), work, {}));
   }
   [[nodiscard]] Status restore(ByteView record) {
-    machine_.begin_restore(state::kFirstGeneration);
-    QUORATE_TRY(machine_.restore("\1", record));
-    QUORATE_TRY(machine_.finish_restore());
-    machine_.adopt_restored();
+    state_machine_.begin_restore(group::kFirstGeneration);
+    QUORATE_TRY(state_machine_.restore("\1", record));
+    QUORATE_TRY(state_machine_.finish_restore());
+    state_machine_.adopt_restored();
     return {};
   }
   [[nodiscard]] std::string record(LogIndex index) {
     env::RecordBatch batch;
-    static_cast<void>(machine_.collect(index, batch));
+    static_cast<void>(state_machine_.collect(index, batch));
     return text(batch.ops.at(0).value);
   }
-  [[nodiscard]] LogIndex applied() const { return machine_.applied(); }
+  [[nodiscard]] LogIndex applied() const { return state_machine_.applied(); }
 
-  void on_executed(const state::RequestOrigin& /*origin*/) override {}
+  void on_command_applied(const group::RequestOrigin& /*origin*/) override {}
   void on_replaced() override {}
 
  private:
-  storage::TestLoop loop_;
-  storage::TestEntropy entropy_{1};
-  storage::MemoryRecords memory_;
-  storage::MemoryRecordStore records_{memory_, loop_, loop_, entropy_};
-  node::MemberMachine machine_{GroupId(3), records_, *this};
+  fakes::TestLoop loop_;
+  fakes::TestEntropy entropy_{1};
+  env::MemoryRecords memory_;
+  env::MemoryRecordStore records_{memory_, loop_, loop_, entropy_};
+  node::MemberStateMachine state_machine_{GroupId(3), records_, *this};
 };
 
 void add_member_table(std::vector<Format>& formats) {
@@ -532,10 +532,10 @@ void add_member_table(std::vector<Format>& formats) {
     return table.restore(bytes.view()) ? table.record(table.applied()) : std::string();
   };
   TableOfMembers table;
-  const std::vector<consensus::MemberUrls> founders{{NodeId(1), "a"}, {NodeId(2), "b"}};
-  table.execute(node::MemberTable::publication(NodeId(1), 1, {"n", {"c"}}, founders));
+  const std::vector<consensus::MemberUrls> initial_members{{NodeId(1), "a"}, {NodeId(2), "b"}};
+  table.apply(node::MemberTable::publication(NodeId(1), 1, {"n", {"c"}}, initial_members));
   formats.push_back({"member_table.record", table.record(LogIndex(300)), record_again});
-  table.execute(node::MemberTable::listing(GroupId(7), {.voters = {NodeId(1)}, .learners = {NodeId(2)}}));
+  table.apply(node::MemberTable::listing(GroupId(7), {.voters = {NodeId(1)}, .learners = {NodeId(2)}}));
   formats.push_back({"member_table.record_with_group", table.record(LogIndex(300)), record_again});
 }
 
@@ -545,37 +545,37 @@ void add_member_table(std::vector<Format>& formats) {
 template <class Command>
 void add_znode_command(std::vector<Format>& formats, const std::string& name, const Command& command,
                        std::optional<Command> (*decode)(ByteView)) {
-  formats.push_back({"znode." + name, text(znode::encode(command)),
+  formats.push_back({"znode." + name, text(zookeeper::tree::encode(command)),
                      again([decode](const Buffer& bytes) { return decode(bytes.view()); },
-                           [](const Command& one) { return text(znode::encode(one)); })});
+                           [](const Command& one) { return text(zookeeper::tree::encode(one)); })});
 }
 
 template <class Record>
 void add_znode_record(std::vector<Format>& formats, const std::string& name, const Record& record) {
-  formats.push_back({"znode." + name, znode::encode(record), [](const Buffer& bytes) {
+  formats.push_back({"znode." + name, zookeeper::tree::encode(record), [](const Buffer& bytes) {
                        Record one;
-                       return znode::decode(bytes.view(), one) ? znode::encode(one) : std::string();
+                       return zookeeper::tree::decode(bytes.view(), one) ? zookeeper::tree::encode(one) : std::string();
                      }});
 }
 
-void add_znode_node(std::vector<Format>& formats, const std::string& name, const znode::NodeImage& node,
-                    const znode::AccessTable& access) {
-  formats.push_back({"znode." + name, znode::encode(node, access), [](const Buffer& bytes) {
-                       znode::AccessTable lists;
-                       znode::NodeImage one;
-                       return znode::decode(bytes.view(), one, lists) ? znode::encode(one, lists) : std::string();
+void add_znode_node(std::vector<Format>& formats, const std::string& name, const zookeeper::tree::NodeImage& node,
+                    const zookeeper::tree::AclTable& acl) {
+  formats.push_back({"znode." + name, zookeeper::tree::encode(node, acl), [](const Buffer& bytes) {
+                       zookeeper::tree::AclTable lists;
+                       zookeeper::tree::NodeImage one;
+                       return zookeeper::tree::decode(bytes.view(), one, lists) ? zookeeper::tree::encode(one, lists) : std::string();
                      }});
 }
 
 void add_znodes(std::vector<Format>& formats) {
-  using namespace znode;  // NOLINT(google-build-using-namespace)
+  using namespace zookeeper::tree;  // NOLINT(google-build-using-namespace)
   constexpr std::string_view kPassword = "0123456789abcdef";
   const std::string identities = Caller::encode({{"ip", "10.0.0.7"}});
   add_znode_command(formats, "connect", ConnectCommand{.session = 7, .timeout_ms = 10'000, .password = kPassword},
                     &decode_connect);
   add_znode_command(formats, "write",
                     WriteCommand{.session = 7,
-                                 .attachment = 300,
+                                 .connect_index = 300,
                                  .sequence = 2,
                                  .identities = identities,
                                  .operation = std::to_underlying(Operation::set_data),
@@ -587,29 +587,29 @@ void add_znodes(std::vector<Format>& formats) {
   add_znode_command(
       formats, "write_batch",
       WriteBatchCommand{
-          .session = 7, .attachment = 300, .sequence = 2, .identities = identities, .writes = writes.view()},
+          .session = 7, .connect_index = 300, .sequence = 2, .identities = identities, .writes = writes.view()},
       &decode_write_batch);
-  add_znode_command(formats, "expire", ExpireCommand{.session = 7, .attachment = 300}, &decode_expire);
+  add_znode_command(formats, "expire", ExpireCommand{.session = 7, .connect_index = 300}, &decode_expire);
   add_znode_command(formats, "tool", ToolCommand{.operation = std::to_underlying(Operation::create), .body = "request"},
                     &decode_tool);
 
   add_znode_record(formats, "state", StateRecord{.index = LogIndex(300), .zxid = (std::int64_t{3} << 32) + 1});
   add_znode_record(formats, "children", ChildrenImage{.zxid = (std::int64_t{3} << 32) + 1, .created = 300});
-  Session session{.attachment = 300, .sequence = 2, .timeout_ms = 10'000};
+  Session session{.connect_index = 300, .sequence = 2, .timeout_ms = 10'000};
   std::ranges::copy(kPassword, session.password.begin());
   add_znode_record(formats, "session", session);
-  AccessTable access;
-  NodeImage node{.created_zxid = 300,
-                 .modified_zxid = 302,
-                 .created_ms = 1'700'000'000'000,
-                 .modified_ms = 1'700'000'000'500,
+  AclTable acl;
+  NodeImage node{.czxid = 300,
+                 .mzxid = 302,
+                 .ctime_ms = 1'700'000'000'000,
+                 .mtime_ms = 1'700'000'000'500,
                  .version = 2,
-                 .access_version = 1};
-  add_znode_node(formats, "node_without_data", node, access);
+                 .aversion = 1};
+  add_znode_node(formats, "node_without_data", node, acl);
   node.owner = 7;
-  node.access = access.use({{31, {"digest", "user:hash"}}, {1, {"world", "anyone"}}});
+  node.acl = acl.use({{31, {"digest", "user:hash"}}, {1, {"world", "anyone"}}});
   node.data = "data";
-  add_znode_node(formats, "node", node, access);
+  add_znode_node(formats, "node", node, acl);
 }
 
 std::vector<Format> all_formats() {
@@ -679,11 +679,11 @@ TEST(Formats, AnUnknownCriticalFieldOfARecordIsNamed) {
   value.u8(2);  // the format with added fields
   value.u64(300);
   value.sized_bytes(field);
-  const auto key = [](kv::RecordKind kind) { return std::string(1, static_cast<char>(kind)); };
-  kv::Image image(kVersionOfToday);
-  ASSERT_TRUE(image.add(key(kv::RecordKind::meta), kv::encode_meta({}).view()));
-  const std::string status = text(auth::encode_status({.is_enabled = true, .revision = 3})) + field;
-  const Status results[] = {TableOfMembers().restore(value.view()), image.add(key(kv::RecordKind::auth), status)};
+  const auto key = [](etcd::store::RecordKind kind) { return std::string(1, static_cast<char>(kind)); };
+  etcd::store::LoadedState image(kVersionOfToday);
+  ASSERT_TRUE(image.add(key(etcd::store::RecordKind::meta), etcd::store::encode_meta({}).view()));
+  const std::string status = text(etcd::auth::encode_status({.is_enabled = true, .revision = 3})) + field;
+  const Status results[] = {TableOfMembers().restore(value.view()), image.add(key(etcd::store::RecordKind::auth), status)};
   for (const Status& result : results) {
     ASSERT_FALSE(result);
     EXPECT_EQ(result.error().code, ErrorCode::newer_format);

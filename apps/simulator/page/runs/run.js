@@ -188,7 +188,7 @@ export function isRoutine(step) {
       (["sent", "lost", "arrived"].includes(one.kind) && isHeartbeat(one.text)) ||
       (one.kind === "arrived" && isIgnored) ||
       ["durable", "missed"].includes(one.kind) ||
-      (one.kind === "trace" && /stale|late_|_late|noted/.test(one.text)),
+      (one.kind === "trace" && /stale|late_|_late|noted|decided_persisted/.test(one.text)),
   );
 }
 

@@ -19,9 +19,9 @@ const PLAYGROUNDS = [["Free play", FREE], ["A lock in ZooKeeper", "zab/lock"], [
 
 /// The name of a test scenario tells its topic. The last pattern that matches counts.
 const TOPICS = [
-  ["writes and messages", /./], ["elections", /vote|elect|campaign|leader|transfer|epoch|histor|promise|duel|inquiry|phases|first_start/],
+  ["writes and messages", /./], ["elections", /vote|elect|campaign|leader|transfer|epoch|histor|promise|duel|phases|first_start/],
   ["broken networks", /quorum_los|check_quorum|chained|mesh|hub|minority|link|peer_down/], ["reads", /(^|_)read/], ["snapshots", /snapshot|discard/],
-  ["members", /member|observer|weights/], ["idle groups", /^rest(_|$)/],
+  ["members", /member|observer|weights/], ["idle groups", /^quiesce(_|$)/],
   ["damaged disks", /damaged|uncertain|lost_disk|memor|impossible|committed_conflict|disputed|torn/],
 ];
 

@@ -44,7 +44,7 @@ const ACTIONS = {
 /// The commands of a written scenario, if its events do not say it better. {x} and {y} are the names in the command;
 /// for a link n1->n2, {x} is "n1 to n2", {from} is n1 and {to} is n2.
 const SCRIPTED = {
-  blank: "{x} is removed and added again. It keeps its term and its vote, but has no log.",
+  uninitialize: "{x} is removed and added again. It keeps its term and its vote, but has no log.",
   link: "Each node learns that its links to the others work.",
   restart: "{x} starts again, with what is on its disk.",
   crash: "{x} stops. Its memory is lost, and its disk stays.",

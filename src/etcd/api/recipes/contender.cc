@@ -32,7 +32,7 @@ void Contender::begin() {
   }
   pb::LeaseGrantRequest request;
   request.set_ttl(kLeaseSeconds);
-  ask("/etcdserverpb.Lease/LeaseGrant", request);
+  send_request("/etcdserverpb.Lease/LeaseGrant", request);
 }
 
 void Contender::enter() {
@@ -48,45 +48,45 @@ void Contender::enter() {
     *txn.add_success()->mutable_request_range() = first_created(name_ + "/");
     *txn.add_failure()->mutable_request_range() = first_created(name_ + "/");
   }
-  ask("/etcdserverpb.KV/Txn", txn);
+  send_request("/etcdserverpb.KV/Txn", txn);
 }
 
-void Contender::on_entered(const pb::TxnResponse& answer) {
-  entered_ = answer.header();
-  revision_ = answer.header().revision();
-  if (!answer.succeeded()) {
-    revision_ = answer.responses(0).response_range().kvs(0).create_revision();
+void Contender::on_entered(const pb::TxnResponse& response) {
+  entered_ = response.header();
+  revision_ = response.header().revision();
+  if (!response.succeeded()) {
+    revision_ = response.responses(0).response_range().kvs(0).create_revision();
   }
   if (call() == nullptr) {
-    answer.succeeded() ? leave(rpc::Code::cancelled, {}) : fail(rpc::Code::cancelled, {});
+    response.succeeded() ? leave(rpc::Code::cancelled, {}) : fail(rpc::Code::cancelled, {});
     return;
   }
   if (is_lock_) {
-    const auto& owners = answer.responses(1).response_range().kvs();
+    const auto& owners = response.responses(1).response_range().kvs();
     if (owners.empty() || owners[0].create_revision() == revision_) {
       succeed(entered_);
       return;
     }
-  } else if (!answer.succeeded() && answer.responses(0).response_range().kvs(0).value() != value_) {
+  } else if (!response.succeeded() && response.responses(0).response_range().kvs(0).value() != value_) {
     stage_ = Stage::changing;
     pb::TxnRequest txn = if_created_at(key_, revision_);
     pb::PutRequest& put = *txn.add_success()->mutable_request_put();
     put.set_key(key_);
     put.set_value(value_);
     put.set_lease(lease_);
-    ask("/etcdserverpb.KV/Txn", txn);
+    send_request("/etcdserverpb.KV/Txn", txn);
     return;
   }
-  look();
+  find_predecessor();
 }
 
-void Contender::look() {
+void Contender::find_predecessor() {
   if (call() == nullptr) {
     leave(rpc::Code::cancelled, {});
     return;
   }
   stage_ = Stage::looking;
-  ask("/etcdserverpb.KV/Range", last_created(name_ + "/", revision_ - 1));
+  send_request("/etcdserverpb.KV/Range", last_created(name_ + "/", revision_ - 1));
 }
 
 void Contender::wait_for(const std::string& key, std::int64_t revision) {
@@ -107,10 +107,10 @@ void Contender::on_deleted_before() {
   stage_ = Stage::confirming;
   pb::RangeRequest request;
   request.set_key(key_);
-  ask("/etcdserverpb.KV/Range", request);
+  send_request("/etcdserverpb.KV/Range", request);
 }
 
-void Contender::on_answer(ByteView message) {
+void Contender::on_response(ByteView message) {
   switch (stage_) {
     case Stage::granting: {
       lease_ = read<pb::LeaseGrantResponse>(message).id();
@@ -119,7 +119,7 @@ void Contender::on_answer(ByteView message) {
     }
     case Stage::entering: on_entered(read<pb::TxnResponse>(message)); return;
     case Stage::changing:
-      read<pb::TxnResponse>(message).succeeded() ? look() : fail(rpc::Code::unknown, "election: not leader");
+      read<pb::TxnResponse>(message).succeeded() ? find_predecessor() : fail(rpc::Code::unknown, "election: not leader");
       return;
     case Stage::looking: {
       const auto older = read<pb::RangeResponse>(message);
@@ -129,9 +129,9 @@ void Contender::on_answer(ByteView message) {
     case Stage::waiting: {
       const auto seen = read<pb::WatchResponse>(message);
       if (seen.canceled()) {
-        leave(rpc::Code::unknown, status_of(kv::Failure::compacted).text);
+        leave(rpc::Code::unknown, status_of(store::Failure::compacted).text);
       } else if (!seen.events().empty()) {
-        look();
+        find_predecessor();
       }
       return;
     }
@@ -182,7 +182,7 @@ void Contender::leave(rpc::Code code, std::string_view text) {
   has_deadline_ = false;  // the deadline may have passed
   pb::TxnRequest txn = if_created_at(key_, revision_);
   txn.add_success()->mutable_request_delete_range()->set_key(key_);
-  ask("/etcdserverpb.KV/Txn", txn);
+  send_request("/etcdserverpb.KV/Txn", txn);
 }
 
 void Contender::succeed(const pb::ResponseHeader& header) {

@@ -26,7 +26,7 @@ class Contender final : public Recipe {
   void on_drain() override;
 
  protected:
-  void on_answer(ByteView message) override;
+  void on_response(ByteView message) override;
   void on_failure(rpc::Code code, const std::string& text) override;
 
  private:
@@ -42,8 +42,8 @@ class Contender final : public Recipe {
 
   void enter();
   void on_deadline(std::uint64_t);
-  void on_entered(const etcdserverpb::TxnResponse& answer);
-  void look();
+  void on_entered(const etcdserverpb::TxnResponse& response);
+  void find_predecessor();
   void wait_for(const std::string& key, std::int64_t revision);
   void on_deleted_before();
   void leave(rpc::Code code, std::string_view text);

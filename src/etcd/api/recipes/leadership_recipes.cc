@@ -14,10 +14,10 @@ void OneStep::on_failure(rpc::Code code, const std::string& text) {
 void Unlock::begin() {
   pb::DeleteRangeRequest request;
   request.set_key(key_);
-  ask("/etcdserverpb.KV/DeleteRange", request);
+  send_request("/etcdserverpb.KV/DeleteRange", request);
 }
 
-void Unlock::on_answer(ByteView message) {
+void Unlock::on_response(ByteView message) {
   v3lockpb::UnlockResponse response;
   *response.mutable_header() = read<pb::DeleteRangeResponse>(message).header();
   finish(response);
@@ -31,35 +31,35 @@ void Proclaim::begin() {
   put.set_key(leader.key());
   put.set_value(request_.value());
   put.set_ignore_lease(true);
-  ask("/etcdserverpb.KV/Txn", txn);
+  send_request("/etcdserverpb.KV/Txn", txn);
 }
 
-void Proclaim::on_answer(ByteView message) {
-  const auto answer = read<pb::TxnResponse>(message);
-  if (!answer.succeeded()) {
+void Proclaim::on_response(ByteView message) {
+  const auto outcome = read<pb::TxnResponse>(message);
+  if (!outcome.succeeded()) {
     fail(rpc::Code::unknown, "election: not leader");
     return;
   }
   election::ProclaimResponse response;
-  *response.mutable_header() = answer.header();
+  *response.mutable_header() = outcome.header();
   finish(response);
 }
 
 void Resign::begin() {
   pb::TxnRequest txn = if_created_at(leader_.key(), leader_.rev());
   txn.add_success()->mutable_request_delete_range()->set_key(leader_.key());
-  ask("/etcdserverpb.KV/Txn", txn);
+  send_request("/etcdserverpb.KV/Txn", txn);
 }
 
-void Resign::on_answer(ByteView message) {
+void Resign::on_response(ByteView message) {
   election::ResignResponse response;
   *response.mutable_header() = read<pb::TxnResponse>(message).header();
   finish(response);
 }
 
-void Leader::begin() { ask("/etcdserverpb.KV/Range", first_created(prefix_)); }
+void Leader::begin() { send_request("/etcdserverpb.KV/Range", first_created(prefix_)); }
 
-void Leader::on_answer(ByteView message) {
+void Leader::on_response(ByteView message) {
   const auto found = read<pb::RangeResponse>(message);
   if (found.kvs().empty()) {
     fail(rpc::Code::unknown, "election: no leader");
@@ -75,10 +75,10 @@ void Leader::on_answer(ByteView message) {
 
 void Observer::begin() {
   stage_ = Stage::looking;
-  ask("/etcdserverpb.KV/Range", first_created(prefix_));
+  send_request("/etcdserverpb.KV/Range", first_created(prefix_));
 }
 
-void Observer::on_answer(ByteView message) {
+void Observer::on_response(ByteView message) {
   if (stage_ != Stage::looking) {
     const auto seen = read<pb::WatchResponse>(message);
     if (seen.canceled()) {

@@ -28,7 +28,7 @@ class Unlock final : public OneStep {
   void begin() override;
 
  protected:
-  void on_answer(ByteView message) override;
+  void on_response(ByteView message) override;
 
  private:
   const std::string key_;
@@ -42,7 +42,7 @@ class Proclaim final : public OneStep {
   void begin() override;
 
  protected:
-  void on_answer(ByteView message) override;
+  void on_response(ByteView message) override;
 
  private:
   const v3electionpb::ProclaimRequest request_;
@@ -55,7 +55,7 @@ class Resign final : public OneStep {
   void begin() override;
 
  protected:
-  void on_answer(ByteView message) override;
+  void on_response(ByteView message) override;
 
  private:
   const v3electionpb::LeaderKey leader_;
@@ -68,7 +68,7 @@ class Leader final : public OneStep {
   void begin() override;
 
  protected:
-  void on_answer(ByteView message) override;
+  void on_response(ByteView message) override;
 
  private:
   const std::string prefix_;
@@ -83,7 +83,7 @@ class Observer final : public Recipe {
   void on_drain() override;
 
  protected:
-  void on_answer(ByteView message) override;
+  void on_response(ByteView message) override;
   void on_failure(rpc::Code code, const std::string& text) override;
 
  private:

@@ -60,7 +60,7 @@ void Recipe::on_call_gone(rpc::Call&) {
   }
 }
 
-void Recipe::ask(std::string_view path, const google::protobuf::Message& request) {
+void Recipe::send_request(std::string_view path, const google::protobuf::Message& request) {
   inner_.reset();
   inner_ =
       std::make_unique<InnerCall>(service_.api(), service_.server(), caller_, path, encode(request),
@@ -70,7 +70,7 @@ void Recipe::ask(std::string_view path, const google::protobuf::Message& request
 void Recipe::watch(const pb::WatchCreateRequest& request) {
   pb::WatchRequest whole;
   *whole.mutable_create_request() = request;
-  ask("/etcdserverpb.Watch/Watch", whole);
+  send_request("/etcdserverpb.Watch/Watch", whole);
 }
 
 void Recipe::on_inner(std::uint64_t) {
@@ -78,7 +78,7 @@ void Recipe::on_inner(std::uint64_t) {
     return;  // on_writable() continues
   }
   if (const std::optional<Buffer> message = inner_->next_message(); message.has_value()) {
-    on_answer(message->view());
+    on_response(message->view());
   } else if (inner_->is_finished() && inner_->code() != rpc::Code::ok) {
     const rpc::Code code = inner_->code();
     const std::string text = inner_->text();

@@ -36,13 +36,13 @@ class Recipe : public rpc::CallOwner {
 
   [[nodiscard]] rpc::Call* call() const { return call_; }
 
-  std::size_t place = 0;  ///< see CallList
+  std::size_t list_index = 0;  ///< see CallList
 
  protected:
-  /// Sends a request to this server. on_answer() or on_failure() may then send the next request, or end the recipe.
-  void ask(std::string_view path, const google::protobuf::Message& request);
+  /// Sends a request to this server. on_response() or on_failure() may then send the next request, or end the recipe.
+  void send_request(std::string_view path, const google::protobuf::Message& request);
   void watch(const etcdserverpb::WatchCreateRequest& request);
-  virtual void on_answer(ByteView message) = 0;
+  virtual void on_response(ByteView message) = 0;
   virtual void on_failure(rpc::Code code, const std::string& text) = 0;
 
   void send(const google::protobuf::Message& response);

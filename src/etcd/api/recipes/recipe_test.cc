@@ -20,23 +20,23 @@ class RecipeTest : public ApiTest {
   }
   /// Answers the newest request of the store.
   void reply(std::int64_t revision, const google::protobuf::Message& body) {
-    answer(service.asked.size() - 1, ok(revision, body));
+    respond(service.submitted.size() - 1, ok(revision, body));
     next();
   }
-  void refuse(service::Outcome outcome, kv::Failure failure = kv::Failure::none) {
-    answer(service.asked.size() - 1, {.outcome = outcome, .failure = failure});
+  void refuse(service::Outcome outcome, store::Failure failure = store::Failure::none) {
+    respond(service.submitted.size() - 1, {.outcome = outcome, .failure = failure});
     next();
   }
   /// The client reads nothing more, and a large answer to another call waits for it. The newest request stays the
   /// newest.
   void stop_reading() {
-    const auto newest = service.asked.back();
+    const auto newest = service.submitted.back();
     nghttp2_session_set_local_window_size(wire->client.session(), NGHTTP2_FLAG_NONE, 0, 10'000'000);
     unary("/etcdserverpb.KV/Range", pb::RangeRequest());
     wire->output.holds_back = true;
-    answer(service.asked.size() - 1, ok(1, one("k", std::string(100'000, 'v'))));
+    respond(service.submitted.size() - 1, ok(1, one("k", std::string(100'000, 'v'))));
     ASSERT_GT(wire->output.bytes.size(), rpc::kResumeBelowBytes);
-    service.asked.push_back(newest);
+    service.submitted.push_back(newest);
   }
   void read_again() {
     wire->output.holds_back = false;
@@ -44,10 +44,10 @@ class RecipeTest : public ApiTest {
     next();
   }
   template <class Message>
-  Message asked(const std::string& what) {
+  Message submitted(const std::string& what) {
     Message request;
-    EXPECT_EQ(service.asked.back().what, what);
-    EXPECT_TRUE(request.ParseFromString(service.asked.back().request));
+    EXPECT_EQ(service.submitted.back().what, what);
+    EXPECT_TRUE(request.ParseFromString(service.submitted.back().request));
     return request;
   }
   void delete_watched(std::int64_t revision) {
@@ -58,7 +58,7 @@ class RecipeTest : public ApiTest {
   void show(std::int64_t revision, const mvccpb::Event& event) {
     ASSERT_EQ(service.hub.watchers.size(), 1U);
     const auto& watcher = service.hub.watchers[0];
-    const service::WatchEvent seen{.encoded = Buffer::copy_of(event.SerializeAsString())};
+    const WatchEvent seen{.encoded = Buffer::copy_of(event.SerializeAsString())};
     watcher.sink->on_events(watcher.id, revision, {&seen, 1});
     next();
   }
@@ -93,7 +93,7 @@ class RecipeTest : public ApiTest {
 
 TEST_F(RecipeTest, AFreeLockIsGivenAtOnce) {
   const auto stream = lock();
-  const auto txn = asked<pb::TxnRequest>("txn");
+  const auto txn = submitted<pb::TxnRequest>("txn");
   EXPECT_EQ(txn.compare(0).key(), "l/1f");
   EXPECT_EQ(txn.compare(0).target(), pb::Compare::CREATE);
   EXPECT_EQ(txn.success(0).request_put().key(), "l/1f");
@@ -109,7 +109,7 @@ TEST_F(RecipeTest, AFreeLockIsGivenAtOnce) {
 TEST_F(RecipeTest, ALockWaitsForAllOlderKeys) {
   const auto stream = lock();
   reply(5, entered(3));
-  const auto older = asked<pb::RangeRequest>("range");
+  const auto older = submitted<pb::RangeRequest>("range");
   EXPECT_EQ(older.max_create_revision(), 4);
   EXPECT_EQ(older.sort_order(), pb::RangeRequest::DESCEND);
   reply(5, one("l/other"));
@@ -118,7 +118,7 @@ TEST_F(RecipeTest, ALockWaitsForAllOlderKeys) {
   delete_watched(6);
   EXPECT_TRUE(service.hub.watchers.empty());
   reply(6, pb::RangeResponse());  // no older key is left
-  EXPECT_EQ(asked<pb::RangeRequest>("range").key(), "l/1f");
+  EXPECT_EQ(submitted<pb::RangeRequest>("range").key(), "l/1f");
   EXPECT_TRUE(response(stream).messages.empty());
   reply(7, one("l/1f"));
   EXPECT_EQ(message<v3lockpb::LockResponse>(stream).header().revision(), 7);
@@ -126,7 +126,7 @@ TEST_F(RecipeTest, ALockWaitsForAllOlderKeys) {
 
 TEST_F(RecipeTest, ALockWithoutALeaseGetsOneOfAMinute) {
   const auto stream = lock(0);
-  EXPECT_EQ(asked<pb::LeaseGrantRequest>("lease_grant").ttl(), 60);
+  EXPECT_EQ(submitted<pb::LeaseGrantRequest>("lease_grant").ttl(), 60);
   pb::LeaseGrantResponse granted;
   granted.set_id(0xAB);
   reply(1, granted);
@@ -156,7 +156,7 @@ TEST_F(RecipeTest, AClientThatGivesUpLeavesNoKeyBehind) {
       reply(5, entered(3));  // the key was being written
     }
     EXPECT_TRUE(service.hub.watchers.empty());
-    const auto txn = asked<pb::TxnRequest>("txn");
+    const auto txn = submitted<pb::TxnRequest>("txn");
     EXPECT_EQ(txn.compare(0).create_revision(), 5);
     EXPECT_EQ(txn.success(0).request_delete_range().key(), "l/1f");
     EXPECT_EQ(api.waiting_calls(), 2U) << "the recipe and its request";
@@ -173,7 +173,7 @@ TEST_F(RecipeTest, ALockThatComesTooLateDeletesItsKeyFirst) {
   reply(5, entered(3));
   reply(5, one("l/other"));
   time.pass(std::chrono::milliseconds(300));
-  EXPECT_EQ(asked<pb::TxnRequest>("txn").success(0).request_delete_range().key(), "l/1f");
+  EXPECT_EQ(submitted<pb::TxnRequest>("txn").success(0).request_delete_range().key(), "l/1f");
   EXPECT_FALSE(response(stream).is_closed);
   reply(6, pb::TxnResponse());
   EXPECT_EQ(response(stream).status(), "4");
@@ -182,7 +182,7 @@ TEST_F(RecipeTest, ALockThatComesTooLateDeletesItsKeyFirst) {
 
 TEST_F(RecipeTest, FailuresOfTheStoreAreUnknownErrors) {
   const auto stream = lock();
-  refuse(service::Outcome::failed, kv::Failure::lease_not_found);
+  refuse(service::Outcome::failed, store::Failure::lease_not_found);
   EXPECT_EQ(response(stream).status(), "2");
   EXPECT_EQ(response(stream).text(), "etcdserver: requested lease not found");
 }
@@ -204,24 +204,24 @@ TEST_F(RecipeTest, WaitingLocksDoNotBlockTheirUnlock) {
   for (std::int64_t lease = 1; lease <= 300; ++lease) {
     lock(lease);
   }
-  EXPECT_EQ(service.asked.size(), 300U);
+  EXPECT_EQ(service.submitted.size(), 300U);
   unary("/v3lockpb.Lock/Unlock", v3lockpb::UnlockRequest());
-  EXPECT_EQ(service.asked.size(), 301U);
-  EXPECT_EQ(service.asked.back().what, "delete_range");
+  EXPECT_EQ(service.submitted.size(), 301U);
+  EXPECT_EQ(service.submitted.back().what, "delete_range");
 }
 
 TEST_F(RecipeTest, UnlockDeletesTheKey) {
   v3lockpb::UnlockRequest request;
   request.set_key("l/1f");
   const auto stream = unary("/v3lockpb.Lock/Unlock", request);
-  EXPECT_EQ(asked<pb::DeleteRangeRequest>("delete_range").key(), "l/1f");
+  EXPECT_EQ(submitted<pb::DeleteRangeRequest>("delete_range").key(), "l/1f");
   reply(8, pb::DeleteRangeResponse());
   EXPECT_EQ(message<v3lockpb::UnlockResponse>(stream).header().revision(), 8);
 }
 
 TEST_F(RecipeTest, ACandidateIsElectedWhenNoOlderKeyIsLeft) {
   const auto stream = campaign();
-  EXPECT_EQ(asked<pb::TxnRequest>("txn").success(0).request_put().value(), "me");
+  EXPECT_EQ(submitted<pb::TxnRequest>("txn").success(0).request_put().value(), "me");
   reply(5, entered(5));
   reply(6, pb::RangeResponse());
   const auto elected = message<election::CampaignResponse>(stream);
@@ -238,7 +238,7 @@ TEST_F(RecipeTest, ACandidateThatReturnsChangesItsValue) {
   *present.add_responses()->mutable_response_range() = one("e/1f", "before");
   present.mutable_responses(0)->mutable_response_range()->mutable_kvs(0)->set_create_revision(3);
   reply(9, present);
-  const auto txn = asked<pb::TxnRequest>("txn");
+  const auto txn = submitted<pb::TxnRequest>("txn");
   EXPECT_EQ(txn.compare(0).create_revision(), 3);
   EXPECT_EQ(txn.success(0).request_put().value(), "me");
   pb::TxnResponse changed;
@@ -248,24 +248,24 @@ TEST_F(RecipeTest, ACandidateThatReturnsChangesItsValue) {
   EXPECT_EQ(message<election::CampaignResponse>(stream).leader().rev(), 3);
 }
 
-TEST_F(RecipeTest, EveryCallIsAnsweredWhenASlowClientReadsAgain) {
+TEST_F(RecipeTest, EveryCallCompletesWhenASlowClientReadsAgain) {
   for (const std::string_view path : {"/v3lockpb.Lock/Unlock", "/v3electionpb.Election/Proclaim",
                                       "/v3electionpb.Election/Leader", "/v3electionpb.Election/Resign"}) {
     election::ResignRequest request;  // the others have bytes in its place
     request.mutable_leader()->set_key("e/1f");
     const auto stream = unary(path, request);
     stop_reading();
-    refuse(service::Outcome::failed, kv::Failure::compacted);
+    refuse(service::Outcome::failed, store::Failure::compacted);
     EXPECT_FALSE(response(stream).is_closed);
     read_again();
     EXPECT_EQ(response(stream).status(), "2") << path;
   }
 }
 
-TEST_F(RecipeTest, AnAnswerThatWaitsForASlowClientKeepsTheLoopIdle) {
+TEST_F(RecipeTest, AResponseThatWaitsForASlowClientKeepsTheLoopIdle) {
   const auto stream = unary("/v3lockpb.Lock/Unlock", v3lockpb::UnlockRequest());
   stop_reading();
-  answer(service.asked.size() - 1, ok(8, pb::DeleteRangeResponse()));
+  respond(service.submitted.size() - 1, ok(8, pb::DeleteRangeResponse()));
   ASSERT_EQ(time.timers.size(), 1U);
   const Callback<> next_iteration = time.timers[0].fired;
   time.timers.clear();
@@ -281,7 +281,7 @@ TEST_F(RecipeTest, ASlowClientThatGivesUpLeavesNoKeyBehind) {
   reply(5, entered(3));
   wire->client.reset(stream);
   run();
-  EXPECT_EQ(asked<pb::TxnRequest>("txn").success(0).request_delete_range().key(), "l/1f");
+  EXPECT_EQ(submitted<pb::TxnRequest>("txn").success(0).request_delete_range().key(), "l/1f");
 }
 
 TEST_F(RecipeTest, OnlyTheLeaderProclaims) {
@@ -318,7 +318,7 @@ TEST_F(RecipeTest, ResigningSucceedsInAnyCase) {
   request.mutable_leader()->set_key("e/1f");
   request.mutable_leader()->set_rev(3);
   const auto stream = unary("/v3electionpb.Election/Resign", request);
-  EXPECT_EQ(asked<pb::TxnRequest>("txn").success(0).request_delete_range().key(), "e/1f");
+  EXPECT_EQ(submitted<pb::TxnRequest>("txn").success(0).request_delete_range().key(), "e/1f");
   reply(12, pb::TxnResponse());
   EXPECT_EQ(message<election::ResignResponse>(stream).header().revision(), 12);
 }

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "etcd/api/admission.h"
+#include "etcd/api/authentication.h"
 #include "etcd/api/server/method_table.h"
 #include "etcd/api/server/services.h"
 #include "etcd/store/validate.h"
@@ -34,10 +34,10 @@ bool is_utf8(std::string_view text) {
 
 }  // namespace
 
-Api::Api(ApiConfig config, service::KvService& service, const env::Clock& clock, env::Loop& loop)
+Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loop& loop)
     : config_(std::move(config)),
       group_{.service = &service,
-             .authorizer = std::make_unique<service::Authorizer>(service),
+             .authorizer = std::make_unique<Authorizer>(service),
              .headers = Headers(config_.cluster, config_.self)},
       methods_(method_table()),
       responder_(config_, clock, methods_),
@@ -65,7 +65,7 @@ void Api::shut_down() {
   services_->health.shut_down();
   services_->auth.shut_down();
   services_->snapshots.shut_down();
-  services_->large_answers.shut_down();
+  services_->large_responses.shut_down();
   services_->watches.shut_down();
   services_->keep_alives.shut_down();
 }
@@ -113,7 +113,7 @@ void Api::on_message(rpc::Call& call, Buffer message) {
     return;
   }
   Request request{context_, call, group_, call.deadline(), std::move(message)};
-  admit(request);
+  authenticate_and_dispatch(request);
 }
 
 void Api::on_half_close(rpc::Call& call) {
@@ -156,7 +156,7 @@ RpcStatus Api::accept(const rpc::Call& call) {
 RpcStatus Api::check_member(const rpc::Call& call, ByteView message) const {
   if (group_.service->is_learner()) {
     const OnLearner rule = methods_.of(call).traits.on_learner;
-    if (rule == OnLearner::refused || (rule == OnLearner::if_serializable && !kv::is_serializable_range(message))) {
+    if (rule == OnLearner::refused || (rule == OnLearner::if_serializable && !store::is_serializable_range(message))) {
       return kNotForLearners;
     }
   }

@@ -19,7 +19,7 @@ namespace quorate::etcd {
 class Api : public rpc::Handler {
  public:
   /// `service` must outlive the Api.
-  Api(ApiConfig config, service::KvService& service, const env::Clock& clock, env::Loop& loop);
+  Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loop& loop);
   ~Api() override;
   Api(const Api&) = delete;
   Api& operator=(const Api&) = delete;
@@ -35,7 +35,7 @@ class Api : public rpc::Handler {
   void shut_down();
 
   [[nodiscard]] std::span<const MethodStats> method_stats() const { return methods_.stats(); }
-  [[nodiscard]] const CallTimes& call_times() const { return responder_.times(); }
+  [[nodiscard]] const CallLatencies& call_latencies() const { return responder_.times(); }
   [[nodiscard]] const ClientVersions& client_versions() const { return client_versions_; }
   [[nodiscard]] std::size_t watch_stream_count() const;
 

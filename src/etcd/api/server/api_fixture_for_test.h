@@ -50,16 +50,16 @@ class ApiTest : public ::testing::Test {
     }
     return result;
   }
-  service::Answer ok(std::int64_t revision, const google::protobuf::Message& body) {
+  service::Response ok(std::int64_t revision, const google::protobuf::Message& body) {
     return {.revision = revision, .term = Term(3), .body = Buffer::copy_of(body.SerializeAsString())};
   }
-  void answer(std::size_t index, const service::Answer& answer) {
-    service.answer(index, answer);
+  void respond(std::size_t index, const service::Response& response) {
+    service.respond(index, response);
     run();
   }
 
-  service::testing::FakeTime time;
-  service::testing::FakeService service;
+  testing::FakeTime time;
+  testing::FakeService service;
   rpc::ClientMemory memory{1U << 30, [](std::string_view, std::size_t) {}};
   Api api;
   rpc::testing::TestHttp http;

@@ -13,21 +13,21 @@ namespace {
 
 using service::Outcome;
 
-TEST_F(ApiTest, PassesARequestUnchangedAndPutsTheHeaderBeforeTheAnswer) {
+TEST_F(ApiTest, PassesARequestUnchangedAndPutsTheHeaderBeforeTheResponse) {
   pb::RangeRequest request;
   request.set_key("k");
   request.set_limit(5);
   const auto stream = unary("/etcdserverpb.KV/Range", request);
-  ASSERT_EQ(service.asked.size(), 1U);
-  EXPECT_EQ(service.asked[0].what, "range");
-  EXPECT_EQ(service.asked[0].request, request.SerializeAsString());
-  EXPECT_EQ(service.asked[0].deadline, Instant::max());
+  ASSERT_EQ(service.submitted.size(), 1U);
+  EXPECT_EQ(service.submitted[0].what, "range");
+  EXPECT_EQ(service.submitted[0].request, request.SerializeAsString());
+  EXPECT_EQ(service.submitted[0].deadline, Instant::max());
   pb::RangeResponse body;
   body.set_count(1);
   auto& kv = *body.add_kvs();
   kv.set_key("k");
   kv.set_value("v");
-  answer(0, ok(17, body));
+  respond(0, ok(17, body));
   const auto got = message<pb::RangeResponse>(stream);
   EXPECT_EQ(got.header().cluster_id(), 0xC1U);
   EXPECT_EQ(got.header().member_id(), 7U);
@@ -53,11 +53,11 @@ TEST_F(ApiTest, AsksTheServiceForEachMethod) {
       {"/etcdserverpb.Maintenance/Hash", "hash_kv"},
   };
   for (const auto& [path, what] : rows) {
-    const std::size_t before = service.asked.size();
+    const std::size_t before = service.submitted.size();
     const auto stream = unary(path, pb::StatusRequest());
-    ASSERT_EQ(service.asked.size(), before + 1) << path;
-    EXPECT_EQ(service.asked.back().what, what);
-    answer(before, ok(static_cast<std::int64_t>(before) + 2, pb::StatusResponse()));
+    ASSERT_EQ(service.submitted.size(), before + 1) << path;
+    EXPECT_EQ(service.submitted.back().what, what);
+    respond(before, ok(static_cast<std::int64_t>(before) + 2, pb::StatusResponse()));
     EXPECT_EQ(response(stream).status(), "0") << path;
     EXPECT_EQ(message<pb::PutResponse>(stream).header().revision(), static_cast<std::int64_t>(before) + 2);
   }
@@ -66,45 +66,45 @@ TEST_F(ApiTest, AsksTheServiceForEachMethod) {
 TEST_F(ApiTest, GivesFailuresEtcdsCodesAndTexts) {
   struct Row {
     Outcome outcome;
-    kv::Failure failure;
+    store::Failure failure;
     const char* code;
     const char* text;
   };
   const Row rows[] = {
-      {Outcome::failed, kv::Failure::empty_key, "3", "etcdserver: key is not provided"},
-      {Outcome::failed, kv::Failure::key_not_found, "3", "etcdserver: key not found"},
-      {Outcome::failed, kv::Failure::value_provided, "3", "etcdserver: value is provided"},
-      {Outcome::failed, kv::Failure::lease_provided, "3", "etcdserver: lease is provided"},
-      {Outcome::failed, kv::Failure::too_many_ops, "3", "etcdserver: too many operations in txn request"},
-      {Outcome::failed, kv::Failure::duplicate_key, "3", "etcdserver: duplicate key given in txn request"},
-      {Outcome::failed, kv::Failure::invalid_sort_option, "3", "etcdserver: invalid sort option"},
-      {Outcome::failed, kv::Failure::compacted, "11", "etcdserver: mvcc: required revision has been compacted"},
-      {Outcome::failed, kv::Failure::future_revision, "11", "etcdserver: mvcc: required revision is a future revision"},
-      {Outcome::failed, kv::Failure::no_space, "8", "etcdserver: mvcc: database space exceeded"},
-      {Outcome::failed, kv::Failure::lease_not_found, "5", "etcdserver: requested lease not found"},
-      {Outcome::failed, kv::Failure::lease_exists, "9", "etcdserver: lease already exists"},
-      {Outcome::failed, kv::Failure::lease_ttl_too_large, "11", "etcdserver: too large lease TTL"},
-      {Outcome::failed, kv::Failure::member_not_found, "5", "etcdserver: member not found"},
-      {Outcome::no_leader, kv::Failure::none, "14", "etcdserver: no leader"},
-      {Outcome::leader_changed, kv::Failure::none, "14", "etcdserver: leader changed"},
-      {Outcome::timed_out, kv::Failure::none, "14", "etcdserver: request timed out"},
-      {Outcome::timed_out_leader_lost, kv::Failure::none, "14",
+      {Outcome::failed, store::Failure::empty_key, "3", "etcdserver: key is not provided"},
+      {Outcome::failed, store::Failure::key_not_found, "3", "etcdserver: key not found"},
+      {Outcome::failed, store::Failure::value_provided, "3", "etcdserver: value is provided"},
+      {Outcome::failed, store::Failure::lease_provided, "3", "etcdserver: lease is provided"},
+      {Outcome::failed, store::Failure::too_many_ops, "3", "etcdserver: too many operations in txn request"},
+      {Outcome::failed, store::Failure::duplicate_key, "3", "etcdserver: duplicate key given in txn request"},
+      {Outcome::failed, store::Failure::invalid_sort_option, "3", "etcdserver: invalid sort option"},
+      {Outcome::failed, store::Failure::compacted, "11", "etcdserver: mvcc: required revision has been compacted"},
+      {Outcome::failed, store::Failure::future_revision, "11", "etcdserver: mvcc: required revision is a future revision"},
+      {Outcome::failed, store::Failure::no_space, "8", "etcdserver: mvcc: database space exceeded"},
+      {Outcome::failed, store::Failure::lease_not_found, "5", "etcdserver: requested lease not found"},
+      {Outcome::failed, store::Failure::lease_exists, "9", "etcdserver: lease already exists"},
+      {Outcome::failed, store::Failure::lease_ttl_too_large, "11", "etcdserver: too large lease TTL"},
+      {Outcome::failed, store::Failure::member_not_found, "5", "etcdserver: member not found"},
+      {Outcome::no_leader, store::Failure::none, "14", "etcdserver: no leader"},
+      {Outcome::leader_changed, store::Failure::none, "14", "etcdserver: leader changed"},
+      {Outcome::timed_out, store::Failure::none, "14", "etcdserver: request timed out"},
+      {Outcome::timed_out_leader_lost, store::Failure::none, "14",
        "etcdserver: request timed out, possibly due to previous leader failure"},
-      {Outcome::timed_out_connection, kv::Failure::none, "14",
+      {Outcome::timed_out_connection, store::Failure::none, "14",
        "etcdserver: request timed out, possibly due to connection lost"},
-      {Outcome::too_many_requests, kv::Failure::none, "8", "etcdserver: too many requests"},
-      {Outcome::request_too_large, kv::Failure::none, "3", "etcdserver: request is too large"},
-      {Outcome::no_space, kv::Failure::none, "8", "etcdserver: mvcc: database space exceeded"},
-      {Outcome::corrupt, kv::Failure::none, "15", "etcdserver: corrupt cluster"},
-      {Outcome::not_leader, kv::Failure::none, "9", "etcdserver: not leader"},
-      {Outcome::bad_transferee, kv::Failure::none, "9", "etcdserver: bad leader transferee"},
-      {Outcome::timed_out_transfer, kv::Failure::none, "2",
+      {Outcome::too_many_requests, store::Failure::none, "8", "etcdserver: too many requests"},
+      {Outcome::request_too_large, store::Failure::none, "3", "etcdserver: request is too large"},
+      {Outcome::no_space, store::Failure::none, "8", "etcdserver: mvcc: database space exceeded"},
+      {Outcome::corrupt, store::Failure::none, "15", "etcdserver: corrupt cluster"},
+      {Outcome::not_leader, store::Failure::none, "9", "etcdserver: not leader"},
+      {Outcome::bad_transferee, store::Failure::none, "9", "etcdserver: bad leader transferee"},
+      {Outcome::timed_out_transfer, store::Failure::none, "2",
        "etcdserver: request timed out, leader transfer took too long"},
-      {Outcome::stopped, kv::Failure::none, "14", "etcdserver: server stopped"},
+      {Outcome::stopped, store::Failure::none, "14", "etcdserver: server stopped"},
   };
   for (const Row& row : rows) {
     const auto stream = unary("/etcdserverpb.KV/Put", pb::PutRequest());
-    answer(service.asked.size() - 1, {.outcome = row.outcome, .failure = row.failure});
+    respond(service.submitted.size() - 1, {.outcome = row.outcome, .failure = row.failure});
     EXPECT_EQ(response(stream).status(), row.code) << row.text;
     EXPECT_EQ(response(stream).text(), row.text);
     EXPECT_TRUE(response(stream).messages.empty());
@@ -113,9 +113,9 @@ TEST_F(ApiTest, GivesFailuresEtcdsCodesAndTexts) {
 
 TEST_F(ApiTest, PassesTheClientsDeadlineAndReportsIt) {
   const auto stream = unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"grpc-timeout", "500m"}});
-  EXPECT_EQ(service.asked[0].deadline, time.instant + std::chrono::milliseconds(500));
+  EXPECT_EQ(service.submitted[0].deadline, time.instant + std::chrono::milliseconds(500));
   time.pass(std::chrono::milliseconds(500));
-  answer(0, {.outcome = Outcome::timed_out});
+  respond(0, {.outcome = Outcome::timed_out});
   EXPECT_EQ(response(stream).status(), "4");
   EXPECT_EQ(response(stream).text(), "context deadline exceeded");
 }
@@ -125,22 +125,22 @@ TEST_F(ApiTest, AbandonsRequestsOfDisconnectedClients) {
   unary("/etcdserverpb.KV/Range", pb::RangeRequest());
   wire->client.reset(stream);
   run();
-  EXPECT_EQ(service.abandoned, std::vector<service::Ticket>{1});
+  EXPECT_EQ(service.abandoned, std::vector<Ticket>{1});
   const auto third = unary("/etcdserverpb.KV/Put", pb::PutRequest());  // uses the slot that became free
-  answer(1, ok(5, pb::RangeResponse()));
-  answer(2, ok(6, pb::PutResponse()));
+  respond(1, ok(5, pb::RangeResponse()));
+  respond(2, ok(6, pb::PutResponse()));
   EXPECT_EQ(message<pb::PutResponse>(third).header().revision(), 6);
   unary("/etcdserverpb.KV/Put", pb::PutRequest());
   wire.reset();
-  EXPECT_EQ(service.abandoned, (std::vector<service::Ticket>{1, 4}));
+  EXPECT_EQ(service.abandoned, (std::vector<Ticket>{1, 4}));
 }
 
 TEST_F(ApiTest, RefusesAClientOfAnotherStoreOfVersion02) {
   const auto refused = unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"quorate-group", "2"}});
   EXPECT_EQ(response(refused).status(), "3");
-  EXPECT_TRUE(service.asked.empty());
+  EXPECT_TRUE(service.submitted.empty());
   unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"quorate-group", "1"}});
-  EXPECT_EQ(service.asked.size(), 1U);
+  EXPECT_EQ(service.submitted.size(), 1U);
 }
 
 TEST_F(ApiTest, FailsAtOnceWithoutALeaderIfTheClientRequiresOne) {
@@ -148,9 +148,9 @@ TEST_F(ApiTest, FailsAtOnceWithoutALeaderIfTheClientRequiresOne) {
   const auto stream = unary("/etcdserverpb.KV/Range", pb::RangeRequest(), {{"hasleader", "true"}});
   EXPECT_EQ(response(stream).status(), "14");
   EXPECT_EQ(response(stream).text(), "etcdserver: no leader");
-  EXPECT_TRUE(service.asked.empty());
+  EXPECT_TRUE(service.submitted.empty());
   unary("/etcdserverpb.KV/Range", pb::RangeRequest());
-  EXPECT_EQ(service.asked.size(), 1U);
+  EXPECT_EQ(service.submitted.size(), 1U);
 }
 
 /// The same as etcd 3.7.3.
@@ -163,7 +163,7 @@ TEST_F(ApiTest, ALearnerServesItsStatusItsOwnStateAndBackups) {
   EXPECT_EQ(response(status).status(), "0");
   EXPECT_TRUE(message<pb::StatusResponse>(status).islearner());
   unary("/etcdserverpb.KV/Range", serializable);
-  EXPECT_EQ(service.asked.size(), 1U);
+  EXPECT_EQ(service.submitted.size(), 1U);
   unary("/etcdserverpb.Maintenance/Snapshot", pb::SnapshotRequest());
   EXPECT_EQ(service.pins.size(), 1U);
   for (const char* path :
@@ -179,7 +179,7 @@ TEST_F(ApiTest, ALearnerServesItsStatusItsOwnStateAndBackups) {
     run();
     EXPECT_EQ(response(refused).status(), "9") << path;
   }
-  EXPECT_EQ(service.asked.size(), 1U);
+  EXPECT_EQ(service.submitted.size(), 1U);
 }
 
 TEST_F(ApiTest, RefusesAnApiVersionThatIsNotUtf8) {
@@ -187,14 +187,14 @@ TEST_F(ApiTest, RefusesAnApiVersionThatIsNotUtf8) {
   EXPECT_EQ(response(stream).status(), "3");
   EXPECT_EQ(response(stream).text(), "etcdserver: invalid client api version");
   unary("/etcdserverpb.KV/Range", pb::RangeRequest(), {{"client-api-version", "3.6"}});
-  EXPECT_EQ(service.asked.size(), 1U);
+  EXPECT_EQ(service.submitted.size(), 1U);
 }
 
 TEST_F(ApiTest, ListsTheMembersById) {
   pb::Member published;
   published.set_name("n1");
   published.add_clienturls("http://c1");
-  service.fake_store.members_now[NodeId(7)] = kv::with_version(Buffer::adopt(published.SerializeAsString()), 1);
+  service.fake_store.members_now[NodeId(7)] = store::with_version(Buffer::adopt(published.SerializeAsString()), 1);
   const auto stream = unary("/etcdserverpb.Cluster/MemberList", pb::MemberListRequest());
   const auto list = message<pb::MemberListResponse>(stream);
   ASSERT_EQ(list.members_size(), 3);
@@ -209,16 +209,16 @@ TEST_F(ApiTest, ListsTheMembersById) {
   linearizable.set_linearizable(true);
   const auto later = unary("/etcdserverpb.Cluster/MemberList", linearizable);
   EXPECT_FALSE(response(later).is_closed);
-  EXPECT_EQ(service.asked.at(0).what, "barrier_read");
+  EXPECT_EQ(service.submitted.at(0).what, "barrier_read");
   service.core.membership.voters = {NodeId(8)};
   service.core.term = Term(4);
-  answer(0, {.revision = 9, .term = Term(4)});
+  respond(0, {.revision = 9, .term = Term(4)});
   EXPECT_EQ(message<pb::MemberListResponse>(later).members_size(), 1);
   EXPECT_EQ(message<pb::MemberListResponse>(later).header().revision(), 0);
   EXPECT_EQ(message<pb::MemberListResponse>(later).header().raft_term(), 4U);
 }
 
-TEST_F(ApiTest, TellsItsStatus) {
+TEST_F(ApiTest, ReportsItsStatus) {
   service.fake_store.revision_now = 33;
   service.fake_store.alarms_now = {{7, 1}};
   service.core.leader = NodeId();
@@ -243,19 +243,19 @@ TEST_F(ApiTest, ShowsNoStateBeforeTheMemberHasCaughtUp) {
   const auto refused = unary("/etcdserverpb.Maintenance/Status", pb::StatusRequest());
   EXPECT_EQ(response(watch).status(), "14");
   EXPECT_EQ(response(watch).text(), kWaitsForLeader.text);
-  ASSERT_EQ(service.asked.size(), 1U);
-  EXPECT_EQ(service.asked[0].what, "await_catch_up");
-  answer(0, {.outcome = Outcome::catching_up});
+  ASSERT_EQ(service.submitted.size(), 1U);
+  EXPECT_EQ(service.submitted[0].what, "await_catch_up");
+  respond(0, {.outcome = Outcome::catching_up});
   EXPECT_EQ(response(refused).status(), "14");
   EXPECT_EQ(response(refused).text(), kCatchingUp.text);
   const auto status = unary("/etcdserverpb.Maintenance/Status", pb::StatusRequest());
   service.fake_store.revision_now = 33;
   service.catch_up = Outcome::ok;
-  answer(1, {});
+  respond(1, {});
   EXPECT_EQ(message<pb::StatusResponse>(status).header().revision(), 33);
   service.catch_up = Outcome::waits_for_leader;
   const auto members = unary("/etcdserverpb.Cluster/MemberList", pb::MemberListRequest());
-  answer(2, {.outcome = Outcome::waits_for_leader});
+  respond(2, {.outcome = Outcome::waits_for_leader});
   EXPECT_EQ(response(members).status(), "0") << "it shows no revision, and an operator needs it for the repair";
 }
 
@@ -270,12 +270,12 @@ TEST_F(ApiTest, DescribesOnlyItselfWhileItCatchesUp) {
   EXPECT_EQ(description.node().not_ready(), "it is catching up");
 }
 
-TEST_F(ApiTest, AnswersHashAndDefragment) {
+TEST_F(ApiTest, ServesHashAndDefragment) {
   const auto hash = unary("/etcdserverpb.Maintenance/Hash", pb::HashRequest());
   pb::HashKVResponse whole;
   whole.set_hash(77);
   whole.set_compact_revision(4);
-  answer(0, ok(9, whole));
+  respond(0, ok(9, whole));
   EXPECT_EQ(message<pb::HashResponse>(hash).hash(), 77U);
   auto expected = message<pb::HashResponse>(hash);  // only header and hash
   expected.set_hash(77);
@@ -290,10 +290,10 @@ TEST_F(ApiTest, TransfersLeadership) {
   pb::MoveLeaderRequest request;
   request.set_targetid(77);
   const auto stream = unary("/etcdserverpb.Maintenance/MoveLeader", request);
-  answer(0, {});  // the read round
-  EXPECT_EQ(service.asked.at(1).what, "move_leader");
-  EXPECT_EQ(service.asked.at(1).request, "77");
-  answer(1, {});
+  respond(0, {});  // the read round
+  EXPECT_EQ(service.submitted.at(1).what, "move_leader");
+  EXPECT_EQ(service.submitted.at(1).request, "77");
+  respond(1, {});
   EXPECT_EQ(response(stream).messages, std::vector<std::string>{""});
   EXPECT_EQ(response(stream).status(), "0");
 }
@@ -303,16 +303,16 @@ TEST_F(ApiTest, ChangesTheMembers) {
   request.add_peerurls("http://e:1");
   request.set_islearner(true);
   const auto stream = unary("/etcdserverpb.Cluster/MemberAdd", request);
-  answer(0, {});  // the read round
-  ASSERT_EQ(service.asked.size(), 2U);
-  const auto change = service::decode_member_change(service.asked[1].request);
+  respond(0, {});  // the read round
+  ASSERT_EQ(service.submitted.size(), 2U);
+  const auto change = service::decode_member_change(service.submitted[1].request);
   ASSERT_TRUE(change.has_value());
   EXPECT_EQ(change->kind, service::MemberChange::Kind::add_learner);
   EXPECT_EQ(change->max_learners, 1U);
   EXPECT_EQ(change->urls, "http://e:1");
   service.core.membership.learners = {NodeId(9)};
   service.core.membership.voters = {NodeId(7), NodeId(8)};
-  answer(1, {.term = Term(3), .body = service::encode_member_answer(NodeId(9))});
+  respond(1, {.term = Term(3), .body = service::encode_member_response(NodeId(9))});
   const auto added = message<pb::MemberAddResponse>(stream);
   EXPECT_EQ(added.member().id(), 9U);
   EXPECT_TRUE(added.member().islearner());
@@ -333,7 +333,7 @@ TEST_F(ApiTest, RefusesInvalidMemberUrls) {
     EXPECT_EQ(response(stream).status(), "3") << url;
     EXPECT_TRUE(response(stream).text().starts_with(words)) << response(stream).text();
   }
-  EXPECT_TRUE(service.asked.empty());
+  EXPECT_TRUE(service.submitted.empty());
 }
 
 TEST_F(ApiTest, NamesUnknownMethods) {
@@ -371,7 +371,7 @@ TEST_F(ApiTest, StreamsASmallRangeInOneMessage) {
   pb::RangeResponse found;
   found.add_kvs()->set_key("a");
   found.set_count(1);
-  answer(0, ok(12, found));
+  respond(0, ok(12, found));
   EXPECT_EQ(response(stream).status(), "0");
   EXPECT_EQ(response(stream).messages.size(), 1U);
   const auto part = message<pb::RangeStreamResponse>(stream).range_response();
@@ -391,7 +391,7 @@ TEST_F(ApiTest, StreamsRangesOnlyInKeyOrder) {
   request.set_min_mod_revision(2);
   const auto filtered = unary("/etcdserverpb.KV/RangeStream", request);
   EXPECT_EQ(response(filtered).text(), "RangeStream does not support revision filters");
-  EXPECT_TRUE(service.asked.empty());
+  EXPECT_TRUE(service.submitted.empty());
 }
 
 TEST_F(ApiTest, ListsTheHealthOfItsServices) {
@@ -399,7 +399,7 @@ TEST_F(ApiTest, ListsTheHealthOfItsServices) {
   EXPECT_EQ(response(list).messages.at(0), std::string("\x0A\x06\x0A\x00\x12\x02\x08\x01", 8)) << "as etcd 3.7.3";
 }
 
-TEST_F(ApiTest, AnswersHealthChecks) {
+TEST_F(ApiTest, ServesHealthChecks) {
   const auto good = unary("/grpc.health.v1.Health/Check", pb::StatusRequest());
   EXPECT_EQ(response(good).messages.at(0), "\x08\x01");
   const auto unknown = wire->client.unary("/grpc.health.v1.Health/Check", "\x0A\x01x");
@@ -433,8 +433,8 @@ TEST_F(ApiTest, EndsItsStreamsWhenItShutsDown) {
 TEST_F(ApiTest, CountsCallsByMethodAndCode) {
   unary("/etcdserverpb.KV/Put", pb::PutRequest());
   unary("/etcdserverpb.KV/Put", pb::PutRequest());
-  answer(0, ok(2, pb::PutResponse()));
-  answer(1, {.outcome = Outcome::no_leader});
+  respond(0, ok(2, pb::PutResponse()));
+  respond(1, {.outcome = Outcome::no_leader});
   const auto stats = api.method_stats();
   const auto put = std::find_if(stats.begin(), stats.end(), [](const MethodStats& row) { return row.method == "Put"; });
   ASSERT_NE(put, stats.end());
@@ -455,22 +455,22 @@ std::string renewal(std::int64_t id) {
   return request.SerializeAsString();
 }
 
-TEST_F(ApiTest, AnswersRenewalsInTheOrderOfTheRequests) {
+TEST_F(ApiTest, RespondsToRenewalsInTheOrderOfTheRequests) {
   const auto stream = wire->client.open("/etcdserverpb.Lease/LeaseKeepAlive");
   for (const std::int64_t id : {1, 2, 3}) {
     wire->client.send(stream, renewal(id));
   }
   run();
-  ASSERT_EQ(service.asked.size(), 3U);
-  EXPECT_EQ(service.asked[1].request, renewal(2));
+  ASSERT_EQ(service.submitted.size(), 3U);
+  EXPECT_EQ(service.submitted[1].request, renewal(2));
   pb::LeaseKeepAliveResponse body;
   body.set_id(2);
   body.set_ttl(0);
-  answer(1, ok(8, body));
+  respond(1, ok(8, body));
   EXPECT_TRUE(response(stream).messages.empty());
   body.set_id(1);
   body.set_ttl(60);
-  answer(0, ok(7, body));
+  respond(0, ok(7, body));
   EXPECT_EQ(message<pb::LeaseKeepAliveResponse>(stream, 0).ttl(), 60);
   EXPECT_EQ(message<pb::LeaseKeepAliveResponse>(stream, 0).header().revision(), 7);
   EXPECT_EQ(message<pb::LeaseKeepAliveResponse>(stream, 1).id(), 2);
@@ -478,7 +478,7 @@ TEST_F(ApiTest, AnswersRenewalsInTheOrderOfTheRequests) {
   run();
   EXPECT_FALSE(response(stream).is_closed);
   body.set_id(3);
-  answer(2, ok(8, body));
+  respond(2, ok(8, body));
   EXPECT_EQ(response(stream).messages.size(), 3U);
   EXPECT_EQ(response(stream).status(), "0");
 }
@@ -493,12 +493,12 @@ TEST_F(ApiTest, DelaysRenewalsAboveTheLimit) {
   }
   wire->client.half_close(stream);
   run();
-  EXPECT_EQ(service.asked.size(), limit);
+  EXPECT_EQ(service.submitted.size(), limit);
   for (std::size_t i = 0; i < all; ++i) {
-    ASSERT_LT(i, service.asked.size());
-    EXPECT_LE(service.asked.size() - i, limit);
-    EXPECT_EQ(service.asked[i].request, renewal(static_cast<std::int64_t>(i + 1)));
-    answer(i, ok(7, pb::LeaseKeepAliveResponse()));
+    ASSERT_LT(i, service.submitted.size());
+    EXPECT_LE(service.submitted.size() - i, limit);
+    EXPECT_EQ(service.submitted[i].request, renewal(static_cast<std::int64_t>(i + 1)));
+    respond(i, ok(7, pb::LeaseKeepAliveResponse()));
   }
   EXPECT_EQ(response(stream).messages.size(), all);
   EXPECT_EQ(response(stream).status(), "0");
@@ -507,12 +507,12 @@ TEST_F(ApiTest, DelaysRenewalsAboveTheLimit) {
 TEST_F(ApiTest, WaitsForTheEndOfAnElectionEvenIfTheClientRequiresALeader) {
   service.without_leader = std::chrono::milliseconds(999);
   unary("/etcdserverpb.KV/Range", pb::RangeRequest(), {{"hasleader", "true"}});
-  EXPECT_EQ(service.asked.size(), 1U);
+  EXPECT_EQ(service.submitted.size(), 1U);
   service.without_leader = std::chrono::milliseconds(2999);
   const auto stream = wire->client.open("/etcdserverpb.Lease/LeaseKeepAlive", {{"hasleader", "true"}});
   wire->client.send(stream, renewal(1));
   run();
-  EXPECT_EQ(service.asked.size(), 2U);
+  EXPECT_EQ(service.submitted.size(), 2U);
   EXPECT_FALSE(response(stream).is_closed);
   service.without_leader = std::chrono::seconds(3);
   const auto late = wire->client.open("/etcdserverpb.Watch/Watch", {{"hasleader", "true"}});
@@ -536,10 +536,10 @@ TEST_F(ApiTest, DrainingEndsStreamsAfterTheirRenewalsAndContinuesUnaryCalls) {
   EXPECT_EQ(api.waiting_calls(), 2U);
   pb::LeaseKeepAliveResponse body;
   body.set_ttl(60);
-  answer(1, ok(7, body));
+  respond(1, ok(7, body));
   EXPECT_EQ(message<pb::LeaseKeepAliveResponse>(waits).ttl(), 60);
   EXPECT_TRUE(response(waits).is_closed);
-  answer(0, ok(7, pb::PutResponse()));
+  respond(0, ok(7, pb::PutResponse()));
   EXPECT_EQ(response(put).status(), "0");
   EXPECT_EQ(api.waiting_calls(), 0U);
 }
@@ -549,10 +549,10 @@ TEST_F(ApiTest, EndsAStreamOfRenewalsAtAFailure) {
   wire->client.send(stream, renewal(1));
   wire->client.send(stream, renewal(2));
   run();
-  answer(0, {.outcome = Outcome::no_leader});
+  respond(0, {.outcome = Outcome::no_leader});
   EXPECT_EQ(response(stream).status(), "14");
   EXPECT_EQ(response(stream).text(), "etcdserver: no leader");
-  EXPECT_EQ(service.abandoned, std::vector<service::Ticket>{2});
+  EXPECT_EQ(service.abandoned, std::vector<Ticket>{2});
 }
 
 }  // namespace

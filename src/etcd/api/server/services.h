@@ -7,7 +7,7 @@
 #include "etcd/api/recipes/recipe_service.h"
 #include "etcd/api/services/auth_service.h"
 #include "etcd/api/services/health_service.h"
-#include "etcd/api/services/large_answers.h"
+#include "etcd/api/services/large_responses.h"
 #include "etcd/api/services/snapshot_service.h"
 
 namespace quorate::etcd {
@@ -19,7 +19,7 @@ struct Services {
         auth(api),
         health(api.responder),
         snapshots(api),
-        large_answers(api),
+        large_responses(api),
         recipes(api, server) {}
 
   BidiStreams watches;
@@ -27,7 +27,7 @@ struct Services {
   AuthService auth;
   HealthService health;
   SnapshotService snapshots;
-  LargeAnswers large_answers;
+  LargeResponses large_responses;
   RecipeService recipes;  ///< destroyed first, because its calls use all the other services
 };
 

@@ -15,7 +15,7 @@ namespace {
 
 namespace pb = etcdserverpb;
 using auth::Operation;
-using auth::Refusal;
+using auth::AuthError;
 
 /// Overwrites a password that is not needed any more.
 void wipe(std::string& secret) {
@@ -129,9 +129,9 @@ void AuthService::serve(Operation operation, Request& request) {
   std::optional<AuthRequest> decoded = read_auth_request(operation, request.message.view());
   if (operation != Operation::authenticate && operation != Operation::user_add &&
       operation != Operation::user_change_password) {
-    request.ask(reply_with_body, [&](Request& kept, service::AnswerTo to) {
-      return decoded ? kept.group.service->auth(operation, decoded->fields, kept.client, to)
-                     : kept.group.service->auth(Operation(), {}, kept.client, to);  // answered as malformed
+    request.call_service(reply_with_body, [&](Request& pending, service::ResponseCallback to) {
+      return decoded ? pending.group.service->auth(operation, decoded->fields, pending.client, to)
+                     : pending.group.service->auth(Operation(), {}, pending.client, to);  // answered as malformed
     });
   } else if (!decoded) {
     request.finish(kMalformed);
@@ -149,20 +149,20 @@ void AuthService::begin_with_password(Waiting& waiting) {
   const Operation operation = waiting.request.operation;
   const auth::AuthState& state = waiting.group->service->store().auth();
   if (operation == Operation::authenticate) {
-    state.is_enabled() ? check_password(waiting) : finish(waiting, status_of(Refusal::not_enabled));
+    state.is_enabled() ? check_password(waiting) : finish(waiting, status_of(AuthError::not_enabled));
     return;
   }
   // While authentication is on, clients without the role root are refused here, before they cost the time of a hash.
-  if (const Refusal refusal = state.check_root(waiting.client.caller()); refusal != Refusal::none) {
+  if (const AuthError refusal = state.check_root(waiting.client.caller()); refusal != AuthError::none) {
     finish(waiting, status_of(refusal));
     return;
   }
   const bool has_password =
       operation == Operation::user_add ? !waiting.request.fields.no_password : !waiting.request.password.empty();
   if (!has_password) {
-    ask(waiting);
+    call_service(waiting);
   } else if (waiting.request.password.size() > kMaxPasswordBytes) {
-    finish(waiting, status_of(Refusal::password_too_long));
+    finish(waiting, status_of(AuthError::password_too_long));
   } else if (!api_.config.passwords->hash(std::exchange(waiting.request.password, {}),
                                           Callback<std::string>::to<&AuthService::on_hashed>(this, waiting.number))) {
     finish(waiting, kTooManyRequests);
@@ -172,7 +172,7 @@ void AuthService::begin_with_password(Waiting& waiting) {
 void AuthService::on_hashed(std::uint64_t number, std::string hash) {
   if (Waiting* waiting = find(number); waiting != nullptr) {
     waiting->request.fields.password = std::move(hash);
-    ask(*waiting);
+    call_service(*waiting);
   }
 }
 
@@ -193,57 +193,57 @@ void AuthService::on_checked(std::uint64_t number, bool fits) {
   }
   const auth::AuthState& state = waiting->group->service->store().auth();
   if (!state.is_enabled()) {
-    finish(*waiting, status_of(Refusal::not_enabled));
+    finish(*waiting, status_of(AuthError::not_enabled));
   } else if (state.revision() != waiting->checked_revision) {
     check_password(*waiting);
   } else if (fits) {
-    give_token(*waiting);
+    assign_token(*waiting);
   } else {
     const auth::User* user = state.find_user(waiting->request.fields.name);
-    finish(*waiting, status_of(user != nullptr && user->no_password ? Refusal::no_password_user
-                                                                    : Refusal::authentication_failed));
+    finish(*waiting, status_of(user != nullptr && user->no_password ? AuthError::no_password_user
+                                                                    : AuthError::authentication_failed));
   }
 }
 
-void AuthService::give_token(Waiting& waiting) {
-  const service::KvService& service = *waiting.group->service;
-  if (SignedTokens* tokens = api_.config.signed_tokens; tokens != nullptr) {
+void AuthService::assign_token(Waiting& waiting) {
+  const KvService& service = *waiting.group->service;
+  if (TokenSigner* tokens = api_.config.token_signer; tokens != nullptr) {
     const Result<std::string> token = tokens->sign(waiting.request.fields.name, waiting.checked_revision);
     if (!token) {
       finish(waiting, {rpc::Code::unknown, token.error().text});
       return;
     }
-    answer(waiting, service.store().revision(), service.status().term, auth::token_reply(*token));
+    respond(waiting, service.store().revision(), service.status().term, auth::token_reply(*token));
     return;
   }
   waiting.request.fields.token = new_token(*api_.config.entropy);
-  waiting.client = service::Client::node(waiting.call->deadline());
+  waiting.client = Client::node(waiting.call->deadline());
   waiting.client.auth_revision = waiting.checked_revision;
-  ask(waiting);
+  call_service(waiting);
 }
 
-void AuthService::ask(Waiting& waiting) {
+void AuthService::call_service(Waiting& waiting) {
   waiting.ticket = waiting.group->service->auth(waiting.request.operation, waiting.request.fields, waiting.client,
-                                                service::AnswerTo::to<&AuthService::on_answer>(this, waiting.number));
+                                                service::ResponseCallback::to<&AuthService::on_response>(this, waiting.number));
 }
 
-void AuthService::on_answer(std::uint64_t number, const service::Answer& answer_of_service) {
+void AuthService::on_response(std::uint64_t number, const service::Response& service_response) {
   Waiting* waiting = find(number);
   if (waiting == nullptr) {
     return;
   }
   waiting->ticket = 0;
-  if (answer_of_service.outcome == service::Outcome::ok) {
-    answer(*waiting, answer_of_service.revision, answer_of_service.term, answer_of_service.body);
+  if (service_response.outcome == service::Outcome::ok) {
+    respond(*waiting, service_response.revision, service_response.term, service_response.body);
   } else if (waiting->request.operation == Operation::authenticate &&
-             answer_of_service.failure == kv::failure_of(Refusal::old_revision)) {
+             service_response.failure == store::failure_of(AuthError::old_revision)) {
     check_password(*waiting);
   } else {
-    finish(*waiting, api_.responder.status_for(*waiting->call, answer_of_service));
+    finish(*waiting, api_.responder.status_for(*waiting->call, service_response));
   }
 }
 
-void AuthService::answer(Waiting& waiting, std::int64_t revision, Term term, Buffer body) {
+void AuthService::respond(Waiting& waiting, std::int64_t revision, Term term, Buffer body) {
   const std::array<Buffer, 2> parts = {waiting.group->headers.header(revision, term), std::move(body)};
   api_.responder.send(*waiting.call, parts);
   finish(waiting, {});

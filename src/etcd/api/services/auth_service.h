@@ -44,22 +44,22 @@ class AuthService final : public rpc::CallOwner {
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
     Group* group = nullptr;
-    service::Client client;
+    Client client;
     AuthRequest request;
     std::uint64_t checked_revision = 0;  ///< the auth revision at which the password was checked
-    service::Ticket ticket = 0;
-    std::size_t place = 0;
+    Ticket ticket = 0;
+    std::size_t list_index = 0;
   };
 
   [[nodiscard]] Waiting* find(std::uint64_t number) { return waiting_.find(&Waiting::number, number); }
   void begin_with_password(Waiting& waiting);
   void check_password(Waiting& waiting);
   void on_checked(std::uint64_t number, bool fits);
-  void give_token(Waiting& waiting);
+  void assign_token(Waiting& waiting);
   void on_hashed(std::uint64_t number, std::string hash);
-  void ask(Waiting& waiting);
-  void on_answer(std::uint64_t number, const service::Answer& answer);
-  void answer(Waiting& waiting, std::int64_t revision, Term term, Buffer body);
+  void call_service(Waiting& waiting);
+  void on_response(std::uint64_t number, const service::Response& response);
+  void respond(Waiting& waiting, std::int64_t revision, Term term, Buffer body);
   void finish(Waiting& waiting, RpcStatus status);
 
   ApiContext& api_;

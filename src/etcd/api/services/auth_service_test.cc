@@ -15,7 +15,7 @@ namespace {
 using auth::Operation;
 
 /// Answers when the test says so. The hash of a password is "hash of " and the password.
-class FakePasswords final : public Passwords {
+class FakePasswordHasher final : public PasswordHasher {
  public:
   bool hash(std::string password, Callback<std::string> done) override {
     hashes.emplace_back(std::move(password), done);
@@ -26,7 +26,7 @@ class FakePasswords final : public Passwords {
     checked_hashes.push_back(std::move(hash));
     return has_room;
   }
-  void answer() {
+  void respond() {
     for (auto& [password, done] : std::exchange(hashes, {})) {
       done("hash of " + password);
     }
@@ -70,7 +70,7 @@ class AuthApiTest : public ::testing::Test {
   }
   void change(Operation operation, const auth::Request& request) {
     std::vector<auth::ChangedRecord> records;
-    EXPECT_EQ(service.fake_store.auth_now.execute(operation, request, records), auth::Refusal::none);
+    EXPECT_EQ(service.fake_store.auth_now.apply(operation, request, records), auth::AuthError::none);
   }
   void run() {
     wire->now = time.instant;
@@ -90,14 +90,14 @@ class AuthApiTest : public ::testing::Test {
            : response.header("grpc-status") == "0" ? "OK"
                                                    : response.header("grpc-message");
   }
-  void answer_last(const service::Answer& answer) {
-    service.answer(service.asked.size() - 1, answer);
+  void respond_to_last(const service::Response& response) {
+    service.respond(service.submitted.size() - 1, response);
     run();
   }
 
-  service::testing::FakeTime time;
-  service::testing::FakeService service;
-  FakePasswords passwords;
+  testing::FakeTime time;
+  testing::FakeService service;
+  FakePasswordHasher passwords;
   FakeEntropy entropy;
   Api api;
   rpc::testing::TestHttp http;
@@ -121,12 +121,12 @@ TEST_F(AuthApiTest, a_token_says_who_a_client_is) {
 TEST_F(AuthApiTest, waits_for_a_token_that_it_may_not_know_yet) {
   const std::int32_t stream = unary(kStatus, pb::StatusRequest(), {{"token", "late.99"}});
   EXPECT_EQ(outcome(stream), "waits");
-  EXPECT_EQ(service.asked.back().what, "barrier_read");
+  EXPECT_EQ(service.submitted.back().what, "barrier_read");
   service.known_tokens.add("u", "late.99", {}, time.now());
-  answer_last({});
+  respond_to_last({});
   EXPECT_EQ(outcome(stream), "OK");
   const std::int32_t forged = unary(kStatus, pb::StatusRequest(), {{"token", "forged.99"}});
-  answer_last({});
+  respond_to_last({});
   EXPECT_EQ(outcome(forged), "etcdserver: invalid auth token");
 }
 
@@ -136,14 +136,14 @@ TEST_F(AuthApiTest, members_are_changed_after_a_read_round) {
   pb::MemberRemoveRequest request;
   request.set_id(8);
   const std::int32_t stream = unary("/etcdserverpb.Cluster/MemberRemove", request, {{"token", "u.1"}});
-  answer_last({});  // the round for the token
-  EXPECT_EQ(service.asked.back().what, "barrier_read");
+  respond_to_last({});  // the round for the token
+  EXPECT_EQ(service.submitted.back().what, "barrier_read");
   change(Operation::user_revoke_role, {.name = "u", .role = "root"});
-  answer_last({});
+  respond_to_last({});
   EXPECT_EQ(outcome(stream), "etcdserver: permission denied");
   const std::int32_t ended = unary("/etcdserverpb.Cluster/MemberRemove", request, {{"token", "root.1"}});
-  service.known_tokens.end_tokens_of("root");
-  answer_last({});
+  service.known_tokens.invalidate_tokens_of("root");
+  respond_to_last({});
   EXPECT_EQ(outcome(ended), "etcdserver: invalid auth token");
 }
 
@@ -153,9 +153,9 @@ TEST_F(AuthApiTest, a_client_that_lost_its_rights_during_its_change_sees_no_memb
   pb::MemberRemoveRequest request;
   request.set_id(8);
   const std::int32_t stream = unary("/etcdserverpb.Cluster/MemberRemove", request);
-  answer_last({});
+  respond_to_last({});
   change(Operation::enable, {});
-  answer_last({});
+  respond_to_last({});
   EXPECT_EQ(outcome(stream), "OK");
   pb::MemberRemoveResponse response;
   ASSERT_TRUE(response.ParseFromString(wire->client.response(stream).messages.at(0)));
@@ -169,7 +169,7 @@ TEST_F(AuthApiTest, a_member_that_catches_up_identifies_its_client_afterwards) {
   const std::int32_t stream = unary(kDefragment, pb::DefragmentRequest());
   change(Operation::enable, {});
   service.catch_up = service::Outcome::ok;
-  answer_last({});
+  respond_to_last({});
   EXPECT_EQ(outcome(stream), "OK");
 }
 
@@ -181,15 +181,15 @@ TEST_F(AuthApiTest, an_ended_token_has_no_effect_at_a_member_that_was_behind) {
         "/etcdserverpb.Lease/LeaseLeases"}) {
     service.known_tokens.add("root", "root.1", {}, time.now());
     const std::int32_t stream = unary(path, pb::StatusRequest(), {{"token", "root.1"}});
-    service.known_tokens.end_tokens_of("root");
-    answer_last({});
+    service.known_tokens.invalidate_tokens_of("root");
+    respond_to_last({});
     EXPECT_EQ(outcome(stream), "etcdserver: invalid auth token") << path;
   }
 }
 
 TEST_F(AuthApiTest, an_invalid_token_does_no_harm_where_none_is_needed) {
   const std::int32_t login = unary(kLogin, pb::AuthenticateRequest(), {{"token", "ended.1"}});
-  answer_last({});
+  respond_to_last({});
   EXPECT_EQ(outcome(login), "waits") << "for the check of its password";
   change(Operation::disable, {});
   EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest(), {{"token", "ended.1"}})), "OK");
@@ -232,17 +232,17 @@ TEST_F(AuthApiTest, gives_a_token_for_a_password) {
   request.set_name("u");
   request.set_password("pw");
   const std::int32_t stream = unary(kLogin, request);
-  EXPECT_EQ(service.asked.back().what, "barrier_read");
-  answer_last({});
-  passwords.answer();
-  EXPECT_EQ(service.asked.back().what, "auth 12");
-  EXPECT_EQ(service.asked.back().request.find("pw"), std::string::npos) << "CVE-2021-28235";
+  EXPECT_EQ(service.submitted.back().what, "barrier_read");
+  respond_to_last({});
+  passwords.respond();
+  EXPECT_EQ(service.submitted.back().what, "auth 12");
+  EXPECT_EQ(service.submitted.back().request.find("pw"), std::string::npos) << "CVE-2021-28235";
   // Users have changed since the password was checked
   change(Operation::user_add, {.name = "x"});
-  answer_last({.outcome = service::Outcome::failed, .failure = kv::failure_of(auth::Refusal::old_revision)});
-  passwords.answer();
+  respond_to_last({.outcome = service::Outcome::failed, .failure = store::failure_of(auth::AuthError::old_revision)});
+  passwords.respond();
   EXPECT_EQ(outcome(stream), "waits");
-  answer_last({.body = auth::token_reply("new.5")});
+  respond_to_last({.body = auth::token_reply("new.5")});
   EXPECT_EQ(outcome(stream), "OK");
   pb::AuthenticateResponse response;
   ASSERT_TRUE(response.ParseFromString(wire->client.response(stream).messages.at(0)));
@@ -260,14 +260,14 @@ TEST_F(AuthApiTest, refuses_a_wrong_password_and_an_unknown_user_alike) {
     request.set_name(name);
     request.set_password("wrong");
     const std::int32_t stream = unary(kLogin, request);
-    answer_last({});
+    respond_to_last({});
     EXPECT_EQ(passwords.checks.size(), 1U) << "the same work for each";
-    passwords.answer();
+    passwords.respond();
     EXPECT_EQ(outcome(stream), text);
   }
   passwords.has_room = false;
   const std::int32_t stream = unary(kLogin, pb::AuthenticateRequest());
-  answer_last({});
+  respond_to_last({});
   EXPECT_EQ(outcome(stream), "etcdserver: too many requests");
 }
 
@@ -278,16 +278,16 @@ TEST_F(AuthApiTest, only_the_hash_of_a_new_password_is_replicated) {
   const std::string_view path = "/etcdserverpb.Auth/UserAdd";
   const auto call_as = [&](const char* token) {
     const std::int32_t stream = unary(path, request, {{"token", token}});
-    answer_last({});  // the round for the token
+    respond_to_last({});  // the round for the token
     return stream;
   };
   EXPECT_EQ(outcome(call_as("u.1")), "etcdserver: permission denied");
   EXPECT_TRUE(passwords.hashes.empty()) << "others do not cost the time of a hash";
   const std::int32_t stream = call_as("root.1");
-  passwords.answer();
-  EXPECT_EQ(service.asked.back().what, "auth 3");
-  EXPECT_EQ(auth::read_request(service.asked.back().request)->password, "hash of plain");
-  answer_last({});
+  passwords.respond();
+  EXPECT_EQ(service.submitted.back().what, "auth 3");
+  EXPECT_EQ(auth::read_request(service.submitted.back().request)->password, "hash of plain");
+  respond_to_last({});
   EXPECT_EQ(outcome(stream), "OK");
   request.set_password(std::string(73, 'x'));
   EXPECT_EQ(outcome(call_as("root.1")), "bcrypt: password length exceeds 72 bytes");
@@ -295,10 +295,10 @@ TEST_F(AuthApiTest, only_the_hash_of_a_new_password_is_replicated) {
 
 TEST_F(AuthApiTest, a_client_may_leave_while_its_password_is_checked) {
   const std::int32_t stream = unary(kLogin, pb::AuthenticateRequest());
-  answer_last({});
+  respond_to_last({});
   wire->client.reset(stream);
   run();
-  passwords.answer();
+  passwords.respond();
   EXPECT_EQ(api.waiting_calls(), 0U);
 }
 

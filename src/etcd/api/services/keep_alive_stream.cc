@@ -8,22 +8,22 @@ namespace quorate::etcd {
 
 KeepAliveStream::~KeepAliveStream() {
   for (const Waiting& waiting : waiting_) {
-    if (!waiting.answer.has_value()) {
+    if (!waiting.response.has_value()) {
       group_.service->abandon(waiting.ticket);
     }
   }
 }
 
 void KeepAliveStream::on_message(rpc::Call&, Buffer message) {
-  const Admission admission = identify(api_, call_, group_);
-  if (admission.refusal.code != rpc::Code::ok) {
-    finish(admission.refusal);
+  const Authentication authentication = identify(api_, call_, group_);
+  if (authentication.refusal.code != rpc::Code::ok) {
+    finish(authentication.refusal);
     return;
   }
   const std::uint64_t number = first_number_ + waiting_.size();
   waiting_.emplace_back();
   waiting_.back().ticket = group_.service->lease_keep_alive(
-      std::move(message), admission.client, service::AnswerTo::to<&KeepAliveStream::on_answer>(this, number));
+      std::move(message), authentication.client, service::ResponseCallback::to<&KeepAliveStream::on_response>(this, number));
   if (waiting_.size() >= api_.config.max_waiting_keep_alives) {
     call_.pause_messages();
   }
@@ -36,12 +36,12 @@ void KeepAliveStream::on_half_close(rpc::Call&) {
   }
 }
 
-void KeepAliveStream::on_answer(std::uint64_t number, const service::Answer& answer) {
+void KeepAliveStream::on_response(std::uint64_t number, const service::Response& response) {
   QUORATE_ASSERT(number >= first_number_ && number - first_number_ < waiting_.size(), "the answer is waited for",
                  number, first_number_, waiting_.size());
-  waiting_[number - first_number_].answer = answer;
-  while (!waiting_.empty() && waiting_.front().answer.has_value()) {
-    const service::Answer next = *waiting_.front().answer;
+  waiting_[number - first_number_].response = response;
+  while (!waiting_.empty() && waiting_.front().response.has_value()) {
+    const service::Response next = *waiting_.front().response;
     waiting_.pop_front();
     ++first_number_;
     if (next.outcome != service::Outcome::ok) {

@@ -30,11 +30,11 @@ class KeepAliveStream final : public BidiStream {
 
  private:
   struct Waiting {
-    service::Ticket ticket = 0;
-    std::optional<service::Answer> answer;
+    Ticket ticket = 0;
+    std::optional<service::Response> response;
   };
 
-  void on_answer(std::uint64_t number, const service::Answer& answer);
+  void on_response(std::uint64_t number, const service::Response& response);
 
   std::deque<Waiting> waiting_;
   std::uint64_t first_number_ = 0;  ///< the number of waiting_.front()

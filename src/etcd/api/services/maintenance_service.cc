@@ -48,23 +48,23 @@ bool read_version(std::string_view text, std::uint32_t& major, std::uint32_t& mi
 /// divide by the size.
 constexpr std::int64_t kEmptyDatabaseBytes = 16'384;
 
-std::string alarm_text(const kv::Alarm& alarm) {
+std::string alarm_text(const store::Alarm& alarm) {
   return "memberID:" + std::to_string(alarm.member) +
          " alarm:" + pb::AlarmType_Name(static_cast<pb::AlarmType>(alarm.type));
 }
 
 /// Makes a HashResponse from a HashKVResponse.
-void reply_with_hash(Request& request, const service::Answer& answer) {
+void reply_with_hash(Request& request, const service::Response& response) {
   google::protobuf::Arena arena;
   auto& whole = make<pb::HashKVResponse>(arena);
-  const bool is_parsed = parse(whole, answer.body.view());
+  const bool is_parsed = parse(whole, response.body.view());
   QUORATE_ASSERT(is_parsed, "the service answers with a HashKVResponse");
-  auto& response = make<pb::HashResponse>(arena);
-  response.set_hash(whole.hash());
-  request.reply(answer.revision, answer.term, encode(response));
+  auto& hash = make<pb::HashResponse>(arena);
+  hash.set_hash(whole.hash());
+  request.reply(response.revision, response.term, encode(hash));
 }
 
-void reply_empty(Request& request, const service::Answer&) { request.reply_without_header({}); }
+void reply_empty(Request& request, const service::Response&) { request.reply_without_header({}); }
 
 }  // namespace
 
@@ -72,16 +72,16 @@ void handle::defragment(Request& request) { request.reply_without_header({}); }
 
 void handle::hash(Request& request) {
   // An empty HashKVRequest means the current revision.
-  request.ask(reply_with_hash,
-              [](Request& kept, service::AnswerTo to) { return kept.group.service->hash_kv({}, kept.client, to); });
+  request.call_service(reply_with_hash,
+              [](Request& pending, service::ResponseCallback to) { return pending.group.service->hash_kv({}, pending.client, to); });
 }
 
 void handle::move_leader(Request& request) {
   google::protobuf::Arena arena;
   auto& message = make<pb::MoveLeaderRequest>(arena);
   const NodeId transferee = parse(message, request.message.view()) ? NodeId(message.targetid()) : NodeId();
-  request.ask(reply_empty, [&](Request& kept, service::AnswerTo to) {
-    return kept.group.authorizer->move_leader(transferee, kept.client, to);
+  request.call_service(reply_empty, [&](Request& pending, service::ResponseCallback to) {
+    return pending.group.authorizer->move_leader(transferee, pending.client, to);
   });
 }
 
@@ -114,7 +114,7 @@ void handle::downgrade(Request& request) {
 void handle::status(Request& request) {
   const Group& group = request.group;
   const consensus::CoreStatus core = group.service->status();
-  const kv::Store& store = group.service->store();
+  const store::Store& store = group.service->store();
   google::protobuf::Arena arena;
   auto& status = make<pb::StatusResponse>(arena);
   status.set_version(std::string(kServerVersion));
@@ -129,7 +129,7 @@ void handle::status(Request& request) {
   if (core.leader.is_none()) {
     status.add_errors(std::string(kNoLeader.text));
   }
-  for (const kv::Alarm& alarm : store.alarms()) {
+  for (const store::Alarm& alarm : store.alarms()) {
     status.add_errors(alarm_text(alarm));
   }
   status.set_storageversion(std::string(kStorageVersion));

@@ -56,7 +56,7 @@ void add_urls(pb::Member& member, std::string_view urls) {
 
 /// All members by ascending id. Name and client URLs are those that each member published at its start. A member that
 /// never started has neither.
-std::vector<pb::Member> members_of(const service::KvService& service) {
+std::vector<pb::Member> members_of(const KvService& service) {
   const consensus::Membership membership = service.status().membership;
   const std::map<NodeId, Buffer>& published = service.store().members();
   const std::vector<consensus::MemberUrls> member_urls = service.member_urls();
@@ -83,7 +83,7 @@ std::vector<pb::Member> members_of(const service::KvService& service) {
 }
 
 template <class Response>
-void list_members(const service::KvService& service, Response& response) {
+void list_members(const KvService& service, Response& response) {
   for (pb::Member& member : members_of(service)) {
     *response.add_members() = std::move(member);
   }
@@ -157,9 +157,9 @@ void describe_unready_node(const ApiConfig& config, quorate::v1::NodeDescription
   out.set_not_ready(report.not_ready.empty() ? "it is catching up" : report.not_ready);
 }
 
-void describe_node(const ApiConfig& config, service::KvService& service, const quorate::v1::DescribeRequest& request,
+void describe_node(const ApiConfig& config, KvService& service, const quorate::v1::DescribeRequest& request,
                    quorate::v1::NodeDescription& out) {
-  const kv::Store& store = service.store();
+  const store::Store& store = service.store();
   out.set_id(config.self.value());
   out.set_term(service.status().term.value());
   out.set_cluster_version(service.cluster_version());
@@ -182,7 +182,7 @@ void describe_node(const ApiConfig& config, service::KvService& service, const q
     const auto last = numbers.find(config.self.value());
     describe_sent(config.sent_messages->watch(last == numbers.end() ? 0 : last->second), *out.mutable_sent());
   }
-  for (const kv::Alarm& alarm : store.alarms()) {
+  for (const store::Alarm& alarm : store.alarms()) {
     quorate::v1::Alarm& listed = *out.add_alarms();
     listed.set_member(alarm.member);
     listed.set_name(pb::AlarmType_Name(static_cast<pb::AlarmType>(alarm.type)));
@@ -205,7 +205,7 @@ void describe_node(const ApiConfig& config, service::KvService& service, const q
 
 /// `read(message, change)` fills in the change, or returns why the request is invalid.
 template <class Message, class Read>
-void change_members(Request& request, Then then, Read read) {
+void change_members(Request& request, Continuation then, Read read) {
   google::protobuf::Arena arena;
   auto& message = make<Message>(arena);
   MemberChange change;
@@ -214,25 +214,25 @@ void change_members(Request& request, Then then, Read read) {
     request.finish(refusal);
     return;
   }
-  request.ask(then, [&](Request& kept, service::AnswerTo to) {
-    return kept.group.authorizer->change_members(std::move(change), kept.client, to);
+  request.call_service(then, [&](Request& pending, service::ResponseCallback to) {
+    return pending.group.authorizer->change_members(std::move(change), pending.client, to);
   });
 }
 
 /// A client that has lost its rights since the change gets a success without the list of members.
 template <class Response>
 void list_members_if_allowed(const Request& request, Response& response) {
-  if (request.group.authorizer->check(service::Authorizer::Subject::members, request.client).outcome ==
+  if (request.group.authorizer->check(Authorizer::Subject::members, request.client).outcome ==
       service::Outcome::ok) {
     list_members(*request.group.service, response);
   }
 }
 
 /// The answer's bytes are the id of the new member.
-void reply_added(Request& request, const service::Answer& done) {
+void reply_added(Request& request, const service::Response& done) {
   google::protobuf::Arena arena;
   auto& response = make<pb::MemberAddResponse>(arena);
-  const std::uint64_t id = service::read_member_answer(done.body.view()).value();
+  const std::uint64_t id = service::read_member_response(done.body.view()).value();
   response.mutable_member()->set_id(id);
   list_members_if_allowed(request, response);
   for (const pb::Member& member : response.members()) {
@@ -244,7 +244,7 @@ void reply_added(Request& request, const service::Answer& done) {
 }
 
 /// MemberRemove, MemberUpdate, MemberPromote and Set have the same response.
-void reply_changed(Request& request, const service::Answer& done) {
+void reply_changed(Request& request, const service::Response& done) {
   google::protobuf::Arena arena;
   auto& response = make<pb::MemberRemoveResponse>(arena);
   list_members_if_allowed(request, response);
@@ -256,7 +256,7 @@ void change_one_member(Request& request, MemberChange::Kind kind) {
   change_members<pb::MemberRemoveRequest>(request, reply_changed, [kind](const auto& message, MemberChange& change) {
     change.kind = kind;
     change.node = NodeId(message.id());
-    return change.node.is_none() ? status_of(kv::Failure::member_not_found) : RpcStatus{};
+    return change.node.is_none() ? status_of(store::Failure::member_not_found) : RpcStatus{};
   });
 }
 
@@ -319,14 +319,14 @@ void handle::describe(Request& request) {
   }
   auto& response = make<quorate::v1::DescribeResponse>(arena);
   const consensus::CoreStatus status = group.service->status();
-  const service::Answer verdict = group.authorizer->check(service::Authorizer::Subject::members, request.client);
-  if (verdict.outcome == service::Outcome::failed) {
-    request.fail(verdict);
+  const service::Response auth_result = group.authorizer->check(Authorizer::Subject::members, request.client);
+  if (auth_result.outcome == service::Outcome::failed) {
+    request.fail(auth_result);
     return;
   }
   // A founding member without a state knows only its flags. It answers anyway, to show which other members are missing.
-  const bool is_founding = verdict.outcome == service::Outcome::waits_for_leader && config.is_founder;
-  if (verdict.outcome != service::Outcome::ok && !is_founding) {
+  const bool is_founding = auth_result.outcome == service::Outcome::waits_for_leader && config.is_initial_member;
+  if (auth_result.outcome != service::Outcome::ok && !is_founding) {
     describe_unready_node(config, *response.mutable_node());
     request.reply_without_header(encode(response));
     return;

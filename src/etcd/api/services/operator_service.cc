@@ -21,9 +21,9 @@ class OperatorsCall final : public rpc::CallOwner {
   OperatorsCall(const OperatorsCall&) = delete;
   OperatorsCall& operator=(const OperatorsCall&) = delete;
 
-  void answer(const Result<std::string>& answer) {
+  void respond(const Result<std::string>& response) {
     if (call_ != nullptr) {
-      responder_.send(*call_, Buffer::adopt(service::encode_operator_answer(answer)));
+      responder_.send(*call_, Buffer::adopt(service::encode_operator_response(response)));
       responder_.finish(*std::exchange(call_, nullptr), {});
     }
   }
@@ -37,13 +37,13 @@ class OperatorsCall final : public rpc::CallOwner {
 void pass_to_service(Request& request, bool is_root) {
   const auto call = std::make_shared<OperatorsCall>(request.api.responder, request.call);
   service::serve_operator_request(request.api.config.operator_calls, request.message, is_root,
-                                  [call](const Result<std::string>& answer) { call->answer(answer); });
+                                  [call](const Result<std::string>& response) { call->respond(response); });
 }
 
-void pass_if_root(Request& request, const service::Answer& /*round*/) {
-  const service::Answer verdict =
-      request.group.authorizer->check(service::Authorizer::Subject::maintenance, request.client);
-  verdict.outcome == service::Outcome::ok ? pass_to_service(request, true) : request.fail(verdict);
+void pass_if_root(Request& request, const service::Response& /*round*/) {
+  const service::Response auth_result =
+      request.group.authorizer->check(Authorizer::Subject::maintenance, request.client);
+  auth_result.outcome == service::Outcome::ok ? pass_to_service(request, true) : request.fail(auth_result);
 }
 
 }  // namespace
@@ -52,8 +52,8 @@ void handle::inspect(Request& request) { pass_to_service(request, false); }
 
 /// After the read round, this member knows every right that was withdrawn before the call.
 void handle::command(Request& request) {
-  request.ask(pass_if_root, [](Request& kept, service::AnswerTo to) {
-    return kept.group.service->barrier_read(kept.call.deadline(), to);
+  request.call_service(pass_if_root, [](Request& pending, service::ResponseCallback to) {
+    return pending.group.service->barrier_read(pending.call.deadline(), to);
   });
 }
 

@@ -28,11 +28,11 @@ void SnapshotService::begin(Request& request) {
   Group& group = request.group;
   static_assert(kMaxStreams == 4, "the text says so");
   // An unauthorized client must not occupy one of the few snapshot streams.
-  if (const service::Answer verdict =
-          group.authorizer->check(service::Authorizer::Subject::maintenance, request.client);
-      verdict.outcome == service::Outcome::failed &&
-      !group.authorizer->must_wait(service::Authorizer::Subject::maintenance)) {
-    request.fail(verdict);
+  if (const service::Response auth_result =
+          group.authorizer->check(Authorizer::Subject::maintenance, request.client);
+      auth_result.outcome == service::Outcome::failed &&
+      !group.authorizer->must_wait(Authorizer::Subject::maintenance)) {
+    request.fail(auth_result);
     return;
   }
   if (streams_.size() >= kMaxStreams) {
@@ -45,11 +45,11 @@ void SnapshotService::begin(Request& request) {
       last_number_, request, Callback<>::to<&SnapshotService::on_stalled>(this, last_number_)));
   stream.ticket = group.authorizer->back_up(
       request.client, Callback<group::PinnedRecords>::to<&SnapshotService::on_pinned>(this, last_number_),
-      service::AnswerTo::to<&SnapshotService::on_refused>(this, last_number_));
+      service::ResponseCallback::to<&SnapshotService::on_refused>(this, last_number_));
 }
 
-void SnapshotService::on_refused(std::uint64_t number, const service::Answer& answer) {
-  finish(*find(number), status_of(answer.outcome, answer.failure.as<kv::Failure>()));
+void SnapshotService::on_refused(std::uint64_t number, const service::Response& response) {
+  finish(*find(number), status_of(response.outcome, response.failure.as<store::Failure>()));
 }
 
 void SnapshotService::shut_down() {

@@ -45,17 +45,17 @@ class SnapshotService final : public rpc::CallOwner {
     std::uint64_t number;
     rpc::Call* call;
     Group* group;
-    service::Ticket ticket = 0;  ///< set until the records are pinned
+    Ticket ticket = 0;  ///< set until the records are pinned
     env::RecordStore* store = nullptr;
     std::shared_ptr<backup::FileCursor> file;
     std::uint64_t sent_bytes = 0;
     bool is_reading = false;  ///< the store is reading pages of the file
     env::Timer stall_timer;   ///< armed while the client does not read
-    std::size_t place = 0;
+    std::size_t list_index = 0;
   };
 
   [[nodiscard]] Stream* find(std::uint64_t number) { return streams_.find(&Stream::number, number); }
-  void on_refused(std::uint64_t number, const service::Answer& answer);
+  void on_refused(std::uint64_t number, const service::Response& response);
   void on_pinned(std::uint64_t number, group::PinnedRecords records);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void on_stalled(std::uint64_t number);

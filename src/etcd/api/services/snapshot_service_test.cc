@@ -13,7 +13,7 @@ namespace quorate::etcd {
 namespace {
 
 constexpr std::string_view kPath = "/etcdserverpb.Maintenance/Snapshot";
-constexpr state::RecordSpace kSpace{GroupId(1), Generation(1)};
+constexpr group::RecordSpace kSpace{GroupId(1), Generation(1)};
 
 using Records = std::map<std::string, std::string>;
 
@@ -67,15 +67,15 @@ class PageStore final : public env::RecordStore {
 class SnapshotServiceTest : public ApiTest {
  protected:
   SnapshotServiceTest() {
-    const kv::RecordKeys keys(kSpace);
-    records.emplace(keys.meta().view(), kv::encode_meta({LogIndex(40), 3001, -1}).view());
+    const store::RecordKeys keys(kSpace);
+    records.emplace(keys.meta().view(), store::encode_meta({LogIndex(40), 3001, -1}).view());
     for (std::int64_t revision = 2; revision <= 3001; ++revision) {
       const std::string key = "key" + std::to_string(revision);
-      kv::NewRecord record = kv::NewRecord::make(
+      store::NewRecord record = store::NewRecord::make(
           keys.revision({revision, 0}), {.key = key, .mod_revision = revision, .value = std::string(1000, 'v')}, false);
       record.mark_last();
       const ByteView block = record.buffer().view();
-      records.emplace(block.substr(0, kv::kRevisionKeyBytes), block.substr(kv::kRevisionKeyBytes));
+      records.emplace(block.substr(0, store::kRevisionKeyBytes), block.substr(store::kRevisionKeyBytes));
     }
   }
   std::int32_t begin() { return unary(kPath, pb::SnapshotRequest()); }
@@ -102,14 +102,14 @@ TEST_F(SnapshotServiceTest, WaitsForTheMemberToCatchUpUnlessThereIsNoLeader) {
   const auto refused = begin();
   begin();
   EXPECT_TRUE(service.pins.empty());
-  answer(0, {.outcome = service::Outcome::catching_up});
+  respond(0, {.outcome = service::Outcome::catching_up});
   EXPECT_EQ(response(refused).status(), "14");
   service.catch_up = service::Outcome::ok;
-  answer(1, {});
+  respond(1, {});
   EXPECT_EQ(service.pins.size(), 1U);
   service.catch_up = service::Outcome::waits_for_leader;
   begin();
-  answer(2, {.outcome = service::Outcome::waits_for_leader});
+  respond(2, {.outcome = service::Outcome::waits_for_leader});
   EXPECT_EQ(service.pins.size(), 2U) << "what a survivor has can be saved";
 }
 
@@ -121,12 +121,12 @@ TEST_F(SnapshotServiceTest, SendsAWholeFileInPieces) {
   std::string file;
   std::vector<std::uint64_t> remaining;
   for (std::size_t i = 0; i < response(stream).messages.size(); ++i) {
-    const auto piece = message<pb::SnapshotResponse>(stream, i);
-    EXPECT_FALSE(piece.has_header());
-    EXPECT_EQ(piece.version(), "3.7.0");
-    EXPECT_LE(piece.blob().size(), 32U << 10);
-    file += piece.blob();
-    remaining.push_back(piece.remaining_bytes());
+    const auto chunk = message<pb::SnapshotResponse>(stream, i);
+    EXPECT_FALSE(chunk.has_header());
+    EXPECT_EQ(chunk.version(), "3.7.0");
+    EXPECT_LE(chunk.blob().size(), 32U << 10);
+    file += chunk.blob();
+    remaining.push_back(chunk.remaining_bytes());
   }
   ASSERT_GT(remaining.size(), 90U);
   const std::size_t database_bytes = file.size() - codec::kSha256Bytes;

@@ -45,12 +45,12 @@ std::string reason_of(const RpcStatus& status) {
   return "rpc error: code = " + std::string(name_of(status.code)) + " desc = " + std::string(status.text);
 }
 
-std::size_t event_size(const service::WatchEvent& event) {
+std::size_t event_size(const WatchEvent& event) {
   return 1 + codec::varint_size(event.encoded.size()) + event.encoded.size();
 }
 
 /// WatchCreateRequest.filters, one value: NOPUT 0, NODELETE 1.
-void add_filter(service::WatchSpec& spec, std::uint64_t value) {
+void add_filter(WatchSpec& spec, std::uint64_t value) {
   spec.no_put = spec.no_put || value == 0;
   spec.no_delete = spec.no_delete || value == 1;
 }
@@ -59,14 +59,14 @@ void add_filter(service::WatchSpec& spec, std::uint64_t value) {
 
 void WatchStream::open(BidiStreams& streams, Request& request) {
   if (const service::Outcome state = request.group.service->catch_up_state(); state != service::Outcome::ok) {
-    request.finish(status_of(state, kv::Failure::none));
+    request.finish(status_of(state, store::Failure::none));
   } else {
     streams.add(std::make_unique<WatchStream>(streams, request));
   }
 }
 
 WatchStream::~WatchStream() {
-  for (const service::WatcherId id : hub_ids_) {
+  for (const WatcherId id : hub_ids_) {
     group_.service->watches().cancel(id);
   }
 }
@@ -153,10 +153,10 @@ bool WatchStream::parse_create(ByteView message, CreateRequest& out) {
 }
 
 void WatchStream::create(CreateRequest& request) {
-  Admission admission = identify(api_, call_, group_);
-  request.spec.client = std::move(admission.client);
-  const RpcStatus denied = admission.refusal.code != rpc::Code::ok
-                               ? admission.refusal
+  Authentication authentication = identify(api_, call_, group_);
+  request.spec.client = std::move(authentication.client);
+  const RpcStatus denied = authentication.refusal.code != rpc::Code::ok
+                               ? authentication.refusal
                                : status_of(group_.service->watches().check(request.spec));
   if (denied.code != rpc::Code::ok) {
     const std::string reason = reason_of(denied);
@@ -203,7 +203,7 @@ void WatchStream::cancel(std::int64_t id) {
   if (found == by_id_.end()) {
     return;
   }
-  const service::WatcherId hub_id = found->second;
+  const WatcherId hub_id = found->second;
   group_.service->watches().cancel(hub_id);
   remove(by_hub_id_.at(hub_id));
   send_control({.header_revision = revision(), .watch_id = id, .canceled = true});
@@ -236,8 +236,8 @@ bool WatchStream::can_take() const { return call_.unsent_bytes() <= kMaxUnsentBy
 
 void WatchStream::on_writable(rpc::Call&) { group_.service->watches().on_sink_ready(*this); }
 
-void WatchStream::on_events(service::WatcherId watcher, std::int64_t header_revision,
-                            std::span<const service::WatchEvent> events) {
+void WatchStream::on_events(WatcherId watcher, std::int64_t header_revision,
+                            std::span<const WatchEvent> events) {
   const auto found = by_hub_id_.find(watcher);
   if (found == by_hub_id_.end() || events.empty()) {
     return;
@@ -249,7 +249,7 @@ void WatchStream::on_events(service::WatcherId watcher, std::int64_t header_revi
   }
 }
 
-void WatchStream::on_compacted(service::WatcherId watcher, std::int64_t compact_revision) {
+void WatchStream::on_compacted(WatcherId watcher, std::int64_t compact_revision) {
   const auto found = by_hub_id_.find(watcher);
   if (found == by_hub_id_.end()) {
     return;
@@ -259,14 +259,14 @@ void WatchStream::on_compacted(service::WatcherId watcher, std::int64_t compact_
   send_control({.watch_id = id, .canceled = true, .compact_revision = compact_revision});
 }
 
-void WatchStream::on_refused(service::WatcherId watcher, auth::Refusal refusal) {
+void WatchStream::on_refused(WatcherId watcher, auth::AuthError refusal) {
   const std::int64_t id = by_hub_id_.at(watcher).id;
   remove(by_hub_id_.at(watcher));
   const std::string reason = reason_of(status_of(refusal));
   send_control({.header_revision = revision(), .watch_id = id, .canceled = true, .reason = reason});
 }
 
-void WatchStream::on_progress(service::WatcherId watcher, std::int64_t revision) {
+void WatchStream::on_progress(WatcherId watcher, std::int64_t revision) {
   if (const auto found = by_hub_id_.find(watcher); found != by_hub_id_.end()) {
     send_control({.header_revision = revision, .watch_id = found->second.id});
   }
@@ -284,8 +284,8 @@ const Buffer& WatchStream::events_header(std::int64_t revision) {
 
 void WatchStream::send_control(const Control& control) {
   const Buffer header = group_.headers.header(control.header_revision, group_.service->status().term);
-  Pieces& pieces = group_.headers.pieces();
-  char* to = pieces.room(header.size() + 6 * kFieldBytes + control.reason.size());
+  BufferArena& arena = group_.headers.arena();
+  char* to = arena.reserve(header.size() + 6 * kFieldBytes + control.reason.size());
   to = put_bytes(to, header.view());
   to = put_field(to, kWatchIdTag, control.watch_id);
   to = put_field(to, kCreatedTag, control.created ? 1 : 0);
@@ -295,49 +295,49 @@ void WatchStream::send_control(const Control& control) {
     to = put_field(to, kReasonTag, static_cast<std::int64_t>(control.reason.size()));
     to = put_bytes(to, control.reason);
   }
-  const Buffer message = pieces.commit(to);
+  const Buffer message = arena.commit(to);
   api_.responder.send(call_, message);
 }
 
 void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revision,
-                              std::span<const service::WatchEvent> events, bool is_fragment) {
+                              std::span<const WatchEvent> events, bool is_fragment) {
   // Smaller events are copied after the header instead of being sent as a part of their own
   constexpr std::size_t kJoinBelow = 256;
   const Buffer header = events_header(header_revision);
-  Pieces& pieces = group_.headers.pieces();
+  BufferArena& arena = group_.headers.arena();
   std::size_t copied = header.size() + 3 * kFieldBytes;
-  for (const service::WatchEvent& event : events) {
+  for (const WatchEvent& event : events) {
     copied += kFieldBytes + (event.encoded.size() < kJoinBelow ? event.encoded.size() : 0);
   }
   std::vector<Buffer>& parts = parts_;
   parts.clear();
-  char* to = pieces.room(copied);
+  char* to = arena.reserve(copied);
   to = put_bytes(to, header.view());
   to = put_field(to, kWatchIdTag, watcher.id);
   to = put_field(to, kFragmentTag, is_fragment ? 1 : 0);
-  for (const service::WatchEvent& event : events) {
+  for (const WatchEvent& event : events) {
     *to++ = kEventTag;
     to = codec::store_varint(to, event.encoded.size());
     if (event.encoded.size() < kJoinBelow) {
       to = put_bytes(to, event.encoded.view());
       continue;
     }
-    parts.push_back(pieces.commit(to));
+    parts.push_back(arena.commit(to));
     parts.push_back(event.encoded);
-    to = pieces.room(copied);
+    to = arena.reserve(copied);
   }
   if (parts.empty()) {
-    const Buffer message = pieces.commit(to);
+    const Buffer message = arena.commit(to);
     api_.responder.send(call_, message);
     return;
   }
-  parts.push_back(pieces.commit(to));
+  parts.push_back(arena.commit(to));
   api_.responder.send(call_, parts);
   parts.clear();
 }
 
 void WatchStream::send_fragments(const Watcher& watcher, std::int64_t header_revision,
-                                 std::span<const service::WatchEvent> events) {
+                                 std::span<const WatchEvent> events) {
   const std::size_t limit = api_.config.max_request_bytes + kMessageOverhead;
   const std::size_t overhead = events_header(header_revision).size() + 2 * kFieldBytes;
   while (!events.empty()) {

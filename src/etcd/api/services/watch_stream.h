@@ -18,7 +18,7 @@
 
 namespace quorate::etcd {
 
-class WatchStream final : public BidiStream, public service::WatchSink {
+class WatchStream final : public BidiStream, public WatchSink {
  public:
   using BidiStream::BidiStream;
   ~WatchStream() override;
@@ -28,24 +28,24 @@ class WatchStream final : public BidiStream, public service::WatchSink {
   void on_message(rpc::Call& call, Buffer message) override;
   void on_writable(rpc::Call& call) override;
 
-  // service::WatchSink
+  // WatchSink
   [[nodiscard]] bool can_take() const override;
-  void on_events(service::WatcherId watcher, std::int64_t header_revision,
-                 std::span<const service::WatchEvent> events) override;
-  void on_compacted(service::WatcherId watcher, std::int64_t compact_revision) override;
-  void on_refused(service::WatcherId watcher, auth::Refusal refusal) override;
-  void on_progress(service::WatcherId watcher, std::int64_t revision) override;
+  void on_events(WatcherId watcher, std::int64_t header_revision,
+                 std::span<const WatchEvent> events) override;
+  void on_compacted(WatcherId watcher, std::int64_t compact_revision) override;
+  void on_refused(WatcherId watcher, auth::AuthError refusal) override;
+  void on_progress(WatcherId watcher, std::int64_t revision) override;
 
  private:
   struct Watcher {
     std::int64_t id = 0;
-    service::WatcherId hub_id = 0;
+    WatcherId hub_id = 0;
     std::size_t index = 0;  ///< position in hub_ids_
     std::int64_t start_revision = 0;
     bool fragments = false;
   };
   struct CreateRequest {
-    service::WatchSpec spec;
+    WatchSpec spec;
     std::int64_t watch_id = 0;
     bool fragments = false;
   };
@@ -67,18 +67,18 @@ class WatchStream final : public BidiStream, public service::WatchSink {
   void request_progress();
   void remove(const Watcher& watcher);
   void send_control(const Control& control);
-  void send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const service::WatchEvent> events,
+  void send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
                    bool is_fragment);
   void send_fragments(const Watcher& watcher, std::int64_t header_revision,
-                      std::span<const service::WatchEvent> events);
+                      std::span<const WatchEvent> events);
   /// The term is looked up only once for each revision.
   [[nodiscard]] const Buffer& events_header(std::int64_t revision);
   [[nodiscard]] std::int64_t revision() const { return group_.service->store().revision(); }
 
   std::int64_t next_id_ = 0;
-  std::map<std::int64_t, service::WatcherId> by_id_;
-  std::unordered_map<service::WatcherId, Watcher> by_hub_id_;
-  std::vector<service::WatcherId> hub_ids_;
+  std::map<std::int64_t, WatcherId> by_id_;
+  std::unordered_map<WatcherId, Watcher> by_hub_id_;
+  std::vector<WatcherId> hub_ids_;
   std::vector<Buffer> parts_;  ///< parts of the message being sent; a member so that its memory is reused
 };
 

@@ -29,7 +29,7 @@ class WatchTest : public ApiTest {
     request.mutable_cancel_request()->set_watch_id(id);
     send(request);
   }
-  void ask_progress() {
+  void request_progress() {
     pb::WatchRequest request;
     request.mutable_progress_request();
     send(request);
@@ -37,14 +37,14 @@ class WatchTest : public ApiTest {
   std::size_t count() { return response(stream).messages.size(); }
   pb::WatchResponse last() { return message<pb::WatchResponse>(stream, count() - 1); }
   /// An event as the hub delivers it.
-  static service::WatchEvent event(std::int64_t revision, std::size_t value_size = 5) {
+  static WatchEvent event(std::int64_t revision, std::size_t value_size = 5) {
     mvccpb::Event encoded;
     encoded.mutable_kv()->set_key("k");
     encoded.mutable_kv()->set_mod_revision(revision);
     encoded.mutable_kv()->set_value(std::string(value_size, 'v'));
     return {.encoded = Buffer::copy_of(encoded.SerializeAsString())};
   }
-  void deliver(std::size_t watcher, std::int64_t revision, const std::vector<service::WatchEvent>& events) {
+  void deliver(std::size_t watcher, std::int64_t revision, const std::vector<WatchEvent>& events) {
     const auto& target = service.hub.watchers.at(watcher);
     target.sink->on_events(target.id, revision, events);
     run();
@@ -71,7 +71,7 @@ TEST_F(WatchTest, CreatesWatchersWithTheRequestedOptions) {
   EXPECT_EQ(last().header().revision(), 12);
   EXPECT_EQ(last().header().member_id(), 7U);
   ASSERT_EQ(service.hub.watchers.size(), 1U);
-  const service::WatchSpec& spec = service.hub.watchers[0].spec;
+  const WatchSpec& spec = service.hub.watchers[0].spec;
   EXPECT_EQ(spec.key.view(), "a");
   EXPECT_EQ(spec.range_end.view(), "b");
   EXPECT_EQ(spec.start_revision, 5);
@@ -158,9 +158,9 @@ TEST_F(WatchTest, SendsEventsWithTheirHeader) {
   EXPECT_EQ(last().header().raft_term(), 3U);
   ASSERT_EQ(last().events_size(), 1);
   EXPECT_EQ(last().events(0).kv().mod_revision(), 8);
-  const int asked_before = service.status_calls;
+  const int calls_before = service.status_calls;
   deliver(0, 8, {event(8)});  // the same header, which is not encoded again
-  EXPECT_EQ(service.status_calls, asked_before);
+  EXPECT_EQ(service.status_calls, calls_before);
   EXPECT_EQ(last().watch_id(), 0);
   deliver(0, 20, {event(9), event(10, 5000), event(10, 300)});
   ASSERT_EQ(last().events_size(), 3);
@@ -175,7 +175,7 @@ TEST_F(WatchTest, SplitsLargeResponsesOnlyIfAsked) {
   send(request);
   request.mutable_create_request()->set_fragment(true);
   send(request);
-  const std::vector<service::WatchEvent> events(5, event(8, 900'000));
+  const std::vector<WatchEvent> events(5, event(8, 900'000));
   deliver(0, 8, events);
   EXPECT_EQ(last().events_size(), 5);
   EXPECT_FALSE(last().fragment());
@@ -206,17 +206,17 @@ TEST_F(WatchTest, ReportsCompactedRevisions) {
   EXPECT_EQ(count(), 2U);
 }
 
-TEST_F(WatchTest, AnswersProgressRequestsOnlyWhenAllIsDelivered) {
+TEST_F(WatchTest, RespondsToProgressRequestsOnlyWhenAllIsDelivered) {
   open();
-  ask_progress();  // no watchers: no answer
+  request_progress();  // no watchers: no answer
   EXPECT_EQ(count(), 0U);
   send(create_of("k"));
   service.hub.is_synced = false;
-  ask_progress();
+  request_progress();
   EXPECT_EQ(count(), 1U);
   service.hub.is_synced = true;
   service.hub.synced_revision = 30;
-  ask_progress();
+  request_progress();
   ASSERT_EQ(count(), 2U);
   EXPECT_EQ(last().watch_id(), -1);
   EXPECT_EQ(last().header().revision(), 30);
@@ -224,10 +224,10 @@ TEST_F(WatchTest, AnswersProgressRequestsOnlyWhenAllIsDelivered) {
   pb::WatchRequest future = create_of("k");
   future.mutable_create_request()->set_start_revision(31);
   send(future);
-  ask_progress();
+  request_progress();
   EXPECT_EQ(count(), 3U);
   service.hub.synced_revision = 31;
-  ask_progress();
+  request_progress();
   EXPECT_EQ(last().header().revision(), 31);
 }
 
@@ -283,7 +283,7 @@ TEST_F(WatchTest, ManyHalfClosedStreamsDoNotBlockOtherCalls) {
   run();
   EXPECT_EQ(api.watch_stream_count(), 300U);
   unary("/etcdserverpb.KV/Put", pb::PutRequest());
-  EXPECT_EQ(service.asked.size(), 1U);
+  EXPECT_EQ(service.submitted.size(), 1U);
   wire.reset();
   EXPECT_EQ(api.watch_stream_count(), 0U);
   EXPECT_TRUE(service.hub.watchers.empty());
@@ -293,10 +293,10 @@ TEST_F(WatchTest, IsFullWhileTheClientDoesNotRead) {
   open();
   send(create_of("k"));
   wire->output.holds_back = true;
-  service::WatchSink& sink = *service.hub.watchers[0].sink;
+  WatchSink& sink = *service.hub.watchers[0].sink;
   int sent = 0;
   while (sink.can_take() && sent < 1000) {
-    const service::WatchEvent one = event(8, 10'000);
+    const WatchEvent one = event(8, 10'000);
     sink.on_events(service.hub.watchers[0].id, 8, {&one, 1});
     ++sent;
   }
@@ -317,10 +317,10 @@ TEST_F(WatchTest, IsFullWhileAnotherStreamFillsTheConnection) {
     send(create_of(key));
   }
   wire->client.reads_data = false;
-  const service::WatchEvent large = event(8, 700'000);
+  const WatchEvent large = event(8, 700'000);
   service.hub.watchers[0].sink->on_events(service.hub.watchers[0].id, 8, {&large, 1});
   run();
-  const service::WatchSink& other = *service.hub.watchers[1].sink;
+  const WatchSink& other = *service.hub.watchers[1].sink;
   EXPECT_FALSE(other.can_take());
   wire->client.reads_data = true;
   nghttp2_session_set_local_window_size(wire->client.session(), NGHTTP2_FLAG_NONE, 0, 10'000'000);

@@ -8,7 +8,7 @@
 #include "etcd/auth/auth_state.h"
 #include "etcd/auth/messages.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 namespace {
 
 using auth::Operation;
@@ -111,4 +111,4 @@ AuthConversion convert_auth_request(std::uint32_t number, ByteView request, Byte
   }
 }
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 
 /// Hashes a password with bcrypt. etcd 3.4 writes passwords in plain text to its log, and each member hashes them with
 /// a salt of its own. Here all members must get the same hash, so the salt (16 bytes) comes from the caller.
@@ -25,4 +25,4 @@ struct AuthConversion {
 [[nodiscard]] AuthConversion convert_auth_request(std::uint32_t number, ByteView request, ByteView salt,
                                                   HashPassword hash);
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

@@ -11,12 +11,12 @@
 #include "etcd/files/backup/importer.h"
 #include "etcd/files/bbolt/reader.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 namespace {
 
 using Records = std::map<std::string, std::string>;  // keys with group and generation
 
-constexpr state::RecordSpace kSpace{GroupId(3), Generation(2)};
+constexpr group::RecordSpace kSpace{GroupId(3), Generation(2)};
 constexpr LogIndex kApplied{77};
 
 struct Change {
@@ -29,34 +29,34 @@ std::string text(const Buffer& buffer) { return std::string(buffer.view()); }
 
 /// The records of a history: each element has the changes of one command, from revision 2 on.
 Records records_of(const std::vector<std::vector<Change>>& history, std::int64_t compact_revision = -1) {
-  const kv::RecordKeys keys(kSpace);
+  const store::RecordKeys keys(kSpace);
   Records records;
   std::int64_t main = 1;
   for (const std::vector<Change>& command : history) {
     ++main;
     for (std::size_t sub = 0; sub < command.size(); ++sub) {
       const Change& change = command[sub];
-      codec::KeyValue kv{.key = change.key};
+      wire::KeyValue kv{.key = change.key};
       if (!change.tombstone) {
         kv = {.key = change.key, .create_revision = main, .mod_revision = main, .version = 1, .value = change.value};
       }
-      kv::NewRecord record =
-          kv::NewRecord::make(keys.revision({main, static_cast<std::int64_t>(sub)}), kv, change.tombstone);
+      store::NewRecord record =
+          store::NewRecord::make(keys.revision({main, static_cast<std::int64_t>(sub)}), kv, change.tombstone);
       if (sub + 1 == command.size()) {
         record.mark_last();
       }
       const ByteView block = record.buffer().view();
-      records.emplace(block.substr(0, kv::kRevisionKeyBytes), block.substr(kv::kRevisionKeyBytes));
+      records.emplace(block.substr(0, store::kRevisionKeyBytes), block.substr(store::kRevisionKeyBytes));
     }
   }
-  records.emplace(text(keys.meta()), text(kv::encode_meta({kApplied, main, compact_revision})));
+  records.emplace(text(keys.meta()), text(store::encode_meta({kApplied, main, compact_revision})));
   return records;
 }
 
 void add_leases(Records& records) {
-  const kv::RecordKeys keys(kSpace);
+  const store::RecordKeys keys(kSpace);
   for (const std::int64_t id : {1LL, 300LL, 0x7123'4567'89AB'CDEFLL}) {
-    records.emplace(text(keys.lease(id)), text(kv::encode_lease(id % 1000 + 2)));
+    records.emplace(text(keys.lease(id)), text(store::encode_lease(id % 1000 + 2)));
   }
 }
 
@@ -88,7 +88,7 @@ class StringSource final : public bbolt::Source {
   ByteView bytes_;
 };
 
-class Sink final : public state::RecordSink {
+class Sink final : public group::RecordSink {
  public:
   Status put(Buffer key, Buffer value) override {
     EXPECT_TRUE(records.emplace(text(key), text(value)).second);
@@ -101,7 +101,7 @@ std::string file_of(const Records& records) {
   FileCursor cursor(std::make_shared<MapCursor>(records), std::make_shared<MapCursor>(records));
   std::string file;
   for (; cursor.valid(); cursor.next()) {
-    EXPECT_LE(cursor.value().size(), FileCursor::kPieceBytes);
+    EXPECT_LE(cursor.value().size(), FileCursor::kChunkBytes);
     file += cursor.value();
   }
   EXPECT_TRUE(cursor.status());
@@ -109,7 +109,7 @@ std::string file_of(const Records& records) {
   return file;
 }
 
-Result<Figures> import(ByteView database, Sink& sink) {
+Result<ImportStats> import(ByteView database, Sink& sink) {
   StringSource source(database);
   Result<bbolt::Reader> reader = bbolt::Reader::open(source);
   QUORATE_TRY(reader);
@@ -119,7 +119,7 @@ Result<Figures> import(ByteView database, Sink& sink) {
 }
 
 /// Imports a database with these items in the bucket `key`, and `others` in the other buckets.
-Result<Figures> import_items(const std::map<std::string, std::string>& revisions,
+Result<ImportStats> import_items(const std::map<std::string, std::string>& revisions,
                              const std::map<std::string, std::map<std::string, std::string>>& others = {}) {
   std::string bytes;
   bbolt::Totals totals;
@@ -144,12 +144,12 @@ Result<Figures> import_items(const std::map<std::string, std::string>& revisions
 }
 
 std::string revision_key(std::int64_t main, std::int64_t sub = 0) {
-  return std::string(kv::EtcdRevisionKey({main, sub}, false).view());
+  return std::string(store::EtcdRevisionKey({main, sub}, false).view());
 }
 
 std::string put_of_k() {
-  std::string bytes(codec::key_value_size({.key = "k"}), '\0');
-  codec::write_key_value(bytes.data(), {.key = "k"});
+  std::string bytes(wire::key_value_size({.key = "k"}), '\0');
+  wire::write_key_value(bytes.data(), {.key = "k"});
   return bytes;
 }
 
@@ -173,11 +173,11 @@ TEST(Backup, ReturnsTheSameRecords) {
     const std::string file = file_of(records);
     EXPECT_EQ(file.size() % 512, codec::kSha256Bytes);  // etcd recognises a file with a checksum by this size
     Sink sink;
-    const Result<Figures> figures = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
-    ASSERT_TRUE(figures) << figures.error().text;
+    const Result<ImportStats> stats = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
+    ASSERT_TRUE(stats) << stats.error().text;
     EXPECT_EQ(sink.records, records);
-    EXPECT_EQ(figures->revision, 1 + commands);
-    EXPECT_EQ(figures->leases, 3U);
+    EXPECT_EQ(stats->revision, 1 + commands);
+    EXPECT_EQ(stats->leases, 3U);
   }
 }
 
@@ -192,14 +192,14 @@ TEST(Backup, CarriesValuesLargerThanAPieceAndTheCompactedRevision) {
   const Records records = records_of(history_of(10, 1'500'000), 4);
   const std::string file = file_of(records);
   Sink sink;
-  const Result<Figures> figures = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
-  ASSERT_TRUE(figures) << figures.error().text;
+  const Result<ImportStats> stats = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
+  ASSERT_TRUE(stats) << stats.error().text;
   EXPECT_EQ(sink.records, records);
-  EXPECT_EQ(figures->compact_revision, 4);
+  EXPECT_EQ(stats->compact_revision, 4);
 }
 
 TEST(Backup, LeavesOutAlarmsAndMembers) {
-  const kv::RecordKeys keys(kSpace);
+  const store::RecordKeys keys(kSpace);
   const Records plain = records_of(history_of(3, 10));
   Records records = plain;
   records.emplace(text(keys.alarm(0xFEDC'BA98'7654'3210, 1)), "\x01");
@@ -207,9 +207,9 @@ TEST(Backup, LeavesOutAlarmsAndMembers) {
   records.emplace(text(keys.member(NodeId(5))), "a member");
   const std::string file = file_of(records);
   Sink sink;
-  const Result<Figures> figures = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
-  ASSERT_TRUE(figures) << figures.error().text;
-  EXPECT_EQ(figures->alarms, (Alarms{{1, 0xFEDC'BA98'7654'3210}, {2, 5}}));
+  const Result<ImportStats> stats = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
+  ASSERT_TRUE(stats) << stats.error().text;
+  EXPECT_EQ(stats->alarms, (Alarms{{1, 0xFEDC'BA98'7654'3210}, {2, 5}}));
   EXPECT_EQ(sink.records, plain);
 }
 
@@ -217,12 +217,12 @@ TEST(Backup, LeavesOutAlarmsAndMembers) {
 TEST(Backup, LeavesOutAnIncompleteRevision) {
   const Records complete = records_of(history_of(3, 10));
   Records records = records_of(history_of(4, 10));
-  const std::string meta = text(kv::RecordKeys(kSpace).meta());
+  const std::string meta = text(store::RecordKeys(kSpace).meta());
   records[meta] = complete.at(meta);
   const std::string file = file_of(records);
   Sink sink;
-  const Result<Figures> figures = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
-  ASSERT_TRUE(figures) << figures.error().text;
+  const Result<ImportStats> stats = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
+  ASSERT_TRUE(stats) << stats.error().text;
   EXPECT_EQ(sink.records, complete);
 }
 
@@ -258,7 +258,7 @@ TEST(Backup, RefusesAStateThatLacksARevision) {
   EXPECT_FALSE(import_items({{revision_key(3), value}}));
   EXPECT_FALSE(import_items({{revision_key(2, 1), value}}));
   EXPECT_FALSE(import_items({{revision_key(2), value}, {revision_key(2, 2), value}}));
-  const Result<Figures> gap = import_items({{revision_key(2), value}, {revision_key(9), value}});
+  const Result<ImportStats> gap = import_items({{revision_key(2), value}, {revision_key(9), value}});
   ASSERT_FALSE(gap);
   EXPECT_EQ(gap.error().text, "revision 8 is missing or incomplete; the compacted revision is -1");
 }
@@ -270,7 +270,7 @@ TEST(Backup, AcceptsThatCompactedRevisionsAreMissing) {
     EXPECT_TRUE(import_items(revisions, {{"meta", {{std::string(name), revision_key(8)}}}}));
     EXPECT_FALSE(import_items(revisions, {{"meta", {{std::string(name), revision_key(7)}}}}));
   }
-  const Result<Figures> nothing_left = import_items({}, {{"meta", {{"finishedCompactRev", revision_key(8)}}}});
+  const Result<ImportStats> nothing_left = import_items({}, {{"meta", {{"finishedCompactRev", revision_key(8)}}}});
   ASSERT_TRUE(nothing_left) << nothing_left.error().text;
   EXPECT_EQ(nothing_left->revision, 8);
 }
@@ -281,12 +281,12 @@ TEST(Backup, AcceptsARaisedRevisionWithoutAKey) {
   const std::map<std::string, std::map<std::string, std::string>> compacted = {
       {"meta", {{std::string(kScheduledCompaction), revision_key(100)}}}};
   std::map<std::string, std::string> revisions = {{revision_key(2), value}, {revision_key(100), ""}};
-  const Result<Figures> raised = import_items(revisions, compacted);
+  const Result<ImportStats> raised = import_items(revisions, compacted);
   ASSERT_TRUE(raised) << raised.error().text;
   EXPECT_EQ(raised->revision, 100);
   EXPECT_EQ(raised->revisions, 1U);
   revisions[revision_key(101)] = value;
-  const Result<Figures> written = import_items(revisions, compacted);
+  const Result<ImportStats> written = import_items(revisions, compacted);
   ASSERT_TRUE(written) << written.error().text;
   EXPECT_EQ(written->revision, 101);
   EXPECT_FALSE(import_items(revisions)) << "it must be compacted";
@@ -303,12 +303,12 @@ TEST(Backup, RefusesUnreadableItems) {
 }
 
 TEST(Backup, ReportsThatAuthenticationIsOn) {
-  const Result<Figures> on = import_items({}, {{"auth", {{"authEnabled", "\x01"}}}});
-  const Result<Figures> off = import_items({}, {{"auth", {{"authEnabled", std::string(1, '\0')}}}});
+  const Result<ImportStats> on = import_items({}, {{"auth", {{"authEnabled", "\x01"}}}});
+  const Result<ImportStats> off = import_items({}, {{"auth", {{"authEnabled", std::string(1, '\0')}}}});
   ASSERT_TRUE(on && off);
   EXPECT_TRUE(on->auth_enabled);
   EXPECT_FALSE(off->auth_enabled);
 }
 
 }  // namespace
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 
 inline constexpr std::string_view kAlarmBucket = "alarm";
 inline constexpr std::string_view kAuthBucket = "auth";
@@ -30,4 +30,4 @@ inline constexpr std::string_view kFinishedCompaction = "finishedCompactRev";
 inline constexpr std::string_view kAuthEnabled = "authEnabled";
 inline constexpr std::string_view kAuthRevision = "authRevision";
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

@@ -9,9 +9,9 @@
 #include "etcd/auth/caller.h"
 #include "etcd/store/command.h"
 #include "etcd/wire/request.h"
-#include "group/machine/command.h"
+#include "group/state_machine/command.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 namespace {
 
 // The fields of etcdserverpb.InternalRaftRequest.
@@ -35,21 +35,21 @@ constexpr std::uint32_t kLastOfVersions = 9999;
 constexpr std::string_view kStartOnceMore =
     ": start this etcd member once more, wait until it serves, stop it with SIGTERM, and import again";
 
-Buffer command(kv::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
-  return state::encode_command({.kind = std::to_underlying(kind), .request = {}, .time = {}, .decided = decided},
+Buffer command(store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+  return group::encode_command({.kind = std::to_underlying(kind), .request = {}, .time = {}, .decided = decided},
                                request);
 }
 
-Buffer command(const auth::Caller& caller, kv::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+Buffer command(const auth::Caller& caller, store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
   if (caller.kind == auth::Caller::Kind::anonymous) {
     return command(kind, request, decided);
   }
   const Buffer inner = auth::encode({.caller = caller, .kind = std::to_underlying(kind), .request = request});
-  return command(kv::CommandKind::as_caller, inner.view(), decided);
+  return command(store::CommandKind::as_caller, inner.view(), decided);
 }
 
 /// etcd checks the rights for these requests before it logs them. So its log has only allowed ones.
-Buffer allowed(kv::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+Buffer allowed(store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
   return command(auth::Caller::node(), kind, request, decided);
 }
 
@@ -87,7 +87,7 @@ std::unexpected<Error> cannot_convert(const EtcdEntry& entry, const std::string&
 
 }  // namespace
 
-bool EtcdCommands::is_corrupt() const { return has_alarm(codec::AlarmRequest::corrupt); }
+bool EtcdCommands::is_corrupt() const { return has_alarm(wire::AlarmRequest::corrupt); }
 
 bool EtcdCommands::has_alarm(std::int32_t type) const {
   return std::ranges::count(alarms_, type, &Alarms::value_type::first) != 0;
@@ -118,34 +118,34 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   if (number >= kPut && number <= kLeaseRevoke && is_corrupt()) {
     return std::nullopt;
   }
-  const bool no_space = has_alarm(codec::AlarmRequest::no_space);
+  const bool no_space = has_alarm(wire::AlarmRequest::no_space);
   switch (number) {
-    case kPut: return no_space ? std::nullopt : std::optional(command(header.caller, kv::CommandKind::put, request));
-    case kDeleteRange: return command(header.caller, kv::CommandKind::delete_range, request);
+    case kPut: return no_space ? std::nullopt : std::optional(command(header.caller, store::CommandKind::put, request));
+    case kDeleteRange: return command(header.caller, store::CommandKind::delete_range, request);
     case kTxn:
       if (no_space) {
         return cannot_convert(entry, "is a transaction during the alarm NOSPACE");
       }
-      return command(header.caller, kv::CommandKind::txn, request);
-    case kCompaction: return allowed(kv::CommandKind::compact, request);
+      return command(header.caller, store::CommandKind::txn, request);
+    case kCompaction: return allowed(store::CommandKind::compact, request);
     case kLeaseGrant: {
-      codec::LeaseGrantRequest lease;
-      if (!codec::read_request(request, lease)) {
+      wire::LeaseGrantRequest lease;
+      if (!wire::read_request(request, lease)) {
         return cannot_convert(entry, "is not readable");
       }
       return no_space
                  ? std::nullopt
-                 : std::optional(allowed(kv::CommandKind::lease_grant, request, static_cast<std::uint64_t>(lease.ttl)));
+                 : std::optional(allowed(store::CommandKind::lease_grant, request, static_cast<std::uint64_t>(lease.ttl)));
     }
-    case kLeaseRevoke: return command(header.caller, kv::CommandKind::lease_revoke, request);
+    case kLeaseRevoke: return command(header.caller, store::CommandKind::lease_revoke, request);
     case kAlarm: {
-      codec::AlarmRequest alarm;
-      if (!codec::read_request(request, alarm)) {
+      wire::AlarmRequest alarm;
+      if (!wire::read_request(request, alarm)) {
         return cannot_convert(entry, "is not readable");
       }
-      if (alarm.action == codec::AlarmRequest::activate) {
+      if (alarm.action == wire::AlarmRequest::activate) {
         alarms_.emplace(alarm.alarm, alarm.member);
-      } else if (alarm.action == codec::AlarmRequest::deactivate) {
+      } else if (alarm.action == wire::AlarmRequest::deactivate) {
         alarms_.erase({alarm.alarm, alarm.member});
       }
       return std::nullopt;
@@ -159,7 +159,7 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
     AuthConversion conversion = convert_auth_request(number, request, salt_of(entry, header), hash_);
     switch (conversion.outcome) {
       case AuthConversion::Outcome::command:
-        return command(header.caller, kv::CommandKind::auth, conversion.request.view());
+        return command(header.caller, store::CommandKind::auth, conversion.request.view());
       case AuthConversion::Outcome::no_effect: return std::nullopt;
       case AuthConversion::Outcome::malformed: return cannot_convert(entry, "is not readable");
       case AuthConversion::Outcome::unknown: break;
@@ -171,4 +171,4 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   return cannot_convert(entry, "has the unknown request " + std::to_string(number));
 }
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

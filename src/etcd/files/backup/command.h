@@ -12,9 +12,9 @@
 #include "base/result.h"
 #include "etcd/files/backup/auth.h"
 #include "etcd/files/backup/importer.h"
-#include "etcd/files/backup/log.h"
+#include "etcd/files/backup/etcd_wal.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 
 class EtcdCommands {
  public:
@@ -36,4 +36,4 @@ class EtcdCommands {
   HashPassword hash_;
 };
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

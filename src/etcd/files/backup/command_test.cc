@@ -7,7 +7,7 @@
 #include "etcd/auth/auth_state.h"
 #include "etcd/store/command.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 namespace {
 
 std::string varint(std::uint64_t value) {
@@ -46,14 +46,14 @@ std::optional<Buffer> convert(const std::string& data, std::uint64_t index = 7) 
 /// Executes converted requests of the Auth service.
 class Users {
  public:
-  auth::Refusal apply(std::uint32_t field, const std::string& message) {
+  auth::AuthError apply(std::uint32_t field, const std::string& message) {
     const std::optional<Buffer> encoded = convert(request(field, message));
     if (!encoded) {
-      return auth::Refusal::none;
+      return auth::AuthError::none;
     }
-    const Result<kv::Command> command = kv::decode_command(encoded->view());
+    const Result<store::Command> command = store::decode_command(encoded->view());
     const auto operation = static_cast<auth::Operation>(command->request.front());
-    return state.execute(operation, *auth::read_request(command->request.substr(1)), changed);
+    return state.apply(operation, *auth::read_request(command->request.substr(1)), changed);
   }
   auth::AuthState state;
   std::vector<auth::ChangedRecord> changed;
@@ -63,9 +63,9 @@ TEST(EtcdCommands, ARequestKeepsItsUserAndAuthRevision) {
   const std::string put = bytes(1, "key") + bytes(2, "value");
   const std::optional<Buffer> encoded = convert(request(4, put, "ann", 9));
   ASSERT_TRUE(encoded.has_value());
-  const Result<kv::Command> command = kv::decode_command(encoded->view());
+  const Result<store::Command> command = store::decode_command(encoded->view());
   ASSERT_TRUE(command.has_value());
-  EXPECT_EQ(command->header.kind, std::to_underlying(kv::CommandKind::put));
+  EXPECT_EQ(command->header.kind, std::to_underlying(store::CommandKind::put));
   EXPECT_EQ(command->request, put);
   EXPECT_EQ(command->caller.kind, auth::Caller::Kind::user);
   EXPECT_EQ(command->caller.user, "ann");
@@ -74,7 +74,7 @@ TEST(EtcdCommands, ARequestKeepsItsUserAndAuthRevision) {
 
 TEST(EtcdCommands, ARequestWithoutUserStaysOne) {
   const std::optional<Buffer> encoded = convert(request(4, bytes(1, "key")));
-  EXPECT_EQ(kv::decode_command(encoded->view())->caller.kind, auth::Caller::Kind::anonymous);
+  EXPECT_EQ(store::decode_command(encoded->view())->caller.kind, auth::Caller::Kind::anonymous);
 }
 
 /// etcd checks no rights when it executes these. Without its lease, a later put would be lost.
@@ -82,44 +82,44 @@ TEST(EtcdCommands, LeasesAndCompactionsAreNotCheckedAgain) {
   for (const auto& [field, message] : {std::pair{8U, number(1, 60) + number(2, 5)}, std::pair{7U, number(1, 3)}}) {
     const std::optional<Buffer> encoded = convert(request(field, message));
     ASSERT_TRUE(encoded.has_value());
-    EXPECT_EQ(kv::decode_command(encoded->view())->caller.kind, auth::Caller::Kind::node) << field;
+    EXPECT_EQ(store::decode_command(encoded->view())->caller.kind, auth::Caller::Kind::node) << field;
   }
 }
 
 TEST(EtcdCommands, UsersRolesAndPermissions) {
   Users users;
-  using auth::Refusal;
-  EXPECT_EQ(users.apply(1000, ""), Refusal::root_user_missing);
-  EXPECT_EQ(users.apply(1100, bytes(1, "root") + bytes(4, "aGFzaA==")), Refusal::none);
+  using auth::AuthError;
+  EXPECT_EQ(users.apply(1000, ""), AuthError::root_user_missing);
+  EXPECT_EQ(users.apply(1100, bytes(1, "root") + bytes(4, "aGFzaA==")), AuthError::none);
   EXPECT_EQ(users.state.find_user("root")->password, "hash") << "etcd 3.5 and later write the hash";
-  EXPECT_EQ(users.apply(1104, bytes(1, "root") + bytes(2, "root")), Refusal::none);
-  EXPECT_EQ(users.apply(1000, ""), Refusal::none);
+  EXPECT_EQ(users.apply(1104, bytes(1, "root") + bytes(2, "root")), AuthError::none);
+  EXPECT_EQ(users.apply(1000, ""), AuthError::none);
   EXPECT_TRUE(users.state.is_enabled());
 
-  EXPECT_EQ(users.apply(1100, bytes(1, "ann") + bytes(2, "pw")), Refusal::none);
+  EXPECT_EQ(users.apply(1100, bytes(1, "ann") + bytes(2, "pw")), AuthError::none);
   EXPECT_EQ(users.state.find_user("ann")->password, "hash of pw with 16 bytes") << "etcd 3.4 writes the password";
-  EXPECT_EQ(users.apply(1103, bytes(1, "ann") + bytes(3, "bmV3")), Refusal::none);
+  EXPECT_EQ(users.apply(1103, bytes(1, "ann") + bytes(3, "bmV3")), AuthError::none);
   EXPECT_EQ(users.state.find_user("ann")->password, "new");
-  EXPECT_EQ(users.apply(1100, bytes(1, "carl") + bytes(3, number(1, 1))), Refusal::none);
+  EXPECT_EQ(users.apply(1100, bytes(1, "carl") + bytes(3, number(1, 1))), AuthError::none);
   EXPECT_TRUE(users.state.find_user("carl")->no_password);
-  EXPECT_EQ(users.apply(1101, bytes(1, "carl")), Refusal::none);
+  EXPECT_EQ(users.apply(1101, bytes(1, "carl")), AuthError::none);
   EXPECT_EQ(users.state.find_user("carl"), nullptr);
 
   const auth::Caller ann{.kind = auth::Caller::Kind::user, .user = "ann", .revision = 1000};
   const auto can_write = [&](const char* key) {
-    return users.state.check_range(ann, key, {}, auth::Access::write) == Refusal::none;
+    return users.state.check_range(ann, key, {}, auth::Access::write) == AuthError::none;
   };
-  EXPECT_EQ(users.apply(1200, bytes(1, "writer")), Refusal::none);
-  EXPECT_EQ(users.apply(1104, bytes(1, "ann") + bytes(2, "writer")), Refusal::none);
+  EXPECT_EQ(users.apply(1200, bytes(1, "writer")), AuthError::none);
+  EXPECT_EQ(users.apply(1104, bytes(1, "ann") + bytes(2, "writer")), AuthError::none);
   EXPECT_EQ(users.apply(1203, bytes(1, "writer") + bytes(2, number(1, 1) + bytes(2, "a") + bytes(3, "c"))),
-            Refusal::none);
+            AuthError::none);
   EXPECT_TRUE(can_write("b"));
-  EXPECT_EQ(users.apply(1204, bytes(1, "writer") + bytes(2, "a") + bytes(3, "c")), Refusal::none);
+  EXPECT_EQ(users.apply(1204, bytes(1, "writer") + bytes(2, "a") + bytes(3, "c")), AuthError::none);
   EXPECT_FALSE(can_write("b"));
-  EXPECT_EQ(users.apply(1105, bytes(1, "ann") + bytes(2, "writer")), Refusal::none);
-  EXPECT_EQ(users.apply(1201, bytes(1, "writer")), Refusal::none);
+  EXPECT_EQ(users.apply(1105, bytes(1, "ann") + bytes(2, "writer")), AuthError::none);
+  EXPECT_EQ(users.apply(1201, bytes(1, "writer")), AuthError::none);
   EXPECT_EQ(users.state.revision(), 13U) << "enabling does not raise it, as in etcd";
-  EXPECT_EQ(users.apply(1011, ""), Refusal::none);
+  EXPECT_EQ(users.apply(1011, ""), AuthError::none);
   EXPECT_FALSE(users.state.is_enabled());
 }
 
@@ -182,4 +182,4 @@ TEST(EtcdCommands, ARequestOfALaterEtcdIsRefused) {
 }
 
 }  // namespace
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

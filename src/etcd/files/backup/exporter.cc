@@ -5,7 +5,7 @@
 #include "etcd/auth/status_record.h"
 #include "etcd/files/backup/buckets.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 namespace {
 
 std::string big_endian(std::uint64_t value) {
@@ -46,30 +46,30 @@ Status Exporter::add(ByteView key, ByteView value) {
   if (key.empty()) {
     return damaged("a record has no kind");
   }
-  const auto kind = static_cast<kv::RecordKind>(static_cast<unsigned char>(key.front()));
+  const auto kind = static_cast<store::RecordKind>(static_cast<unsigned char>(key.front()));
   const ByteView rest = key.substr(1);
   switch (kind) {
-    case kv::RecordKind::meta: {
-      const Result<kv::Meta> meta = kv::decode_meta(value);
+    case store::RecordKind::meta: {
+      const Result<store::Meta> meta = store::decode_meta(value);
       QUORATE_TRY(meta);
       meta_ = *meta;
       has_meta_ = true;
       return {};
     }
-    case kv::RecordKind::lease: return add_lease(rest, value);
-    case kv::RecordKind::alarm: return add_alarm(rest);
-    case kv::RecordKind::member:
-    case kv::RecordKind::member_urls:
-    case kv::RecordKind::version: return {};
-    case kv::RecordKind::auth: return add_auth_status(value);
-    case kv::RecordKind::user:
-    case kv::RecordKind::role:
-      enter(kind == kv::RecordKind::user ? kUserBucket : kRoleBucket);
+    case store::RecordKind::lease: return add_lease(rest, value);
+    case store::RecordKind::alarm: return add_alarm(rest);
+    case store::RecordKind::member:
+    case store::RecordKind::member_urls:
+    case store::RecordKind::version: return {};
+    case store::RecordKind::auth: return add_auth_status(value);
+    case store::RecordKind::user:
+    case store::RecordKind::role:
+      enter(kind == store::RecordKind::user ? kUserBucket : kRoleBucket);
       writer_.add(rest, value);
       return {};
-    case kv::RecordKind::revision: return add_revision(rest, value);
+    case store::RecordKind::revision: return add_revision(rest, value);
   }
-  if (kv::is_skipped_if_unknown(kind)) {
+  if (store::is_skipped_if_unknown(kind)) {
     return {};
   }
   return fail(ErrorCode::newer_format,
@@ -80,7 +80,7 @@ Status Exporter::add_lease(ByteView key, ByteView value) {
   if (QUORATE_INJECTED_BUG(backup_without_leases)) {
     return {};
   }
-  const Result<std::int64_t> ttl = kv::decode_lease(value);
+  const Result<std::int64_t> ttl = store::decode_lease(value);
   QUORATE_TRY(ttl);
   if (key.size() != sizeof(std::uint64_t)) {
     return damaged("the key of a lease has " + std::to_string(key.size()) + " bytes");
@@ -110,18 +110,18 @@ Status Exporter::add_auth_status(ByteView value) {
 
 Status Exporter::add_revision(ByteView key, ByteView value) {
   constexpr std::size_t kMainBytes = 8;
-  const Result<kv::RecordView> view = kv::read_record(value);
+  const Result<store::RecordView> view = store::read_record(value);
   QUORATE_TRY(view);
   if (key.size() != kMainBytes + 4) {
     return damaged("a revision's key has " + std::to_string(key.size()) + " bytes");
   }
-  const kv::Revision at{static_cast<std::int64_t>(number(key.substr(0, kMainBytes))),
+  const store::Revision at{static_cast<std::int64_t>(number(key.substr(0, kMainBytes))),
                         static_cast<std::int64_t>(number(key.substr(kMainBytes)))};
   if (at.main > meta_.revision) {
     return {};  // skip this version: the records contain only the first part of this large revision
   }
   enter(kKeyBucket);
-  writer_.add(kv::EtcdRevisionKey(at, view->tombstone).view(), view->key_value);
+  writer_.add(store::EtcdRevisionKey(at, view->tombstone).view(), view->key_value);
   return {};
 }
 
@@ -142,7 +142,7 @@ Result<bbolt::Totals> Exporter::finish() {
     } else if (bucket == kMetaBucket) {
       writer_.add(kConsistentIndex, big_endian(meta_.applied.value()));
       if (meta_.compact_revision > 0) {
-        writer_.add(kScheduledCompaction, kv::EtcdRevisionKey({meta_.compact_revision, 0}, false).view());
+        writer_.add(kScheduledCompaction, store::EtcdRevisionKey({meta_.compact_revision, 0}, false).view());
       }
     }
     leave();
@@ -167,4 +167,4 @@ void Exporter::leave() {
   }
 }
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

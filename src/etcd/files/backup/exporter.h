@@ -16,7 +16,7 @@
 #include "etcd/files/bbolt/writer.h"
 #include "etcd/store/records/record.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 
 class Exporter {
  public:
@@ -43,8 +43,8 @@ class Exporter {
   std::string_view bucket_;           ///< the bucket that is being written; empty: none
   std::set<std::string_view> begun_;  ///< the buckets of kBuckets that have begun
   std::set<std::string> alarms_;      ///< encoded etcdserverpb.AlarmMember
-  kv::Meta meta_;
+  store::Meta meta_;
   bool has_meta_ = false;
 };
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 
 void FileCursor::next() {
   if (status_) {
@@ -13,7 +13,7 @@ void FileCursor::next() {
 }
 
 Status FileCursor::advance() {
-  piece_.clear();
+  chunk_.clear();
   switch (stage_) {
     case Stage::measuring: return measure();
     case Stage::writing: return write();
@@ -25,8 +25,8 @@ Status FileCursor::advance() {
 
 Status FileCursor::add_record(const env::RecordCursor& records) {
   const ByteView key = records.key();
-  QUORATE_ASSERT(key.size() > state::kSpaceBytes, "a record lies in its group's space", key.size());
-  return exporter_.add(key.substr(state::kSpaceBytes), records.value());
+  QUORATE_ASSERT(key.size() > group::kSpaceBytes, "a record lies in its group's space", key.size());
+  return exporter_.add(key.substr(group::kSpaceBytes), records.value());
 }
 
 Status FileCursor::measure() {
@@ -49,7 +49,7 @@ Status FileCursor::measure() {
 }
 
 Status FileCursor::write() {
-  while (pending_.size() - offset_ < kPieceBytes && written_ != nullptr) {
+  while (pending_.size() - offset_ < kChunkBytes && written_ != nullptr) {
     pending_.erase(0, offset_);
     offset_ = 0;
     if (written_->valid()) {
@@ -63,14 +63,14 @@ Status FileCursor::write() {
     pending_ += exporter_.take();
   }
   if (offset_ == pending_.size()) {
-    piece_ = sum_.finish();
+    chunk_ = sum_.finish();
     stage_ = Stage::summing;
     return {};
   }
-  piece_ = pending_.substr(offset_, kPieceBytes);
-  offset_ += piece_.size();
-  sum_.add(piece_);
+  chunk_ = pending_.substr(offset_, kChunkBytes);
+  offset_ += chunk_.size();
+  sum_.add(chunk_);
   return {};
 }
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

@@ -3,7 +3,7 @@
 //
 // The beginning of the file has values that are known only at its end, so the cursor reads the records twice: first to
 // measure, then to write. Nothing is written to disk or kept in memory, and a slow reader delays only its own cursor.
-// Invariants: 1. a piece has at most kPieceBytes; the last one is the SHA-256 of all others.
+// Invariants: 1. a piece has at most kChunkBytes; the last one is the SHA-256 of all others.
 //             2. one step reads about kStepBytes of records.
 //             3. memory is limited by the database writer and the largest record, for any size of the file.
 // Owned by its reader, and by the record store while it reads a page. It may be used on any thread, by one at a time.
@@ -16,11 +16,11 @@
 #include "env/record_store.h"
 #include "etcd/files/backup/exporter.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 
 class FileCursor final : public env::RecordCursor {
  public:
-  static constexpr std::size_t kPieceBytes = 32U << 10;
+  static constexpr std::size_t kChunkBytes = 32U << 10;
   static constexpr std::size_t kStepBytes = 1U << 20;
 
   /// Two cursors over the same view of one group's records.
@@ -31,7 +31,7 @@ class FileCursor final : public env::RecordCursor {
   /// limit of one byte has one record.
   [[nodiscard]] bool valid() const override { return stage_ != Stage::ended && status_.has_value(); }
   [[nodiscard]] ByteView key() const override { return "."; }
-  [[nodiscard]] ByteView value() const override { return piece_; }
+  [[nodiscard]] ByteView value() const override { return chunk_; }
   void next() override;
   [[nodiscard]] Status status() const override { return status_; }
 
@@ -53,9 +53,9 @@ class FileCursor final : public env::RecordCursor {
   codec::Sha256 sum_;
   std::string pending_;     ///< written, but not returned yet
   std::size_t offset_ = 0;  ///< the offset of the next piece in `pending_`
-  std::string piece_;
+  std::string chunk_;
   Stage stage_ = Stage::measuring;
   Status status_;
 };
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

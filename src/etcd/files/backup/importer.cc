@@ -10,7 +10,7 @@
 #include "etcd/store/records/version_record.h"
 #include "etcd/wire/reply.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 namespace {
 
 std::unexpected<Error> damaged_backup(std::string what) { return fail(ErrorCode::corrupt, std::move(what)); }
@@ -19,13 +19,13 @@ std::unexpected<Error> damaged_backup(std::string what) { return fail(ErrorCode:
 
 Status Importer::on_bucket(ByteView name) {
   bucket_ = name;
-  figures_.hash = codec::crc32c(name, figures_.hash);
+  stats_.hash = codec::crc32c(name, stats_.hash);
   return {};
 }
 
 Status Importer::on_item(ByteView key, ByteView value) {
-  figures_.hash = codec::crc32c(value, codec::crc32c(key, figures_.hash));
-  ++figures_.items;
+  stats_.hash = codec::crc32c(value, codec::crc32c(key, stats_.hash));
+  ++stats_.items;
   if (bucket_ == kKeyBucket) {
     return on_revision(key, value);
   }
@@ -47,15 +47,15 @@ Status Importer::on_item(ByteView key, ByteView value) {
       alarm.second = fields.is_varint(1) ? fields.value() : alarm.second;
       alarm.first = fields.is_varint(2) ? static_cast<std::int32_t>(fields.value()) : alarm.first;
     }
-    figures_.alarms.insert(alarm);
+    stats_.alarms.insert(alarm);
   }
   return {};
 }
 
 Status Importer::on_auth(ByteView key, ByteView value) {
   if (key == kAuthEnabled) {
-    figures_.auth_enabled = value == ByteView("\x01", 1);
-    auth_.is_enabled = figures_.auth_enabled;
+    stats_.auth_enabled = value == ByteView("\x01", 1);
+    auth_.is_enabled = stats_.auth_enabled;
   } else if (key == kAuthRevision) {
     std::uint64_t revision = 0;
     for (const char byte : value) {
@@ -79,31 +79,31 @@ Status Importer::on_user_or_role(ByteView name, ByteView value) {
 }
 
 Status Importer::on_revision(ByteView key, ByteView value) {
-  const std::optional<kv::EtcdRevisionKey::Parts> parts = kv::EtcdRevisionKey::parse(key);
+  const std::optional<store::EtcdRevisionKey::Parts> parts = store::EtcdRevisionKey::parse(key);
   if (parts.has_value() && value.empty()) {
     // `etcdutl snapshot restore --bump-revision` writes an empty value at the raised revision, and marks it compacted.
     incomplete_ = parts->at.main;
-    figures_.revision = parts->at.main;
+    stats_.revision = parts->at.main;
     return {};
   }
-  codec::KeyValue kv;
-  if (!parts.has_value() || !codec::read_key_value(value, kv) || kv.key.empty()) {
-    return damaged_backup("the revision after " + std::to_string(figures_.revision) + " is not readable");
+  wire::KeyValue kv;
+  if (!parts.has_value() || !wire::read_key_value(value, kv) || kv.key.empty()) {
+    return damaged_backup("the revision after " + std::to_string(stats_.revision) + " is not readable");
   }
   look_for_gap(parts->at);
   if (last_.has_value()) {
     QUORATE_TRY(pass_on_last(parts->at.main != last_->at.main));
   }
   last_ = Change{parts->at, parts->tombstone, std::string(value)};
-  figures_.revision = parts->at.main;
-  ++figures_.revisions;
+  stats_.revision = parts->at.main;
+  ++stats_.revisions;
   return {};
 }
 
 /// Revisions below the compacted one may be missing, but the compacted revision is known only at the end.
-void Importer::look_for_gap(kv::Revision at) {
-  const kv::Revision before = last_.has_value() ? last_->at : kv::Revision{1, 0};
-  const bool follows = at == kv::Revision{before.main, before.sub + 1} && last_.has_value();
+void Importer::look_for_gap(store::Revision at) {
+  const store::Revision before = last_.has_value() ? last_->at : store::Revision{1, 0};
+  const bool follows = at == store::Revision{before.main, before.sub + 1} && last_.has_value();
   if (follows || (at.sub == 0 && at.main <= before.main + 1)) {
     return;
   }
@@ -112,11 +112,11 @@ void Importer::look_for_gap(kv::Revision at) {
 
 Status Importer::pass_on_last(bool is_last_of_revision) {
   const Change& change = *last_;
-  const unsigned char flags = static_cast<unsigned char>((change.tombstone ? kv::kTombstoneFlag : 0U) |
-                                                         (is_last_of_revision ? kv::kLastFlag : 0U));
+  const unsigned char flags = static_cast<unsigned char>((change.tombstone ? store::kTombstoneFlag : 0U) |
+                                                         (is_last_of_revision ? store::kLastFlag : 0U));
   const char flag_byte = static_cast<char>(flags);
   const ByteView parts[] = {{&flag_byte, 1}, change.key_value};
-  const kv::RevisionKey key = keys_.revision(change.at);
+  const store::RevisionKey key = keys_.revision(change.at);
   return put(Buffer::copy_of({key.data(), key.size()}), Buffer::concat(parts));
 }
 
@@ -131,50 +131,50 @@ Status Importer::on_lease(ByteView key, ByteView value) {
   if (!fields.ok() || key.size() != sizeof(id) || id == 0) {
     return damaged_backup("a lease is not readable");
   }
-  ++figures_.leases;
-  return put(keys_.lease(id), kv::encode_lease(ttl));
+  ++stats_.leases;
+  return put(keys_.lease(id), store::encode_lease(ttl));
 }
 
 Status Importer::on_meta(ByteView key, ByteView value) {
-  if (key == kConsistentIndex && value.size() == sizeof(figures_.applied)) {
+  if (key == kConsistentIndex && value.size() == sizeof(stats_.applied)) {
     for (const char byte : value) {
-      figures_.applied = figures_.applied << 8U | static_cast<unsigned char>(byte);
+      stats_.applied = stats_.applied << 8U | static_cast<unsigned char>(byte);
     }
     return {};
   }
   if (key != kScheduledCompaction && key != kFinishedCompaction) {
     return {};
   }
-  const std::optional<kv::EtcdRevisionKey::Parts> parts = kv::EtcdRevisionKey::parse(value);
+  const std::optional<store::EtcdRevisionKey::Parts> parts = store::EtcdRevisionKey::parse(value);
   if (!parts.has_value()) {
     return damaged_backup("the compacted revision is not readable");
   }
-  figures_.compact_revision = std::max(figures_.compact_revision, parts->at.main);
+  stats_.compact_revision = std::max(stats_.compact_revision, parts->at.main);
   return {};
 }
 
-Result<Figures> Importer::finish() {
+Result<ImportStats> Importer::finish() {
   if (last_.has_value()) {
     QUORATE_TRY(pass_on_last(true));
   }
   // Before 3.6 etcd deletes a tombstone at the compacted revision, even if it is the newest revision.
-  figures_.revision = std::max(figures_.revision, figures_.compact_revision);
-  if (incomplete_ > figures_.compact_revision) {
+  stats_.revision = std::max(stats_.revision, stats_.compact_revision);
+  if (incomplete_ > stats_.compact_revision) {
     return damaged_backup("revision " + std::to_string(incomplete_) +
                           " is missing or incomplete; the compacted revision is " +
-                          std::to_string(figures_.compact_revision));
+                          std::to_string(stats_.compact_revision));
   }
   if (bump_ > 0) {
-    figures_.revision += bump_;
-    figures_.compact_revision = figures_.revision;
+    stats_.revision += bump_;
+    stats_.compact_revision = stats_.revision;
   }
   if (auth_.is_enabled || auth_.revision > 1) {
     QUORATE_TRY(put(keys_.auth(auth::ChangedRecord::Kind::status, {}), auth::encode_status(auth_)));
     // Changes of users need cluster version 1. A new cluster would reach it only when its last member has started.
-    QUORATE_TRY(put(keys_.version(), kv::encode_version_record({.version = 1})));
+    QUORATE_TRY(put(keys_.version(), store::encode_version_record({.version = 1})));
   }
-  QUORATE_TRY(put(keys_.meta(), kv::encode_meta({applied_, figures_.revision, figures_.compact_revision})));
-  return figures_;
+  QUORATE_TRY(put(keys_.meta(), store::encode_meta({applied_, stats_.revision, stats_.compact_revision})));
+  return stats_;
 }
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

@@ -18,14 +18,14 @@
 #include "base/result.h"
 #include "etcd/files/bbolt/reader.h"
 #include "etcd/store/records/record.h"
-#include "group/machine/record_sink.h"
+#include "group/state_machine/record_sink.h"
 
-namespace quorate::backup {
+namespace quorate::etcd::backup {
 
-/// The active alarms: a codec::AlarmRequest::Type, and the member that has raised it.
+/// The active alarms: a wire::AlarmRequest::Type, and the member that has raised it.
 using Alarms = std::set<std::pair<std::int32_t, std::uint64_t>>;
 
-struct Figures {
+struct ImportStats {
   std::uint32_t hash = 0;  ///< CRC-32C over the buckets' names, keys and values
   std::int64_t revision = 1;
   std::int64_t compact_revision = -1;
@@ -42,18 +42,18 @@ class Importer final : public bbolt::Visitor {
   /// The records get keys in `space`, and hold the state of a log up to index `applied`. If `sink` is null, the
   /// importer only checks and counts. A nonzero `bump` is added to the revision, and all earlier revisions are marked
   /// as compacted.
-  Importer(state::RecordSpace space, LogIndex applied, state::RecordSink* sink, std::int64_t bump = 0)
+  Importer(group::RecordSpace space, LogIndex applied, group::RecordSink* sink, std::int64_t bump = 0)
       : keys_(space), applied_(applied), sink_(sink), bump_(bump) {}
 
   [[nodiscard]] Status on_bucket(ByteView name) override;
   [[nodiscard]] Status on_item(ByteView key, ByteView value) override;
   /// Call it after the whole database was read. The sink has all records only after this call.
-  [[nodiscard]] Result<Figures> finish();
+  [[nodiscard]] Result<ImportStats> finish();
 
  private:
   /// The change that was read last. The next change shows whether this one ended its revision.
   struct Change {
-    kv::Revision at;
+    store::Revision at;
     bool tombstone = false;
     std::string key_value;
   };
@@ -63,21 +63,21 @@ class Importer final : public bbolt::Visitor {
   [[nodiscard]] Status on_meta(ByteView key, ByteView value);
   [[nodiscard]] Status on_auth(ByteView key, ByteView value);
   [[nodiscard]] Status on_user_or_role(ByteView name, ByteView value);
-  void look_for_gap(kv::Revision at);
+  void look_for_gap(store::Revision at);
   [[nodiscard]] Status pass_on_last(bool is_last_of_revision);
   [[nodiscard]] Status put(Buffer key, Buffer value) {
     return sink_ == nullptr ? Status() : sink_->put(std::move(key), std::move(value));
   }
 
-  kv::RecordKeys keys_;
+  store::RecordKeys keys_;
   LogIndex applied_;
-  state::RecordSink* sink_;
+  group::RecordSink* sink_;
   std::int64_t bump_;
   std::string bucket_;
   std::optional<Change> last_;
   std::int64_t incomplete_ = -1;  ///< the highest revision that is missing or incomplete; -1: none
   auth::AuthStatus auth_;
-  Figures figures_;
+  ImportStats stats_;
 };
 
-}  // namespace quorate::backup
+}  // namespace quorate::etcd::backup

@@ -8,7 +8,7 @@
 #include "etcd/files/bbolt/reader.h"
 #include "etcd/files/bbolt/writer.h"
 
-namespace quorate::bbolt {
+namespace quorate::etcd::bbolt {
 namespace {
 
 using Buckets = std::map<std::string, std::map<std::string, std::string>>;
@@ -20,11 +20,11 @@ class StringSource final : public Source {
   Result<std::string> read(std::uint64_t offset, std::size_t size) override {
     EXPECT_LE(offset, bytes_.size());
     EXPECT_LE(size, bytes_.size() - offset);
-    most_read = std::max(most_read, size);
+    max_read = std::max(max_read, size);
     ++reads;
     return bytes_.substr(offset, size);
   }
-  std::size_t most_read = 0;
+  std::size_t max_read = 0;
   std::size_t reads = 0;
 
  private:
@@ -45,14 +45,14 @@ class Collector final : public Visitor {
   std::map<std::string, std::string>* present = nullptr;
 };
 
-std::string run(Writer& writer, const Buckets& buckets, Totals& totals, std::size_t& most_held) {
+std::string run(Writer& writer, const Buckets& buckets, Totals& totals, std::size_t& max_held) {
   std::string out = writer.take();
   for (const auto& [name, items] : buckets) {
     writer.begin_bucket(name);
     for (const auto& [key, value] : items) {
       writer.add(key, value);
       const std::string part = writer.take();
-      most_held = std::max(most_held, part.size());
+      max_held = std::max(max_held, part.size());
       out += part;
     }
     writer.end_bucket();
@@ -61,7 +61,7 @@ std::string run(Writer& writer, const Buckets& buckets, Totals& totals, std::siz
   return out + writer.take();
 }
 
-std::string write(const Buckets& buckets, std::size_t* most_held = nullptr) {
+std::string write(const Buckets& buckets, std::size_t* max_held = nullptr) {
   std::size_t held = 0;
   Totals totals;
   Writer first;
@@ -70,8 +70,8 @@ std::string write(const Buckets& buckets, std::size_t* most_held = nullptr) {
   Writer second(totals);
   std::string bytes = run(second, buckets, again, held);
   EXPECT_EQ(bytes.size(), totals.bytes());
-  if (most_held != nullptr) {
-    *most_held = held;
+  if (max_held != nullptr) {
+    *max_held = held;
   }
   return bytes;
 }
@@ -127,9 +127,9 @@ TEST(Bbolt, WastesLittleSpaceAfterLargeValues) {
 }
 
 TEST(Bbolt, NeedsOnePageOfMemoryPerLevel) {
-  std::size_t most_held = 0;
-  static_cast<void>(write(many(200'000, 10), &most_held));
-  EXPECT_LE(most_held, 3 * kPageBytes);
+  std::size_t max_held = 0;
+  static_cast<void>(write(many(200'000, 10), &max_held));
+  EXPECT_LE(max_held, 3 * kPageBytes);
 }
 
 /// bbolt panics if it deletes from the only child of a page.
@@ -172,7 +172,7 @@ TEST(Bbolt, EndsForEveryDamagedByte) {
       Collector collector;
       static_cast<void>(reader->walk(collector));
       EXPECT_LE(source.reads, 2 * pages + 2) << at;
-      EXPECT_LE(source.most_read, bytes.size()) << at;
+      EXPECT_LE(source.max_read, bytes.size()) << at;
     }
   }
 }
@@ -192,4 +192,4 @@ TEST(Bbolt, RefusesATreeWithACycle) {
 }
 
 }  // namespace
-}  // namespace quorate::bbolt
+}  // namespace quorate::etcd::bbolt

@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::bbolt {
+namespace quorate::etcd::bbolt {
 
 using PageId = std::uint64_t;
 
@@ -41,4 +41,4 @@ inline constexpr PageId kFirstDataPage = 3;
   return hash;
 }
 
-}  // namespace quorate::bbolt
+}  // namespace quorate::etcd::bbolt

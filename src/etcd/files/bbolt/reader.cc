@@ -6,7 +6,7 @@
 
 #include "codec/reader.h"
 
-namespace quorate::bbolt {
+namespace quorate::etcd::bbolt {
 namespace {
 
 constexpr std::uint32_t kMinPageBytes = 1024;
@@ -175,4 +175,4 @@ Status Reader::walk_bucket(ByteView name, ByteView bucket, int depth, Visitor& v
   return {};
 }
 
-}  // namespace quorate::bbolt
+}  // namespace quorate::etcd::bbolt

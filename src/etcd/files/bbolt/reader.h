@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "etcd/files/bbolt/format.h"
 
-namespace quorate::bbolt {
+namespace quorate::etcd::bbolt {
 
 inline constexpr int kMaxDepth = 32;
 inline constexpr std::uint64_t kMaxBranchPageBytes = 1U << 20;
@@ -71,4 +71,4 @@ class Reader {
   std::string last_key_;
 };
 
-}  // namespace quorate::bbolt
+}  // namespace quorate::etcd::bbolt

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "codec/writer.h"
 
-namespace quorate::bbolt {
+namespace quorate::etcd::bbolt {
 namespace {
 
 constexpr std::size_t kMinChildren = 2;
@@ -167,4 +167,4 @@ PageId Writer::end_tree() {
   }
 }
 
-}  // namespace quorate::bbolt
+}  // namespace quorate::etcd::bbolt

@@ -18,7 +18,7 @@
 #include "base/bytes.h"
 #include "etcd/files/bbolt/format.h"
 
-namespace quorate::bbolt {
+namespace quorate::etcd::bbolt {
 
 /// Values of the file's beginning that are known only at the end.
 struct Totals {
@@ -71,4 +71,4 @@ class Writer {
   bool is_in_bucket_ = false;
 };
 
-}  // namespace quorate::bbolt
+}  // namespace quorate::etcd::bbolt

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 KeyEntry::KeyEntry(ByteView key) : key_size_(static_cast<std::uint32_t>(key.size())) {
   std::memcpy(reinterpret_cast<char*>(this + 1), key.data(), key.size());
@@ -137,4 +137,4 @@ void KeyEntry::drop_oldest(std::size_t count) {
   }
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

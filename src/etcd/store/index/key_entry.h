@@ -14,7 +14,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 /// Identifies a record: the main revision of its command, and its number among the command's changes.
 struct Revision {
@@ -106,4 +106,4 @@ class KeyEntry {
   std::uint32_t key_size_ = 0;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "etcd/store/index/key_index_nodes.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 /// Loads all words into the cache at once. Otherwise the binary search would wait for one cache line after the other.
 /// The pointers after the words come too, because the search ends at one of them.
@@ -197,4 +197,4 @@ std::uint64_t KeyIndex::check_node(const Node& node, ByteView low, const std::st
   return inner.live_sum();
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -17,7 +17,7 @@
 #include "base/bytes.h"
 #include "etcd/store/index/key_entry.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class KeyIndex {
  private:
@@ -99,4 +99,4 @@ class KeyIndex {
   std::uint64_t live_count_ = 0;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

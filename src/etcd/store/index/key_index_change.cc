@@ -7,7 +7,7 @@
 #include "etcd/store/index/key_index.h"
 #include "etcd/store/index/key_index_nodes.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 constexpr unsigned kSparse = 16;  ///< a node with fewer entries tries to merge with a neighbour,
@@ -219,4 +219,4 @@ void KeyIndex::drop_idle_root() {
   }
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -18,7 +18,7 @@
 #include "codec/endian.h"
 #include "etcd/store/index/key_index.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 inline constexpr unsigned kCapacity = 64;  ///< children and keys of a node; one word of live bits
 
@@ -196,4 +196,4 @@ struct KeyIndex::Inner : Node {
   }
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 using Expected = std::map<std::string, bool>;  // key -> live
@@ -55,7 +55,7 @@ void expect_same(const KeyIndex& index, const Expected& model) {
   EXPECT_EQ(live, rank);
 }
 
-class KeyIndexModel : public testing::TestWithParam<int> {};
+class KeyIndexModel : public ::testing::TestWithParam<int> {};
 
 TEST_P(KeyIndexModel, behaves_like_an_ordered_map) {
   std::mt19937_64 random(GetParam());
@@ -98,7 +98,7 @@ TEST_P(KeyIndexModel, behaves_like_an_ordered_map) {
   EXPECT_EQ(index.check(), 0U);
 }
 
-INSTANTIATE_TEST_SUITE_P(styles, KeyIndexModel, testing::Range(0, 4));
+INSTANTIATE_TEST_SUITE_P(styles, KeyIndexModel, ::testing::Range(0, 4));
 
 TEST(KeyIndex, fills_leaves_with_ascending_keys) {
   KeyIndex index;
@@ -179,4 +179,4 @@ TEST(KeyEntry, keeps_what_a_read_at_the_compacted_revision_sees_and_a_deletion_e
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -4,16 +4,16 @@
 
 #include "base/injected_bug.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
-constexpr std::size_t kMostRemembered = 1U << 20;  ///< this many versions take 24 MiB
+constexpr std::size_t kMaxRemembered = 1U << 20;  ///< this many versions take 24 MiB
 
 }  // namespace
 
-state::Execution Compactor::compact(Task& task) {
-  codec::CompactionRequest request;
-  if (!codec::read_request(task.command.request, request)) {
+group::WorkStatus Compactor::compact(ApplyTask& task) {
+  wire::CompactionRequest request;
+  if (!wire::read_request(task.command.request, request)) {
     return task.fail(Failure::malformed);
   }
   if (request.revision <= mvcc_.compact_revision() || request.revision > mvcc_.revision()) {
@@ -23,7 +23,7 @@ state::Execution Compactor::compact(Task& task) {
   command_index_ = task.id.index;
   is_active_ = true;
   mvcc_.compact(task.id.index, request.revision);
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
 /// The last compaction may not have removed everything, so this starts one pass over the index.
@@ -42,7 +42,7 @@ void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
   for (std::size_t i = entry.obsolete_at(last_.before); i < count; ++i) {
     last_.removed.push_back(entry.version_at(i));
   }
-  if (last_.removed.size() > kMostRemembered) {
+  if (last_.removed.size() > kMaxRemembered) {
     last_ = LastCompaction{};
   }
 }
@@ -96,4 +96,4 @@ void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
   is_active_ = pass_revision_ < mvcc_.compact_revision();
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "etcd/store/mvcc/mvcc.h"
-#include "etcd/store/task.h"
+#include "etcd/store/apply_task.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 /// The versions that the last Compact command removed, for a HashKV at exactly its revision. Not kept over a restart.
 struct LastCompaction {
@@ -23,7 +23,7 @@ class Compactor {
  public:
   explicit Compactor(Mvcc& mvcc) : mvcc_(mvcc) {}
 
-  [[nodiscard]] state::Execution compact(Task& task);
+  [[nodiscard]] group::WorkStatus compact(ApplyTask& task);
   /// Call it when the keys were replaced.
   void restart();
   [[nodiscard]] bool is_active() const { return is_active_; }
@@ -46,4 +46,4 @@ class Compactor {
   LastCompaction last_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -2,10 +2,10 @@
 
 #include <compare>
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
-using codec::CompareRequest;
+using wire::CompareRequest;
 
 /// An unknown result is always true. etcd's `default` branch does the same.
 bool holds(std::int32_t result, std::strong_ordering order) {
@@ -48,32 +48,32 @@ const KeyEntry* end_of_range(const KeyIndex& index, const KeyRange& range, KeyIn
 
 }  // namespace
 
-state::Execution Comparisons::run(const KeyIndex& index, View& view, state::Work& work) {
+group::WorkStatus Comparisons::run(const KeyIndex& index, View& view, group::Work& work) {
   while (!is_done_) {
     while (holds_ && (has_compare_ || compares_.next(compare_))) {
       has_compare_ = true;
-      if (const state::Execution execution = compare(index, view, work); execution != state::Execution::done) {
-        return execution;
+      if (const group::WorkStatus progress = compare(index, view, work); progress != group::WorkStatus::done) {
+        return progress;
       }
       has_compare_ = has_found_key_ = false;
       next_key_.clear();
       unspent_keys_ += kKeysPerUnit / 4;  // the search in the index
       if (spend(work)) {
-        return state::Execution::paused;
+        return group::WorkStatus::paused;
       }
     }
     branches_.push_back(holds_);
     ops_ = txn_.branch(holds_);
     is_done_ = !find_nested();
   }
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
 bool Comparisons::find_nested() {
-  codec::RequestOp op;
+  wire::RequestOp op;
   while (true) {
     while (ops_.next(op)) {
-      if (op.kind == codec::RequestOp::Kind::txn) {
+      if (op.kind == wire::RequestOp::Kind::txn) {
         outer_ops_.push_back(ops_);
         txn_ = op.txn;
         compares_ = txn_.compares();
@@ -89,7 +89,7 @@ bool Comparisons::find_nested() {
   }
 }
 
-bool Comparisons::spend(state::Work& work) {
+bool Comparisons::spend(group::Work& work) {
   if (unspent_keys_ < kKeysPerUnit) {
     return false;
   }
@@ -98,7 +98,7 @@ bool Comparisons::spend(state::Work& work) {
   return work.is_used_up();
 }
 
-state::Execution Comparisons::compare(const KeyIndex& index, View& view, state::Work& work) {
+group::WorkStatus Comparisons::compare(const KeyIndex& index, View& view, group::Work& work) {
   const KeyRange range = key_range(compare_.key, compare_.range_end);
   KeyIndex::Cursor at = index.lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
   const KeyEntry* const end = end_of_range(index, range, at);
@@ -106,7 +106,7 @@ state::Execution Comparisons::compare(const KeyIndex& index, View& view, state::
     const KeyEntry& entry = at.entry();
     if (!is_first && spend(work)) {
       next_key_.assign(entry.key());
-      return state::Execution::paused;
+      return group::WorkStatus::paused;
     }
     ++unspent_keys_;
     VersionInfo info;
@@ -120,13 +120,13 @@ state::Execution Comparisons::compare(const KeyIndex& index, View& view, state::
         range.single ? fetch_following_values(index, view) : view.fetch_records(at, range, revision_);
       }
       (void)spend(work);
-      return state::Execution::pending;
+      return group::WorkStatus::pending;
     }
   }
   if (!has_found_key_) {
     holds_ = holds_for(compare_, {}, 0);
   }
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
 bool Comparisons::compare_key(const KeyEntry& entry, const VersionInfo& info, View& view) {
@@ -141,7 +141,7 @@ bool Comparisons::compare_key(const KeyEntry& entry, const VersionInfo& info, Vi
     return false;
   }
   unspent_keys_ += kKeysPerUnit * (1 + record.size() / kBytesPerUnit);
-  const codec::KeyValue pair = view_of(record).kv;
+  const wire::KeyValue pair = view_of(record).kv;
   const ByteView wanted = compare_.operand_of == CompareRequest::value ? compare_.operand_value : ByteView();
   holds_ = is_old_lease ? holds_for(compare_, info, pair.lease) : holds(compare_.result, pair.value <=> wanted);
   return true;
@@ -151,7 +151,7 @@ bool Comparisons::compare_key(const KeyEntry& entry, const VersionInfo& info, Vi
 void Comparisons::fetch_following_values(const KeyIndex& index, View& view) const {
   CompareRequest request;
   std::size_t bytes = 0;
-  for (codec::TxnFields following = compares_; bytes < View::kFetchBytes && following.next(request);) {
+  for (wire::TxnFields following = compares_; bytes < View::kFetchBytes && following.next(request);) {
     const KeyEntry* entry = request.target == CompareRequest::value ? index.find(request.key) : nullptr;
     if (VersionInfo info; entry != nullptr && entry->find_at(revision_, info)) {
       Buffer ignored;
@@ -161,4 +161,4 @@ void Comparisons::fetch_following_values(const KeyIndex& index, View& view) cons
   }
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -4,7 +4,7 @@
 // Invariants:
 //   1. All comparisons see the keys at one revision, however many calls they take.
 //   2. A call spends work for each key and value that it looks at.
-// Owned by a Txn or a TxnWalk, on the loop.
+// Owned by a Txn or a TxnScan, on the loop.
 
 #include <cstdint>
 #include <string>
@@ -12,44 +12,44 @@
 
 #include "etcd/store/mvcc/view.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class Comparisons {
  public:
   /// The bytes of `txn` must outlive this object. `revision` must stay readable until run() is done.
-  Comparisons(const codec::TxnRequest& txn, std::int64_t revision)
+  Comparisons(const wire::TxnRequest& txn, std::int64_t revision)
       : revision_(revision), txn_(txn), compares_(txn.compares()) {}
 
   /// The caller begins and finishes an attempt of the view's reader around each call.
-  [[nodiscard]] state::Execution run(const KeyIndex& index, View& view, state::Work& work);
+  [[nodiscard]] group::WorkStatus run(const KeyIndex& index, View& view, group::Work& work);
   /// For each transaction, whether its comparisons are true. Nested transactions follow their parent.
   [[nodiscard]] const std::vector<bool>& branches() const { return branches_; }
 
  private:
-  [[nodiscard]] state::Execution compare(const KeyIndex& index, View& view, state::Work& work);
+  [[nodiscard]] group::WorkStatus compare(const KeyIndex& index, View& view, group::Work& work);
   /// Sets holds_. False if the key's record is being fetched.
   [[nodiscard]] bool compare_key(const KeyEntry& entry, const VersionInfo& info, View& view);
   void fetch_following_values(const KeyIndex& index, View& view) const;
   /// Continues with the next nested transaction. False if there is none.
   [[nodiscard]] bool find_nested();
   /// True if the call must end.
-  [[nodiscard]] bool spend(state::Work& work);
+  [[nodiscard]] bool spend(group::Work& work);
 
   const std::int64_t revision_;
   std::vector<bool> branches_;
-  codec::TxnFields ops_;                     ///< the rest of the branch that is searched for nested transactions
-  std::vector<codec::TxnFields> outer_ops_;  ///< the same for the transactions around it
+  wire::TxnFields ops_;                     ///< the rest of the branch that is searched for nested transactions
+  std::vector<wire::TxnFields> outer_ops_;  ///< the same for the transactions around it
   std::uint64_t unspent_keys_ = 0;           ///< work that is not spent yet, in keys
   bool is_done_ = false;
 
   // The transaction whose comparisons run.
-  codec::TxnRequest txn_;
-  codec::TxnFields compares_;
+  wire::TxnRequest txn_;
+  wire::TxnFields compares_;
   bool holds_ = true;
-  codec::CompareRequest compare_;
+  wire::CompareRequest compare_;
   bool has_compare_ = false;  ///< compare_ is not finished
   bool has_found_key_ = false;
   std::string next_key_;  ///< where compare_ continues
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

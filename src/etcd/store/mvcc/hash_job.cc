@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "codec/crc32c.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 constexpr std::size_t kRecordsASlice = 16'384;
@@ -23,11 +23,11 @@ std::uint32_t hash_record(std::uint32_t hash, Revision at, const RecordView& vie
 
 }  // namespace
 
-state::Execution HashJob::hash(std::int64_t revision, Reply& reply, Callback<> ready) {
+group::WorkStatus HashJob::hash(std::int64_t revision, Reply& reply, Callback<> ready) {
   reply = Reply{.revision = mvcc_.revision()};
   if (revision > 0 && (revision < mvcc_.compact_revision() || revision > mvcc_.revision())) {
     reply.failure = revision > mvcc_.revision() ? Failure::future_revision : Failure::compacted;
-    return state::Execution::done;
+    return group::WorkStatus::done;
   }
   const std::int64_t upto = revision == 0 ? mvcc_.revision() : revision;
   const bool is_at_compaction = revision > 0 && revision == mvcc_.compact_revision() && last_compaction_.is_known;
@@ -44,10 +44,10 @@ state::Execution HashJob::hash(std::int64_t revision, Reply& reply, Callback<> r
   }
   if (job_.is_active || !is_this()) {
     waiting_.push_back(ready);
-    return state::Execution::pending;
+    return group::WorkStatus::pending;
   }
-  reply.body = codec::encode_hash_kv_reply(job_.hash, compacted, upto);
-  return state::Execution::done;
+  reply.body = wire::encode_hash_kv_reply(job_.hash, compacted, upto);
+  return group::WorkStatus::done;
 }
 
 /// Continues the job. When it ends or becomes invalid, all waiting callers may ask again.
@@ -161,7 +161,7 @@ void HashJob::fold_checksums() {
   for (std::size_t taken = 0; taken < kFoldsASlice && !job_.found.empty(); ++taken) {
     if (const std::optional<Version> version = take_oldest()) {
       job_.hash = codec::crc32c(EtcdRevisionKey(version->revision(), version->tombstone).view(), job_.hash);
-      job_.hash = codec::crc32c_joined(job_.hash, version->checksum, version->size_bytes - kRevisionKeyBytes - 1);
+      job_.hash = codec::crc32c_combine(job_.hash, version->checksum, version->size_bytes - kRevisionKeyBytes - 1);
     }
   }
   if (job_.found.empty()) {
@@ -183,7 +183,7 @@ void HashJob::take_batch() {
 
 /// Old records are not scanned: nobody would read those between them, so their pages would stay in memory.
 void HashJob::read_ahead(Revision from) {
-  job_.asked_ahead = from;
+  job_.prefetched = from;
   is_fetching_ = true;
   const Callback<> ready = Callback<>::to<&HashJob::on_fetched>(this);
   if (job_.next_in_batch < job_.batch.size()) {
@@ -211,7 +211,7 @@ void HashJob::read_records() {
       end();
       break;
     }
-    if (job_.asked_ahead != at && !reader_.is_at_hand(at)) {
+    if (job_.prefetched != at && !reader_.is_in_memory(at)) {
       read_ahead(at);
     }
     if (is_fetching_) {
@@ -240,4 +240,4 @@ void HashJob::read_records() {
 /// Only the result keeps its memory.
 void HashJob::end() { job_ = Progress{.upto = job_.upto, .compacted = job_.compacted, .hash = job_.hash}; }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

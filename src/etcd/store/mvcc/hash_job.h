@@ -17,7 +17,7 @@
 #include "etcd/store/mvcc/compactor.h"
 #include "etcd/store/records/record_reader.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class HashJob {
  public:
@@ -25,7 +25,7 @@ class HashJob {
       : mvcc_(mvcc), reader_(reader), last_compaction_(last_compaction) {}
 
   /// See Store::hash_kv().
-  [[nodiscard]] state::Execution hash(std::int64_t revision, Reply& reply, Callback<> ready);
+  [[nodiscard]] group::WorkStatus hash(std::int64_t revision, Reply& reply, Callback<> ready);
   void step();
   [[nodiscard]] bool is_active() const { return job_.is_active; }
   /// Call it when the keys were replaced. The waiting callers must then ask again.
@@ -57,7 +57,7 @@ class HashJob {
     std::vector<Revision> batch;  ///< taken from the heap, and read together
     std::size_t next_in_batch = 0;
     Revision next;         ///< the next of the later revisions
-    Revision asked_ahead;  ///< the last revision from which a page was read ahead
+    Revision prefetched;  ///< the last revision from which a page was read ahead
   };
 
   void run_slice();
@@ -81,4 +81,4 @@ class HashJob {
   std::vector<Callback<>> waiting_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

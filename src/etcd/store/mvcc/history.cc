@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "etcd/store/mvcc/reads.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 constexpr std::int64_t kRevisionsAPage = 4096;  ///< most revisions that one call checks
@@ -136,4 +136,4 @@ env::Lookup Reads::record_at(std::int64_t main, std::int64_t sub, Event& out, Ca
   return result;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -5,16 +5,16 @@
 #include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-void Mvcc::adopt(Image& image) {
-  index_.swap(image.index);
-  std::swap(leases_, image.leases);
-  revision_ = image.meta.revision;
-  compact_revision_ = image.meta.compact_revision;
-  revision_without_records_ = image.has_compacted_revision ? -1 : compact_revision_;
-  size_bytes_ = image.size_bytes;
-  added_bytes_ = image.read_bytes;
+void Mvcc::adopt(LoadedState& loaded) {
+  index_.swap(loaded.index);
+  std::swap(leases_, loaded.leases);
+  revision_ = loaded.meta.revision;
+  compact_revision_ = loaded.meta.compact_revision;
+  revision_without_records_ = loaded.has_compacted_revision ? -1 : compact_revision_;
+  size_bytes_ = loaded.size_bytes;
+  added_bytes_ = loaded.read_bytes;
   changes_ = 0;
   events_.clear();
   leases_before_.clear();
@@ -86,14 +86,14 @@ void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
   stats_.put_bytes += key.size() + value.size();
   KeyEntry& entry = index_.insert_live(key);
   const std::int64_t main = revision_ + 1;
-  const codec::KeyValue kv{.key = key,
+  const wire::KeyValue kv{.key = key,
                            .create_revision = entry.is_live() ? entry.create_revision() : main,
                            .mod_revision = main,
                            .version = entry.version() + 1,
                            .value = value,
                            .lease = lease};
   const std::int64_t written_sub = QUORATE_INJECTED_BUG(wrong_sub_revision) && changes_ == 1 ? 0 : changes_;
-  NewRecord record = NewRecord::make(journal_.keys().revision({main, written_sub}), kv, false);
+  NewRecord record = NewRecord::make(write_buffer_.keys().revision({main, written_sub}), kv, false);
   Event event{.type = Event::Type::put,
               .create_revision = kv.create_revision,
               .mod_revision = main,
@@ -113,7 +113,7 @@ void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
 
 void Mvcc::erase(KeyEntry& entry) {
   const std::int64_t main = revision_ + 1;
-  NewRecord record = NewRecord::make(journal_.keys().revision({main, changes_}), {.key = entry.key()}, true);
+  NewRecord record = NewRecord::make(write_buffer_.keys().revision({main, changes_}), {.key = entry.key()}, true);
   Event event{.type = Event::Type::erase,
               .mod_revision = main,
               .sub_revision = changes_,
@@ -138,7 +138,7 @@ void Mvcc::add_change(NewRecord record, const Version& at, Event event) {
     events_.clear();
   }
   events_.push_back(std::move(event));
-  journal_.add_revision(at.revision(), std::move(block));
+  write_buffer_.add_revision(at.revision(), std::move(block));
   last_record_ = std::move(record);
   ++changes_;
 }
@@ -158,7 +158,7 @@ void Mvcc::commit(LogIndex index) {
   ++revision_;
   changes_ = 0;
   leases_before_.clear();
-  journal_.add_state({index, revision_, compact_revision_});
+  write_buffer_.add_state({index, revision_, compact_revision_});
   if (QUORATE_INJECTED_BUG(delete_without_tombstone_event)) {
     std::erase_if(events_, [](const Event& event) { return event.type == Event::Type::erase; });
   }
@@ -170,7 +170,7 @@ void Mvcc::commit(LogIndex index) {
 
 void Mvcc::compact(LogIndex index, std::int64_t revision) {
   compact_revision_ = revision;
-  journal_.add_state({index, revision_, compact_revision_});
+  write_buffer_.add_state({index, revision_, compact_revision_});
   observer_.on_compacted(compact_revision_);
 }
 
@@ -178,8 +178,8 @@ void Mvcc::compact(LogIndex index, std::int64_t revision) {
 void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
   stats_.compacted_records += count;
   for (std::size_t i = 0; i < count; ++i) {
-    const RevisionKey key = journal_.keys().revision(entry.version_at(i).revision());
-    journal_.erase(index, Buffer::copy_of({key.data(), key.size()}));
+    const RevisionKey key = write_buffer_.keys().revision(entry.version_at(i).revision());
+    write_buffer_.erase(index, Buffer::copy_of({key.data(), key.size()}));
     size_bytes_ -= entry.version_at(i).size_bytes;
   }
   if (count == entry.version_count()) {
@@ -189,4 +189,4 @@ void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
   }
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -11,20 +11,20 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/store/image.h"
+#include "etcd/store/loaded_state.h"
 #include "etcd/store/index/key_index.h"
 #include "etcd/store/lease_table.h"
-#include "etcd/store/records/journal.h"
+#include "etcd/store/records/write_buffer.h"
 #include "etcd/store/store.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class Mvcc {
  public:
-  Mvcc(Journal& journal, StoreObserver& observer, StoreStats& stats, std::size_t max_events)
-      : journal_(journal), observer_(observer), stats_(stats), max_events_(max_events) {}
-  /// Takes the keys and leases of `image`, which gets the old ones. The changes in progress are dropped.
-  void adopt(Image& image);
+  Mvcc(WriteBuffer& write_buffer, StoreObserver& observer, StoreStats& stats, std::size_t max_events)
+      : write_buffer_(write_buffer), observer_(observer), stats_(stats), max_events_(max_events) {}
+  /// Takes the keys and leases of `loaded`, which gets the old ones. The changes in progress are dropped.
+  void adopt(LoadedState& loaded);
 
   [[nodiscard]] const KeyIndex& index() const { return index_; }
   [[nodiscard]] const LeaseTable& leases() const { return leases_; }
@@ -64,7 +64,7 @@ class Mvcc {
   void note_lease(const KeyEntry& entry);
   void add_change(NewRecord record, const Version& at, Event event);
 
-  Journal& journal_;
+  WriteBuffer& write_buffer_;
   StoreObserver& observer_;
   StoreStats& stats_;
   const std::size_t max_events_;
@@ -84,4 +84,4 @@ class Mvcc {
   std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;  ///< the earlier leases of the changed keys
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

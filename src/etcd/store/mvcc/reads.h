@@ -12,27 +12,27 @@
 #include <vector>
 
 #include "etcd/store/mvcc/view.h"
-#include "etcd/store/range_walk.h"
+#include "etcd/store/range_scan.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class Reads {
  public:
-  Reads(Mvcc& mvcc, RecordReader reader, RangeWalker::Source source, Bound bound, StoreStats& stats)
+  Reads(Mvcc& mvcc, RecordReader reader, RangeScan::Source source, ReadLimit read_limit, StoreStats& stats)
       : mvcc_(mvcc),
-        view_(mvcc, std::move(reader), View::Sees::committed),
+        view_(mvcc, std::move(reader), View::Visibility::committed),
         source_(source),
-        bound_(bound),
+        read_limit_(read_limit),
         stats_(stats) {}
-  ~Reads() { lose_walks(); }
+  ~Reads() { invalidate_scans(); }
   Reads(const Reads&) = delete;
   Reads& operator=(const Reads&) = delete;
 
-  [[nodiscard]] state::Execution range(ByteView request, Reply& reply, Callback<> ready);
-  [[nodiscard]] std::shared_ptr<RangeWalk> walk(Buffer request);
-  [[nodiscard]] state::Execution read_txn(ByteView request, Reply& reply, Callback<> ready);
-  [[nodiscard]] std::shared_ptr<RangeWalk> walk_txn(Buffer request);
-  [[nodiscard]] std::shared_ptr<RangeWalk> walk_lease(std::int64_t id, Buffer head, Callback<> ready);
+  [[nodiscard]] group::WorkStatus range(ByteView request, Reply& reply, Callback<> ready);
+  [[nodiscard]] std::shared_ptr<IncrementalScan> scan(Buffer request);
+  [[nodiscard]] group::WorkStatus read_txn(ByteView request, Reply& reply, Callback<> ready);
+  [[nodiscard]] std::shared_ptr<IncrementalScan> scan_txn(Buffer request);
+  [[nodiscard]] std::shared_ptr<IncrementalScan> scan_lease(std::int64_t id, Buffer head, Callback<> ready);
   [[nodiscard]] HistoryPage history(Revision from, ByteView key, ByteView end, std::size_t max_events,
                                     Callback<> ready);
   [[nodiscard]] env::Lookup record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready);
@@ -42,21 +42,21 @@ class Reads {
   [[nodiscard]] std::vector<Callback<>> take_waiting() { return std::exchange(waiting_, {}); }
   /// True if a walk still reads a revision that the compaction would remove.
   [[nodiscard]] bool holds_compaction();
-  void lose_walks();
+  void invalidate_scans();
 
  private:
   /// A walk that reads nothing. It keeps `revision` and all later ones readable, and is lost with the others.
-  [[nodiscard]] std::shared_ptr<RangeWalk> pin(std::int64_t revision);
+  [[nodiscard]] std::shared_ptr<IncrementalScan> pin(std::int64_t revision);
   void fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last);
   [[nodiscard]] Event make_event(const RecordView& view, Revision at, const Buffer& value) const;
 
   Mvcc& mvcc_;
   View view_;
-  const RangeWalker::Source source_;
-  const Bound bound_;  ///< a larger read becomes a walk
+  const RangeScan::Source source_;
+  const ReadLimit read_limit_;  ///< a larger read becomes a walk
   StoreStats& stats_;
   std::vector<Callback<>> waiting_;
-  std::vector<std::weak_ptr<RangeWalker>> walks_;
+  std::vector<std::weak_ptr<RangeScan>> scans_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -6,26 +6,26 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "etcd/store/reply_pieces.h"
+#include "etcd/store/chunked_reply.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 /// Replaces a response that was not built because it is too large. The sender refuses it by its size.
-class OversizedReply final : public state::LongReply {
+class OversizedReply final : public group::StreamedReply {
  public:
   [[nodiscard]] std::uint64_t size_bytes() const override { return kMaxBytes + 1; }
-  [[nodiscard]] state::Execution read(Buffer& /*piece*/, Callback<> /*ready*/) override {
-    return state::Execution::done;
+  [[nodiscard]] group::WorkStatus read(Buffer& /*chunk*/, Callback<> /*ready*/) override {
+    return group::WorkStatus::done;
   }
   [[nodiscard]] bool is_lost() const override { return true; }
 };
 
 }  // namespace
 
-using codec::RequestOp;
+using wire::RequestOp;
 
-bool apply_put(Mvcc& mvcc, View& view, const codec::PutRequest& request, bool wants_reply, Buffer& previous) {
+bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wants_reply, Buffer& previous) {
   const KeyEntry* entry = nullptr;
   if (request.ignore_value || request.ignore_lease || request.prev_kv) {
     entry = mvcc.find_live(request.key);
@@ -39,8 +39,8 @@ bool apply_put(Mvcc& mvcc, View& view, const codec::PutRequest& request, bool wa
   return true;
 }
 
-state::Execution Deletion::run(Mvcc& mvcc, View& view, const codec::DeleteRangeRequest& request, bool wants_reply,
-                               state::Work& work) {
+group::WorkStatus Deletion::run(Mvcc& mvcc, View& view, const wire::DeleteRangeRequest& request, bool wants_reply,
+                               group::Work& work) {
   const bool reads = request.prev_kv && wants_reply;
   const KeyRange range = key_range(request.key, request.range_end);
   KeyIndex::Cursor at = mvcc.index().lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
@@ -50,13 +50,13 @@ state::Execution Deletion::run(Mvcc& mvcc, View& view, const codec::DeleteRangeR
       if (!view.read_value(entry.latest(), previous)) {
         next_key_.assign(entry.key());
         view.fetch_records(at, range, mvcc.newest_revision());
-        return state::Execution::pending;
+        return group::WorkStatus::pending;
       }
       work.spend(previous.size() / kBytesPerUnit);
       previous_bytes_ += previous.size();
       previous_.push_back(std::move(previous));
-      if (previous_bytes_ > codec::kReplyPieceBytes) {
-        encode_piece();
+      if (previous_bytes_ > wire::kReplyChunkBytes) {
+        encode_chunk();
       }
     }
     mvcc.erase(entry);
@@ -64,13 +64,13 @@ state::Execution Deletion::run(Mvcc& mvcc, View& view, const codec::DeleteRangeR
     work.spend(1);
     if (work.is_used_up()) {
       next_key_.assign(entry.key());  // this key is deleted now, so the next call skips it
-      return state::Execution::paused;
+      return group::WorkStatus::paused;
     }
   }
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-codec::DeleteRangeFields Deletion::reply_fields() {
+wire::DeleteRangeFields Deletion::reply_fields() {
   pairs_.reserve(previous_.size());
   for (const Buffer& record : previous_) {
     pairs_.push_back(pair_of(record));
@@ -78,57 +78,57 @@ codec::DeleteRangeFields Deletion::reply_fields() {
   return {.deleted = deleted_, .prev_kvs = pairs_};
 }
 
-void Deletion::encode_piece() {
-  pieces_.push_back(codec::encode_reply(codec::DeleteRangeFields{.prev_kvs = reply_fields().prev_kvs}));
+void Deletion::encode_chunk() {
+  chunks_.push_back(wire::encode_reply(wire::DeleteRangeFields{.prev_kvs = reply_fields().prev_kvs}));
   pairs_.clear();
   previous_.clear();
   previous_bytes_ = 0;
 }
 
-std::vector<Buffer> Deletion::reply_pieces() {
-  encode_piece();
-  pieces_.insert(pieces_.begin(), codec::encode_reply(codec::DeleteRangeFields{.deleted = deleted_}));
-  return std::move(pieces_);
+std::vector<Buffer> Deletion::reply_chunks() {
+  encode_chunk();
+  chunks_.insert(chunks_.begin(), wire::encode_reply(wire::DeleteRangeFields{.deleted = deleted_}));
+  return std::move(chunks_);
 }
 
-RangeInCommand::RangeInCommand(RangeWalker::Source source, const codec::RangeRequest& request, std::int64_t revision,
+RangeInCommand::RangeInCommand(RangeScan::Source source, const wire::RangeRequest& request, std::int64_t revision,
                                std::optional<std::int64_t> count)
-    : walk_(std::make_shared<RangeWalker>(source, page_counts_, codec::encode_request(request), revision, count)) {}
+    : scan_(std::make_shared<RangeScan>(source, count_cache_, wire::encode_request(request), revision, count)) {}
 
-state::Execution RangeInCommand::run(state::Work& work, std::uint64_t max_bytes, Callback<> ready) {
+group::WorkStatus RangeInCommand::run(group::Work& work, std::uint64_t max_bytes, Callback<> ready) {
   constexpr std::uint64_t kMaxUnits = UINT64_MAX / kKeysPerUnit;
-  constexpr std::size_t kPieceBytesPerUnit = 256;  // a piece may have many small pairs
+  constexpr std::size_t kChunkBytesPerUnit = 256;  // a piece may have many small pairs
   const std::uint64_t allowed = std::clamp<std::uint64_t>(work.left, 1, kMaxUnits) * kKeysPerUnit;
-  state::Work keys{allowed};
-  state::Execution execution = walk_->prepare(keys, ready);
+  group::Work keys{allowed};
+  group::WorkStatus progress = scan_->prepare(keys, ready);
   work.spend((allowed - keys.left) / kKeysPerUnit);
-  while (execution == state::Execution::done && size_bytes() <= max_bytes && read_bytes_ < size_bytes() &&
-         !walk_->is_lost()) {
-    Buffer piece;
-    execution = walk_->read(piece, ready);
-    if (execution == state::Execution::done) {
-      read_bytes_ += piece.size();
-      work.spend(1 + piece.size() / kPieceBytesPerUnit);
-      pieces_.push_back(std::move(piece));
-      execution = work.is_used_up() ? state::Execution::paused : execution;
+  while (progress == group::WorkStatus::done && size_bytes() <= max_bytes && read_bytes_ < size_bytes() &&
+         !scan_->is_lost()) {
+    Buffer chunk;
+    progress = scan_->read(chunk, ready);
+    if (progress == group::WorkStatus::done) {
+      read_bytes_ += chunk.size();
+      work.spend(1 + chunk.size() / kChunkBytesPerUnit);
+      chunks_.push_back(std::move(chunk));
+      progress = work.is_used_up() ? group::WorkStatus::paused : progress;
     }
   }
-  waits_ = execution == state::Execution::pending;
-  QUORATE_ASSERT(!walk_->is_lost(), "the engine can read every revision of the index", walk_->revision());
-  return execution;
+  waits_ = progress == group::WorkStatus::pending;
+  QUORATE_ASSERT(!scan_->is_lost(), "the engine can read every revision of the index", scan_->revision());
+  return progress;
 }
 
 // ---- check
 
-Failure check_revision(const codec::RangeRequest& request, std::int64_t revision, std::int64_t compact_revision) {
+Failure check_revision(const wire::RangeRequest& request, std::int64_t revision, std::int64_t compact_revision) {
   return request.revision > revision                                    ? Failure::future_revision
          : request.revision != 0 && request.revision < compact_revision ? Failure::compacted
                                                                         : Failure::none;
 }
 
-Failure Txn::check_path(const codec::TxnRequest& txn) {
+Failure Txn::check_path(const wire::TxnRequest& txn) {
   RequestOp op;
-  for (codec::TxnFields ops = txn.branch(comparisons_->branches()[next_branch_++]); ops.next(op);) {
+  for (wire::TxnFields ops = txn.branch(comparisons_->branches()[next_branch_++]); ops.next(op);) {
     Failure failure = Failure::none;
     switch (op.kind) {
       case RequestOp::Kind::range:
@@ -156,16 +156,16 @@ Failure Txn::check_path(const codec::TxnRequest& txn) {
 
 // ---- run
 
-state::Execution Txn::run_range(const codec::RangeRequest& request, codec::TxnReplyWriter& reply, state::Work& work) {
+group::WorkStatus Txn::run_range(const wire::RangeRequest& request, wire::TxnReplyWriter& reply, group::Work& work) {
   if (!builds_reply()) {
-    return state::Execution::done;
+    return group::WorkStatus::done;
   }
   Selection selection;
   if (!large_range_) {
-    view_.select(request, bound_, selection);
+    view_.select(request, read_limit_, selection);
   }
-  if (large_range_ || selection.is_large || (!request.keys_only && !is_within(bound_, selection.found))) {
-    return source_ == nullptr ? state::Execution::paused : walk_range(request, reply, work);
+  if (large_range_ || selection.is_large || (!request.keys_only && !is_within(read_limit_, selection.found))) {
+    return source_ == nullptr ? group::WorkStatus::paused : scan_range(request, reply, work);
   }
   // At an older revision the keys are counted one by one.
   const bool reads_all = has_filters(request) || !is_in_key_order(request) || request.revision > 0;
@@ -175,40 +175,40 @@ state::Execution Txn::run_range(const codec::RangeRequest& request, codec::TxnRe
     bytes += one.info.at.size_bytes;
   }
   if (source_ == nullptr) {
-    bound_ = {bound_.keys - std::min(bound_.keys, keys), bound_.bytes - std::min(bound_.bytes, bytes)};
+    read_limit_ = {read_limit_.keys - std::min(read_limit_.keys, keys), read_limit_.bytes - std::min(read_limit_.bytes, bytes)};
   } else {
     work.spend(keys / kKeysPerUnit + (request.keys_only ? 0 : selection.found.size()) + bytes / kBytesPerUnit);
   }
-  const std::optional<codec::RangeFields> fields = view_.read_pairs(request, selection);
+  const std::optional<wire::RangeFields> fields = view_.read_pairs(request, selection);
   if (!fields) {
-    return state::Execution::pending;
+    return group::WorkStatus::pending;
   }
   for (const ByteView pair : fields->kvs) {
     reply_bytes_ += pair.size();
   }
   reply.add(*fields, view_.revision());
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-state::Execution Txn::walk_range(const codec::RangeRequest& request, codec::TxnReplyWriter& reply, state::Work& work) {
+group::WorkStatus Txn::scan_range(const wire::RangeRequest& request, wire::TxnReplyWriter& reply, group::Work& work) {
   if (!view_.reader().complete()) {
-    return state::Execution::pending;  // select() has asked for values to sort
+    return group::WorkStatus::pending;  // select() has asked for values to sort
   }
   if (!large_range_) {
     const std::int64_t revision = request.revision <= 0 ? view_.revision() : request.revision;
-    large_range_.emplace(*source_, request, revision, view_.count_for_walk(request, revision, bound_.keys));
+    large_range_.emplace(*source_, request, revision, view_.count_for_scan(request, revision, read_limit_.keys));
   }
-  const state::Execution execution = large_range_->run(work, state::LongReply::kMaxBytes - reply_bytes_, task_.ready);
-  if (execution == state::Execution::done) {
+  const group::WorkStatus progress = large_range_->run(work, group::StreamedReply::kMaxBytes - reply_bytes_, task_.ready);
+  if (progress == group::WorkStatus::done) {
     reply_bytes_ += large_range_->size_bytes();
-    reply.add_range(large_range_->pieces(), view_.revision());
+    reply.add_range(large_range_->chunks(), view_.revision());
     large_range_.reset();
   }
-  return execution;
+  return progress;
 }
 
 /// While the previous value of one put is being fetched, those of the following puts are requested too.
-void Txn::fetch_ahead(codec::TxnFields ops) {
+void Txn::fetch_ahead(wire::TxnFields ops) {
   RequestOp op;
   while (ops.next(op)) {
     const bool reads = op.kind == RequestOp::Kind::put && (op.put.ignore_value || (op.put.prev_kv && builds_reply()));
@@ -220,50 +220,50 @@ void Txn::fetch_ahead(codec::TxnFields ops) {
 }
 
 /// Runs the current operation, or continues it.
-state::Execution Txn::run_op(state::Work& work) {
+group::WorkStatus Txn::run_op(group::Work& work) {
   const RequestOp& op = op_;
-  codec::TxnReplyWriter& reply = frames_.back().reply;
+  wire::TxnReplyWriter& reply = frames_.back().reply;
   switch (op.kind) {
     case RequestOp::Kind::range: return run_range(op.range, reply, work);
     case RequestOp::Kind::put: {
       Buffer previous;
       if (!apply_put(mvcc_, view_, op.put, builds_reply(), previous)) {
         fetch_ahead(frames_.back().ops);
-        return state::Execution::pending;
+        return group::WorkStatus::pending;
       }
       if (builds_reply()) {
         reply.add_put(op.put.prev_kv ? pair_of(previous) : ByteView(), view_.revision());
       }
-      return state::Execution::done;
+      return group::WorkStatus::done;
     }
     case RequestOp::Kind::delete_range: {
-      const state::Execution execution = deletion_.run(mvcc_, view_, op.delete_range, builds_reply(), work);
-      if (execution == state::Execution::done) {
+      const group::WorkStatus progress = deletion_.run(mvcc_, view_, op.delete_range, builds_reply(), work);
+      if (progress == group::WorkStatus::done) {
         if (deletion_.is_large()) {
-          reply.add_deletion(deletion_.reply_pieces(), view_.revision());
+          reply.add_deletion(deletion_.reply_chunks(), view_.revision());
         } else if (builds_reply()) {
           reply.add(deletion_.reply_fields(), view_.revision());
         }
         deletion_ = {};
       }
-      return execution;
+      return progress;
     }
-    case RequestOp::Kind::txn: enter(op.txn); return state::Execution::done;
+    case RequestOp::Kind::txn: enter(op.txn); return group::WorkStatus::done;
     case RequestOp::Kind::none:
       if (builds_reply()) {
         reply.add_none();
       }
-      return state::Execution::done;
+      return group::WorkStatus::done;
   }
   QUORATE_UNREACHABLE("an operation of an unknown kind", static_cast<int>(op.kind));
 }
 
 /// Runs the operations in order, with nested transactions at their place. Continues where the last call stopped.
-state::Execution Txn::run_ops(state::Work& work) {
+group::WorkStatus Txn::run_ops(group::Work& work) {
   while (true) {
     if (!has_op_ && !frames_.back().ops.next(op_)) {
       if (frames_.size() == 1) {
-        return state::Execution::done;
+        return group::WorkStatus::done;
       }
       const Frame ended = std::move(frames_.back());
       frames_.pop_back();
@@ -273,8 +273,8 @@ state::Execution Txn::run_ops(state::Work& work) {
       continue;
     }
     has_op_ = true;
-    if (const state::Execution execution = run_op(work); execution != state::Execution::done) {
-      return execution;
+    if (const group::WorkStatus progress = run_op(work); progress != group::WorkStatus::done) {
+      return progress;
     }
     has_op_ = false;
     ranges_ += op_.kind == RequestOp::Kind::range ? 1 : 0;
@@ -282,28 +282,28 @@ state::Execution Txn::run_ops(state::Work& work) {
     ops_ += op_.kind == RequestOp::Kind::txn ? 0 : 1;
     work.spend(1);
     if (work.is_used_up()) {
-      return state::Execution::paused;
+      return group::WorkStatus::paused;
     }
   }
 }
 
-void Txn::enter(const codec::TxnRequest& txn) {
+void Txn::enter(const wire::TxnRequest& txn) {
   const bool succeeded = comparisons_->branches()[next_branch_++];
   frames_.push_back({txn.branch(succeeded), succeeded, {}});
 }
 
-state::Execution Txn::run(state::Work& work) {
+group::WorkStatus Txn::run(group::Work& work) {
   if (!comparisons_) {
-    if (!codec::read_request(task_.command.request, request_)) {
+    if (!wire::read_request(task_.command.request, request_)) {
       return task_.fail(Failure::malformed);
     }
     comparisons_.emplace(request_, mvcc_.revision());
   }
   if (frames_.empty()) {
-    state::Work one_step{1 + bound_.keys / kKeysPerUnit};
-    const state::Execution execution = comparisons_->run(mvcc_.index(), view_, source_ == nullptr ? one_step : work);
-    if (execution != state::Execution::done) {
-      return execution;
+    group::Work one_step{1 + read_limit_.keys / kKeysPerUnit};
+    const group::WorkStatus progress = comparisons_->run(mvcc_.index(), view_, source_ == nullptr ? one_step : work);
+    if (progress != group::WorkStatus::done) {
+      return progress;
     }
     if (const Failure failure = check_path(request_); failure != Failure::none) {
       return task_.fail(failure);
@@ -311,8 +311,8 @@ state::Execution Txn::run(state::Work& work) {
     next_branch_ = 0;
     enter(request_);
   }
-  if (const state::Execution execution = run_ops(work); execution != state::Execution::done) {
-    return execution;
+  if (const group::WorkStatus progress = run_ops(work); progress != group::WorkStatus::done) {
+    return progress;
   }
   stats_.ranges += ranges_;
   stats_.deletes += deletes_;
@@ -320,17 +320,17 @@ state::Execution Txn::run(state::Work& work) {
   bool succeeded = comparisons_->branches()[0];
   if (QUORATE_INJECTED_BUG(txn_compare_after_change)) {
     Comparisons again(request_, view_.revision());
-    state::Work all;
-    succeeded = again.run(mvcc_.index(), view_, all) == state::Execution::done && again.branches()[0];
+    group::Work all;
+    succeeded = again.run(mvcc_.index(), view_, all) == group::WorkStatus::done && again.branches()[0];
   }
   if (is_reply_too_large()) {
-    task_.reply.long_reply = std::make_shared<OversizedReply>();
+    task_.reply.streamed_reply = std::make_shared<OversizedReply>();
   } else if (frames_[0].reply.is_large()) {
-    task_.reply.long_reply = std::make_shared<ReplyPieces>(frames_[0].reply.finish_in_pieces(succeeded));
+    task_.reply.streamed_reply = std::make_shared<ChunkedReply>(frames_[0].reply.finish_in_chunks(succeeded));
   } else if (builds_reply()) {
     task_.reply.body = frames_[0].reply.finish(succeeded);
   }
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "base/assert.h"
-#include "etcd/store/range_walk.h"
+#include "etcd/store/range_scan.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-using codec::RangeRequest;
+using wire::RangeRequest;
 
 bool has_filters(const RangeRequest& request) {
   return request.min_mod_revision != 0 || request.max_mod_revision != 0 || request.min_create_revision != 0 ||
@@ -53,7 +53,7 @@ void View::fetch_records(KeyIndex::Cursor at, const KeyRange& range, std::int64_
   }
 }
 
-std::optional<std::int64_t> View::count_at(const KeyRange& range, std::int64_t revision, std::size_t most) const {
+std::optional<std::int64_t> View::count_at(const KeyRange& range, std::int64_t revision, std::size_t max) const {
   if (!range.open && range.to <= range.from) {
     return 0;
   }
@@ -61,20 +61,20 @@ std::optional<std::int64_t> View::count_at(const KeyRange& range, std::int64_t r
     const std::uint64_t end = range.open ? mvcc_.index().live_count() : mvcc_.index().rank(range.to);
     return static_cast<std::int64_t>(end - mvcc_.index().rank(range.from));
   }
-  if (const PageCounts::Known* known = page_counts_.find(range, revision)) {
-    if (const std::optional<std::int64_t> passed = count_each({known->from, range.from}, revision, most)) {
+  if (const RangeCountCache::Known* known = count_cache_.find(range, revision)) {
+    if (const std::optional<std::int64_t> passed = count_each({known->from, range.from}, revision, max)) {
       return known->count - *passed;
     }
   }
-  return count_each(range, revision, most);
+  return count_each(range, revision, max);
 }
 
-std::optional<std::int64_t> View::count_each(const KeyRange& range, std::int64_t revision, std::size_t most) const {
+std::optional<std::int64_t> View::count_each(const KeyRange& range, std::int64_t revision, std::size_t max) const {
   VersionInfo info;
   std::int64_t count = 0;
   KeyIndex::Cursor at = mvcc_.index().lower_bound(range.from);
-  for (; at.valid() && range.contains(at.entry().key()); at.next(), --most) {
-    if (most == 0) {
+  for (; at.valid() && range.contains(at.entry().key()); at.next(), --max) {
+    if (max == 0) {
       return std::nullopt;
     }
     count += at.entry().find_at(revision, info) ? 1 : 0;
@@ -140,15 +140,15 @@ void View::select_one(const RangeRequest& request, std::int64_t revision, Select
   }
 }
 
-bool is_within(const Bound& bound, const std::vector<Found>& found) {
+bool is_within(const ReadLimit& read_limit, const std::vector<Found>& found) {
   std::size_t bytes = 0;
   for (const Found& one : found) {
     bytes += one.info.at.size_bytes;
   }
-  return bytes <= bound.bytes;
+  return bytes <= read_limit.bytes;
 }
 
-void View::select(const RangeRequest& request, const Bound& bound, Selection& out) {
+void View::select(const RangeRequest& request, const ReadLimit& read_limit, Selection& out) {
   const std::int64_t now = this->revision();
   const std::int64_t revision = request.revision <= 0 ? now : request.revision;
   if (revision > now || revision < mvcc_.compact_revision()) {
@@ -160,7 +160,7 @@ void View::select(const RangeRequest& request, const Bound& bound, Selection& ou
     select_one(request, revision, out);
     return;
   }
-  const std::optional<std::int64_t> count = count_at(range, revision, bound.keys);
+  const std::optional<std::int64_t> count = count_at(range, revision, read_limit.keys);
   if (!count) {
     out.is_large = true;
     return;
@@ -175,7 +175,7 @@ void View::select(const RangeRequest& request, const Bound& bound, Selection& ou
   const bool is_last = request.sort_target == RangeRequest::by_key && descend && !has_filters(request) &&
                        revision == mvcc_.newest_revision();
   const std::size_t all = static_cast<std::size_t>(out.count);
-  if ((plain || is_last ? std::min(all, limit) : all) > bound.keys) {
+  if ((plain || is_last ? std::min(all, limit) : all) > read_limit.keys) {
     out.is_large = true;
     return;
   }
@@ -184,13 +184,13 @@ void View::select(const RangeRequest& request, const Bound& bound, Selection& ou
     out.more = all > limit;
   } else {
     gather(range, revision, plain && request.limit > 0 ? limit + 1 : out.found.max_size(), out.found);
-    if (plain && all > limit && all > bound.keys && sees_ == Sees::committed) {
-      page_counts_.add(key_range(out.found[limit - 1].entry->key(), request.range_end), revision,
+    if (plain && all > limit && all > read_limit.keys && visibility_ == Visibility::committed) {
+      count_cache_.add(key_range(out.found[limit - 1].entry->key(), request.range_end), revision,
                        out.count - request.limit + 1);
     }
     std::erase_if(out.found, [&request](const Found& one) { return !passes_filters(request, one.info); });
     if (request.sort_target == RangeRequest::by_value) {
-      if (!is_within(bound, out.found)) {
+      if (!is_within(read_limit, out.found)) {
         out.is_large = true;
         return;
       }
@@ -209,10 +209,10 @@ void View::select(const RangeRequest& request, const Bound& bound, Selection& ou
       out.more = true;
     }
   }
-  out.is_large = !request.keys_only && !is_within(bound, out.found);
+  out.is_large = !request.keys_only && !is_within(read_limit, out.found);
 }
 
-std::optional<codec::RangeFields> View::read_pairs(const RangeRequest& request, Selection& selection) {
+std::optional<wire::RangeFields> View::read_pairs(const RangeRequest& request, Selection& selection) {
   for (Found& one : selection.found) {
     if (!request.keys_only && one.record.empty()) {
       (void)read_value(one.info.at, one.record);
@@ -225,12 +225,12 @@ std::optional<codec::RangeFields> View::read_pairs(const RangeRequest& request, 
   if (request.keys_only) {
     std::size_t total = 0;
     for (const Found& one : selection.found) {
-      total += codec::key_value_size(key_only(*one.entry, one.info));
+      total += wire::key_value_size(key_only(*one.entry, one.info));
     }
     key_pairs_.resize(total);
     char* to = key_pairs_.data();
     for (const Found& one : selection.found) {
-      char* const end = codec::write_key_value(to, key_only(*one.entry, one.info));
+      char* const end = wire::write_key_value(to, key_only(*one.entry, one.info));
       pairs_.emplace_back(to, static_cast<std::size_t>(end - to));
       to = end;
     }
@@ -239,7 +239,7 @@ std::optional<codec::RangeFields> View::read_pairs(const RangeRequest& request, 
       pairs_.push_back(pair_of(one.record));
     }
   }
-  return codec::RangeFields{.kvs = pairs_, .more = selection.more, .count = selection.count};
+  return wire::RangeFields{.kvs = pairs_, .more = selection.more, .count = selection.count};
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

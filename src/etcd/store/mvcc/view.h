@@ -12,19 +12,19 @@
 
 #include "etcd/store/key_range.h"
 #include "etcd/store/mvcc/mvcc.h"
-#include "etcd/store/page_counts.h"
+#include "etcd/store/range_count_cache.h"
 #include "etcd/store/records/record_reader.h"
 #include "etcd/wire/request.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-/// Looking at this many keys of the index takes about as long as changing one, which is a unit of state::Work.
+/// Looking at this many keys of the index takes about as long as changing one, which is a unit of group::Work.
 inline constexpr std::uint64_t kKeysPerUnit = 16;
 /// The same for copying or comparing this many bytes.
 inline constexpr std::uint64_t kBytesPerUnit = 4096;
 
 /// Limits of one step; by default none.
-struct Bound {
+struct ReadLimit {
   std::size_t keys = SIZE_MAX;
   std::size_t bytes = SIZE_MAX;
 };
@@ -45,17 +45,17 @@ struct Selection {
 };
 
 /// True if the records of these keys are not too large.
-[[nodiscard]] bool is_within(const Bound& bound, const std::vector<Found>& found);
+[[nodiscard]] bool is_within(const ReadLimit& read_limit, const std::vector<Found>& found);
 
 class View {
  public:
   static constexpr std::size_t kFetchBytes = 8U << 20;  ///< about the most that is requested before it is needed
 
-  enum class Sees : std::uint8_t { committed, changes_in_progress };
-  View(const Mvcc& mvcc, RecordReader reader, Sees sees) : mvcc_(mvcc), reader_(std::move(reader)), sees_(sees) {}
+  enum class Visibility : std::uint8_t { committed, changes_in_progress };
+  View(const Mvcc& mvcc, RecordReader reader, Visibility visibility) : mvcc_(mvcc), reader_(std::move(reader)), visibility_(visibility) {}
 
   [[nodiscard]] std::int64_t revision() const {
-    return sees_ == Sees::committed ? mvcc_.revision() : mvcc_.newest_revision();
+    return visibility_ == Visibility::committed ? mvcc_.revision() : mvcc_.newest_revision();
   }
   /// The caller begins and finishes an attempt around the functions below.
   [[nodiscard]] RecordReader& reader() { return reader_; }
@@ -64,36 +64,36 @@ class View {
   /// Requests the records of the keys from `at` on too, when one of them must be fetched anyway.
   void fetch_records(KeyIndex::Cursor at, const KeyRange& range, std::int64_t revision);
 
-  void select(const codec::RangeRequest& request, const Bound& bound, Selection& out);
+  void select(const wire::RangeRequest& request, const ReadLimit& read_limit, Selection& out);
   /// Reads the records of the selection and encodes its pairs. Nothing if a record is being fetched. The result is
   /// valid until the next call.
-  [[nodiscard]] std::optional<codec::RangeFields> read_pairs(const codec::RangeRequest& request, Selection& selection);
-  /// The number of keys of an interval that exist at the revision. Nothing if more than `most` keys would have to be
+  [[nodiscard]] std::optional<wire::RangeFields> read_pairs(const wire::RangeRequest& request, Selection& selection);
+  /// The number of keys of an interval that exist at the revision. Nothing if more than `max` keys would have to be
   /// checked.
   [[nodiscard]] std::optional<std::int64_t> count_at(const KeyRange& range, std::int64_t revision,
-                                                     std::size_t most) const;
-  /// The count that a RangeWalker begins with, if it is of use and known in one step.
-  [[nodiscard]] std::optional<std::int64_t> count_for_walk(const codec::RangeRequest& request, std::int64_t revision,
-                                                           std::size_t most) const {
+                                                     std::size_t max) const;
+  /// The count that a RangeScan begins with, if it is of use and known in one step.
+  [[nodiscard]] std::optional<std::int64_t> count_for_scan(const wire::RangeRequest& request, std::int64_t revision,
+                                                           std::size_t max) const {
     const KeyRange range = key_range(request.key, request.range_end);
-    return range.single || request.limit <= 0 ? std::nullopt : count_at(range, revision, most);
+    return range.single || request.limit <= 0 ? std::nullopt : count_at(range, revision, max);
   }
-  [[nodiscard]] PageCounts& page_counts() { return page_counts_; }
+  [[nodiscard]] RangeCountCache& count_cache() { return count_cache_; }
 
  private:
-  void select_one(const codec::RangeRequest& request, std::int64_t revision, Selection& out) const;
+  void select_one(const wire::RangeRequest& request, std::int64_t revision, Selection& out) const;
   [[nodiscard]] std::optional<std::int64_t> count_each(const KeyRange& range, std::int64_t revision,
-                                                       std::size_t most) const;
+                                                       std::size_t max) const;
   void gather(const KeyRange& range, std::int64_t revision, std::size_t limit, std::vector<Found>& out) const;
   void gather_last(const KeyRange& range, std::size_t limit, std::vector<Found>& out) const;
   void sort_by_value(Selection& selection, bool descend);
 
   const Mvcc& mvcc_;
   RecordReader reader_;
-  const Sees sees_;
-  PageCounts page_counts_;
+  const Visibility visibility_;
+  RangeCountCache count_cache_;
   std::string key_pairs_;        ///< the encoded pairs of a keys_only reply
   std::vector<ByteView> pairs_;  ///< a member so that its memory is reused
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

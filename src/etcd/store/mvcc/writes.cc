@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "base/injected_bug.h"
-#include "etcd/store/reply_pieces.h"
+#include "etcd/store/chunked_reply.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-state::Execution Writes::put(Task& task) {
-  codec::PutRequest request;
-  if (!codec::read_request(task.command.request, request)) {
+group::WorkStatus Writes::put(ApplyTask& task) {
+  wire::PutRequest request;
+  if (!wire::read_request(task.command.request, request)) {
     return task.fail(Failure::malformed);
   }
   if (request.key.empty()) {
@@ -20,24 +20,24 @@ state::Execution Writes::put(Task& task) {
   }
   if (!request.prev_kv && !request.ignore_value && !request.ignore_lease) {
     mvcc_.put(request.key, request.value, request.lease);
-    return state::Execution::done;
+    return group::WorkStatus::done;
   }
   if ((request.ignore_value || request.ignore_lease) && mvcc_.find_live(request.key) == nullptr) {
     return task.fail(Failure::key_not_found);
   }
   Buffer previous;
   if (!apply_put(mvcc_, view_, request, task.wants_reply, previous)) {
-    return state::Execution::pending;
+    return group::WorkStatus::pending;
   }
   if (task.wants_reply) {
-    task.reply.body = codec::encode_put_reply(request.prev_kv ? pair_of(previous) : ByteView());
+    task.reply.body = wire::encode_put_reply(request.prev_kv ? pair_of(previous) : ByteView());
   }
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-state::Execution Writes::delete_range(Task& task, state::Work& work) {
-  codec::DeleteRangeRequest request;
-  if (!codec::read_request(task.command.request, request)) {
+group::WorkStatus Writes::delete_range(ApplyTask& task, group::Work& work) {
+  wire::DeleteRangeRequest request;
+  if (!wire::read_request(task.command.request, request)) {
     return task.fail(Failure::malformed);
   }
   if (request.key.empty()) {
@@ -46,23 +46,23 @@ state::Execution Writes::delete_range(Task& task, state::Work& work) {
   if (!deletion_) {
     deletion_ = Deletion();
   }
-  const state::Execution execution = deletion_->run(mvcc_, view_, request, task.wants_reply, work);
-  stats_.deletes += execution == state::Execution::done ? 1 : 0;
-  if (execution == state::Execution::done && deletion_->is_large()) {
-    task.reply.long_reply = std::make_shared<ReplyPieces>(deletion_->reply_pieces());
-  } else if (execution == state::Execution::done && task.wants_reply) {
-    task.reply.body = codec::encode_reply(deletion_->reply_fields());
+  const group::WorkStatus progress = deletion_->run(mvcc_, view_, request, task.wants_reply, work);
+  stats_.deletes += progress == group::WorkStatus::done ? 1 : 0;
+  if (progress == group::WorkStatus::done && deletion_->is_large()) {
+    task.reply.streamed_reply = std::make_shared<ChunkedReply>(deletion_->reply_chunks());
+  } else if (progress == group::WorkStatus::done && task.wants_reply) {
+    task.reply.body = wire::encode_reply(deletion_->reply_fields());
   }
-  return execution;
+  return progress;
 }
 
-state::Execution Writes::txn(Task& task, state::Work& work) {
-  return (txn_ ? *txn_ : txn_.emplace(task, mvcc_, view_, stats_, bound_, &source_)).run(work);
+group::WorkStatus Writes::txn(ApplyTask& task, group::Work& work) {
+  return (txn_ ? *txn_ : txn_.emplace(task, mvcc_, view_, stats_, read_limit_, &source_)).run(work);
 }
 
-state::Execution Writes::grant_lease(Task& task, std::int64_t min_ttl) {
-  codec::LeaseGrantRequest request;
-  if (!codec::read_request(task.command.request, request)) {
+group::WorkStatus Writes::grant_lease(ApplyTask& task, std::int64_t min_ttl) {
+  wire::LeaseGrantRequest request;
+  if (!wire::read_request(task.command.request, request)) {
     return task.fail(Failure::malformed);
   }
   if (request.id == 0) {
@@ -79,17 +79,17 @@ state::Execution Writes::grant_lease(Task& task, std::int64_t min_ttl) {
   if (!mvcc_.leases().grant(request.id, ttl)) {
     return task.fail(Failure::lease_exists);
   }
-  journal_.put(task.id.index, journal_.keys().lease(request.id), encode_lease(ttl));
+  write_buffer_.put(task.id.index, write_buffer_.keys().lease(request.id), encode_lease(ttl));
   observer_.on_lease_granted({request.id, ttl});
   if (task.wants_reply) {
-    task.reply.body = codec::encode_lease_grant_reply(request.id, ttl);
+    task.reply.body = wire::encode_lease_grant_reply(request.id, ttl);
   }
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-state::Execution Writes::revoke_lease(Task& task, state::Work& work) {
-  codec::LeaseRevokeRequest request;
-  if (!codec::read_request(task.command.request, request)) {
+group::WorkStatus Writes::revoke_lease(ApplyTask& task, group::Work& work) {
+  wire::LeaseRevokeRequest request;
+  if (!wire::read_request(task.command.request, request)) {
     return task.fail(Failure::malformed);
   }
   const Term term_of_expiry = expired_in(task.command.header);
@@ -107,13 +107,13 @@ state::Execution Writes::revoke_lease(Task& task, state::Work& work) {
     ++stats_.deletes;
     work.spend(1);
     if (work.is_used_up()) {
-      return state::Execution::paused;
+      return group::WorkStatus::paused;
     }
   }
   mvcc_.leases().revoke(request.id);
-  journal_.erase(task.id.index, journal_.keys().lease(request.id));
+  write_buffer_.erase(task.id.index, write_buffer_.keys().lease(request.id));
   observer_.on_lease_revoked(request.id);
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -9,30 +9,30 @@
 
 #include "etcd/store/mvcc/txn.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class Writes {
  public:
-  Writes(Mvcc& mvcc, RecordReader reader, RangeWalker::Source source, Bound bound, Journal& journal,
+  Writes(Mvcc& mvcc, RecordReader reader, RangeScan::Source source, ReadLimit read_limit, WriteBuffer& write_buffer,
          StoreObserver& observer, StoreStats& stats)
       : mvcc_(mvcc),
-        view_(mvcc, std::move(reader), View::Sees::changes_in_progress),
+        view_(mvcc, std::move(reader), View::Visibility::changes_in_progress),
         source_(source),
-        bound_(bound),
-        journal_(journal),
+        read_limit_(read_limit),
+        write_buffer_(write_buffer),
         observer_(observer),
         stats_(stats) {}
 
   /// The caller begins and finishes an attempt around each call of a command.
   [[nodiscard]] RecordReader& reader() { return view_.reader(); }
-  [[nodiscard]] state::Execution put(Task& task);
-  [[nodiscard]] state::Execution delete_range(Task& task, state::Work& work);
-  [[nodiscard]] state::Execution txn(Task& task, state::Work& work);
-  /// `min_ttl`: see StoreLimits::min_lease_ttl.
-  [[nodiscard]] state::Execution grant_lease(Task& task, std::int64_t min_ttl);
-  [[nodiscard]] state::Execution revoke_lease(Task& task, state::Work& work);
+  [[nodiscard]] group::WorkStatus put(ApplyTask& task);
+  [[nodiscard]] group::WorkStatus delete_range(ApplyTask& task, group::Work& work);
+  [[nodiscard]] group::WorkStatus txn(ApplyTask& task, group::Work& work);
+  /// `min_ttl`: see StoreOptions::min_lease_ttl.
+  [[nodiscard]] group::WorkStatus grant_lease(ApplyTask& task, std::int64_t min_ttl);
+  [[nodiscard]] group::WorkStatus revoke_lease(ApplyTask& task, group::Work& work);
   /// True if the command is pending although the reader misses nothing.
-  [[nodiscard]] bool walk_waits() const { return txn_ && txn_->walk_waits(); }
+  [[nodiscard]] bool is_scan_pending() const { return txn_ && txn_->is_scan_pending(); }
   /// Call it before the Task is destroyed.
   void end_command() {
     deletion_.reset();
@@ -42,13 +42,13 @@ class Writes {
  private:
   Mvcc& mvcc_;
   View view_;
-  const RangeWalker::Source source_;
-  const Bound bound_;  ///< a larger Range of a transaction becomes a walk
-  Journal& journal_;
+  const RangeScan::Source source_;
+  const ReadLimit read_limit_;  ///< a larger Range of a transaction becomes a walk
+  WriteBuffer& write_buffer_;
   StoreObserver& observer_;
   StoreStats& stats_;
   std::optional<Deletion> deletion_;
   std::optional<Txn> txn_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

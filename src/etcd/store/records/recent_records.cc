@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 void RecentRecords::restart(std::int64_t next) {
   blocks_.clear();
@@ -50,7 +50,7 @@ void RecentRecords::trim() {
       blocks_.pop_front();
       ++begin_;
       ++freed;
-    } else if (bytes_ > bound_bytes_ && first_main_ <= collected_) {
+    } else if (bytes_ > max_bytes_ && first_main_ <= collected_) {
       firsts_.pop_front();
       ++first_main_;
     } else {
@@ -59,4 +59,4 @@ void RecentRecords::trim() {
   }
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

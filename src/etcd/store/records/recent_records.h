@@ -14,13 +14,13 @@
 
 #include "base/bytes.h"
 #include "etcd/store/index/key_entry.h"
-#include "etcd/store/ring.h"
+#include "etcd/store/ring_buffer.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class RecentRecords {
  public:
-  RecentRecords(std::int64_t next_main, std::size_t bound_bytes) : bound_bytes_(bound_bytes) { restart(next_main); }
+  RecentRecords(std::int64_t next_main, std::size_t max_bytes) : max_bytes_(max_bytes) { restart(next_main); }
 
   /// Becomes empty, as if everything below `next_main` had been collected and removed.
   void restart(std::int64_t next_main);
@@ -32,13 +32,13 @@ class RecentRecords {
   /// Collects the records up to main revision `last`. It stops when their cost has used up `room`, so a large revision
   /// takes several calls. Calls visit(block) for each record. Returns true when all of them are collected.
   template <class Visit>
-  bool collect(std::int64_t last, std::size_t& room, Visit visit) {
+  bool collect(std::int64_t last, std::size_t& budget, Visit visit) {
     for (const std::uint64_t end = first_of(last + 1); next_ < end; ++next_) {
-      if (room == 0) {
+      if (budget == 0) {
         return false;
       }
       const Buffer& block = blocks_[next_ - begin_];
-      room -= std::min(room, block.size() + kRecordCost);
+      budget -= std::min(budget, block.size() + kRecordCost);
       visit(block);
     }
     mark_collected(last);
@@ -60,14 +60,14 @@ class RecentRecords {
     return main >= next_main() ? begin_ + blocks_.size() : firsts_[static_cast<std::size_t>(main - first_main_)];
   }
 
-  Ring<Buffer> blocks_;
-  Ring<std::uint64_t> firsts_;   ///< for each main revision here, the running number of its first record
+  RingBuffer<Buffer> blocks_;
+  RingBuffer<std::uint64_t> firsts_;   ///< for each main revision here, the running number of its first record
   std::uint64_t begin_ = 0;      ///< running number of blocks_[0]
   std::int64_t first_main_ = 0;  ///< main revision of firsts_[0]
   std::int64_t collected_ = 0;
   std::uint64_t next_ = 0;  ///< running number of the first record that was not collected
   std::size_t bytes_ = 0;
-  std::size_t bound_bytes_ = 0;
+  std::size_t max_bytes_ = 0;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -11,7 +11,7 @@
 #include "codec/varint.h"
 #include "codec/writer.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 constexpr std::uint8_t kFormatVersion = 1;
@@ -23,13 +23,13 @@ Status finish_value(codec::Reader& in, const char* what, codec::AddedFields fiel
     return {};
   }
   const codec::UnknownField& unknown = fields.unknown();
-  return unknown.is_there() ? fail(ErrorCode::newer_format, std::string(what) + " has " + unknown.text())
+  return unknown.is_present() ? fail(ErrorCode::newer_format, std::string(what) + " has " + unknown.text())
                             : fail(ErrorCode::corrupt, std::string(what) + " is not readable");
 }
 
 }  // namespace
 
-RecordKeys::RecordKeys(state::RecordSpace space) {
+RecordKeys::RecordKeys(group::RecordSpace space) {
   const Buffer first = space.first();
   std::ranges::copy(first.view(), space_.begin());
 }
@@ -89,24 +89,24 @@ Revision revision_of(ByteView record_key) {
           static_cast<std::int64_t>(codec::load<std::uint32_t, std::endian::big>(record_key.data() + kSpaceBytes + 9))};
 }
 
-NewRecord NewRecord::make(const RevisionKey& key, const codec::KeyValue& kv, bool tombstone) {
-  const std::size_t size = kRevisionKeyBytes + 1 + codec::key_value_size(kv);
+NewRecord NewRecord::make(const RevisionKey& key, const wire::KeyValue& kv, bool tombstone) {
+  const std::size_t size = kRevisionKeyBytes + 1 + wire::key_value_size(kv);
   NewRecord record;
   record.block_ = std::make_shared_for_overwrite<char[]>(size);
   record.all_ = ByteView(record.block_.get(), size);
   std::memcpy(record.block_.get(), key.data(), key.size());
   record.block_[kRevisionKeyBytes] = static_cast<char>(tombstone ? kTombstoneFlag : 0);
-  codec::write_key_value(record.block_.get() + kRevisionKeyBytes + 1, kv);
+  wire::write_key_value(record.block_.get() + kRevisionKeyBytes + 1, kv);
   record.key_offset_ = kRevisionKeyBytes + 2 + codec::varint_size(kv.key.size());
   record.key_size_ = kv.key.size();
-  record.value_offset_ = size - codec::key_value_size({.lease = kv.lease}) - kv.value.size();
+  record.value_offset_ = size - wire::key_value_size({.lease = kv.lease}) - kv.value.size();
   record.value_size_ = kv.value.size();
   return record;
 }
 
 Result<RecordView> read_record(ByteView value) {
   RecordView view;
-  if (value.empty() || !codec::read_key_value(value.substr(1), view.kv) || view.kv.key.empty()) {
+  if (value.empty() || !wire::read_key_value(value.substr(1), view.kv) || view.kv.key.empty()) {
     return fail(ErrorCode::corrupt,
                 "a revision's record of " + std::to_string(value.size()) + " bytes is not readable");
   }
@@ -194,4 +194,4 @@ Status check_alarm(ByteView value) {
   return finish_value(in, "the record of an alarm");
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -18,9 +18,9 @@
 #include "etcd/auth/auth_state.h"
 #include "etcd/store/index/key_entry.h"
 #include "etcd/wire/reply.h"
-#include "group/machine/state_machine.h"
+#include "group/state_machine/state_machine.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 enum class RecordKind : std::uint8_t {
   meta = 0x01,
@@ -38,7 +38,7 @@ enum class RecordKind : std::uint8_t {
 /// Later versions may add kinds that older versions skip. Any other unknown kind stops the node from starting.
 [[nodiscard]] constexpr bool is_skipped_if_unknown(RecordKind kind) { return static_cast<std::uint8_t>(kind) >= 0x80; }
 
-using state::kSpaceBytes;
+using group::kSpaceBytes;
 inline constexpr std::size_t kRevisionKeyBytes = kSpaceBytes + 1 + 12;  ///< kind, main, sub
 using RevisionKey = std::array<char, kRevisionKeyBytes>;
 
@@ -55,7 +55,7 @@ struct Meta {
 /// Keys of one group's records.
 class RecordKeys {
  public:
-  explicit RecordKeys(state::RecordSpace space);
+  explicit RecordKeys(group::RecordSpace space);
 
   [[nodiscard]] Buffer meta() const { return make(RecordKind::meta, {}); }
   [[nodiscard]] Buffer lease(std::int64_t id) const;
@@ -79,7 +79,7 @@ class RecordKeys {
 class NewRecord {
  public:
   /// The KeyValue of a tombstone has only the key.
-  [[nodiscard]] static NewRecord make(const RevisionKey& key, const codec::KeyValue& kv, bool tombstone);
+  [[nodiscard]] static NewRecord make(const RevisionKey& key, const wire::KeyValue& kv, bool tombstone);
 
   void mark_last() { block_[kRevisionKeyBytes] = static_cast<char>(block_[kRevisionKeyBytes] | kLastFlag); }
   [[nodiscard]] ByteView key_value() const { return all_.substr(kRevisionKeyBytes + 1); }
@@ -104,7 +104,7 @@ struct RecordView {
   bool tombstone = false;
   bool last = false;
   ByteView key_value;  ///< marshalled
-  codec::KeyValue kv;  ///< `key_value`, decoded
+  wire::KeyValue kv;  ///< `key_value`, decoded
 };
 [[nodiscard]] Result<RecordView> read_record(ByteView value);
 /// Decodes a record that recovery or a command has already checked.
@@ -142,4 +142,4 @@ class EtcdRevisionKey {
 /// An alarm's record has no data: its presence means that the alarm is active.
 [[nodiscard]] Status check_alarm(ByteView value);
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

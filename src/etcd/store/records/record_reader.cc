@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 void RecordReader::begin(bool keep_all) {
   ++round_;
@@ -54,11 +54,11 @@ env::Lookup::State RecordReader::read(Revision at, Buffer& value) {
   return found.state;
 }
 
-state::Execution RecordReader::finish(Callback<> ready) {
+group::WorkStatus RecordReader::finish(Callback<> ready) {
   keep_all_ = false;
   if (missed_ > 0) {
     rounds_[round_].ready = ready;
-    return state::Execution::pending;
+    return group::WorkStatus::pending;
   }
   for (const Revision at : used_) {
     if (const auto held = held_.find(at); held != held_.end()) {
@@ -70,10 +70,10 @@ state::Execution RecordReader::finish(Callback<> ready) {
     }
   }
   used_.clear();
-  return state::Execution::done;
+  return group::WorkStatus::done;
 }
 
-bool RecordReader::is_at_hand(Revision at) const {
+bool RecordReader::is_in_memory(Revision at) const {
   Buffer ignored;
   return recent_.find(at) != nullptr || held_.contains(at) || cache_.find(at, ignored);
 }
@@ -91,7 +91,7 @@ void RecordReader::read_ahead(std::span<const Revision> revisions, Callback<> re
   QUORATE_ASSERT(!ahead_, "one page is read ahead at a time", revisions.size());
   std::vector<Buffer> missing;
   for (const Revision at : revisions) {
-    if (!is_at_hand(at)) {
+    if (!is_in_memory(at)) {
       const RevisionKey key = keys_.revision(at);
       missing.push_back(Buffer::copy_of({key.data(), key.size()}));
     }
@@ -116,11 +116,11 @@ void RecordReader::on_page(std::uint64_t, Result<env::RecordPage> page) {
 }
 
 void RecordReader::on_arrived(std::uint64_t number) {
-  const auto place = rounds_.find(number);
-  if (place == rounds_.end()) {
+  const auto it = rounds_.find(number);
+  if (it == rounds_.end()) {
     return;
   }
-  Round& round = place->second;
+  Round& round = it->second;
   QUORATE_ASSERT(round.outstanding > 0, "each fetch arrives once", number);
   if (--round.outstanding > 0) {
     return;
@@ -134,7 +134,7 @@ void RecordReader::on_arrived(std::uint64_t number) {
     }
   }
   const Callback<> ready = round.ready;
-  rounds_.erase(place);
+  rounds_.erase(it);
   drop_old(number);
   if (ready) {
     ready();
@@ -160,4 +160,4 @@ void RecordReader::drop_old(std::uint64_t newest_round) {
   }
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

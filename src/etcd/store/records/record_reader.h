@@ -23,9 +23,9 @@
 #include "etcd/store/records/recent_records.h"
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/value_cache.h"
-#include "group/machine/state_machine.h"
+#include "group/state_machine/state_machine.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class RecordReader {
  public:
@@ -43,10 +43,10 @@ class RecordReader {
   /// True if every read of this attempt found its record.
   [[nodiscard]] bool complete() const { return missed_ == 0; }
   /// Ends the attempt: `done` if it was complete. Otherwise `ready` will be called once.
-  state::Execution finish(Callback<> ready);
+  group::WorkStatus finish(Callback<> ready);
 
   /// True if the record is in memory, so that read() returns it at once.
-  [[nodiscard]] bool is_at_hand(Revision at) const;
+  [[nodiscard]] bool is_in_memory(Revision at) const;
   /// For readers that go through the revisions in order. Loads the records from `from` to the end of `last` with one
   /// read of the engine, about `max_bytes` of them; then calls `ready`. Only one such read at a time.
   void read_ahead(Revision from, std::int64_t last, std::size_t max_bytes, Callback<> ready);
@@ -87,4 +87,4 @@ class RecordReader {
   bool keep_all_ = false;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

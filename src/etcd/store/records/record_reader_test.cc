@@ -4,12 +4,12 @@
 
 #include "etcd/store/store_world_for_test.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 using State = env::Lookup::State;
 
-class RecordReaderTest : public testing::Test {
+class RecordReaderTest : public ::testing::Test {
  protected:
   RecordReaderTest() {
     records_.pending_percent = 100;
@@ -40,14 +40,14 @@ TEST_F(RecordReaderTest, calls_back_once_when_all_missing_records_arrived) {
   EXPECT_EQ(reader_.read({5, 0}, value), State::pending);
   EXPECT_EQ(reader_.read({6, 0}, value), State::pending);
   EXPECT_FALSE(reader_.complete());
-  EXPECT_EQ(reader_.finish(to(1)), state::Execution::pending);
+  EXPECT_EQ(reader_.finish(to(1)), group::WorkStatus::pending);
   records_.arrive();
   EXPECT_EQ(readies_, std::vector<std::uint64_t>({1}));
   reader_.begin();
   EXPECT_EQ(reader_.read({5, 0}, value), State::value);
   EXPECT_EQ(value.view(), "5");
   EXPECT_EQ(reader_.read({6, 0}, value), State::value);
-  EXPECT_EQ(reader_.finish(to(2)), state::Execution::done);
+  EXPECT_EQ(reader_.finish(to(2)), group::WorkStatus::done);
   // The record was kept for that attempt only.
   reader_.begin();
   EXPECT_EQ(reader_.read({5, 0}, value), State::pending);
@@ -77,7 +77,7 @@ TEST_F(RecordReaderTest, a_read_larger_than_all_bounds_gets_further_each_time) {
         sum += static_cast<std::int64_t>(value.size());
       }
     }
-    done = reader_.finish(to(3)) == state::Execution::done;
+    done = reader_.finish(to(3)) == group::WorkStatus::done;
     EXPECT_EQ(done, sum == 8 + 90 * 2 + 900 * 3 + (kRecords - 998) * 4 + (kRecords + 2 - 10'000));
     records_.arrive();
   }
@@ -91,11 +91,11 @@ TEST_F(RecordReaderTest, records_stay_in_memory_for_an_attempt_that_keeps_all) {
   EXPECT_EQ(reader_.read({9, 0}, value), State::value);
   records_.pending_percent = 100;
   EXPECT_EQ(reader_.read({9, 0}, value), State::value);
-  EXPECT_EQ(reader_.finish({}), state::Execution::done);
+  EXPECT_EQ(reader_.finish({}), group::WorkStatus::done);
 }
 
 TEST_F(RecordReaderTest, a_page_read_ahead_needs_no_further_look_ups) {
-  EXPECT_FALSE(reader_.is_at_hand({2, 0}));
+  EXPECT_FALSE(reader_.is_in_memory({2, 0}));
   reader_.read_ahead({2, 0}, 1 + kRecords, 1 << 20, to(7));
   EXPECT_TRUE(readies_.empty()) << "never inside the call";
   records_.arrive();
@@ -106,8 +106,8 @@ TEST_F(RecordReaderTest, a_page_read_ahead_needs_no_further_look_ups) {
     ASSERT_EQ(reader_.read({main, 0}, value), State::value) << main;
     EXPECT_EQ(value.view(), std::to_string(main));
   }
-  EXPECT_EQ(reader_.finish({}), state::Execution::done);
-  EXPECT_FALSE(reader_.is_at_hand({2, 0})) << "a page does not stay in memory for one of its records";
+  EXPECT_EQ(reader_.finish({}), group::WorkStatus::done);
+  EXPECT_FALSE(reader_.is_in_memory({2, 0})) << "a page does not stay in memory for one of its records";
 }
 
 TEST(ValueCache, is_bounded_and_forgets_the_oldest) {
@@ -140,11 +140,11 @@ TEST(RecentRecords, keeps_uncollected_records_and_a_bounded_rest) {
   EXPECT_EQ(recent.find({5, 0}), nullptr);
   int collected = 0;
   const auto count = [&collected](const Buffer&) { ++collected; };
-  std::size_t room = 600;  // for two records, because a block costs more than its bytes
-  EXPECT_FALSE(recent.collect(3, room, count));
+  std::size_t budget = 600;  // for two records, because a block costs more than its bytes
+  EXPECT_FALSE(recent.collect(3, budget, count));
   EXPECT_EQ(collected, 2);
-  room = 600;
-  EXPECT_TRUE(recent.collect(3, room, count));
+  budget = 600;
+  EXPECT_TRUE(recent.collect(3, budget, count));
   EXPECT_EQ(collected, 3);
   EXPECT_NE(recent.find({2, 0}), nullptr);  // the batch may not have been written to the engine yet
   recent.trim();
@@ -154,4 +154,4 @@ TEST(RecentRecords, keeps_uncollected_records_and_a_bounded_rest) {
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -1,6 +1,6 @@
 #include "etcd/store/records/value_cache.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 std::size_t ValueCache::set_of(Revision at) const {
   const std::uint64_t mixed = (static_cast<std::uint64_t>(at.main) * 0x9E3779B97F4A7C15ULL) ^
@@ -23,7 +23,7 @@ bool ValueCache::find(Revision at, Buffer& value) const {
 }
 
 void ValueCache::insert(Revision at, const Buffer& value) {
-  if (value.size() > bound_bytes_ / 64) {
+  if (value.size() > max_bytes_ / 64) {
     return;
   }
   if (slots_.empty() || (filled_ > slots_.size() / 2 && slots_.size() < kMaxSlots)) {
@@ -44,7 +44,7 @@ void ValueCache::insert(Revision at, const Buffer& value) {
   *oldest = {at, ++time_, value};
   ++filled_;
   bytes_ += value.size();
-  while (bytes_ > bound_bytes_) {
+  while (bytes_ > max_bytes_) {
     hand_ = hand_ + 1 < slots_.size() ? hand_ + 1 : 0;
     if (&slots_[hand_] != oldest) {
       evict(slots_[hand_]);
@@ -89,4 +89,4 @@ void ValueCache::clear() {
   bytes_ = 0;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -11,11 +11,11 @@
 #include "base/bytes.h"
 #include "etcd/store/index/key_entry.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class ValueCache {
  public:
-  explicit ValueCache(std::size_t bound_bytes) : bound_bytes_(bound_bytes) {}
+  explicit ValueCache(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
   [[nodiscard]] bool find(Revision at, Buffer& value) const;
   /// Values larger than 1/64 of the limit are not kept.
@@ -42,7 +42,7 @@ class ValueCache {
   std::size_t hand_ = 0;
   std::uint64_t time_ = 0;
   std::size_t bytes_ = 0;
-  std::size_t bound_bytes_ = 0;
+  std::size_t max_bytes_ = 0;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -10,7 +10,7 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 /// Far above the fields that etcd may add to its Member.
@@ -84,4 +84,4 @@ std::optional<VersionRecord> read_version_record(ByteView value, quorate::Versio
   return fields.finish(in) ? std::optional(record) : std::nullopt;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

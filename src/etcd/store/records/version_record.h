@@ -13,7 +13,7 @@
 #include "base/ids.h"
 #include "base/version.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 /// `member`, an encoded etcdserverpb.Member, with the version that it runs as.
 [[nodiscard]] Buffer with_version(Buffer member, quorate::Version version);
@@ -39,4 +39,4 @@ struct VersionRecord {
 [[nodiscard]] std::optional<VersionRecord> read_version_record(ByteView value,
                                                                quorate::Version runs_as = kNewestVersion);
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 constexpr std::size_t kIndexPageBytes = 256U << 10;  ///< a page ends with the row that exceeds this
@@ -68,4 +68,4 @@ bool IndexFileWriter::fill(IndexPageWriter& page) {
   return true;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

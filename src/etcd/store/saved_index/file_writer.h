@@ -15,7 +15,7 @@
 #include "etcd/store/index/key_index.h"
 #include "etcd/store/saved_index/format.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class IndexFileWriter {
  public:
@@ -55,4 +55,4 @@ class IndexFileWriter {
   std::unique_ptr<env::File> file_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

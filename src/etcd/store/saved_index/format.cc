@@ -5,7 +5,7 @@
 #include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 constexpr std::uint8_t kIndexFormat = 1;
@@ -117,4 +117,4 @@ bool IndexPageReader::next(IndexRow& row) {
   return in_.ok();
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -18,7 +18,7 @@
 #include "codec/writer.h"
 #include "etcd/store/index/key_entry.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 struct IndexHead {
   std::int64_t revision = 0;  ///< the pages have the versions up to this one
@@ -79,4 +79,4 @@ class IndexPageReader {
   std::string key_;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

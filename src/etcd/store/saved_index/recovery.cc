@@ -2,13 +2,13 @@
 
 #include <string>
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
-Status add_records(env::RecordStore& records, ByteView from, ByteView to, Image& image) {
+Status add_records(env::RecordStore& records, ByteView from, ByteView to, LoadedState& loaded) {
   const auto cursor = records.scan(from, to);
   for (; cursor->valid(); cursor->next()) {
-    QUORATE_TRY(image.add(cursor->key().substr(kSpaceBytes), cursor->value()));
+    QUORATE_TRY(loaded.add(cursor->key().substr(kSpaceBytes), cursor->value()));
   }
   return cursor->status();
 }
@@ -22,8 +22,8 @@ std::string read_index_page(env::File& file, std::uint64_t offset, std::uint64_t
 }
 
 /// False if the file is missing or damaged, or belongs to another save.
-bool add_pages(env::FileSystem& files, GroupId group, Image& image) {
-  const IndexHead& head = *image.saved_index;
+bool add_pages(env::FileSystem& files, GroupId group, LoadedState& loaded) {
+  const IndexHead& head = *loaded.saved_index;
   const auto file = files.open(index_file_name(group, head.file), env::OpenMode::existing);
   if (!file) {
     return false;
@@ -34,7 +34,7 @@ bool add_pages(env::FileSystem& files, GroupId group, Image& image) {
     const std::string bytes = read_index_page(**file, offset, head.size_bytes);
     IndexPageReader page(bytes, checksum);
     for (IndexRow row; page.next(row); ++rows) {
-      image.add_saved(row);
+      loaded.add_saved(row);
     }
     if (page.is_damaged()) {
       return false;
@@ -45,28 +45,28 @@ bool add_pages(env::FileSystem& files, GroupId group, Image& image) {
 }
 
 /// False if there is no saved index that can be used. The image is useless then.
-bool read_with_saved_index(env::RecordStore& records, state::RecordSpace space, env::FileSystem& files, Image& image) {
+bool read_with_saved_index(env::RecordStore& records, group::RecordSpace space, env::FileSystem& files, LoadedState& loaded) {
   const RecordKeys keys(space);
-  if (!add_records(records, space.first().view(), keys.revisions().view(), image) || !image.begin_saved() ||
-      !add_pages(files, space.group, image)) {
+  if (!add_records(records, space.first().view(), keys.revisions().view(), loaded) || !loaded.begin_saved() ||
+      !add_pages(files, space.group, loaded)) {
     return false;
   }
-  const RevisionKey later = keys.revision({image.saved_index->revision + 1, 0});
-  return add_records(records, {later.data(), later.size()}, space.end_key().view(), image) && image.finish();
+  const RevisionKey later = keys.revision({loaded.saved_index->revision + 1, 0});
+  return add_records(records, {later.data(), later.size()}, space.end_key().view(), loaded) && loaded.finish();
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Image>> recover_image(env::RecordStore& records, state::RecordSpace space,
-                                             const StoreLimits& limits) {
-  auto image = std::make_unique<Image>(limits.version);
-  if (limits.saved_index.files != nullptr && read_with_saved_index(records, space, *limits.saved_index.files, *image)) {
-    return image;
+Result<std::unique_ptr<LoadedState>> recover_state(env::RecordStore& records, group::RecordSpace space,
+                                             const StoreOptions& limits) {
+  auto loaded = std::make_unique<LoadedState>(limits.version);
+  if (limits.saved_index.files != nullptr && read_with_saved_index(records, space, *limits.saved_index.files, *loaded)) {
+    return loaded;
   }
-  image = std::make_unique<Image>(limits.version);
-  QUORATE_TRY(add_records(records, space.first().view(), space.end_key().view(), *image));
-  QUORATE_TRY(image->finish());
-  return image;
+  loaded = std::make_unique<LoadedState>(limits.version);
+  QUORATE_TRY(add_records(records, space.first().view(), space.end_key().view(), *loaded));
+  QUORATE_TRY(loaded->finish());
+  return loaded;
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -7,13 +7,13 @@
 #include <memory>
 
 #include "env/record_store.h"
-#include "etcd/store/image.h"
+#include "etcd/store/loaded_state.h"
 #include "etcd/store/store.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 /// Returns a finished image. An error means that the records are not a valid state, or cannot be read.
-[[nodiscard]] Result<std::unique_ptr<Image>> recover_image(env::RecordStore& records, state::RecordSpace space,
-                                                           const StoreLimits& limits);
+[[nodiscard]] Result<std::unique_ptr<LoadedState>> recover_state(env::RecordStore& records, group::RecordSpace space,
+                                                           const StoreOptions& limits);
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

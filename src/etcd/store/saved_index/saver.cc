@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <string>
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
-void IndexSaver::restart(const Image& image) {
+void IndexSaver::restart(const LoadedState& loaded) {
   if (writer_) {
     writer_->abandon();
   }
-  saved_ = image.saved_index;
+  saved_ = loaded.saved_index;
   added_bytes_at_save_ = saved_ ? std::optional<std::uint64_t>(0) : std::nullopt;
   stats_.saved_index_revision = saved_ ? saved_->revision : 0;
 }
@@ -19,7 +19,7 @@ bool IndexSaver::is_due() const {
     return false;
   }
   const std::uint64_t rows = saved_ ? saved_->rows : mvcc_.index().size();
-  const std::uint64_t allowed = std::max(4 * options_.least_bytes, rows * options_.bytes_per_row);
+  const std::uint64_t allowed = std::max(4 * options_.min_bytes, rows * options_.bytes_per_row);
   return !added_bytes_at_save_ || mvcc_.added_bytes() - *added_bytes_at_save_ >= allowed;
 }
 
@@ -62,7 +62,7 @@ void IndexSaver::remove_file(std::uint8_t file) {
 void IndexSaver::on_removed(std::int64_t revision, LogIndex index) {
   if (saved_ && revision > saved_->removed) {
     saved_->removed = revision;
-    journal_.set_index_head(index, encode_index_head(saved_));
+    write_buffer_.set_index_head(index, encode_index_head(saved_));
   } else if (!saved_ && options_.files != nullptr) {
     added_bytes_at_save_.reset();  // a failed save is tried again
     remove_file(0);                // a snapshot or an older program may have left files behind
@@ -72,7 +72,7 @@ void IndexSaver::on_removed(std::int64_t revision, LogIndex index) {
 
 /// Without a head, the files are removed too.
 void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) {
-  journal_.set_index_head(index, encode_index_head(head));
+  write_buffer_.set_index_head(index, encode_index_head(head));
   if (!head) {
     remove_file(0);
     remove_file(1);
@@ -85,13 +85,13 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
 /// A change that stays in the journal waits for an entry. The runtime will collect and flush it with that entry.
 void IndexSaver::write() {
   if (saved_ || !is_small() || is_head_new_) {
-    journal_.write_late_changes(records_);
+    write_buffer_.write_late_changes(records_);
   }
-  if (is_head_new_ && journal_.written_index_head() == encode_index_head(saved_)) {
+  if (is_head_new_ && write_buffer_.written_index_head() == encode_index_head(saved_)) {
     is_head_new_ = false;
     ++running_flushes_;
     records_.flush(Callback<Status>::to<&IndexSaver::on_flushed>(this));
   }
 }
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -16,15 +16,15 @@
 #include "etcd/store/mvcc/mvcc.h"
 #include "etcd/store/saved_index/file_writer.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 
 class IndexSaver {
  public:
-  IndexSaver(GroupId group, const Mvcc& mvcc, Journal& journal, env::RecordStore& records, SavedIndexOptions options,
+  IndexSaver(GroupId group, const Mvcc& mvcc, WriteBuffer& write_buffer, env::RecordStore& records, SavedIndexOptions options,
              StoreStats& stats)
-      : group_(group), mvcc_(mvcc), journal_(journal), records_(records), options_(options), stats_(stats) {}
-  /// Call it when the keys were replaced by those of `image`.
-  void restart(const Image& image);
+      : group_(group), mvcc_(mvcc), write_buffer_(write_buffer), records_(records), options_(options), stats_(stats) {}
+  /// Call it when the keys were replaced by those of `loaded`.
+  void restart(const LoadedState& loaded);
 
   /// True if a start would read too many records.
   [[nodiscard]] bool is_due() const;
@@ -42,7 +42,7 @@ class IndexSaver {
   void write();
 
  private:
-  [[nodiscard]] bool is_small() const { return mvcc_.size_bytes() < options_.least_bytes; }
+  [[nodiscard]] bool is_small() const { return mvcc_.size_bytes() < options_.min_bytes; }
   void remove_file(std::uint8_t file);
   void set_head(const std::optional<IndexHead>& head, LogIndex index);
   /// A failed flush only makes the next start slower. The engine reports it to the node.
@@ -50,7 +50,7 @@ class IndexSaver {
 
   const GroupId group_;
   const Mvcc& mvcc_;
-  Journal& journal_;
+  WriteBuffer& write_buffer_;
   env::RecordStore& records_;
   const SavedIndexOptions options_;
   StoreStats& stats_;
@@ -63,4 +63,4 @@ class IndexSaver {
   int running_flushes_ = 0;
 };
 
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

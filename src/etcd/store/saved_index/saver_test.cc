@@ -4,7 +4,7 @@
 
 #include "etcd/store/store_world_for_test.h"
 
-namespace quorate::kv {
+namespace quorate::etcd::store {
 namespace {
 
 void write_keys(test::World& world, char letter) {
@@ -15,7 +15,7 @@ void write_keys(test::World& world, char letter) {
   world.erase("k3");
 }
 
-class SavedIndex : public testing::Test {
+class SavedIndex : public ::testing::Test {
  protected:
   SavedIndex() {
     write_keys(world, 'v');
@@ -45,10 +45,10 @@ class SavedIndex : public testing::Test {
   std::string& first_file() { return world.disk.files.at("keys-3a.index").durable; }
   void run_older_program() {
     world.store = Store::make(GroupId(3), world.records, {}, world.observer);
-    ASSERT_TRUE(world.store->recover(state::kFirstGeneration).has_value());
+    ASSERT_TRUE(world.store->recover(group::kFirstGeneration).has_value());
   }
 
-  test::World world{{.saved_index = {.least_bytes = 1000, .bytes_per_row = 50, .page_rows = 7}}};
+  test::World world{{.saved_index = {.min_bytes = 1000, .bytes_per_row = 50, .page_rows = 7}}};
 };
 
 TEST_F(SavedIndex, a_start_reads_only_later_records) {
@@ -113,7 +113,7 @@ TEST_F(SavedIndex, is_rebuilt_if_its_file_is_missing_or_damaged_or_short) {
 }
 
 TEST_F(SavedIndex, is_rebuilt_if_the_file_is_of_another_store) {
-  test::World other{{.saved_index = {.least_bytes = 1000, .page_rows = 7}}};
+  test::World other{{.saved_index = {.min_bytes = 1000, .page_rows = 7}}};
   write_keys(other, 'w');
   while (other.step(3)) {
   }
@@ -159,4 +159,4 @@ TEST_F(SavedIndex, is_erased_when_the_store_has_become_small) {
 }
 
 }  // namespace
-}  // namespace quorate::kv
+}  // namespace quorate::etcd::store

@@ -24,15 +24,15 @@ class Http1Test : public ::testing::Test {
     is_open = true;
   }
   /// Sends the bytes and returns the answer.
-  std::string ask(std::string_view bytes) {
+  std::string send_request(std::string_view bytes) {
     is_open = connection->receive(Buffer::copy_of(bytes), now);
     is_open = connection->flush() && is_open;
     return std::exchange(output.bytes, {});
   }
   std::string status_of(std::string_view bytes) {
     connect();
-    const std::string answer = ask(bytes);
-    return answer.size() < 12 ? "none" : answer.substr(9, 3);
+    const std::string response = send_request(bytes);
+    return response.size() < 12 ? "none" : response.substr(9, 3);
   }
 
   TestHandler handler;
@@ -43,12 +43,12 @@ class Http1Test : public ::testing::Test {
   bool is_open = true;
 };
 
-TEST_F(Http1Test, AnswersAndKeepsTheConnection) {
+TEST_F(Http1Test, RespondsAndKeepsTheConnection) {
   connect();
-  EXPECT_EQ(ask("GET /health?x=1 HTTP/1.1\r\nHost: a\r\n\r\n"),
+  EXPECT_EQ(send_request("GET /health?x=1 HTTP/1.1\r\nHost: a\r\n\r\n"),
             "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 17\r\n\r\nGET /health?x=1 \n");
   EXPECT_TRUE(is_open);
-  EXPECT_EQ(ask("GET /b HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"),
+  EXPECT_EQ(send_request("GET /b HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"),
             "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 8\r\nConnection: close\r\n\r\nGET /b \n");
   EXPECT_FALSE(is_open);
 }
@@ -60,8 +60,8 @@ TEST_F(Http1Test, ATlsClientIsRefusedAtItsFirstByte) {
 
 TEST_F(Http1Test, TakesABodyInPieces) {
   connect();
-  EXPECT_EQ(ask("POST /p HTTP/1.1\r\nhOsT: a\r\nContent-Length: 5\r\nX: \t y \r\n\r\nhe"), "");
-  EXPECT_NE(ask("llo").find("POST /p hello\n"), std::string::npos);
+  EXPECT_EQ(send_request("POST /p HTTP/1.1\r\nhOsT: a\r\nContent-Length: 5\r\nX: \t y \r\n\r\nhe"), "");
+  EXPECT_NE(send_request("llo").find("POST /p hello\n"), std::string::npos);
   ASSERT_EQ(http.requests.size(), 1U);
   EXPECT_EQ(http.requests[0].headers[0].first, "host");
   EXPECT_EQ(http.requests[0].headers[2].second, "y");
@@ -71,15 +71,15 @@ TEST_F(Http1Test, ReadsTheSameFromSingleBytes) {
   connect();
   std::string all;
   for (const char byte : std::string("GET /a HTTP/1.1\r\nHost: a\r\n\r\nGET /b HTTP/1.1\r\nHost: a\r\n\r\n")) {
-    all += ask({&byte, 1});
+    all += send_request({&byte, 1});
   }
   EXPECT_NE(all.find("GET /a"), std::string::npos);
   EXPECT_NE(all.find("GET /b"), std::string::npos);
 }
 
-TEST_F(Http1Test, AnswersRequestsInTheirOrder) {
+TEST_F(Http1Test, RespondsToRequestsInTheirOrder) {
   connect();
-  EXPECT_EQ(ask("GET /later HTTP/1.1\r\nHost: a\r\n\r\nGET /next HTTP/1.1\r\nHost: a\r\n\r\n"), "");
+  EXPECT_EQ(send_request("GET /later HTTP/1.1\r\nHost: a\r\n\r\nGET /next HTTP/1.1\r\nHost: a\r\n\r\n"), "");
   ASSERT_EQ(http.later.size(), 1U);
   http.later[0]->respond({.status = 503, .body = "first\n"});
   EXPECT_TRUE(output.flush_requested);
@@ -88,24 +88,24 @@ TEST_F(Http1Test, AnswersRequestsInTheirOrder) {
   http.later[0]->respond({});  // a second answer is ignored
 }
 
-TEST_F(Http1Test, ForgetsAnswersForConnectionsThatAreGone) {
+TEST_F(Http1Test, ForgetsResponsesForConnectionsThatAreGone) {
   connect();
-  ask("GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
+  send_request("GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
   connection.reset();
   http.later[0]->respond({});
 }
 
 TEST_F(Http1Test, LeavesOutTheBodyForHead) {
   connect();
-  const std::string answer = ask("HEAD /x HTTP/1.1\r\nHost: a\r\n\r\n");
-  EXPECT_TRUE(answer.ends_with("Content-Length: 9\r\n\r\n")) << answer;
+  const std::string response = send_request("HEAD /x HTTP/1.1\r\nHost: a\r\n\r\n");
+  EXPECT_TRUE(response.ends_with("Content-Length: 9\r\n\r\n")) << response;
 }
 
 TEST_F(Http1Test, SendsContinueWhenAsked) {
   connect();
-  EXPECT_EQ(ask("POST /p HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"),
+  EXPECT_EQ(send_request("POST /p HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"),
             "HTTP/1.1 100 Continue\r\n\r\n");
-  EXPECT_NE(ask("ok").find("200 OK"), std::string::npos);
+  EXPECT_NE(send_request("ok").find("200 OK"), std::string::npos);
 }
 
 TEST_F(Http1Test, ReadsABodyInChunks) {
@@ -113,16 +113,16 @@ TEST_F(Http1Test, ReadsABodyInChunks) {
       "POST /p HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
       "3\r\nabc\r\nA;x=y\r\n0123456789\r\n0\r\nTrailer: t\r\n\r\nGET /next HTTP/1.1\r\nHost: a\r\n\r\n";
   connect();
-  std::string answers = ask(request);
-  EXPECT_NE(answers.find("POST /p abc0123456789\n"), std::string::npos) << answers;
-  EXPECT_NE(answers.find("GET /next \n"), std::string::npos) << answers;
+  std::string responses = send_request(request);
+  EXPECT_NE(responses.find("POST /p abc0123456789\n"), std::string::npos) << responses;
+  EXPECT_NE(responses.find("GET /next \n"), std::string::npos) << responses;
   connect();
-  answers.clear();
+  responses.clear();
   for (const char byte : request) {  // however the bytes arrive
-    answers += ask({&byte, 1});
+    responses += send_request({&byte, 1});
   }
-  EXPECT_NE(answers.find("POST /p abc0123456789\n"), std::string::npos) << answers;
-  EXPECT_NE(answers.find("GET /next \n"), std::string::npos) << answers;
+  EXPECT_NE(responses.find("POST /p abc0123456789\n"), std::string::npos) << responses;
+  EXPECT_NE(responses.find("GET /next \n"), std::string::npos) << responses;
 }
 
 /// Hears of the client of an answer in pieces.
@@ -134,44 +134,44 @@ class Producer : public HttpProducer {
   int writable = 0;
 };
 
-TEST_F(Http1Test, SendsAnAnswerInPieces) {
+TEST_F(Http1Test, SendsAResponseInPieces) {
   connect();
-  EXPECT_EQ(ask("GET /later HTTP/1.1\r\nHost: a\r\n\r\nGET /next HTTP/1.1\r\nHost: a\r\n\r\n"), "");
+  EXPECT_EQ(send_request("GET /later HTTP/1.1\r\nHost: a\r\n\r\nGET /next HTTP/1.1\r\nHost: a\r\n\r\n"), "");
   HttpResponder& responder = *http.later.at(0);
   responder.begin({.content_type = "application/json", .body = "one"});
   EXPECT_TRUE(std::exchange(output.flush_requested, false));
-  EXPECT_EQ(ask(""),
+  EXPECT_EQ(send_request(""),
             "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n");
   responder.add(std::string(17, 'x'));
-  EXPECT_EQ(ask(""), "11\r\n" + std::string(17, 'x') + "\r\n");
+  EXPECT_EQ(send_request(""), "11\r\n" + std::string(17, 'x') + "\r\n");
   EXPECT_EQ(http.requests.size(), 1U) << "the next request waits";
   responder.end();
   EXPECT_TRUE(output.flush_requested);
-  EXPECT_TRUE(ask("").starts_with("0\r\n\r\nHTTP/1.1 200 OK"));
+  EXPECT_TRUE(send_request("").starts_with("0\r\n\r\nHTTP/1.1 200 OK"));
   EXPECT_TRUE(is_open);
 }
 
-TEST_F(Http1Test, EndsTheAnswerOfAnOldClientWithTheConnection) {
+TEST_F(Http1Test, EndsTheResponseOfAnOldClientWithTheConnection) {
   connect();
-  ask("GET /later HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
+  send_request("GET /later HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
   http.later.at(0)->begin({.body = "one"});
   http.later.at(0)->end();
-  EXPECT_EQ(ask(""), "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\none");
+  EXPECT_EQ(send_request(""), "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\none");
   EXPECT_FALSE(is_open);
 }
 
-TEST_F(Http1Test, AnAbortedAnswerHasNoEnd) {
+TEST_F(Http1Test, AnAbortedResponseHasNoEnd) {
   connect();
-  ask("GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
+  send_request("GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
   http.later.at(0)->begin({.body = "one"});
   http.later.at(0)->abort();
-  EXPECT_TRUE(ask("").ends_with("3\r\none\r\n"));
+  EXPECT_TRUE(send_request("").ends_with("3\r\none\r\n"));
   EXPECT_FALSE(is_open);
 }
 
-TEST_F(Http1Test, TellsAProducerOfItsClient) {
+TEST_F(Http1Test, NotifiesAProducerOfItsClient) {
   connect();
-  ask("GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
+  send_request("GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
   Producer producer;
   HttpResponder& responder = *http.later.at(0);
   responder.set_producer(&producer);
@@ -221,25 +221,25 @@ TEST_F(Http1Test, BoundsHeadAndBody) {
     connect(limits);
     const std::string head =
         start + std::string(1000 - start.size() + static_cast<std::size_t>(more), 'x') + "\r\n\r\n";
-    EXPECT_EQ(ask(head).substr(9, 3), more <= 0 ? "200" : "431") << more;
+    EXPECT_EQ(send_request(head).substr(9, 3), more <= 0 ? "200" : "431") << more;
   }
   for (const int size : {99, 100, 101}) {
     connect(limits);
     const std::string request = "POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: " + std::to_string(size) + "\r\n\r\n" +
                                 std::string(static_cast<std::size_t>(size), 'b');
-    EXPECT_EQ(ask(request).substr(9, 3), size <= 100 ? "200" : "413") << size;
+    EXPECT_EQ(send_request(request).substr(9, 3), size <= 100 ? "200" : "413") << size;
   }
   connect(limits);
-  EXPECT_EQ(ask("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 999999999999999999999999\r\n\r\n").substr(9, 3), "400");
+  EXPECT_EQ(send_request("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 999999999999999999999999\r\n\r\n").substr(9, 3), "400");
 }
 
 TEST_F(Http1Test, ClosesSlowAndIdleConnections) {
   connect();
-  ask("GET /x HT");
+  send_request("GET /x HT");
   EXPECT_TRUE(connection->check_timeouts(now + std::chrono::seconds(10)));
   EXPECT_FALSE(connection->check_timeouts(now + std::chrono::seconds(11)));
   connect();
-  ask("GET /x HTTP/1.1\r\nHost: a\r\n\r\n");
+  send_request("GET /x HTTP/1.1\r\nHost: a\r\n\r\n");
   EXPECT_TRUE(connection->check_timeouts(now + std::chrono::seconds(60)));
   EXPECT_FALSE(connection->check_timeouts(now + std::chrono::minutes(10)));
 }

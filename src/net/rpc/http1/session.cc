@@ -27,12 +27,12 @@ class Http1Session::Responder : public Upgradable {
   void begin(HttpResponse head) override {
     if (session_ != nullptr) {
       session_->write_head(head, {});
-      session_->write_piece(head.body);
+      session_->write_chunk(head.body);
     }
   }
-  void add(std::string piece) override {
+  void add(std::string chunk) override {
     if (session_ != nullptr) {
-      session_->write_piece(piece);
+      session_->write_chunk(chunk);
     }
   }
   void end() override {
@@ -211,12 +211,12 @@ void Http1Session::write_response(const HttpResponse& response) {
   }
 }
 
-void Http1Session::write_piece(std::string_view piece) {
-  if (!piece.empty() && !is_head_request_) {
+void Http1Session::write_chunk(std::string_view chunk) {
+  if (!chunk.empty() && !is_head_request_) {
     if (has_chunks_) {
-      out_.append(hex(piece.size())).append("\r\n");
+      out_.append(hex(chunk.size())).append("\r\n");
     }
-    out_.append(piece).append(has_chunks_ ? "\r\n" : "");
+    out_.append(chunk).append(has_chunks_ ? "\r\n" : "");
   }
   request_flush();
 }

@@ -44,7 +44,7 @@ class Http1Session {
   void write_fields(const HttpResponse& response);
   void write_head(const HttpResponse& response, std::string_view length);
   void write_response(const HttpResponse& response);
-  void write_piece(std::string_view piece);
+  void write_chunk(std::string_view chunk);
   [[nodiscard]] std::size_t unsent_bytes();
   void resume_producer();
   /// The answer is complete: reads the next request.

@@ -115,7 +115,7 @@ void Http2Session::lend_window(ServerCall& call) {
   nghttp2_session_consume_connection(session_, more);
   if (lent_bytes_ > limits_.max_waiting_bytes) {
     waiting_.erase(call.stream_);
-    call.waits_for_place_ = false;
+    call.waits_for_slot_ = false;
     call.is_finished_ = true;
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
   }
@@ -138,7 +138,7 @@ void Http2Session::deliver_held() {
     }
     call.waits_since_ = now_;
     request_bytes_ -= call.held_.size();
-    take_data(call, std::exchange(call.held_, {}));
+    handle_data(call, std::exchange(call.held_, {}));
     if (call.is_half_closed_ && !call.holds_messages()) {
       request_ended(call);
     }
@@ -148,23 +148,23 @@ void Http2Session::deliver_held() {
 // ---- compressed messages
 // Unpacking can cost the server a thousand times what the client sends. So memory and work per iteration are limited.
 
-bool Http2Session::has_room_to_unpack() const { return unpacked_bytes_ < limits_.max_partial_bytes / 2; }
+bool Http2Session::has_room_to_decompress() const { return decompressed_bytes_ < limits_.max_partial_bytes / 2; }
 
-bool Http2Session::may_unpack() const { return unpack_budget_ > 0 && has_room_to_unpack(); }
+bool Http2Session::may_decompress() const { return decompression_budget_ > 0 && has_room_to_decompress(); }
 
 bool Http2Session::hold_back_compressed(ServerCall& call) {
-  if (may_unpack()) {
+  if (may_decompress()) {
     return false;
   }
-  call.waits_to_unpack_ = true;
+  call.waits_to_decompress_ = true;
   compressed_.insert(call.stream_);
   return true;
 }
 
-void Http2Session::count_unpacked(ServerCall& call, std::size_t size) {
-  if (call.ends_by_itself()) {
-    call.unpacked_bytes_ = size;
-    unpacked_bytes_ += size;
+void Http2Session::count_decompressed(ServerCall& call, std::size_t size) {
+  if (call.is_short_lived()) {
+    call.decompressed_bytes_ = size;
+    decompressed_bytes_ += size;
   } else if (call.method_->client_streams && size > kSmallStreamMessage) {
     call.kept_bytes_ += size;
     held_bytes_ += size;
@@ -172,11 +172,11 @@ void Http2Session::count_unpacked(ServerCall& call, std::size_t size) {
 }
 
 // The oldest call comes first, so few messages are incomplete at a time.
-void Http2Session::continue_unpacking() {
-  unpack_budget_ = kUnpackBudget;
-  while (!compressed_.empty() && may_unpack()) {
+void Http2Session::continue_decompressing() {
+  decompression_budget_ = kDecompressionBudget;
+  while (!compressed_.empty() && may_decompress()) {
     ServerCall& call = *call_of(compressed_.extract(compressed_.begin()).value());
-    call.waits_to_unpack_ = false;
+    call.waits_to_decompress_ = false;
     deliver_later(call);
     deliver_held();
   }
@@ -185,21 +185,21 @@ void Http2Session::continue_unpacking() {
 // ---- calls
 
 bool Http2Session::may_begin(const ServerCall& call) const {
-  return has_room() && (!call.ends_by_itself() || served_calls_ < limits_.max_served_calls);
+  return has_room() && (!call.is_short_lived() || served_calls_ < limits_.max_served_calls);
 }
 
 void Http2Session::begin_or_wait(ServerCall& call) {
-  const bool is_overtaking = call.ends_by_itself() && !waiting_.empty();
+  const bool is_overtaking = call.is_short_lived() && !waiting_.empty();
   if (may_begin(call) && !is_overtaking) {
     begin_call(call);
   } else {
-    call.waits_for_place_ = true;
+    call.waits_for_slot_ = true;
     waiting_.insert(call.stream_);
   }
 }
 
 void Http2Session::begin_call(ServerCall& call) {
-  if (call.ends_by_itself()) {
+  if (call.is_short_lived()) {
     call.is_counted_ = true;
     ++served_calls_;
   }
@@ -211,9 +211,9 @@ void Http2Session::begin_call(ServerCall& call) {
   }
 }
 
-void Http2Session::leave_place(ServerCall& call) {
+void Http2Session::release_slot(ServerCall& call) {
   served_calls_ -= std::exchange(call.is_counted_, false) ? 1 : 0;
-  unpacked_bytes_ -= std::exchange(call.unpacked_bytes_, 0);
+  decompressed_bytes_ -= std::exchange(call.decompressed_bytes_, 0);
 }
 
 // Calls begin in the order of their arrival.
@@ -224,7 +224,7 @@ void Http2Session::begin_waiting_calls() {
       return;
     }
     waiting_.erase(waiting_.begin());
-    call.waits_for_place_ = false;
+    call.waits_for_slot_ = false;
     begin_call(call);
     if (call.http_ == nullptr) {
       deliver_later(call);
@@ -233,7 +233,7 @@ void Http2Session::begin_waiting_calls() {
 }
 
 bool Http2Session::can_continue() const {
-  return !resumed_.empty() || (!compressed_.empty() && has_room_to_unpack()) ||
+  return !resumed_.empty() || (!compressed_.empty() && has_room_to_decompress()) ||
          (!waiting_.empty() && may_begin(*call_of(*waiting_.begin())));
 }
 

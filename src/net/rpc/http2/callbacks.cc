@@ -24,14 +24,14 @@ nghttp2_mem memory_of_this_thread() {
   return {
       .mem_user_data = &SessionMemory::of_this_thread(),
       .malloc = [](std::size_t size, void* memory) { return static_cast<SessionMemory*>(memory)->take(size); },
-      .free = [](void* piece, void* memory) { static_cast<SessionMemory*>(memory)->give_back(piece); },
+      .free = [](void* chunk, void* memory) { static_cast<SessionMemory*>(memory)->give_back(chunk); },
       .calloc =
           [](std::size_t count, std::size_t size, void* memory) {
-            void* piece = static_cast<SessionMemory*>(memory)->take(count * size);
-            return piece == nullptr ? nullptr : std::memset(piece, 0, count * size);
+            void* chunk = static_cast<SessionMemory*>(memory)->take(count * size);
+            return chunk == nullptr ? nullptr : std::memset(chunk, 0, count * size);
           },
-      .realloc = [](void* piece, std::size_t size,
-                    void* memory) { return static_cast<SessionMemory*>(memory)->resize(piece, size); },
+      .realloc = [](void* chunk, std::size_t size,
+                    void* memory) { return static_cast<SessionMemory*>(memory)->resize(chunk, size); },
   };
 }
 
@@ -51,7 +51,7 @@ struct Http2Session::Callbacks {
   }
   static int on_header(nghttp2_session*, const nghttp2_frame* frame, nghttp2_rcbuf* name, nghttp2_rcbuf* value,
                        std::uint8_t, void* owner) {
-    return of(owner).take_header(*frame, text_of(name), text_of(value));
+    return of(owner).handle_header(*frame, text_of(name), text_of(value));
   }
   static int on_frame_received(nghttp2_session*, const nghttp2_frame* frame, void* owner) {
     of(owner).frame_received(*frame);
@@ -60,7 +60,7 @@ struct Http2Session::Callbacks {
   static int on_data(nghttp2_session* session, std::uint8_t, std::int32_t stream, const std::uint8_t* bytes,
                      std::size_t size, void* owner) {
     if (ServerCall* call = of(owner).call_of(stream); call != nullptr) {
-      of(owner).take_data(*call, ByteView(reinterpret_cast<const char*>(bytes), size));
+      of(owner).handle_data(*call, ByteView(reinterpret_cast<const char*>(bytes), size));
     } else {
       nghttp2_session_consume(session, stream, size);
     }

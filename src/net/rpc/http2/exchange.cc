@@ -42,7 +42,7 @@ void Http2Session::begin_exchange(ServerCall& call) {
   call.http_->request = std::move(request);
 }
 
-void Http2Session::take_body(ServerCall& call, ByteView bytes) {
+void Http2Session::handle_body(ServerCall& call, ByteView bytes) {
   std::string& body = call.http_->request.body;
   if (call.is_finished_) {
     return;  // the request was refused
@@ -78,7 +78,7 @@ void Http2Session::pass_request(ServerCall& call) {
 
 // ---- the answer
 
-void Http2Session::begin_page(ServerCall& call, const HttpResponse& head) {
+void Http2Session::begin_http_response(ServerCall& call, const HttpResponse& head) {
   call.is_submitted_ = true;
   std::vector<std::pair<std::string, std::string>> fields = {{":status", std::to_string(head.status)},
                                                              {"content-type", head.content_type}};
@@ -93,17 +93,17 @@ void Http2Session::begin_page(ServerCall& call, const HttpResponse& head) {
   request_flush();
 }
 
-void Http2Session::add_to_page(ServerCall& call, std::string piece) {
-  if (piece.empty() || call.http_method_ == "HEAD") {
+void Http2Session::add_to_http_response(ServerCall& call, std::string chunk) {
+  if (chunk.empty() || call.http_method_ == "HEAD") {
     return;
   }
-  call.queued_bytes_ += piece.size();
-  queued_total_ += piece.size();
-  call.queue_.push_back({.bytes = Buffer::adopt(std::move(piece))});
+  call.queued_bytes_ += chunk.size();
+  queued_total_ += chunk.size();
+  call.queue_.push_back({.bytes = Buffer::adopt(std::move(chunk))});
   part_queued(call);
 }
 
-void Http2Session::end_page(ServerCall& call, bool is_complete) {
+void Http2Session::end_http_response(ServerCall& call, bool is_complete) {
   call.is_finished_ = true;
   if (is_complete) {
     call_finished(call);
@@ -124,33 +124,33 @@ void Http2Exchange::respond(HttpResponse response) {
 
 void Http2Exchange::begin(HttpResponse head) {
   if (call_ != nullptr) {
-    session_.begin_page(*call_, head);
-    session_.add_to_page(*call_, std::move(head.body));
+    session_.begin_http_response(*call_, head);
+    session_.add_to_http_response(*call_, std::move(head.body));
   }
 }
 
-void Http2Exchange::add(std::string piece) {
+void Http2Exchange::add(std::string chunk) {
   if (call_ != nullptr) {
-    session_.add_to_page(*call_, std::move(piece));
+    session_.add_to_http_response(*call_, std::move(chunk));
   }
 }
 
 void Http2Exchange::end() {
   if (ServerCall* call = std::exchange(call_, nullptr); call != nullptr) {
-    session_.end_page(*call, true);
+    session_.end_http_response(*call, true);
   }
 }
 
-void Http2Exchange::let_last() {
+void Http2Exchange::set_long_lived() {
   if (call_ != nullptr) {
-    session_.leave_place(*call_);
+    session_.release_slot(*call_);
     session_.request_flush();
   }
 }
 
 void Http2Exchange::abort() {
   if (ServerCall* call = std::exchange(call_, nullptr); call != nullptr) {
-    session_.end_page(*call, false);
+    session_.end_http_response(*call, false);
   }
 }
 

@@ -22,10 +22,10 @@ class Http2Exchange final : public HttpResponder {
   void respond(HttpResponse response) override;
   void set_producer(HttpProducer* producer) override { producer_ = producer; }
   void begin(HttpResponse head) override;
-  void add(std::string piece) override;
+  void add(std::string chunk) override;
   void end() override;
   void abort() override;
-  void let_last() override;
+  void set_long_lived() override;
   [[nodiscard]] std::size_t unsent_bytes() const override;
 
   void on_writable();

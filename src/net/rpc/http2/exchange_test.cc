@@ -17,7 +17,7 @@ using testing::Response;
 
 class Http2ExchangeTest : public ::testing::Test, public HttpProducer {
  protected:
-  std::int32_t ask(std::string_view path, std::string_view body = {}, const std::string& method = "POST") {
+  std::int32_t send_request(std::string_view path, std::string_view body = {}, const std::string& method = "POST") {
     const std::int32_t stream =
         wire.client.open(path, {{":method", method}, {"content-type", "application/json"}, {"x-own", "1"}});
     wire.client.send_raw(stream, body);
@@ -37,8 +37,8 @@ class Http2ExchangeTest : public ::testing::Test, public HttpProducer {
   int writable = 0;
 };
 
-TEST_F(Http2ExchangeTest, AnswersAWholeRequest) {
-  const auto stream = ask("/page?x=1", "body");
+TEST_F(Http2ExchangeTest, RespondsToAWholeRequest) {
+  const auto stream = send_request("/page?x=1", "body");
   EXPECT_EQ(response(stream).header(":status"), "200");
   EXPECT_EQ(response(stream).header("content-type"), "text/plain");
   EXPECT_EQ(response(stream).header("content-length"), "20");
@@ -51,15 +51,15 @@ TEST_F(Http2ExchangeTest, AnswersAWholeRequest) {
   EXPECT_EQ(handler.begun, 0);
 }
 
-TEST_F(Http2ExchangeTest, AnswersAHeadRequestWithoutABody) {
-  const auto stream = ask("/page", "", "HEAD");
+TEST_F(Http2ExchangeTest, RespondsToAHeadRequestWithoutABody) {
+  const auto stream = send_request("/page", "", "HEAD");
   EXPECT_EQ(response(stream).header(":status"), "200");
   EXPECT_EQ(response(stream).unparsed, "");
   EXPECT_TRUE(response(stream).is_closed);
 }
 
-TEST_F(Http2ExchangeTest, SendsAnAnswerInPieces) {
-  const auto stream = ask("/later");
+TEST_F(Http2ExchangeTest, SendsAResponseInPieces) {
+  const auto stream = send_request("/later");
   HttpResponder& responder = *http.later.at(0);
   responder.begin({.body = "first "});
   wire.run();
@@ -75,16 +75,16 @@ TEST_F(Http2ExchangeTest, SendsAnAnswerInPieces) {
   EXPECT_EQ(response(stream).status(), "") << "no trailers of gRPC";
 }
 
-TEST_F(Http2ExchangeTest, ResetsAnAnswerThatCannotBeCompleted) {
-  const auto stream = ask("/later");
+TEST_F(Http2ExchangeTest, ResetsAResponseThatCannotBeCompleted) {
+  const auto stream = send_request("/later");
   http.later.at(0)->begin({.body = "first "});
   http.later.at(0)->abort();
   wire.run();
   EXPECT_EQ(response(stream).error, static_cast<std::uint32_t>(NGHTTP2_INTERNAL_ERROR));
 }
 
-TEST_F(Http2ExchangeTest, TellsAProducerOfItsClient) {
-  const auto stream = ask("/later");
+TEST_F(Http2ExchangeTest, NotifiesAProducerOfItsClient) {
+  const auto stream = send_request("/later");
   HttpResponder& responder = *http.later.at(0);
   responder.set_producer(this);
   wire.client.reads_data = false;
@@ -105,8 +105,8 @@ TEST_F(Http2ExchangeTest, TellsAProducerOfItsClient) {
 }
 
 TEST_F(Http2ExchangeTest, BoundsTheBody) {
-  EXPECT_EQ(response(ask("/page", std::string(100'000, 'x'))).header(":status"), "200");
-  EXPECT_EQ(response(ask("/page", std::string(100'001, 'x'))).header(":status"), "413");
+  EXPECT_EQ(response(send_request("/page", std::string(100'000, 'x'))).header(":status"), "200");
+  EXPECT_EQ(response(send_request("/page", std::string(100'001, 'x'))).header(":status"), "413");
   EXPECT_EQ(http.requests.size(), 1U);
 }
 

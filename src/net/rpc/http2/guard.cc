@@ -16,24 +16,24 @@ constexpr Duration kCheckLateness = std::chrono::milliseconds(100);
 
 }  // namespace
 
-void Http2Session::calm_down(std::string_view why) {
+void Http2Session::enhance_your_calm(std::string_view reason) {
   if (is_closing_) {
     return;
   }
   is_closing_ = true;
-  end_reason_ = why;
-  go_away(NGHTTP2_ENHANCE_YOUR_CALM, why);
+  end_reason_ = reason;
+  go_away(NGHTTP2_ENHANCE_YOUR_CALM, reason);
 }
 
 void Http2Session::count_reset(const ServerCall* call) {
   if (!guard_.allows_reset(now_, call == nullptr ? Duration::zero() : now_ - call->began_)) {
-    calm_down("too_many_resets");
+    enhance_your_calm("too_many_resets");
   }
 }
 
 void Http2Session::count_control_frame() {
   if (!guard_.allows_control_frame(now_)) {
-    calm_down("too_many_control_frames");
+    enhance_your_calm("too_many_control_frames");
   }
 }
 
@@ -53,7 +53,7 @@ bool Http2Session::check_timeouts(Instant now) {
     return false;
   }
   std::string_view reason;
-  if ((!has_settings_ && now - born_ > limits_.header_timeout) ||
+  if ((!has_settings_ && now - created_at_ > limits_.header_timeout) ||
       (is_in_headers_ && now - headers_began_ > limits_.header_timeout)) {
     reason = "headers_timeout";
   } else if (!check_stall(now)) {

@@ -40,7 +40,7 @@ void Http2Session::begin_headers(const nghttp2_frame& frame) {
   calls_.push_back(std::move(call));
 }
 
-int Http2Session::take_header(const nghttp2_frame& frame, std::string_view name, std::string_view value) {
+int Http2Session::handle_header(const nghttp2_frame& frame, std::string_view name, std::string_view value) {
   ServerCall* call = call_of(frame.hd.stream_id);
   if (call == nullptr) {
     return 0;
@@ -53,7 +53,7 @@ int Http2Session::take_header(const nghttp2_frame& frame, std::string_view name,
   }
   call->fields_.add(name, value);
   if (frame.headers.cat == NGHTTP2_HCAT_REQUEST) {
-    call->take_header(name, value, handler_, now_);
+    call->handle_header(name, value, handler_, now_);
   }
   return 0;
 }
@@ -92,23 +92,23 @@ void Http2Session::headers_complete(ServerCall& call) {
   begin_or_wait(call);
 }
 
-void Http2Session::take_data(ServerCall& call, ByteView bytes) {
+void Http2Session::handle_data(ServerCall& call, ByteView bytes) {
   const std::size_t size = bytes.size();
   if (call.http_ != nullptr) {
-    take_body(call, bytes);
+    handle_body(call, bytes);
     nghttp2_session_consume(session_, call.stream_, size);
     return;
   }
-  const ByteView left = take_messages(call, bytes);
+  const ByteView left = deliver_messages(call, bytes);
   call.held_.append(left);
   request_bytes_ += left.size();
   consume(call, size - left.size());
-  if (call.waits_for_place_) {
+  if (call.waits_for_slot_) {
     lend_window(call);
   }
 }
 
-ByteView Http2Session::take_messages(ServerCall& call, ByteView bytes) {
+ByteView Http2Session::deliver_messages(ServerCall& call, ByteView bytes) {
   while (!bytes.empty() && call.is_dispatched_ && !call.is_finished_ && !call.holds_messages()) {
     if (call.has_message_ && !call.method_->client_streams) {
       return {};  // a unary call has one message; further bytes are ignored
@@ -121,7 +121,7 @@ ByteView Http2Session::take_messages(ServerCall& call, ByteView bytes) {
     Buffer message;
     const MessageReader::Event event = read_message(call, bytes, message);
     const bool is_complete = event == MessageReader::Event::message;
-    if (is_complete && call.method_->may_last) {
+    if (is_complete && call.method_->is_long_lived) {
       call.kept_bytes_ += message.size();
       held_bytes_ += message.size();
     } else if (is_complete && !call.method_->client_streams) {
@@ -148,12 +148,12 @@ MessageReader::Event Http2Session::read_message(ServerCall& call, ByteView& byte
   using Event = MessageReader::Event;
   MessageReader& reader = call.reader_;
   const std::size_t held_before = reader.held_bytes();
-  const bool unpacks = reader.is_in_compressed();
-  const Event event = unpacks ? reader.unpack(bytes, limits_.max_message_bytes, unpack_budget_, message)
+  const bool decompresses = reader.is_in_compressed();
+  const Event event = decompresses ? reader.decompress(bytes, limits_.max_message_bytes, decompression_budget_, message)
                               : reader.next(bytes, limits_.max_message_bytes, message);
   held_bytes_ += reader.held_bytes() - held_before;
-  if (unpacks && event == Event::message) {
-    count_unpacked(call, message.size());
+  if (decompresses && event == Event::message) {
+    count_decompressed(call, message.size());
   }
   return event == Event::compressed && call.encoding_ == "gzip" ? Event::needs_more : event;
 }
@@ -186,17 +186,17 @@ void Http2Session::refuse(ServerCall& call, Code code, std::string_view text) {
   call.finish(code, text);
 }
 
-void Http2Session::refuse_message(ServerCall& call, MessageReader::Event why) {
-  if (why == MessageReader::Event::too_large) {
+void Http2Session::refuse_message(ServerCall& call, MessageReader::Event reason) {
+  if (reason == MessageReader::Event::too_large) {
     refuse(call, Code::resource_exhausted,
            "grpc: received message larger than max (" + std::to_string(call.reader_.length()) + " vs. " +
                std::to_string(limits_.max_message_bytes) + ")");
-  } else if (why == MessageReader::Event::unpacks_too_large) {
+  } else if (reason == MessageReader::Event::decompressed_too_large) {
     refuse(call, Code::resource_exhausted,
            "grpc: received message after decompression larger than max " + std::to_string(limits_.max_message_bytes));
-  } else if (why == MessageReader::Event::bad_gzip) {
+  } else if (reason == MessageReader::Event::bad_gzip) {
     refuse(call, Code::internal, "grpc: failed to decompress the received message: it is not valid gzip");
-  } else if (why == MessageReader::Event::bad_flag) {
+  } else if (reason == MessageReader::Event::bad_flag) {
     refuse(call, Code::internal, "grpc: received unexpected payload format " + std::to_string(call.reader_.flag()));
   } else if (call.encoding_.empty()) {
     refuse(call, Code::internal, "grpc: compressed flag set with identity or empty encoding");
@@ -260,7 +260,7 @@ void Http2Session::frame_received(const nghttp2_frame& frame) {
       if (!is_ack) {
         count_control_frame();
         if (!guard_.allows_ping(now_, !calls_.empty())) {
-          calm_down("too_many_pings");
+          enhance_your_calm("too_many_pings");
         }
       } else if (is_draining_ && last_stream_ == std::numeric_limits<std::int32_t>::max()) {
         go_away(NGHTTP2_NO_ERROR, {});

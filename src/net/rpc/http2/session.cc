@@ -24,7 +24,7 @@ Http2Session::Http2Session(const ServerLimits& limits, Handler& handler, HttpHan
       guard_(limits),
       now_(now),
       checked_(now),
-      born_(now),
+      created_at_(now),
       heard_(now),
       taken_at_(now) {
   session_ = make_server_session(*this);
@@ -82,7 +82,7 @@ bool Http2Session::flush() {
   }
   OutputBlocks& output = OutputBlocks::of_this_thread();
   is_calling_ = true;
-  continue_unpacking();
+  continue_decompressing();
   begin_waiting_calls();
   deliver_held();
   do {
@@ -98,7 +98,7 @@ bool Http2Session::flush() {
   } while (is_flush_full_ && !is_broken_ && output_.unsent_bytes() == 0);
   is_calling_ = false;
   resume_producers();
-  if (can_continue() && unpack_budget_ < kUnpackBudget) {
+  if (can_continue() && decompression_budget_ < kDecompressionBudget) {
     output_.request_later_flush();  // a further flush in this loop iteration would renew the budget
   } else if (can_continue()) {
     request_flush();
@@ -222,15 +222,15 @@ void Http2Session::remove_call(ServerCall& call) {
   queued_total_ -= call.queued_bytes_;
   held_bytes_ -= call.reader_.held_bytes() + call.kept_bytes_;
   header_bytes_ -= call.header_bytes_;
-  leave_place(call);
+  release_slot(call);
   forget_congestion(call);
   if (call.is_resumed_) {
     resumed_.erase(call.stream_);
   }
-  if (call.waits_for_place_) {
+  if (call.waits_for_slot_) {
     waiting_.erase(call.stream_);
   }
-  if (call.waits_to_unpack_) {
+  if (call.waits_to_decompress_) {
     compressed_.erase(call.stream_);
   }
   std::unique_ptr<ServerCall> removed = std::move(calls_[call.index_]);

@@ -53,17 +53,17 @@ class Http2Session {
   friend nghttp2_session* make_server_session(Http2Session& owner);
   struct Callbacks;  // nghttp2's C functions
 
-  static constexpr std::ptrdiff_t kUnpackBudget = 512 << 10;  ///< about a millisecond
+  static constexpr std::ptrdiff_t kDecompressionBudget = 512 << 10;  ///< about a millisecond
 
   // ---- events of nghttp2
   void begin_frame(std::uint8_t type);
   void begin_headers(const nghttp2_frame& frame);
-  int take_header(const nghttp2_frame& frame, std::string_view name, std::string_view value);
+  int handle_header(const nghttp2_frame& frame, std::string_view name, std::string_view value);
   void headers_complete(ServerCall& call);
   void reset_malformed(const ServerCall& call);
-  void take_data(ServerCall& call, ByteView bytes);
+  void handle_data(ServerCall& call, ByteView bytes);
   /// Passes messages to the handler until the call is paused. Returns the remaining bytes.
-  [[nodiscard]] ByteView take_messages(ServerCall& call, ByteView bytes);
+  [[nodiscard]] ByteView deliver_messages(ServerCall& call, ByteView bytes);
   [[nodiscard]] MessageReader::Event read_message(ServerCall& call, ByteView& bytes, Buffer& message);
   void request_ended(ServerCall& call);
   void frame_received(const nghttp2_frame& frame);
@@ -75,15 +75,15 @@ class Http2Session {
 
   // ---- requests that are not gRPC calls
   void begin_exchange(ServerCall& call);
-  void take_body(ServerCall& call, ByteView bytes);
+  void handle_body(ServerCall& call, ByteView bytes);
   void exchange_ended(ServerCall& call);
   void pass_request(ServerCall& call);
-  void begin_page(ServerCall& call, const HttpResponse& head);
-  void add_to_page(ServerCall& call, std::string piece);
-  void end_page(ServerCall& call, bool is_complete);
+  void begin_http_response(ServerCall& call, const HttpResponse& head);
+  void add_to_http_response(ServerCall& call, std::string chunk);
+  void end_http_response(ServerCall& call, bool is_complete);
 
   // ---- answers
-  void choose_place(ServerCall& call);
+  void choose_priority(ServerCall& call);
   void begin_response(ServerCall& call);
   void submit_with_body(ServerCall& call, std::span<const nghttp2_nv> headers);
   void submit_trailers_only(ServerCall& call);
@@ -93,7 +93,7 @@ class Http2Session {
   void part_queued(ServerCall& call);
   void call_finished(ServerCall& call);
   void refuse(ServerCall& call, Code code, std::string_view text);
-  void refuse_message(ServerCall& call, MessageReader::Event why);
+  void refuse_message(ServerCall& call, MessageReader::Event reason);
   void refuse_unknown(ServerCall& call);
 
   // ---- back-pressure
@@ -118,16 +118,16 @@ class Http2Session {
   void deliver_later(ServerCall& call);
   void deliver_held();
   /// False if this loop iteration has used up its budget for unpacking, or the handler holds too many unpacked bytes.
-  [[nodiscard]] bool may_unpack() const;
+  [[nodiscard]] bool may_decompress() const;
   /// True if the call's compressed message must wait.
   [[nodiscard]] bool hold_back_compressed(ServerCall& call);
-  void count_unpacked(ServerCall& call, std::size_t size);
-  void continue_unpacking();
-  [[nodiscard]] bool has_room_to_unpack() const;
+  void count_decompressed(ServerCall& call, std::size_t size);
+  void continue_decompressing();
+  [[nodiscard]] bool has_room_to_decompress() const;
   [[nodiscard]] bool may_begin(const ServerCall& call) const;
   void begin_or_wait(ServerCall& call);
   void begin_call(ServerCall& call);
-  void leave_place(ServerCall& call);
+  void release_slot(ServerCall& call);
   void begin_waiting_calls();
   /// True if the next flush can continue a call that waited.
   [[nodiscard]] bool can_continue() const;
@@ -139,7 +139,7 @@ class Http2Session {
   void check_drain(Instant now);
 
   // ---- abuse and time-outs
-  void calm_down(std::string_view why);
+  void enhance_your_calm(std::string_view reason);
   void count_control_frame();
   void count_reset(const ServerCall* call);
   void notice_stall(Instant now);
@@ -165,9 +165,9 @@ class Http2Session {
   std::size_t request_bytes_ = 0;   ///< ServerCall::held_ and ServerCall::passed_bytes_ of all calls
   std::size_t header_bytes_ = 0;    ///< ServerCall::header_bytes_ of all calls
   std::size_t served_calls_ = 0;    ///< running calls, without the long-lived ones
-  std::size_t unpacked_bytes_ = 0;  ///< ServerCall::unpacked_bytes_ of all calls
-  /// The work that MessageReader::unpack() may still do; each flush renews it.
-  std::ptrdiff_t unpack_budget_ = 0;
+  std::size_t decompressed_bytes_ = 0;  ///< ServerCall::decompressed_bytes_ of all calls
+  /// The work that MessageReader::decompress() may still do; each flush renews it.
+  std::ptrdiff_t decompression_budget_ = 0;
   // Stream ids, in the order in which the calls came
   std::set<std::int32_t> compressed_;  ///< streams whose messages are unpacked later
   std::set<std::int32_t> resumed_;     ///< the next flush delivers their messages
@@ -179,7 +179,7 @@ class Http2Session {
   std::map<std::uint64_t, std::int32_t> await_room_;  ///< streams that also wait until has_room()
   std::uint64_t last_congestion_ = 0;
   Instant checked_;              ///< when check_timeouts() was last called, or a stall was noticed
-  std::string_view end_reason_;  ///< the reason that calm_down() was given
+  std::string_view end_reason_;  ///< the reason that enhance_your_calm() was given
   bool is_broken_ = false;       ///< nghttp2 gave up: nothing can be sent any more
   bool is_closing_ = false;      ///< closes when the queued bytes are written
   bool is_draining_ = false;     ///< GOAWAY was sent; the client closes the connection when its last call has ended
@@ -189,7 +189,7 @@ class Http2Session {
   bool has_settings_ = false;   ///< the client's preface is complete
   bool is_in_headers_ = false;  ///< a header block has begun and not ended
   Instant headers_began_;
-  Instant born_;
+  Instant created_at_;
   Instant heard_;            ///< when the client last sent something
   bool has_pinged_ = false;  ///< a keepalive PING was sent since then
   Instant pinged_;

@@ -16,11 +16,11 @@ constexpr std::size_t kMaxUnparsedBytes = 64U << 10;
 
 bool lists_word(std::string_view list, std::string_view word) {
   return std::ranges::any_of(split_items(list, ','),
-                             [word](std::string_view item) { return is_same_word(item, word); });
+                             [word](std::string_view item) { return equals_ignore_case(item, word); });
 }
 
 /// Sec-WebSocket-Accept: RFC 6455, 4.2.2.
-std::string answer_to_key(std::string_view key) {
+std::string accept_key(std::string_view key) {
   const std::string text = std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
   SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
@@ -30,7 +30,7 @@ std::string answer_to_key(std::string_view key) {
 
 }  // namespace
 
-bool asks_for_websocket(const HttpRequest& request) {
+bool is_websocket_upgrade(const HttpRequest& request) {
   return request.method == "GET" && lists_word(request.header("upgrade"), "websocket") &&
          lists_word(request.header("connection"), "upgrade");
 }
@@ -48,7 +48,7 @@ std::shared_ptr<WebSocket> WebSocket::accept(const HttpRequest& request,
   }
   HttpResponse head{
       .status = 101,
-      .headers = {{"Upgrade", "websocket"}, {"Connection", "Upgrade"}, {"Sec-WebSocket-Accept", answer_to_key(key)}}};
+      .headers = {{"Upgrade", "websocket"}, {"Connection", "Upgrade"}, {"Sec-WebSocket-Accept", accept_key(key)}}};
   if (!protocol.empty()) {
     head.headers.emplace_back("Sec-WebSocket-Protocol", protocol);
   }
@@ -97,10 +97,10 @@ void WebSocket::read_frames() {
         }
         break;
       case FrameReader::Event::ping: connection_->add(websocket_frame(Opcode::pong, content)); break;
-      case FrameReader::Event::close: break_off(Closure::normal, {}); break;
-      case FrameReader::Event::invalid: break_off(Closure::protocol_error, "invalid frame"); break;
+      case FrameReader::Event::close: abort_with(Closure::normal, {}); break;
+      case FrameReader::Event::invalid: abort_with(Closure::protocol_error, "invalid frame"); break;
       case FrameReader::Event::too_large:
-        break_off(Closure::too_large, "a message may have " + std::to_string(limits_.max_http_body_bytes) + " bytes");
+        abort_with(Closure::too_large, "a message may have " + std::to_string(limits_.max_http_body_bytes) + " bytes");
         break;
     }
     if (reader_.at_boundary()) {
@@ -138,8 +138,8 @@ void WebSocket::respond(HttpResponse response) {
   end();
 }
 
-void WebSocket::add(std::string piece) {
-  for (std::string_view rest = piece; !rest.empty() && !is_closed_;) {
+void WebSocket::add(std::string chunk) {
+  for (std::string_view rest = chunk; !rest.empty() && !is_closed_;) {
     const std::string_view part = rest.substr(0, rest.find('\n'));
     const bool ends_line = part.size() < rest.size();
     rest.remove_prefix(part.size() + (ends_line ? 1 : 0));
@@ -172,7 +172,7 @@ void WebSocket::close(Closure code, std::string_view reason) {
   }
 }
 
-void WebSocket::break_off(Closure code, std::string_view reason) {
+void WebSocket::abort_with(Closure code, std::string_view reason) {
   close(code, reason);
   if (HttpProducer* const producer = std::exchange(producer_, nullptr); producer != nullptr) {
     producer->on_client_gone();
@@ -181,12 +181,12 @@ void WebSocket::break_off(Closure code, std::string_view reason) {
 
 void WebSocket::on_client_gone() {
   is_closed_ = true;
-  break_off(Closure::going_away, {});
+  abort_with(Closure::going_away, {});
 }
 
 void WebSocket::shut_down() {
   if (!has_given_message_ && !is_closed_) {
-    break_off(Closure::going_away, {});
+    abort_with(Closure::going_away, {});
   }
 }
 

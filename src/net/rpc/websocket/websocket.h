@@ -35,7 +35,7 @@ class Upgradable : public HttpResponder {
   [[nodiscard]] virtual ServerLimits limits() const = 0;
 };
 
-[[nodiscard]] bool asks_for_websocket(const HttpRequest& request);
+[[nodiscard]] bool is_websocket_upgrade(const HttpRequest& request);
 
 class WebSocket final : public HttpResponder, private HttpProducer {
  public:
@@ -57,7 +57,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   void respond(HttpResponse response) override;
   void set_producer(HttpProducer* producer) override { producer_ = producer; }
   void begin(HttpResponse head) override { add(std::move(head.body)); }
-  void add(std::string piece) override;
+  void add(std::string chunk) override;
   void end() override;
   void abort() override { close(Closure::internal_error, {}); }
   [[nodiscard]] std::size_t unsent_bytes() const override { return connection_->unsent_bytes(); }
@@ -90,7 +90,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   void read_and_notify();
   void close(Closure code, std::string_view reason);
   /// Closes before the handler has ended its answer.
-  void break_off(Closure code, std::string_view reason);
+  void abort_with(Closure code, std::string_view reason);
 
   const std::shared_ptr<Upgradable> connection_;
   const ServerLimits limits_;

@@ -22,7 +22,7 @@ class WebSocketTest : public ::testing::Test, public HttpHandler, public HttpPro
       "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n\r\n";
 
   void on_request(HttpRequest request, std::shared_ptr<HttpResponder> responder) override {
-    ASSERT_TRUE(asks_for_websocket(request));
+    ASSERT_TRUE(is_websocket_upgrade(request));
     socket = WebSocket::accept(request, responder, {});
     if (socket != nullptr) {
       socket->set_producer(this);
@@ -87,20 +87,20 @@ TEST_F(WebSocketTest, OtherVersionsAreRefused) {
 TEST_F(WebSocketTest, FramesMayComeByteByByteWithPingsBetweenThem) {
   connect(handshake);
   const std::string large(kLimit - 200, 'x');
-  std::string answers;
+  std::string responses;
   for (const char byte : masked(Opcode::text, std::string(200, 'a'), false) + masked(Opcode::ping, "hi") +
                              masked(Opcode::pong, "") + masked(Opcode::continuation, large) +
                              masked(Opcode::binary, "")) {
-    answers += send({&byte, 1});
+    responses += send({&byte, 1});
   }
   EXPECT_EQ(messages, (std::vector<std::string>{std::string(200, 'a') + large, ""}));
-  EXPECT_EQ(answers, "\x8A\x02hi");
+  EXPECT_EQ(responses, "\x8A\x02hi");
   EXPECT_EQ(send(masked(Opcode::close, "")), "\x88\x02\x03\xE8");
   EXPECT_FALSE(is_open);
   EXPECT_EQ(gone, 1);
 }
 
-TEST_F(WebSocketTest, EachLineOfTheAnswerIsAMessage) {
+TEST_F(WebSocketTest, EachLineOfTheResponseIsAMessage) {
   connect(handshake);
   socket->begin({.body = "one\ntwo\nth"});
   socket->add("ree");

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint32_t kSamplesPerPeriod = 16;
 constexpr std::uint32_t kHotPeriodsUntilSplit = 5;
-constexpr std::size_t kMostSampledRequests = 4 * kSamplesPerPeriod * kHotPeriodsUntilSplit;
+constexpr std::size_t kMaxSampledRequests = 4 * kSamplesPerPeriod * kHotPeriodsUntilSplit;
 
 bool halves(std::span<const std::string> sample, const std::string& key) {
   const auto left = static_cast<std::size_t>(std::ranges::count_if(sample, [&](const auto& one) { return one < key; }));
@@ -43,17 +43,17 @@ ByteView load_key_of(const Operation& operation) {
   return key.substr(0, kMaxKeyBytes);
 }
 
-bool Load::count(Instant now, ByteView key) {
+bool RangeLoad::count(Instant now, ByteView key) {
   if (is_idle()) {
     since_ = now;
   }
-  if (sample_every_ != 0 && requests_ % sample_every_ == 0 && sample_.size() < kMostSampledRequests) {
+  if (sample_every_ != 0 && requests_ % sample_every_ == 0 && sample_.size() < kMaxSampledRequests) {
     sample_.emplace_back(key);
   }
   return requests_++ == 0;
 }
 
-void Load::end_period(Instant now, std::uint32_t hot) {
+void RangeLoad::end_period(Instant now, std::uint32_t hot) {
   const Duration::rep length = std::max<Duration::rep>((now - since_).count(), 1);
   per_second_ = static_cast<std::uint32_t>(requests_ * Duration(std::chrono::seconds(1)).count() / length);
   if (hot != 0 && per_second_ >= hot) {
@@ -68,7 +68,7 @@ void Load::end_period(Instant now, std::uint32_t hot) {
   since_ = now;
 }
 
-std::optional<std::string> Load::take_split_key(const Descriptor& range) {
+std::optional<std::string> RangeLoad::take_split_key(const Descriptor& range) {
   if (hot_periods_ <= kHotPeriodsUntilSplit || sample_.size() < 2) {
     return std::nullopt;
   }

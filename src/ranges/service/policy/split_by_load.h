@@ -19,10 +19,10 @@ namespace quorate::ranges {
 /// The key under which a request is counted: the first user key that it touches, not encoded.
 [[nodiscard]] ByteView load_key_of(const Operation& operation);
 
-class Load {
+class RangeLoad {
  public:
   /// `per_second`: what the former leader has measured.
-  Load(Instant now, std::uint32_t per_second) : since_(now), per_second_(per_second) {}
+  RangeLoad(Instant now, std::uint32_t per_second) : since_(now), per_second_(per_second) {}
 
   /// Counts a request. True if it is the first of its period.
   [[nodiscard]] bool count(Instant now, ByteView key);

@@ -10,7 +10,7 @@ namespace {
 /// 1,000 requests a second for ten seconds.
 std::optional<std::string> split_key(std::uint32_t hot, const std::function<int(int)>& key_of) {
   Instant now;
-  Load load(now, 0);
+  RangeLoad load(now, 0);
   for (int request = 0; request < 10'000; ++request) {
     static_cast<void>(load.count(now, std::to_string(100'000 + key_of(request))));
     now += std::chrono::milliseconds(1);
@@ -22,7 +22,7 @@ std::optional<std::string> split_key(std::uint32_t hot, const std::function<int(
   return load.take_split_key(Descriptor{.id = RangeId(1)});
 }
 
-TEST(Load, AHotRangeSplitsInTheMiddleOfItsRequests) {
+TEST(RangeLoad, AHotRangeSplitsInTheMiddleOfItsRequests) {
   const auto spread = [](int request) { return request * 37 % 101; };
   const std::optional<std::string> key = split_key(500, spread);
   ASSERT_TRUE(key);
@@ -31,7 +31,7 @@ TEST(Load, AHotRangeSplitsInTheMiddleOfItsRequests) {
   EXPECT_FALSE(split_key(2000, spread));
 }
 
-TEST(Load, NoSplitHelpsOneHotKeyOrRisingKeys) {
+TEST(RangeLoad, NoSplitHelpsOneHotKeyOrRisingKeys) {
   EXPECT_FALSE(split_key(500, [](int) { return 7; }));
   EXPECT_FALSE(split_key(500, [](int request) { return request; }));
 }

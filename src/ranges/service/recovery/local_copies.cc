@@ -5,27 +5,27 @@
 #include <utility>
 
 #include "base/injected_bug.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "ranges/service/local_ranges.h"
 
 namespace quorate::ranges {
 namespace {
 
-constexpr int kLooksAtHeirPerElectionTimeout = 10;
+constexpr int kReplacementChecksPerElectionTimeout = 10;
 
 /// False while the replica may still give birth, or tell the directory of a range.
-bool is_at_rest(const LocalRange& range, const Directory& directory) {
+bool is_fully_applied(const LocalRange& range, const RangeTable& range_table) {
   const bool waits_for_repair = range.replica->status().loss.kind != consensus::Loss::Kind::none;
-  return range.machine.is_collected() &&
-         (waits_for_repair || range.waits_for_heir || range.machine.applied() >= range.replica->committed()) &&
-         !directory.lacks(range.descriptor());
+  return range.state_machine.is_collected() &&
+         (waits_for_repair || range.waits_for_replacement || range.state_machine.applied() >= range.replica->committed()) &&
+         !range_table.lacks(range.descriptor());
 }
 
 }  // namespace
 
-LocalCopies::LocalCopies(Context& context, const Directory& directory, LocalRanges& ranges, const RangeEvents& events)
+LocalCopies::LocalCopies(Context& context, const RangeTable& range_table, LocalRanges& ranges, const RangeEvents& events)
     : context_(context),
-      directory_(directory),
+      range_table_(range_table),
       ranges_(ranges),
       events_(events),
       records_(context.node.environment().records),
@@ -43,19 +43,19 @@ Status LocalCopies::open() {
 
 bool LocalCopies::is_needed(const LocalRange& range) const {
   const Descriptor& own = range.descriptor();
-  const RangeEntry* first = range.state().is_blank() ? nullptr : directory_.find(own.start);
+  const RangeEntry* first = range.state().is_uninitialized() ? nullptr : range_table_.find(own.start);
   if (first == nullptr) {
     return false;
   }
-  for (auto at = directory_.ranges.find(first->descriptor.start); at != directory_.ranges.end(); ++at) {
+  for (auto at = range_table_.ranges.find(first->descriptor.start); at != range_table_.ranges.end(); ++at) {
     const Descriptor& listed = at->second.descriptor;
     // A merge in its log may reach beyond its end.
-    if (&at->second != first && !own.contains(listed.start) && at->second.heir_of != range.id) {
+    if (&at->second != first && !own.contains(listed.start) && at->second.replaced_range != range.id) {
       break;
     }
     const bool is_on_one_other_disk =
         listed.voters.size() == 1 && !listed.has_voter(context_.self) && context_.options.placement.replicas > 1;
-    if (!events_.has_leader(listed.id) || directory_.has_gap_after(listed) || is_on_one_other_disk) {
+    if (!events_.has_leader(listed.id) || range_table_.has_gap_after(listed) || is_on_one_other_disk) {
       return true;
     }
   }
@@ -65,14 +65,14 @@ bool LocalCopies::is_needed(const LocalRange& range) const {
 // ---- listing ------------------------------------------------------------------------------------------------
 
 std::optional<std::vector<Copy>> LocalCopies::list(ByteView start, ByteView end) {
-  const RangeEntry* entry = directory_.find(start);
-  const bool is_unborn_here = entry != nullptr && entry->is_founded && entry->descriptor.has_voter(context_.self) &&
+  const RangeEntry* entry = range_table_.find(start);
+  const bool is_not_created_here = entry != nullptr && entry->is_bootstrapped && entry->descriptor.has_voter(context_.self) &&
                               ranges_.find(entry->descriptor.id) == nullptr;
-  return is_unborn_here ? std::nullopt : collect(start, end);
+  return is_not_created_here ? std::nullopt : collect(start, end);
 }
 
 std::optional<std::vector<Copy>> LocalCopies::collect(ByteView start, ByteView end) {
-  if (ranges_.is_bearing()) {
+  if (ranges_.has_new_children()) {
     return std::nullopt;
   }
   std::erase_if(known_, [this](const auto& one) { return ranges_.find(one.first) == nullptr; });
@@ -81,12 +81,12 @@ std::optional<std::vector<Copy>> LocalCopies::collect(ByteView start, ByteView e
   for (const RangeId id : ranges_.ids()) {
     const LocalRange& range = *ranges_.find(id);
     const Descriptor& own = range.descriptor();
-    if (range.state().is_blank() || (!end.empty() && own.start >= end)) {
+    if (range.state().is_uninitialized() || (!end.empty() && own.start >= end)) {
       continue;
     }
     // A replica on the left may have a merge in its log. With a leader, it will apply that by itself.
     const bool is_left = !own.end.empty() && own.end <= start;
-    if (is_left && (events_.has_leader(id) || range.replica->status().last <= range.machine.applied())) {
+    if (is_left && (events_.has_leader(id) || range.replica->status().last <= range.state_machine.applied())) {
       continue;
     }
     const std::vector<Copy>* copies = copies_of(range);
@@ -101,7 +101,7 @@ std::optional<std::vector<Copy>> LocalCopies::collect(ByteView start, ByteView e
 }
 
 const std::vector<Copy>* LocalCopies::copies_of(const LocalRange& range) {
-  if (!is_at_rest(range, directory_)) {
+  if (!is_fully_applied(range, range_table_)) {
     return nullptr;
   }
   const Copy base = applied_copy_of(range);
@@ -123,14 +123,14 @@ LogReplay::Progress LocalCopies::advance(LogReplay& replay) {
   const LogReplay::Progress progress =
       replay.advance(ranges_.find(range), Callback<>::to<&LocalCopies::on_record>(this),
                      Callback<Status>::to<&LocalCopies::on_entries>(this, range.value()));
-  if (progress == LogReplay::Progress::goes_on) {
+  if (progress == LogReplay::Progress::in_progress) {
     timer_.arm_no_later_than(context_.now());
   }
   return progress;
 }
 
 void LocalCopies::on_entries(std::uint64_t range, Status fetched) {
-  for (LogReplay* replay : {replay_.get(), heir_ ? heir_->replay.get() : nullptr}) {
+  for (LogReplay* replay : {replay_.get(), replacement_ ? replacement_->replay.get() : nullptr}) {
     if (!fetched && replay != nullptr && replay->base().range == RangeId(range)) {
       replay->end_early();
     }
@@ -148,73 +148,73 @@ void LocalCopies::work(std::uint64_t) {
       replay_.reset();
     }
   }
-  if (heir_ && !heir_->is_reading) {
-    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kLooksAtHeirPerElectionTimeout);
+  if (replacement_ && !replacement_->is_reading) {
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / kReplacementChecksPerElectionTimeout);
     copy_next();
   }
 }
 
 // ---- heirs --------------------------------------------------------------------------------------------------
 
-bool LocalCopies::inherit(const Descriptor& heir, env::RecordBatch& batch) {
-  if (const auto copies = heir_ ? std::nullopt : collect(heir.start, heir.end)) {
-    std::vector<Copy> newest = newest_copies(*copies, heir.start, heir.end);
+bool LocalCopies::inherit(const Descriptor& replacement, env::RecordBatch& batch) {
+  if (const auto copies = replacement_ ? std::nullopt : collect(replacement.start, replacement.end)) {
+    std::vector<Copy> newest = newest_copies(*copies, replacement.start, replacement.end);
     const RangeId first = newest.front().range;
     std::erase_if(newest, [first](const Copy& copy) {
       return copy.range.is_none() || (copy.range != first && QUORATE_INJECTED_BUG(recovery_from_one_replica));
     });
-    heir_.emplace(Heir{heir.id, std::move(newest)});
+    replacement_.emplace(Replacement{replacement.id, std::move(newest)});
     timer_.arm_no_later_than(context_.now());
   }
-  if (!heir_ || heir_->id != heir.id || !heir_->missing.empty()) {
+  if (!replacement_ || replacement_->id != replacement.id || !replacement_->missing.empty()) {
     return false;
   }
-  const RangeMachine::Inheritance pairs{state::RecordSpace{scratch_, state::kFirstGeneration}.first(),
-                                        heir_->estimates};
-  RangeMachine::found(heir, &pairs, batch);
+  const RangeStateMachine::Inheritance pairs{group::RecordSpace{scratch_, group::kFirstGeneration}.first(),
+                                        replacement_->estimates};
+  RangeStateMachine::bootstrap(replacement, &pairs, batch);
   erase_scratch(batch);
-  heir_.reset();
+  replacement_.reset();
   return true;
 }
 
 void LocalCopies::copy_next() {
-  Heir& heir = *heir_;
-  if (directory_.find(heir.id) == nullptr) {
-    drop_heir();
+  Replacement& replacement = *replacement_;
+  if (range_table_.find(replacement.id) == nullptr) {
+    drop_replacement();
     return;
   }
-  if (heir.missing.empty()) {
-    ranges_.compare_soon(heir.id);
+  if (replacement.missing.empty()) {
+    ranges_.reconcile_soon(replacement.id);
     return;
   }
-  const Copy& copy = heir.missing.back();
-  if (heir.cursor == nullptr && heir.replay == nullptr) {
+  const Copy& copy = replacement.missing.back();
+  if (replacement.cursor == nullptr && replacement.replay == nullptr) {
     const LocalRange* range = ranges_.find(copy.range);
-    if (range == nullptr || range->machine.applied() != copy.applied) {
-      drop_heir();
+    if (range == nullptr || range->state_machine.applied() != copy.applied) {
+      drop_replacement();
       return;
     }
-    heir.replay = std::make_unique<LogReplay>(*range, copy.until, records_);
+    replacement.replay = std::make_unique<LogReplay>(*range, copy.until, records_);
   }
-  if (heir.cursor == nullptr) {
-    const LogReplay::Progress progress = advance(*heir.replay);
+  if (replacement.cursor == nullptr) {
+    const LogReplay::Progress progress = advance(*replacement.replay);
     if (progress == LogReplay::Progress::is_stale) {
-      drop_heir();
+      drop_replacement();
     }
     if (progress != LogReplay::Progress::done) {
       return;
     }
-    const RangeState& state = heir.replay->machine().state();
-    heir.estimates.size_bytes += state.size_bytes;
-    heir.estimates.changed_bytes += state.changed_bytes;
-    heir.estimates.next_expiry_s = earlier_expiry(heir.estimates.next_expiry_s, state.next_expiry_s);
-    heir.estimates.history.merge(state.history);
-    heir.cursor = heir.replay->machine().records().scan(copy.start, copy.end, {.fills_cache = false});
-    heir.replay.reset();
+    const RangeState& state = replacement.replay->state_machine().state();
+    replacement.estimates.size_bytes += state.size_bytes;
+    replacement.estimates.changed_bytes += state.changed_bytes;
+    replacement.estimates.next_expiry_s = earlier_expiry(replacement.estimates.next_expiry_s, state.next_expiry_s);
+    replacement.estimates.gc_state.merge(state.gc_state);
+    replacement.cursor = replacement.replay->state_machine().records().scan(copy.start, copy.end, {.fills_cache = false});
+    replacement.replay.reset();
   }
   if (!records_.stalled()) {
-    heir.is_reading = true;
-    records_.read_page_async(heir.cursor, context_.options.page_bytes,
+    replacement.is_reading = true;
+    records_.read_page_async(replacement.cursor, context_.options.page_bytes,
                              Callback<Result<env::RecordPage>>::to<&LocalCopies::on_page>(this));
   }
 }
@@ -227,34 +227,34 @@ void LocalCopies::on_page(std::uint64_t, Result<env::RecordPage> page) {
     context_.node.stop_with(page.error());
     return;
   }
-  const Buffer space = state::RecordSpace{scratch_, state::kFirstGeneration}.first();
+  const Buffer space = group::RecordSpace{scratch_, group::kFirstGeneration}.first();
   env::RecordBatch batch;
   ByteView rest = page->bytes;
   for (const env::RecordPage::Sizes& sizes : page->sizes) {
-    const ByteView key = rest.substr(state::kSpaceBytes, sizes.key - state::kSpaceBytes);
+    const ByteView key = rest.substr(group::kSpaceBytes, sizes.key - group::kSpaceBytes);
     batch.put(Buffer::adopt(std::string(space.view()).append(key)),
               Buffer::copy_of(rest.substr(sizes.key, sizes.value)));
     rest.remove_prefix(sizes.key + sizes.value);
   }
   write(std::move(batch));
-  heir_->is_reading = false;
+  replacement_->is_reading = false;
   if (page->is_last) {
-    heir_->cursor.reset();
-    heir_->missing.pop_back();
+    replacement_->cursor.reset();
+    replacement_->missing.pop_back();
   }
   timer_.arm_no_later_than(context_.now());
 }
 
 /// The next call of inherit() begins again.
-void LocalCopies::drop_heir() {
-  heir_.reset();
+void LocalCopies::drop_replacement() {
+  replacement_.reset();
   env::RecordBatch batch;
   erase_scratch(batch);
   write(std::move(batch));
 }
 
 void LocalCopies::erase_scratch(env::RecordBatch& batch) const {
-  batch.erase_range(state::RecordSpace::first_of(scratch_), state::RecordSpace::after_all(scratch_));
+  batch.erase_range(group::RecordSpace::first_of(scratch_), group::RecordSpace::after_all(scratch_));
 }
 
 void LocalCopies::write(env::RecordBatch batch) {

@@ -14,7 +14,7 @@
 #include <optional>
 #include <vector>
 
-#include "ranges/directory/directory.h"
+#include "ranges/range_table/range_table.h"
 #include "ranges/service/recovery/log_replay.h"
 
 namespace quorate::ranges {
@@ -23,14 +23,14 @@ class LocalRanges;
 
 class LocalCopies {
  public:
-  LocalCopies(Context& context, const Directory& directory, LocalRanges& ranges, const RangeEvents& events);
+  LocalCopies(Context& context, const RangeTable& range_table, LocalRanges& ranges, const RangeEvents& events);
 
   /// Removes what an earlier incarnation has left in the scratch space.
   [[nodiscard]] Status open();
   /// All copies of the replicas that have keys of this interval. Nothing: they are not known yet.
   [[nodiscard]] std::optional<std::vector<Copy>> list(ByteView start, ByteView end);
   /// True if `batch` now has the birth of `heir`. The caller must write it at once.
-  [[nodiscard]] bool inherit(const Descriptor& heir, env::RecordBatch& batch);
+  [[nodiscard]] bool inherit(const Descriptor& replacement, env::RecordBatch& batch);
   /// True if a recovery may need this replica, which is not a member of any present range.
   [[nodiscard]] bool is_needed(const LocalRange& range) const;
 
@@ -39,7 +39,7 @@ class LocalCopies {
     Copy base;
     std::vector<Copy> copies;
   };
-  struct Heir {
+  struct Replacement {
     RangeId id;
     std::vector<Copy> missing;  ///< the last one is being copied
     RangeEstimates estimates{};
@@ -56,19 +56,19 @@ class LocalCopies {
   void on_record(std::uint64_t) { timer_.arm_no_later_than(context_.now()); }
   void on_entries(std::uint64_t range, Status fetched);
   void on_page(std::uint64_t, Result<env::RecordPage> page);
-  void drop_heir();
+  void drop_replacement();
   void erase_scratch(env::RecordBatch& batch) const;
   void write(env::RecordBatch batch);
 
   Context& context_;
-  const Directory& directory_;
+  const RangeTable& range_table_;
   LocalRanges& ranges_;
   const RangeEvents& events_;
   env::RecordStore& records_;
   const GroupId scratch_;
   std::map<RangeId, Known> known_;
   std::unique_ptr<LogReplay> replay_;  ///< one at a time, because its changes are in memory
-  std::optional<Heir> heir_;
+  std::optional<Replacement> replacement_;
   env::Timer timer_;
 };
 

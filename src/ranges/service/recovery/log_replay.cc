@@ -2,7 +2,7 @@
 
 #include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "group/replica/log_reader.h"
 
 namespace quorate::ranges {
@@ -15,24 +15,24 @@ constexpr std::uint64_t kReplayWorkPerSlice = 2048;
 Copy applied_copy_of(const LocalRange& range) {
   const consensus::CoreStatus status = range.replica->status();
   EntryId last = group::LogReader::of(*range.replica).last_entry();
-  if (range.waits_for_heir && !range.leader.is_none()) {
-    last.index = range.machine.applied();  // the log grows, but no longer has the heir's keys
+  if (range.waits_for_replacement && !range.leader.is_none()) {
+    last.index = range.state_machine.applied();  // the log grows, but no longer has the heir's keys
   }
   return {.start = range.descriptor().start,
           .end = range.descriptor().end,
           .node = range.replica->self(),
           .range = range.id,
           .version = range.descriptor().version,
-          .applied = range.machine.applied(),
+          .applied = range.state_machine.applied(),
           .last = last,
-          .until = range.machine.applied(),
+          .until = range.state_machine.applied(),
           .is_damaged = status.uncertain_tail || status.loss.kind != consensus::Loss::Kind::none};
 }
 
 LogReplay::LogReplay(const LocalRange& range, LogIndex until, env::RecordStore& records)
-    : base_(applied_copy_of(range)), until_(until), machine_(range.id, records, *this), held_{base_} {
-  const Generation generation = *state::RecordSpace::generation_of(range.machine.records().space().view());
-  if (machine_.recover(generation) != base_.applied || QUORATE_INJECTED_BUG(recovery_ignores_log)) {
+    : base_(applied_copy_of(range)), until_(until), state_machine_(range.id, records, *this), held_{base_} {
+  const Generation generation = *group::RecordSpace::generation_of(range.state_machine.records().space().view());
+  if (state_machine_.recover(generation) != base_.applied || QUORATE_INJECTED_BUG(recovery_ignores_log)) {
     end_early();
   }
 }
@@ -42,40 +42,40 @@ LogReplay::Progress LogReplay::advance(const LocalRange* range, Callback<> recor
   if (range == nullptr || applied_copy_of(*range) != base_) {
     return Progress::is_stale;
   }
-  if (machine_.applied() >= until_) {
+  if (state_machine_.applied() >= until_) {
     return Progress::done;
   }
   std::vector<consensus::Entry> entries;
-  if (!group::LogReader::of(*range->replica).read_entries(machine_.applied().next(), until_, entries, entries_ready)) {
+  if (!group::LogReader::of(*range->replica).read_entries(state_machine_.applied().next(), until_, entries, entries_ready)) {
     return Progress::waits;
   }
-  state::Work work{kReplayWorkPerSlice};
+  group::Work work{kReplayWorkPerSlice};
   for (const consensus::Entry& entry : entries) {
-    state::Execution execution = state::Execution::done;
+    group::WorkStatus progress = group::WorkStatus::done;
     if (entry.kind == consensus::EntryKind::command) {
-      execution = machine_.apply(entry.id, entry.payload, work, record_ready);
+      progress = state_machine_.apply(entry.id, entry.payload, work, record_ready);
     } else if (entry.kind == consensus::EntryKind::configuration) {
       configure(entry);
     } else {
-      machine_.skip(entry.id.index);
+      state_machine_.skip(entry.id.index);
     }
-    if (execution != state::Execution::done || work.is_used_up()) {
-      return execution == state::Execution::pending ? Progress::waits : Progress::goes_on;
+    if (progress != group::WorkStatus::done || work.is_used_up()) {
+      return progress == group::WorkStatus::pending ? Progress::waits : Progress::in_progress;
     }
   }
-  return Progress::goes_on;
+  return Progress::in_progress;
 }
 
 /// The members matter only because a range does not split while they change.
 void LogReplay::configure(const consensus::Entry& entry) {
   const consensus::Membership members = consensus::decode_configuration(entry.payload.view())->membership;
-  machine_.configure(
+  state_machine_.configure(
       entry.id.index,
       {.all = {}, .voters = members.voters, .learners = members.learners, .is_joint = members.is_joint(), .urls = {}});
 }
 
 void LogReplay::on_changed() {
-  const Descriptor& range = machine_.state().descriptor;
+  const Descriptor& range = state_machine_.state().descriptor;
   if (const std::string end = held_.back().end; !end.empty() && range.contains(end)) {
     Copy& absorbed = held_.emplace_back(base_);
     absorbed.start = end;
@@ -84,7 +84,7 @@ void LogReplay::on_changed() {
   }
   while (held_.back().end != range.end) {
     Copy& given = given_away_.emplace_back(held_.back());
-    given.until = machine_.applied().previous();
+    given.until = state_machine_.applied().previous();
     if (given.start < range.end) {
       given.start = held_.back().end = range.end;
     } else {
@@ -96,7 +96,7 @@ void LogReplay::on_changed() {
 std::vector<Copy> LogReplay::copies() const {
   std::vector<Copy> all = given_away_;
   for (const Copy& copy : held_) {
-    all.emplace_back(copy).until = machine_.applied();
+    all.emplace_back(copy).until = state_machine_.applied();
   }
   return all;
 }

@@ -20,7 +20,7 @@ class LogReplay final : private RangeObserver {
  public:
   enum class Progress : std::uint8_t {
     done,
-    goes_on,
+    in_progress,
     waits,     ///< one of the callbacks follows
     is_stale,  ///< the replica has changed or left
   };
@@ -31,10 +31,10 @@ class LogReplay final : private RangeObserver {
   /// Does one slice of the work. `range`: the replica, or null.
   [[nodiscard]] Progress advance(const LocalRange* range, Callback<> record_ready, Callback<Status> entries_ready);
   /// The next entry cannot be read, so the replay ends before it.
-  void end_early() { until_ = machine_.applied(); }
+  void end_early() { until_ = state_machine_.applied(); }
 
   [[nodiscard]] const Copy& base() const { return base_; }
-  [[nodiscard]] const RangeMachine& machine() const { return machine_; }
+  [[nodiscard]] const RangeStateMachine& state_machine() const { return state_machine_; }
   /// All keys that the replica has had since `base`. Later copies of a key have a greater Copy::until.
   [[nodiscard]] std::vector<Copy> copies() const;
 
@@ -42,13 +42,13 @@ class LogReplay final : private RangeObserver {
   void configure(const consensus::Entry& entry);
 
   // RangeObserver
-  void on_executed(const state::RequestOrigin& /*origin*/, Reply /*reply*/) override {}
+  void on_command_applied(const group::RequestOrigin& /*origin*/, Reply /*reply*/) override {}
   void on_changed() override;
-  [[nodiscard]] bool on_birth(const Descriptor& /*child*/, LogIndex /*index*/) override { return false; }
+  [[nodiscard]] bool on_split_child(const Descriptor& /*child*/, LogIndex /*index*/) override { return false; }
 
   const Copy base_;
   LogIndex until_;
-  RangeMachine machine_;
+  RangeStateMachine state_machine_;
   std::vector<Copy> held_;        ///< the machine's present keys, ascending
   std::vector<Copy> given_away_;  ///< by splits
 };

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/match.h"
-#include "ranges/sim/transactions/words.h"
-#include "ranges/sim/words.h"
+#include "ranges/sim/transactions/event_text.h"
+#include "ranges/sim/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -20,7 +20,7 @@ void Channel::after(Duration delay, Action action) {
 
 void Channel::carry_out(std::uint64_t number) { actions_.extract(number).mapped()(); }
 
-Duration Channel::up_to(Duration most) { return most * static_cast<int>(random_.between(0, 100)) / 100; }
+Duration Channel::up_to(Duration max) { return max * static_cast<int>(random_.between(0, 100)) / 100; }
 
 NodeId Channel::any_server() {
   // Also one that is paused: it wakes with old beliefs.
@@ -32,7 +32,7 @@ NodeId Channel::any_server() {
 NodeId Channel::timestamp_server() {
   const std::vector<Server*> leaders = cluster_.servers([](const Server& server) {
     return server.is_running() &&
-           server.node().host().status(directory_group(KeySpaceKind::transactional)).role == consensus::Role::leader;
+           server.node().host().status(range_table_group(KeySpaceKind::transactional)).role == consensus::Role::leader;
   });
   return leaders.empty() || random_.chance(percent_forwarded_, 100)
              ? any_server()
@@ -46,41 +46,41 @@ void Channel::submit(const Route& route, mvcc::Operation operation, bool is_rout
   const NodeId server = knows_leader ? route.leader : any_server();
   const Duration lock_wait = random_.chance(1, 8) ? up_to(cluster_.election_timeout() / 10) : Duration::max();
   Request request{route.range.id, route.range.version, operation};
-  Call call{.server = server, .text = cluster_.tells() ? text_of(request) : "a request"};
+  Call call{.server = server, .text = cluster_.is_verbose() ? text_of(request) : "a request"};
   call.send = [=, this, request = std::move(request)](Transactions& to, Instant deadline, std::uint64_t number) {
-    return is_routed ? to.key_space().route(request, deadline, answer_to<Reply>(number))
-                     : to.submit(request, deadline, answer_to<Reply>(number), lock_wait);
+    return is_routed ? to.key_space().route(request, deadline, callback_for<Reply>(number))
+                     : to.submit(request, deadline, callback_for<Reply>(number), lock_wait);
   };
-  call.then = [server, then = std::move(then)](const Answer& answer) {
-    const Reply* const reply = std::get_if<Reply>(&answer);
-    reply != nullptr ? then(server, *reply) : then(server, {.verdict = Verdict::unknown});
+  call.then = [server, then = std::move(then)](const Response& response) {
+    const Reply* const reply = std::get_if<Reply>(&response);
+    reply != nullptr ? then(server, *reply) : then(server, {.code = ReplyCode::unknown});
   };
-  call.judge = [this, range = route.range, operation = std::move(operation)](const Witness::Before& before,
-                                                                             const Answer& answer) {
-    const auto& reply = std::get<Reply>(answer);
-    cluster_.result().acknowledged += reply.verdict == Verdict::done || reply.verdict == Verdict::mismatch ? 1 : 0;
-    cluster_.result().unknown += reply.verdict == Verdict::unknown ? 1 : 0;
-    witness_.on_answered(before, range, operation, reply);
+  call.judge = [this, range = route.range, operation = std::move(operation)](const HistoryRecorder::Before& before,
+                                                                             const Response& response) {
+    const auto& reply = std::get<Reply>(response);
+    cluster_.result().acknowledged += reply.code == ReplyCode::done || reply.code == ReplyCode::mismatch ? 1 : 0;
+    cluster_.result().unknown += reply.code == ReplyCode::unknown ? 1 : 0;
+    recorder_.on_completed(before, range, operation, reply);
   };
   begin(std::move(call));
 }
 
-Channel::OnAnswer Channel::with_timestamp(OnTimestamp then) {
-  return [then = std::move(then)](const Answer& answer) {
-    const auto* ts = std::get_if<Result<Timestamp>>(&answer);
+Channel::OnResponse Channel::with_timestamp(OnTimestamp then) {
+  return [then = std::move(then)](const Response& response) {
+    const auto* ts = std::get_if<Result<Timestamp>>(&response);
     then(ts != nullptr && *ts ? std::optional(**ts) : std::nullopt);
   };
 }
 
 void Channel::timestamp(OnTimestamp then) {
   // Large batches use up their millisecond, so the timestamps run ahead of the clock.
-  const auto count = static_cast<std::uint32_t>(random_.between(1, random_.chance(1, 10) ? kMostTimestamps : 2));
+  const auto count = static_cast<std::uint32_t>(random_.between(1, random_.chance(1, 10) ? kMaxTimestamps : 2));
   Call call{.server = timestamp_server(), .text = "timestamps", .then = with_timestamp(std::move(then))};
   call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
-    return to.timestamps(count, deadline, answer_to<Result<Timestamp>>(number));
+    return to.timestamps(count, deadline, callback_for<Result<Timestamp>>(number));
   };
-  call.judge = [=, this](const Witness::Before& before, const Answer& answer) {
-    if (const auto& last = std::get<Result<Timestamp>>(answer)) {
+  call.judge = [=, this](const HistoryRecorder::Before& before, const Response& response) {
+    if (const auto& last = std::get<Result<Timestamp>>(response)) {
       ++cluster_.result().acknowledged;
       cluster_.check(checker_.on_timestamps(before, *last - count + 1, *last));
       constexpr std::int64_t kDayMs = 24 * 3600 * 1000;
@@ -92,12 +92,12 @@ void Channel::timestamp(OnTimestamp then) {
   begin(std::move(call));
 }
 
-void Channel::hold(std::string name, Timestamp at, Duration ttl, OnTimestamp then) {
+void Channel::set_service_safe_point(std::string name, Timestamp at, Duration ttl, OnTimestamp then) {
   Call call{.server = any_server(),
             .text = (ttl == Duration() ? "release " : "hold ") + name + " " + time_text(at),
             .then = with_timestamp(std::move(then))};
   call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
-    return to.hold(name, at, ttl, deadline, answer_to<Result<Timestamp>>(number));
+    return to.set_service_safe_point(name, at, ttl, deadline, callback_for<Result<Timestamp>>(number));
   };
   begin(std::move(call));
 }
@@ -106,16 +106,16 @@ void Channel::raise_safe_point(Timestamp safe_point, OnTimestamp then) {
   Call call{
       .server = any_server(), .text = "safe point " + time_text(safe_point), .then = with_timestamp(std::move(then))};
   call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
-    return to.raise_safe_point(safe_point, deadline, answer_to<Result<Timestamp>>(number));
+    return to.raise_safe_point(safe_point, deadline, callback_for<Result<Timestamp>>(number));
   };
   begin(std::move(call));
 }
 
 void Channel::resolve(std::vector<mvcc::Lock> locks, Action then) {
   Call call{
-      .server = any_server(), .text = "resolve locks", .then = [then = std::move(then)](const Answer&) { then(); }};
+      .server = any_server(), .text = "resolve locks", .then = [then = std::move(then)](const Response&) { then(); }};
   call.send = [this, locks = std::move(locks)](Transactions& to, Instant deadline, std::uint64_t number) {
-    return to.resolve(locks, deadline, answer_to<Result<bool>>(number));
+    return to.resolve(locks, deadline, callback_for<Result<bool>>(number));
   };
   begin(std::move(call));
 }
@@ -134,10 +134,10 @@ void Channel::begin(Call call) {
     cluster_.schedule(kClientLatency + up_to(timeout / 20), Callback<>::to<&Channel::give_up>(this, number));
   }
   const bool is_slow = !is_healed_ && random_.chance(1, 50);
-  const Duration most = !is_late               ? (is_slow ? 2 * timeout : kClientLatency)
+  const Duration max = !is_late               ? (is_slow ? 2 * timeout : kClientLatency)
                         : random_.chance(1, 2) ? timeout / 2
                                                : 8 * timeout;
-  cluster_.schedule(up_to(most), Callback<>::to<&Channel::arrive>(this, number));
+  cluster_.schedule(up_to(max), Callback<>::to<&Channel::arrive>(this, number));
 }
 
 void Channel::arrive(std::uint64_t number) {
@@ -156,8 +156,8 @@ void Channel::arrive(std::uint64_t number) {
     cluster_.queue().schedule(cluster_.now(), server.process(), Callback<>::to<&Channel::arrive>(this, number));
     return;
   }
-  if (cluster_.tells()) {
-    cluster_.tell("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " + call.text);
+  if (cluster_.is_verbose()) {
+    cluster_.log_event("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " + call.text);
   }
   const Instant deadline = server.node().environment().clock.now() +
                            cluster_.election_timeout() * static_cast<int>(random_.between(1, 30)) / 10;
@@ -173,7 +173,7 @@ void Channel::give_up(std::uint64_t number) {
     return;
   }
   Call& call = found->second;
-  tell_client(call, {});
+  notify_client(call, {});
   const Server& server = cluster_.server(call.server);
   if (call.ticket != 0 && !cluster_.is_paused(server.number()) && random_.chance(1, 2)) {
     server.transactions().key_space().abandon(call.ticket);
@@ -181,7 +181,7 @@ void Channel::give_up(std::uint64_t number) {
   }
 }
 
-void Channel::on_answer(std::uint64_t number, Answer answer) {
+void Channel::on_response(std::uint64_t number, Response response) {
   const auto text = [&] {
     return std::visit(
         Match{[](std::monostate) { return std::string(); }, [](const Reply& reply) { return text_of(reply); },
@@ -189,10 +189,10 @@ void Channel::on_answer(std::uint64_t number, Answer answer) {
               [](const Result<bool>& is_done) {
                 return !is_done ? is_done.error().text : *is_done ? "done" : "a transaction is alive";
               }},
-        answer);
+        response);
   };
-  if (cluster_.tells()) {
-    cluster_.tell("reply " + std::to_string(number) + ": " + text());
+  if (cluster_.is_verbose()) {
+    cluster_.log_event("reply " + std::to_string(number) + ": " + text());
   }
   if (is_sending_ || !calls_.contains(number)) {
     cluster_.fail("RG-2: request " + std::to_string(number) +
@@ -201,23 +201,23 @@ void Channel::on_answer(std::uint64_t number, Answer answer) {
   }
   Call call = std::move(calls_.extract(number).mapped());
   if (call.judge) {
-    call.judge(call.before, answer);
+    call.judge(call.before, response);
   }
-  tell_client(call, std::move(answer));
+  notify_client(call, std::move(response));
 }
 
-void Channel::tell_client(Call& call, Answer answer) {
+void Channel::notify_client(Call& call, Response response) {
   if (call.then) {
     const bool is_slow = !is_healed_ && random_.chance(1, 100);
     after(up_to(is_slow ? 2 * cluster_.election_timeout() : kClientLatency),
-          [then = std::exchange(call.then, nullptr), answer = std::move(answer)] { then(answer); });
+          [then = std::exchange(call.then, nullptr), response = std::move(response)] { then(response); });
   }
 }
 
 void Channel::on_process_ended(const Server& server) {
   for (auto call = calls_.begin(); call != calls_.end();) {
     if (call->second.server == server.id()) {
-      tell_client(call->second, {});
+      notify_client(call->second, {});
       call = calls_.erase(call);
     } else {
       ++call;

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "ranges/sim/routes.h"
-#include "ranges/sim/transactions/witness.h"
+#include "ranges/sim/transactions/history_recorder.h"
 
 namespace quorate::ranges::simulated {
 
@@ -28,17 +28,17 @@ class Channel {
   using OnTimestamp = std::function<void(std::optional<Timestamp>)>;
 
   /// All of them outlive this.
-  Channel(Cluster& cluster, sim::Random& random, TransactionChecker& checker, Witness& witness)
-      : cluster_(cluster), random_(random), checker_(checker), witness_(witness) {}
+  Channel(Cluster& cluster, sim::Random& random, TransactionChecker& checker, HistoryRecorder& recorder)
+      : cluster_(cluster), random_(random), checker_(checker), recorder_(recorder) {}
 
   void after(Duration delay, Action action);
 
   // ---- the calls of Transactions.
-  /// To the route's leader, if that runs and the request is not routed. A lost answer is Verdict::unknown.
+  /// To the route's leader, if that runs and the request is not routed. A lost answer is ReplyCode::unknown.
   void submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then);
   /// Usually to the directory's leader. The other calls go to any server.
   void timestamp(OnTimestamp then);
-  void hold(std::string name, Timestamp at, Duration ttl, OnTimestamp then);
+  void set_service_safe_point(std::string name, Timestamp at, Duration ttl, OnTimestamp then);
   void raise_safe_point(Timestamp safe_point, OnTimestamp then);
   void resolve(std::vector<mvcc::Lock> locks, Action then);
 
@@ -50,42 +50,42 @@ class Channel {
 
  private:
   /// The first alternative: it is lost.
-  using Answer = std::variant<std::monostate, Reply, Result<Timestamp>, Result<bool>>;
-  using OnAnswer = std::function<void(const Answer&)>;
+  using Response = std::variant<std::monostate, Reply, Result<Timestamp>, Result<bool>>;
+  using OnResponse = std::function<void(const Response&)>;
   struct Call {
     NodeId server{};
     std::string text{};
     /// Gets the deadline, and the number of the call.
     std::function<Ticket(Transactions&, Instant, std::uint64_t)> send{};
-    OnAnswer then{};  ///< null once the client has given up
-    std::function<void(const Witness::Before&, const Answer&)> judge{};
-    Witness::Before before{};
+    OnResponse then{};  ///< null once the client has given up
+    std::function<void(const HistoryRecorder::Before&, const Response&)> judge{};
+    HistoryRecorder::Before before{};
     Ticket ticket = 0;  ///< 0 until it has arrived
   };
 
   [[nodiscard]] NodeId any_server();
   [[nodiscard]] NodeId timestamp_server();
-  [[nodiscard]] Duration up_to(Duration most);
-  [[nodiscard]] static OnAnswer with_timestamp(OnTimestamp then);
+  [[nodiscard]] Duration up_to(Duration max);
+  [[nodiscard]] static OnResponse with_timestamp(OnTimestamp then);
   template <class Value>
-  [[nodiscard]] Callback<const Value&> answer_to(std::uint64_t number) {
+  [[nodiscard]] Callback<const Value&> callback_for(std::uint64_t number) {
     return Callback<const Value&>::template to<&Channel::on_value<Value>>(this, number);
   }
   template <class Value>
   void on_value(std::uint64_t number, const Value& value) {
-    on_answer(number, Answer(std::in_place_type<Value>, value));
+    on_response(number, Response(std::in_place_type<Value>, value));
   }
   void begin(Call call);
   void arrive(std::uint64_t number);
   void give_up(std::uint64_t number);
-  void on_answer(std::uint64_t number, Answer answer);
-  void tell_client(Call& call, Answer answer);
+  void on_response(std::uint64_t number, Response response);
+  void notify_client(Call& call, Response response);
   void carry_out(std::uint64_t number);
 
   Cluster& cluster_;
   sim::Random& random_;
   TransactionChecker& checker_;
-  Witness& witness_;
+  HistoryRecorder& recorder_;
   /// Of the calls for timestamps. Without such calls, the other servers do not see the latest timestamps.
   const std::uint64_t percent_forwarded_ = random_.chance(2, 3) ? 0 : 50;
   std::map<std::uint64_t, Action> actions_;

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <ranges>
 
-#include "ranges/sim/transactions/words.h"
+#include "ranges/sim/transactions/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -170,7 +170,7 @@ std::string TransactionChecker::on_safe_point(Timestamp safe_point) {
     now_.safe_point = safe_point;
     now_.floor = std::max(now_.floor, safe_point - 1);
   }
-  for (const auto& [name, at] : holds_) {
+  for (const auto& [name, at] : service_safe_points_) {
     if (at < now_.safe_point) {
       return "TX-5: the safe point " + time_text(now_.safe_point) + " has passed the hold " + name + " at " +
              time_text(at);
@@ -185,8 +185,8 @@ std::string TransactionChecker::on_read_refused(Timestamp ts) const {
              : "TX-5: a read at " + time_text(ts) + " is refused, but the safe point is " + time_text(now_.safe_point);
 }
 
-std::string TransactionChecker::on_hold(const std::string& name, Timestamp at) {
-  holds_[name] = at;
+std::string TransactionChecker::on_service_safe_point(const std::string& name, Timestamp at) {
+  service_safe_points_[name] = at;
   return on_safe_point(0);
 }
 

@@ -79,9 +79,9 @@ class TransactionChecker {
   [[nodiscard]] std::string on_safe_point(Timestamp safe_point);
   [[nodiscard]] std::string on_read_refused(Timestamp ts) const;
   /// A hold is granted. It does not expire during the run.
-  [[nodiscard]] std::string on_hold(const std::string& name, Timestamp at);
+  [[nodiscard]] std::string on_service_safe_point(const std::string& name, Timestamp at);
   /// The client is about to release it.
-  void on_release(const std::string& name) { holds_.erase(name); }
+  void on_release(const std::string& name) { service_safe_points_.erase(name); }
 
  private:
   struct Version {
@@ -110,7 +110,7 @@ class TransactionChecker {
   std::map<std::string, Key> keys_;
   std::map<Timestamp, Transaction> transactions_;
   std::set<std::pair<Timestamp, std::string>> wanted_;
-  std::map<std::string, Timestamp> holds_;
+  std::map<std::string, Timestamp> service_safe_points_;
 };
 
 }  // namespace quorate::ranges::simulated

@@ -14,7 +14,7 @@ namespace quorate::ranges::simulated {
 namespace {
 
 /// The keys "a" and "b" have the value "old" since the timestamp 2.
-class HandMadeTransactions : public testing::Test {
+class HandMadeTransactions : public ::testing::Test {
  protected:
   using Kind = mvcc::Mutation::Kind;
 
@@ -91,7 +91,7 @@ TEST_F(HandMadeTransactions, ReadOfAnAbortedWrite) {
   EXPECT_EQ(read(mvcc::kLatest, "a", "aborted"), "TX-2");
 }
 
-TEST_F(HandMadeTransactions, TheLatestVersionIsOneBetweenRequestAndAnswer) {
+TEST_F(HandMadeTransactions, TheLatestVersionIsOneBetweenRequestAndResponse) {
   const TransactionChecker::Before earlier = checker.now();
   EXPECT_EQ(put(10, 11, {"a"}, "new"), "");
   EXPECT_EQ(checker.on_read(earlier, {mvcc::kLatest}, {"a", true, "old"}), "");
@@ -122,8 +122,8 @@ TEST_F(HandMadeTransactions, ALaterTransactionMissesACommit) {
   EXPECT_EQ(take(30, 30), "");
 }
 
-TEST_F(HandMadeTransactions, TheSafePointPassesAHoldOrALock) {
-  EXPECT_EQ(checker.on_hold("backup", 10), "");
+TEST_F(HandMadeTransactions, TheSafePointPassesAServiceSafePointOrALock) {
+  EXPECT_EQ(checker.on_service_safe_point("backup", 10), "");
   EXPECT_EQ(checker.on_safe_point(10), "");
   EXPECT_EQ(checker.on_read_refused(9), "");
   EXPECT_EQ(rule(checker.on_read_refused(10)), "TX-5");
@@ -131,7 +131,7 @@ TEST_F(HandMadeTransactions, TheSafePointPassesAHoldOrALock) {
   EXPECT_EQ(rule(checker.on_safe_point(11)), "TX-5");
   checker.on_release("backup");
   EXPECT_EQ(checker.on_safe_point(12), "");
-  EXPECT_EQ(rule(checker.on_hold("late", 11)), "TX-5");
+  EXPECT_EQ(rule(checker.on_service_safe_point("late", 11)), "TX-5");
 }
 
 TEST_F(HandMadeTransactions, ADeadlockNeedsACycle) {

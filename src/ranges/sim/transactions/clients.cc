@@ -8,19 +8,19 @@
 
 #include "ranges/mvcc/keys.h"
 #include "ranges/mvcc/records.h"
-#include "ranges/sim/words.h"
+#include "ranges/sim/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {
 
-constexpr std::ptrdiff_t kMostSessions = 18;  // without those that stall
+constexpr std::ptrdiff_t kMaxSessions = 18;  // without those that stall
 constexpr int kBurstsPerElectionTimeout = 4;
 constexpr int kElectionTimeoutsForASession = 14;  // longer than a stall
 
 /// Empty if the replica has only the present versions of the keys that exist.
-std::string key_with_leftovers(const RangeMachine& machine, const TransactionChecker& checker) {
+std::string key_with_leftovers(const RangeStateMachine& state_machine, const TransactionChecker& checker) {
   std::map<std::string, Timestamp> present;  // the start of the version, by key; the heads come first
-  for (const Pair& record : stored_pairs(machine)) {
+  for (const Pair& record : stored_pairs(state_machine)) {
     const mvcc::RecordKey parts = *mvcc::decode_record_key(record.key.view());
     const std::string key = mvcc::decode_bound(parts.encoded);
     if (parts.kind == mvcc::RecordKind::head) {
@@ -43,7 +43,7 @@ TransactionClients::TransactionClients(Cluster& cluster, sim::Random random) : s
     cluster.trace({"sim.beside_raw_keys"});
   }
   cluster.on_transactional_write = [this](const mvcc::Operation& operation, const Reply& reply) {
-    side_.witness.on_executed(operation, reply);
+    side_.recorder.on_command_applied(operation, reply);
   };
 }
 
@@ -77,9 +77,9 @@ void TransactionClients::act(std::uint64_t) {
   const Duration timeout = cluster.election_timeout();
   cluster.schedule(timeout / kBurstsPerElectionTimeout * static_cast<int>(random.between(0, 20)) / 10,
                    Callback<>::to<&TransactionClients::act>(this));
-  side_.witness.look_at_directories();
+  side_.recorder.poll_range_tables();
   const auto is_busy = [](const auto& session) { return !session->has_ended() && !session->is_stalled(); };
-  if (std::ranges::count_if(sessions_, is_busy) >= kMostSessions) {
+  if (std::ranges::count_if(sessions_, is_busy) >= kMaxSessions) {
     return;
   }
   const Instant end = std::min(cluster.now() + kElectionTimeoutsForASession * timeout, end_ + timeout);
@@ -87,10 +87,10 @@ void TransactionClients::act(std::uint64_t) {
     begin<ClientTransaction>(end, mix_);
   }
   if (random.chance(1, 15)) {
-    begin<ClientBackup>(end, random.chance(1, 3) ? Session::Mishaps::stalls_and_crashes : Session::Mishaps::stalls);
+    begin<ClientBackup>(end, random.chance(1, 3) ? Session::ClientFaults::stalls_and_crashes : Session::ClientFaults::stalls);
   }
   if (random.chance(1, cluster.transaction_options().retention == Duration() ? 10 : 50)) {
-    begin<ClientCollection>(end, false);
+    begin<ClientGc>(end, false);
   }
 }
 
@@ -102,16 +102,16 @@ std::string TransactionClients::any_open_request() const {
 
 void TransactionClients::continue_backup() {
   if (backup_ == nullptr || backup_->has_ended()) {
-    backup_ = &begin<ClientBackup>(Instant::max(), Session::Mishaps::none);
+    backup_ = &begin<ClientBackup>(Instant::max(), Session::ClientFaults::none);
   }
 }
 
 std::string TransactionClients::clean_up() {
-  side_.witness.look_at_directories();
+  side_.recorder.poll_range_tables();
   if (std::string open = any_open_request(); !open.empty()) {
     return open;
   }
-  if (std::string held = release_holds(); !held.empty()) {
+  if (std::string held = release_service_safe_points(); !held.empty()) {
     return held;
   }
   if (side_.cluster.transaction_options().retention != Duration() || has_raised_safe_point_) {
@@ -123,20 +123,20 @@ std::string TransactionClients::clean_up() {
     return "a backup";
   }
   has_raised_safe_point_ = true;
-  begin<ClientCollection>(Instant::max(), true);
+  begin<ClientGc>(Instant::max(), true);
   return "the last safe point";
 }
 
-std::string TransactionClients::release_holds() {
+std::string TransactionClients::release_service_safe_points() {
   const Server* const server = side_.cluster.any_server(side_.random);
   if (server == nullptr) {
     return "no server runs";
   }
-  for (const Hold& hold : server->transactions().state().holds) {
-    if (ClientBackup::is_lasting(hold.name)) {
-      side_.checker.on_release(hold.name);
-      side_.channel.hold(hold.name, hold.at, Duration(), [](std::optional<Timestamp>) {});
-      return "the hold " + hold.name;
+  for (const ServiceSafePoint& service_safe_point : server->transactions().state().service_safe_points) {
+    if (ClientBackup::is_lasting(service_safe_point.name)) {
+      side_.checker.on_release(service_safe_point.name);
+      side_.channel.set_service_safe_point(service_safe_point.name, service_safe_point.at, Duration(), [](std::optional<Timestamp>) {});
+      return "the hold " + service_safe_point.name;
     }
   }
   return {};
@@ -145,8 +145,8 @@ std::string TransactionClients::release_holds() {
 std::string TransactionClients::leftovers() const {
   for (const Server* server : side_.cluster.servers(&Server::is_running)) {
     for (const RangeId range : server->key_space(KeySpaceKind::transactional).local_ranges()) {
-      const RangeMachine& machine = *server->machine_of(range);
-      if (const std::string key = machine.state().is_blank() ? "" : key_with_leftovers(machine, side_.checker);
+      const RangeStateMachine& state_machine = *server->state_machine_of(range);
+      if (const std::string key = state_machine.state().is_uninitialized() ? "" : key_with_leftovers(state_machine, side_.checker);
           !key.empty()) {
         return "a lock or an old record is left: " + key + " in " + text_of(server->id()) + " " + text_of(range);
       }

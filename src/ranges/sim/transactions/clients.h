@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "ranges/sim/transactions/chores.h"
+#include "ranges/sim/transactions/maintenance.h"
 #include "ranges/sim/transactions/transaction.h"
 #include "ranges/sim/workload.h"
 
@@ -37,10 +37,10 @@ class TransactionClients final : public Workload {
   Kind& begin(Instant end, const Argument& argument) {
     return static_cast<Kind&>(*sessions_.emplace_back(std::make_unique<Kind>(side_, end, argument)));
   }
-  [[nodiscard]] std::string release_holds();
+  [[nodiscard]] std::string release_service_safe_points();
   [[nodiscard]] std::string leftovers() const;
 
-  ClientSide side_;
+  ClientContext side_;
   Instant end_;
   TransactionMix mix_;
   std::vector<std::unique_ptr<Session>> sessions_;

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "ranges/sim/transactions/locks.h"
+#include "ranges/sim/transactions/lock_resolver.h"
 
 namespace quorate::ranges::simulated {
 

@@ -31,17 +31,17 @@ struct Session::Sending {
   std::size_t keys_left = 0;
 };
 
-Session::Session(ClientSide& side, Instant end, Mishaps mishaps)
-    : side_(side), client_(side.routes.any_client()), mishaps_(mishaps), end_(end) {}
+Session::Session(ClientContext& side, Instant end, ClientFaults faults)
+    : side_(side), client_(side.routes.any_client()), faults_(faults), end_(end) {}
 
 // ---- time -----------------------------------------------------------------------------------------------
 
-Duration Session::tenths(std::uint64_t least, std::uint64_t most) const {
-  return side_.cluster.election_timeout() * static_cast<int>(side_.random.between(10 * least, 10 * most)) / 100;
+Duration Session::tenths(std::uint64_t min, std::uint64_t max) const {
+  return side_.cluster.election_timeout() * static_cast<int>(side_.random.between(10 * min, 10 * max)) / 100;
 }
 
-Timestamp Session::before(Timestamp ts, std::uint64_t most_tenths) const {
-  return ts - mvcc::timestamp_at(static_cast<std::uint64_t>(tenths(0, most_tenths) / std::chrono::milliseconds(1)));
+Timestamp Session::before(Timestamp ts, std::uint64_t max_tenths) const {
+  return ts - mvcc::timestamp_at(static_cast<std::uint64_t>(tenths(0, max_tenths) / std::chrono::milliseconds(1)));
 }
 
 void Session::after(Duration delay, Action action) {
@@ -54,22 +54,22 @@ void Session::after(Duration delay, Action action) {
 
 void Session::back_off(Action again) { after(tenths(0, 1U << std::min(back_offs_++, 6U)) / 4, std::move(again)); }
 
-void Session::enter(Stage stage, Action go_on) {
+void Session::enter(Stage stage, Action proceed) {
   back_offs_ = stage == Stage::resolve ? back_offs_ : 0;
-  if (mishaps_ == Mishaps::stalls_and_crashes && chance(1, stage == Stage::secondaries ? 5 : 30)) {
+  if (faults_ == ClientFaults::stalls_and_crashes && chance(1, stage == Stage::secondaries ? 5 : 30)) {
     side_.cluster.trace({kCrashPoints[std::to_underlying(stage)]});
     last_requests_ = side_.random.between(0, 2);
-    go_on();
+    proceed();
     end();
-  } else if (mishaps_ != Mishaps::none && chance(1, stage == Stage::backup || stage == Stage::commit ? 5 : 25)) {
+  } else if (faults_ != ClientFaults::none && chance(1, stage == Stage::backup || stage == Stage::commit ? 5 : 25)) {
     side_.cluster.trace({"sim.client_stalled"});
     is_stalled_ = true;
-    after(tenths(1, chance(3, 4) ? 15 : 80), [this, go_on = std::move(go_on)] {
+    after(tenths(1, chance(3, 4) ? 15 : 80), [this, proceed = std::move(proceed)] {
       is_stalled_ = false;
-      go_on();
+      proceed();
     });
   } else {
-    go_on();
+    proceed();
   }
 }
 
@@ -143,13 +143,13 @@ void Session::attempt(const Route& route, mvcc::Operation operation, bool is_rou
   const bool is_prewrite = std::holds_alternative<mvcc::Prewrite>(operation);
   const auto on_reply = [=, this, range = route.range.id, then = std::move(then), again = std::move(again)](
                             NodeId server, const Reply& reply) {
-    is_in_doubt_ = is_in_doubt_ || (is_prewrite && reply.verdict == Verdict::unknown);
+    is_in_doubt_ = is_in_doubt_ || (is_prewrite && reply.code == ReplyCode::unknown);
     if (has_ended()) {
       return;
     }
-    if (reply.verdict == Verdict::done || reply.verdict == Verdict::mismatch) {
+    if (reply.code == ReplyCode::done || reply.code == ReplyCode::mismatch) {
       then(reply.transactional());
-    } else if (reply.verdict == Verdict::invalid) {
+    } else if (reply.code == ReplyCode::invalid) {
       end();
     } else {
       side_.routes.on_refused(client_, range, server, reply);

@@ -18,14 +18,14 @@
 namespace quorate::ranges::simulated {
 
 /// The objects that all sessions share.
-struct ClientSide {
-  ClientSide(Cluster& whose, sim::Random stream) : cluster(whose), random(stream) {}
+struct ClientContext {
+  ClientContext(Cluster& whose, sim::Random stream) : cluster(whose), random(stream) {}
 
   Cluster& cluster;
   sim::Random random;
   TransactionChecker checker;
-  Witness witness{cluster, checker};
-  Channel channel{cluster, random, checker, witness};
+  HistoryRecorder recorder{cluster, checker};
+  Channel channel{cluster, random, checker, recorder};
   Routes routes{cluster, KeySpaceKind::transactional, random};
   std::uint64_t numbers = 0;  ///< makes each value and each name unique
 };
@@ -35,7 +35,7 @@ struct ClientSide {
 class Session {
  public:
   enum class Stage : std::uint8_t { lock, prewrite, commit, secondaries, rollback, resolve, backup };
-  enum class Mishaps : std::uint8_t { none, stalls, stalls_and_crashes };
+  enum class ClientFaults : std::uint8_t { none, stalls, stalls_and_crashes };
 
   /// One request for each range that has some of the keys.
   struct Batches {
@@ -51,7 +51,7 @@ class Session {
   };
 
   /// It ends at `end` at the latest.
-  Session(ClientSide& side, Instant end, Mishaps mishaps);
+  Session(ClientContext& side, Instant end, ClientFaults faults);
   virtual ~Session() = default;
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -60,19 +60,19 @@ class Session {
   [[nodiscard]] bool is_stalled() const { return is_stalled_; }
   /// True if one of its prewrites may take effect without an answer.
   [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
-  [[nodiscard]] ClientSide& side() const { return side_; }
+  [[nodiscard]] ClientContext& side() const { return side_; }
   [[nodiscard]] bool chance(std::uint64_t parts, std::uint64_t of) const { return side_.random.chance(parts, of); }
   /// A random time; the bounds are in tenths of an election timeout.
-  [[nodiscard]] Duration tenths(std::uint64_t least, std::uint64_t most) const;
+  [[nodiscard]] Duration tenths(std::uint64_t min, std::uint64_t max) const;
   /// A timestamp up to so many tenths of an election timeout before `ts`.
-  [[nodiscard]] Timestamp before(Timestamp ts, std::uint64_t most_tenths) const;
+  [[nodiscard]] Timestamp before(Timestamp ts, std::uint64_t max_tenths) const;
 
   void end() { end_ = side_.cluster.now(); }
   void after(Duration delay, Action action);
   /// The pause grows with each use in a stage.
   void back_off(Action again);
-  /// Calls `go_on`, perhaps after a stall. In a crash only its first few requests are sent, or none.
-  void enter(Stage stage, Action go_on);
+  /// Calls `proceed`, perhaps after a stall. In a crash only its first few requests are sent, or none.
+  void enter(Stage stage, Action proceed);
 
   void timestamp(const std::function<void(Timestamp)>& then);
   void send(Keys keys, Batches batches);
@@ -87,9 +87,9 @@ class Session {
   void attempt(const Route& route, mvcc::Operation operation, bool is_routed,
                std::function<void(const mvcc::Reply&)> then, Action again);
 
-  ClientSide& side_;
+  ClientContext& side_;
   const std::size_t client_;
-  const Mishaps mishaps_;
+  const ClientFaults faults_;
   Instant end_;
   std::uint32_t back_offs_ = 0;
   std::optional<std::uint64_t> last_requests_;  ///< during a crash: how many it still sends

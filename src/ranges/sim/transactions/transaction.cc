@@ -7,18 +7,18 @@
 
 #include "ranges/mvcc/keys.h"
 #include "ranges/mvcc/records.h"
-#include "ranges/sim/transactions/locks.h"
+#include "ranges/sim/transactions/lock_resolver.h"
 
 namespace quorate::ranges::simulated {
 namespace {
 
-constexpr std::uint64_t kMostFailedStatements = 4;
-constexpr int kLooksForAChange = 20;
+constexpr std::uint64_t kMaxFailedStatements = 4;
+constexpr int kPollsForAChange = 20;
 
 }  // namespace
 
-ClientTransaction::ClientTransaction(ClientSide& side, Instant end, const TransactionMix& mix)
-    : Session(side, end, Mishaps::stalls_and_crashes),
+ClientTransaction::ClientTransaction(ClientContext& side, Instant end, const TransactionMix& mix)
+    : Session(side, end, ClientFaults::stalls_and_crashes),
       mix_(mix),
       ttl_(tenths(1, 15)),
       reads_left_(side.random.between(0, 2)) {
@@ -29,12 +29,12 @@ ClientTransaction::ClientTransaction(ClientSide& side, Instant end, const Transa
 }
 
 /// In any order, so that deadlocks happen. Often they are neighbours, so that one range has them all.
-Keys ClientTransaction::draw_keys(std::uint64_t most) const {
+Keys ClientTransaction::draw_keys(std::uint64_t max) const {
   sim::Random& random = side().random;
   const std::uint64_t spread = chance(1, 2) ? 2 : mix_.keys.size();
   const std::uint64_t first = random.between(0, mix_.keys.size() - 1);
   Keys keys;
-  for (std::uint64_t left = random.between(1, most); left > 0; --left) {
+  for (std::uint64_t left = random.between(1, max); left > 0; --left) {
     const std::string& key =
         mix_.keys[static_cast<std::size_t>((first + random.between(0, spread)) % mix_.keys.size())];
     if (std::ranges::count(keys, key) == 0) {
@@ -96,7 +96,7 @@ void ClientTransaction::read() {
 void ClientTransaction::be_overtaken(const std::string& key) {
   timestamp([=, this](Timestamp later) {
     readers_.emplace_back(*this, later).get({key}, [=, this] {
-      commit_after_change(key, home_of(key), kLooksForAChange);
+      commit_after_change(key, home_of(key), kPollsForAChange);
     });
   });
 }
@@ -108,15 +108,15 @@ ClientTransaction::Home ClientTransaction::home_of(const std::string& key) const
   return view ? Home(view->descriptor->id, view->leader) : Home();
 }
 
-void ClientTransaction::commit_after_change(const std::string& key, Home home, int looks_left) {
+void ClientTransaction::commit_after_change(const std::string& key, Home home, int polls_left) {
   if (const Home now = home_of(key); now != home && !now.second.is_none()) {
     Prepared prepared = prepare_keys({key});
     prepared.prewrite.commit_ts = 1;
     committer_.emplace(*this, std::move(prepared)).begin();
-  } else if (looks_left == 0) {
+  } else if (polls_left == 0) {
     end();
   } else {
-    after(tenths(0, 2), [=, this] { commit_after_change(key, home, looks_left - 1); });
+    after(tenths(0, 2), [=, this] { commit_after_change(key, home, polls_left - 1); });
   }
 }
 
@@ -153,7 +153,7 @@ void ClientTransaction::lock(const Keys& keys, Timestamp for_update_ts) {
     side().checker.on_lock_wanted(start_ts_, key);
   }
   const bool inserts = chance(1, 10);
-  const mvcc::LockKeys request{.primary = Buffer::copy_of(primary_),
+  const mvcc::PessimisticLock request{.primary = Buffer::copy_of(primary_),
                                .start_ts = start_ts_,
                                .for_update_ts = for_update_ts,
                                .ttl_ms = lock_ttl_ms(),
@@ -161,7 +161,7 @@ void ClientTransaction::lock(const Keys& keys, Timestamp for_update_ts) {
                                .returns_values = chance(1, 2),
                                .checks_existence = chance(1, 4)};
   const auto make = [=](const Keys& batch) {
-    mvcc::LockKeys part = request;
+    mvcc::PessimisticLock part = request;
     for (Buffer& key : buffers_of(batch)) {
       part.keys.push_back({std::move(key), inserts});
     }
@@ -192,7 +192,7 @@ void ClientTransaction::lock(const Keys& keys, Timestamp for_update_ts) {
 }
 
 /// A lock that returns a value is a read at its timestamp.
-void ClientTransaction::on_locked(const mvcc::LockKeys& request, const Keys& batch, const mvcc::Reply& reply) {
+void ClientTransaction::on_locked(const mvcc::PessimisticLock& request, const Keys& batch, const mvcc::Reply& reply) {
   for (std::size_t i = 0; i < batch.size() && (request.returns_values || request.checks_existence); ++i) {
     const mvcc::Row& row = reply.rows.at(i);
     const auto value =
@@ -203,9 +203,9 @@ void ClientTransaction::on_locked(const mvcc::LockKeys& request, const Keys& bat
 
 void ClientTransaction::on_lock_failed(const Keys& keys, bool tries_again) {
   const auto unlock = [this, ts = for_update_ts_](const Keys& batch) {
-    return mvcc::Unlock{buffers_of(batch), start_ts_, ts};
+    return mvcc::PessimisticRollback{buffers_of(batch), start_ts_, ts};
   };
-  if (++failed_statements_ < kMostFailedStatements && tries_again) {
+  if (++failed_statements_ < kMaxFailedStatements && tries_again) {
     send(keys, {unlock});
     lock_more();
     return;
@@ -222,7 +222,7 @@ void ClientTransaction::beat() {
     }
     if (!is_stalled()) {
       send({primary_}, {[this](const Keys& batch) {
-             return mvcc::Heartbeat{Buffer::copy_of(batch.front()), start_ts_, lock_ttl_ms()};
+             return mvcc::TxnHeartbeat{Buffer::copy_of(batch.front()), start_ts_, lock_ttl_ms()};
            }});
     }
     beat();
@@ -284,7 +284,7 @@ void ClientTransaction::add_write(Prepared& prepared, const std::string& key) co
   std::string value;
   if (kind == Kind::put || kind == Kind::insert) {
     value = "v" + std::to_string(++side().numbers);
-    value.append(static_cast<std::size_t>(chance(1, 60) ? mvcc::kMostInlineBytes : side().random.between(0, 24)), '.');
+    value.append(static_cast<std::size_t>(chance(1, 60) ? mvcc::kMaxInlineBytes : side().random.between(0, 24)), '.');
   }
   prepared.prewrite.mutations.push_back(
       {.kind = kind, .key = Buffer::copy_of(key), .value = Buffer::copy_of(value), .check = check});

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "ranges/sim/transactions/committer.h"
-#include "ranges/sim/transactions/reader.h"
+#include "ranges/sim/transactions/snapshot_reader.h"
 
 namespace quorate::ranges::simulated {
 
@@ -27,7 +27,7 @@ struct TransactionMix {
 class ClientTransaction final : public Session {
  public:
   /// It begins at once.
-  ClientTransaction(ClientSide& side, Instant end, const TransactionMix& mix);
+  ClientTransaction(ClientContext& side, Instant end, const TransactionMix& mix);
 
  private:
   using Home = std::pair<RangeId, NodeId>;  ///< a key's range and its leader; none if unknown
@@ -36,16 +36,16 @@ class ClientTransaction final : public Session {
     bool is_absent = false;  ///< the lock was taken for an insert
   };
 
-  [[nodiscard]] Keys draw_keys(std::uint64_t most) const;
+  [[nodiscard]] Keys draw_keys(std::uint64_t max) const;
   [[nodiscard]] Timestamp draw_read_ts() const;
   [[nodiscard]] std::uint64_t lock_ttl_ms() const;
   void read();
   void be_overtaken(const std::string& key);
   [[nodiscard]] Home home_of(const std::string& key) const;
-  void commit_after_change(const std::string& key, Home home, int looks_left);
+  void commit_after_change(const std::string& key, Home home, int polls_left);
   void lock_more();
   void lock(const Keys& keys, Timestamp for_update_ts);
-  void on_locked(const mvcc::LockKeys& request, const Keys& batch, const mvcc::Reply& reply);
+  void on_locked(const mvcc::PessimisticLock& request, const Keys& batch, const mvcc::Reply& reply);
   void on_lock_failed(const Keys& keys, bool tries_again);
   void beat();
   void prepare();

@@ -14,9 +14,9 @@ namespace quorate::sim {
 [[nodiscard]] bool wait_until_linked(Ensemble& ensemble);
 
 /// The copy has the file of the originals. It must stop, also when it is started again while the original is down.
-void start_clone(Ensemble& ensemble, Machine& original);
+void start_clone(Ensemble& ensemble, SimHost& original);
 
 /// The copies have a file of their own, with one server or all. They must serve, while the first original is down.
-void start_test_system(Ensemble& ensemble, const std::vector<Machine*>& originals);
+void start_test_system(Ensemble& ensemble, const std::vector<SimHost*>& originals);
 
 }  // namespace quorate::sim

@@ -9,95 +9,95 @@
 namespace quorate::sim {
 
 Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result)
-    : DataCenter(settings.nodes.core.election_timeout, settings.print(), random, result, kMachines + kTestMachines),
+    : DataCenter(settings.nodes.core.election_timeout, settings.print(), random, result, kHosts + kTestHosts),
       shared_{.settings = settings.nodes,
               .queue = queue_,
               .network = network_,
               .traces = *this,
               .servers = servers,
               .own_entry_is_wildcard = random_.chance(1, 3),
-              .tell = [this](const std::string& what) { tell(what); },
+              .log_event = [this](const std::string& what) { log_event(what); },
               .fail = [this](const std::string& violation) { fail(violation); },
-              .on_process_ended = [this](std::uint32_t index) { intruders_.on_process_ended(index); }},
+              .on_process_ended = [this](std::uint32_t index) { unauthorized_clients_.on_process_ended(index); }},
       shared_by_copies_{.settings = settings.nodes,
                         .queue = queue_,
                         .network = network_,
                         .traces = *this,
                         .servers = test_servers,
                         .own_entry_is_wildcard = shared_.own_entry_is_wildcard,
-                        .tell = [this](const std::string& what) { tell("copy of " + what); },
+                        .log_event = [this](const std::string& what) { log_event("copy of " + what); },
                         .fail = [this](const std::string& error) { test_error = error; },
                         .on_process_ended = [](std::uint32_t) {}},
-      intruders_({.queue = queue_,
-                  .node_count = kMachines,
+      unauthorized_clients_({.queue = queue_,
+                  .node_count = kHosts,
                   .service_of =
                       [this](std::uint32_t index) {
-                        return machine(index).is_member() && !is_paused(index) ? &machine(index).store() : nullptr;
+                        return host(index).is_member() && !is_paused(index) ? &host(index).store() : nullptr;
                       },
                   .fail = [this](const std::string& violation) { fail(violation); }},
                  random_.split("intruders")) {
-  for (std::uint32_t index = 1; index <= kMachines; ++index) {
-    machines_.push_back(std::make_unique<Machine>(index, shared_, random_.split("machine")));
+  for (std::uint32_t index = 1; index <= kHosts; ++index) {
+    hosts_.push_back(std::make_unique<SimHost>(index, shared_, random_.split("machine")));
   }
 }
 
-void Ensemble::sum_up() {
-  result_.trace_points["sim.intruder_locked_out"] += intruders_.locked_out();
-  result_.trace_points["sim.intruder_refused"] += intruders_.refusals();
-  sum_up_events();
+void Ensemble::finalize_result() {
+  result_.trace_points["sim.intruder_locked_out"] += unauthorized_clients_.locked_out();
+  result_.trace_points["sim.intruder_refused"] += unauthorized_clients_.refusals();
+  record_event_totals();
 }
 
 // ---- machines -----------------------------------------------------------------------------------------------
 
-std::vector<Machine*> Ensemble::machines(const std::function<bool(const Machine&)>& is) const {
-  std::vector<Machine*> found;
-  for (const auto& machine : machines_) {
-    if (machine->index() <= kMachines && !machine->name().empty() && is(*machine)) {
-      found.push_back(machine.get());
+std::vector<SimHost*> Ensemble::hosts(const std::function<bool(const SimHost&)>& is) const {
+  std::vector<SimHost*> found;
+  for (const auto& host : hosts_) {
+    if (host->index() <= kHosts && !host->name().empty() && is(*host)) {
+      found.push_back(host.get());
     }
   }
   return found;
 }
 
-Machine* Ensemble::any(const std::function<bool(const Machine&)>& is) {
-  const std::vector<Machine*> found = machines(is);
+SimHost* Ensemble::any(const std::function<bool(const SimHost&)>& is) {
+  const std::vector<SimHost*> found = hosts(is);
   return found.empty() ? nullptr : found[random_.between(0, found.size() - 1)];
 }
 
 /// May return a machine that was used before. It keeps its old address.
-Machine& Ensemble::unused_machine() {
+SimHost& Ensemble::unused_host() {
   while (true) {
-    if (Machine& one = *machines_[random_.between(0, kMachines - 1)]; one.name().empty()) {
+    if (SimHost& one = *hosts_[random_.between(0, kHosts - 1)]; one.name().empty()) {
       return one;
     }
   }
 }
 
-Machine& Ensemble::copy_of(const Machine& original) {
-  const auto index = static_cast<std::uint32_t>(machines_.size() + 1);
-  QUORATE_ASSERT(index <= kMachines + kTestMachines, "there is a free test machine", index);
-  machines_.push_back(std::make_unique<Machine>(index, shared_by_copies_, random_.split("copy")));
-  machines_.back()->copy_disk_of(original);
-  return *machines_.back();
+SimHost& Ensemble::copy_of(const SimHost& original) {
+  const auto index = static_cast<std::uint32_t>(hosts_.size() + 1);
+  QUORATE_ASSERT(index <= kHosts + kTestHosts, "there is a free test machine", index);
+  hosts_.push_back(std::make_unique<SimHost>(index, shared_by_copies_, random_.split("copy")));
+  hosts_.back()->copy_disk_of(original);
+  return *hosts_.back();
 }
 
 std::string Ensemble::describe() const {
   std::string text;
-  for (const Machine* machine : machines([](const Machine&) { return true; })) {
-    text += "\n  " + machine->describe();
+  for (const SimHost* host : hosts([](const SimHost&) { return true; })) {
+    text += "\n  " + host->describe();
   }
   return text;
 }
 
 // ---- faults -------------------------------------------------------------------------------------------------
 
-Duration Ensemble::draw_time(Duration most) {
-  return Duration(static_cast<std::int64_t>(random_.between(0, static_cast<std::uint64_t>(most.count()))));
+Duration Ensemble::draw_time(Duration max) {
+  return Duration(static_cast<std::int64_t>(random_.between(0, static_cast<std::uint64_t>(max.count()))));
 }
 
 void Ensemble::begin_faults(Duration time) {
   faults_end_ = now() + time;
-  intruders_.start(time);
+  unauthorized_clients_.start(time);
   inject_fault(0);
 }
 
@@ -107,21 +107,21 @@ void Ensemble::inject_fault(std::uint64_t) {
       Fault::power_loss,  Fault::pause,        Fault::partition, Fault::one_way_partition,
       Fault::reset_links, Fault::lossy_network};
   if (now() >= faults_end_) {
-    intruders_.stop();
+    unauthorized_clients_.stop();
     return;
   }
   schedule(draw_time(6 * election_timeout()), Callback<>::to<&Ensemble::inject_fault>(this));
-  Machine* const victim = any(&Machine::is_started);
+  SimHost* const victim = any(&SimHost::is_started);
   if (victim == nullptr) {
     return;
   }
   const std::uint32_t index = victim->index();
-  const std::uint32_t other = any(&Machine::is_started)->index();
+  const std::uint32_t other = any(&SimHost::is_started)->index();
   const Fault fault = kFaults[random_.between(0, kFaults.size() - 1)];
   const Duration lasts = draw_time((random_.chance(1, 10) ? 15 : 2) * election_timeout());
   healed_at_ = std::max(healed_at_, now() + lasts + election_timeout());  // links time out after the fault
   ++result_.faults[std::to_underlying(fault)];
-  tell(std::string(fault_name(fault)) + " of " + victim->name() + " for " +
+  log_event(std::string(fault_name(fault)) + " of " + victim->name() + " for " +
        std::to_string(lasts / std::chrono::milliseconds(1)) + " ms");
   switch (fault) {
     case Fault::crash:
@@ -135,7 +135,7 @@ void Ensemble::inject_fault(std::uint64_t) {
     case Fault::one_way_partition: network_.block(index, other); break;
     case Fault::lossy_network: network_.behaviour.loss_per_mille = 30; break;
     default:
-      for (std::uint32_t peer = 1; peer <= kMachines; ++peer) {
+      for (std::uint32_t peer = 1; peer <= kHosts; ++peer) {
         network_.block(index, peer);
         network_.block(peer, index);
       }
@@ -144,7 +144,7 @@ void Ensemble::inject_fault(std::uint64_t) {
 }
 
 void Ensemble::restart(std::uint64_t index) {
-  if (Machine& one = machine(static_cast<std::uint32_t>(index)); !one.is_started() && !one.name().empty()) {
+  if (SimHost& one = host(static_cast<std::uint32_t>(index)); !one.is_started() && !one.name().empty()) {
     one.start();
   }
 }

@@ -18,8 +18,8 @@ namespace {
 constexpr int kElectionTimeoutsWithFaults = 50;
 constexpr Duration kWriteInterval = std::chrono::milliseconds(15);
 
-Buffer tool_request(znode::Operation operation, const std::string& body) {
-  return encode(znode::ToolCommand{std::to_underlying(operation), body});
+Buffer tool_request(zookeeper::tree::Operation operation, const std::string& body) {
+  return encode(zookeeper::tree::ToolCommand{std::to_underlying(operation), body});
 }
 
 class EnsembleRun {
@@ -31,7 +31,7 @@ class EnsembleRun {
         operator_(ensemble_, random_.split("operator")) {}
 
   RunResult carry_out() {
-    operator_.found(settings_.nodes.node_count);
+    operator_.bootstrap(settings_.nodes.node_count);
     end_ = ensemble_.now() + settings_.safety_phase;
     write(0);
     ensemble_.begin_faults(settings_.safety_phase);
@@ -42,13 +42,13 @@ class EnsembleRun {
     if (random_.chance(1, 4)) {
       copy_disks();
     }
-    for (Machine* machine : ensemble_.machines([](const Machine&) { return true; })) {
-      check_store(*machine);
-      check_tree(*machine);
+    for (SimHost* host : ensemble_.hosts([](const SimHost&) { return true; })) {
+      check_store(*host);
+      check_tree(*host);
     }
     result_.acknowledged = keys_.size() + znodes_.size();
     result_.unknown = writes_ - result_.acknowledged;
-    ensemble_.sum_up();
+    ensemble_.finalize_result();
     return result_;
   }
 
@@ -59,26 +59,26 @@ class EnsembleRun {
       return;
     }
     ensemble_.schedule(kWriteInterval, Callback<>::to<&EnsembleRun::write>(this));
-    Machine* const at = ensemble_.any(&Machine::is_member);
+    SimHost* const at = ensemble_.any(&SimHost::is_member);
     if (at == nullptr) {
       return;
     }
     const std::string name = std::to_string(++writes_);
     if (random_.chance(1, 2)) {
-      at->store().put(put_request("w/" + name, name), service::Client::node(Instant::max()),
-                      service::AnswerTo::to<&EnsembleRun::on_put>(this, writes_));
+      at->store().put(put_request("w/" + name, name), etcd::Client::node(Instant::max()),
+                      service::ResponseCallback::to<&EnsembleRun::on_put>(this, writes_));
     } else {
-      at->tree().execute(tool_request(znode::Operation::create, create_body("/" + name, kPersistent)), Instant::max(),
-                         service::AnswerTo::to<&EnsembleRun::on_created>(this, writes_));
+      at->tree().propose(tool_request(zookeeper::tree::Operation::create, create_body("/" + name, kPersistent)), Instant::max(),
+                         service::ResponseCallback::to<&EnsembleRun::on_created>(this, writes_));
     }
   }
-  void on_put(std::uint64_t number, const service::Answer& answer) {
-    if (answer.outcome == service::Outcome::ok) {
+  void on_put(std::uint64_t number, const service::Response& response) {
+    if (response.outcome == service::Outcome::ok) {
       keys_.insert(std::to_string(number));
     }
   }
-  void on_created(std::uint64_t number, const service::Answer& answer) {
-    if (answer.outcome == service::Outcome::ok && codec::JuteReader(answer.body.view()).int32() == 0) {
+  void on_created(std::uint64_t number, const service::Response& response) {
+    if (response.outcome == service::Outcome::ok && zookeeper::tree::JuteReader(response.body.view()).int32() == 0) {
       znodes_.insert(std::to_string(number));
     }
   }
@@ -86,7 +86,7 @@ class EnsembleRun {
   // ---- the end
   void copy_disks() {
     ensemble_.run_for(ensemble_.time_until_healed());
-    std::vector<Machine*> originals = ensemble_.machines([](const Machine&) { return true; });
+    std::vector<SimHost*> originals = ensemble_.hosts([](const SimHost&) { return true; });
     if (ensemble_.has_failed() || originals.size() < 2 || !wait_until_linked(ensemble_)) {
       return;
     }
@@ -101,42 +101,42 @@ class EnsembleRun {
   }
 
   /// The body of the first successful answer.
-  Buffer read(Machine& machine, const std::string& what, const std::function<void(service::AnswerTo)>& send) {
-    std::optional<service::Answer> answer;
-    operator_.retry("read " + what + " at " + machine.name(), [&] {
-      answer = machine.is_member() ? operator_.call(machine, send) : std::nullopt;
-      return answer && answer->outcome == service::Outcome::ok;
+  Buffer read(SimHost& host, const std::string& what, const std::function<void(service::ResponseCallback)>& send) {
+    std::optional<service::Response> response;
+    operator_.retry("read " + what + " at " + host.name(), [&] {
+      response = host.is_member() ? operator_.call(host, send) : std::nullopt;
+      return response && response->outcome == service::Outcome::ok;
     });
-    return ensemble_.has_failed() ? Buffer() : answer->body;
+    return ensemble_.has_failed() ? Buffer() : response->body;
   }
 
-  void check_store(Machine& machine) {
+  void check_store(SimHost& host) {
     std::set<std::string> missing = keys_;
-    const Buffer body = read(machine, "the store", [&](service::AnswerTo to) {
-      machine.store().range(range_request("w/", "w0", 0, false), service::Client::node(Instant::max()), to);
+    const Buffer body = read(host, "the store", [&](service::ResponseCallback to) {
+      host.store().range(range_request("w/", "w0", 0, false), etcd::Client::node(Instant::max()), to);
     });
-    for (const KeyValue& found : read_range_answer(body.view()).kvs) {
+    for (const KeyValue& found : read_range_response(body.view()).kvs) {
       missing.erase(found.value);
     }
-    report(machine, "store", missing);
+    report(host, "store", missing);
   }
 
-  void check_tree(Machine& machine) {
+  void check_tree(SimHost& host) {
     std::set<std::string> missing = znodes_;
-    const Buffer body = read(machine, "the tree", [&](service::AnswerTo to) {
-      machine.tree().read(tool_request(znode::Operation::get_children, path_body("/", false)), Instant::max(), to);
+    const Buffer body = read(host, "the tree", [&](service::ResponseCallback to) {
+      host.tree().read(tool_request(zookeeper::tree::Operation::get_children, path_body("/", false)), Instant::max(), to);
     });
-    codec::JuteReader reader(body.view());
+    zookeeper::tree::JuteReader reader(body.view());
     const bool is_found = reader.int32() == 0;
     for (std::int32_t left = reader.int32(); is_found && left > 0 && reader.ok(); --left) {
       missing.erase(std::string(reader.string()));
     }
-    report(machine, "tree", missing);
+    report(host, "tree", missing);
   }
 
-  void report(const Machine& machine, const std::string& service, const std::set<std::string>& missing) {
+  void report(const SimHost& host, const std::string& service, const std::set<std::string>& missing) {
     if (!missing.empty()) {
-      ensemble_.fail("a lost write: the " + service + " of " + machine.name() + " lacks " +
+      ensemble_.fail("a lost write: the " + service + " of " + host.name() + " lacks " +
                      std::to_string(missing.size()) + " acknowledged writes, such as " + *missing.begin() +
                      ensemble_.describe());
     }

@@ -10,7 +10,7 @@ namespace {
 
 using service::MemberChange;
 
-constexpr std::size_t kMostServers = 5;
+constexpr std::size_t kMaxServers = 5;
 constexpr int kElectionTimeoutsForAStep = 300;  // longer than all faults of a run
 
 bool has_unknown_result(std::optional<service::Outcome> outcome) {
@@ -21,181 +21,181 @@ bool has_unknown_result(std::optional<service::Outcome> outcome) {
 
 }  // namespace
 
-void Operator::found(std::uint32_t servers) {
+void Operator::bootstrap(std::uint32_t servers) {
   for (std::uint32_t i = 0; i < servers; ++i) {
     list_new_server();
   }
-  const std::vector<Machine*> machines = ensemble_.machines([](const Machine&) { return true; });
-  for (Machine* machine : machines) {
-    machine->start();
+  const std::vector<SimHost*> hosts = ensemble_.hosts([](const SimHost&) { return true; });
+  for (SimHost* host : hosts) {
+    host->start();
     ensemble_.run_for(random_.chance(1, 8) ? 12 * ensemble_.election_timeout() : Duration());
   }
-  for (Machine* machine : machines) {
-    wait_until_serving(*machine);
+  for (SimHost* host : hosts) {
+    wait_until_serving(*host);
   }
 }
 
 void Operator::work() {
-  Machine& machine = *ensemble_.any([](const Machine&) { return true; });
+  SimHost& host = *ensemble_.any([](const SimHost&) { return true; });
   const std::size_t servers = ensemble_.servers.size();
   const std::uint64_t choice = random_.between(0, 12);
   if (choice == 0) {
-    exchange_server(machine);
-  } else if (servers == 1 || (choice <= 2 && servers < kMostServers) || (servers == 2 && choice <= 7)) {
+    exchange_server(host);
+  } else if (servers == 1 || (choice <= 2 && servers < kMaxServers) || (servers == 2 && choice <= 7)) {
     add_server();
   } else if (servers == 2 || choice <= 5) {
-    remove_server(machine);
+    remove_server(host);
   } else if (choice == 6) {
-    remove_and_add_again(machine);
+    remove_and_add_again(host);
   } else if (choice == 7) {
-    move_disk(machine);
+    move_disk(host);
   } else if (choice == 8) {
-    replace_host(machine);
+    replace_host(host);
   } else {
-    replace_disk(machine);
+    replace_disk(host);
   }
 }
 
 // ---- steps --------------------------------------------------------------------------------------------------
 
 /// Sometimes the new disk is replaced too, before its server serves.
-void Operator::replace_disk(Machine& machine) {
-  ensemble_.tell("the operator replaces the disk of " + machine.name());
-  machine.crash();
-  machine.install(machine.name());
-  machine.start();
+void Operator::replace_disk(SimHost& host) {
+  ensemble_.log_event("the operator replaces the disk of " + host.name());
+  host.crash();
+  host.install(host.name());
+  host.start();
   if (random_.chance(1, 4) &&
-      ensemble_.run_until(10 * ensemble_.election_timeout(), [&] { return machine.is_member(); })) {
+      ensemble_.run_until(10 * ensemble_.election_timeout(), [&] { return host.is_member(); })) {
     ensemble_.run_for(std::chrono::microseconds(random_.between(0, 10'000)));
-    replace_disk(machine);
+    replace_disk(host);
     return;
   }
-  wait_until_serving(machine, random_.chance(1, 2));
+  wait_until_serving(host, random_.chance(1, 2));
 }
 
-void Operator::replace_host(Machine& machine) {
-  Machine& successor = ensemble_.unused_machine();
-  ensemble_.tell("the operator replaces the host of " + machine.name() + " with n" + std::to_string(successor.index()));
-  machine.lose_power();
-  successor.install(machine.name());
-  machine.install("");
+void Operator::replace_host(SimHost& host) {
+  SimHost& successor = ensemble_.unused_host();
+  ensemble_.log_event("the operator replaces the host of " + host.name() + " with n" + std::to_string(successor.index()));
+  host.lose_power();
+  successor.install(host.name());
+  host.install("");
   set_address(successor);
   successor.start();
   wait_until_serving(successor);
 }
 
 /// As with ZooKeeper, the other servers are restarted with the new line.
-void Operator::move_disk(Machine& machine) {
-  Machine& successor = ensemble_.unused_machine();
-  ensemble_.tell("the operator moves " + machine.name() + " with its disk to n" + std::to_string(successor.index()));
-  machine.crash();
-  successor.take_disk_of(machine);
+void Operator::move_disk(SimHost& host) {
+  SimHost& successor = ensemble_.unused_host();
+  ensemble_.log_event("the operator moves " + host.name() + " with its disk to n" + std::to_string(successor.index()));
+  host.crash();
+  successor.take_disk_of(host);
   set_address(successor);
-  const std::vector<Machine*> machines = ensemble_.machines([](const Machine&) { return true; });
-  for (Machine* one : machines) {
+  const std::vector<SimHost*> hosts = ensemble_.hosts([](const SimHost&) { return true; });
+  for (SimHost* one : hosts) {
     one->start();
   }
-  for (Machine* one : machines) {
+  for (SimHost* one : hosts) {
     wait_until_serving(*one);
   }
 }
 
 void Operator::add_server() {
-  Machine& machine = list_new_server();
-  ensemble_.tell("the operator adds " + machine.name() + " on n" + std::to_string(machine.index()));
-  machine.start();
-  wait_until_serving(machine);
+  SimHost& host = list_new_server();
+  ensemble_.log_event("the operator adds " + host.name() + " on n" + std::to_string(host.index()));
+  host.start();
+  wait_until_serving(host);
 }
 
 /// The old server is stopped as soon as its removal is accepted, even if the new one does not serve yet.
-void Operator::exchange_server(Machine& machine) {
-  Machine& successor = list_new_server();
-  ensemble_.tell("the operator adds " + successor.name() + " on n" + std::to_string(successor.index()) +
+void Operator::exchange_server(SimHost& host) {
+  SimHost& successor = list_new_server();
+  ensemble_.log_event("the operator adds " + successor.name() + " on n" + std::to_string(successor.index()) +
                  ", and does not wait");
   successor.start();
   ensemble_.run_for(static_cast<int>(random_.between(0, 10)) * ensemble_.election_timeout() / 10);
-  remove_server(machine);
+  remove_server(host);
   wait_until_serving(successor);
 }
 
-void Operator::remove_server(Machine& machine) {
-  remove_member(machine);
-  std::erase_if(ensemble_.servers, [&](const node::ListedServer& server) { return server.name == machine.name(); });
-  machine.lose_power();
-  machine.install("");
+void Operator::remove_server(SimHost& host) {
+  remove_member(host);
+  std::erase_if(ensemble_.servers, [&](const node::ListedServer& server) { return server.name == host.name(); });
+  host.lose_power();
+  host.install("");
 }
 
 /// The server keeps running, and its line stays in the files.
-void Operator::remove_and_add_again(Machine& machine) {
-  const NodeId former = machine.member();
-  remove_member(machine);
+void Operator::remove_and_add_again(SimHost& host) {
+  const NodeId former = host.member();
+  remove_member(host);
   ensemble_.run_for(static_cast<int>(random_.between(0, 5)) * ensemble_.election_timeout());
-  if (machine.member() != former) {
-    ensemble_.fail("a removal: " + machine.name() + " was removed, and has come back although nobody has added it");
+  if (host.member() != former) {
+    ensemble_.fail("a removal: " + host.name() + " was removed, and has come back although nobody has added it");
   }
-  ensemble_.tell("the operator adds " + machine.name() + " again");
+  ensemble_.log_event("the operator adds " + host.name() + " again");
   bool may_be_added = false;  // an earlier try may have succeeded; only then "the URL exists" means success
-  retry("add " + machine.name(), [&] {
-    if (machine.member() != former) {
+  retry("add " + host.name(), [&] {
+    if (host.member() != former) {
       return true;  // the server saw a try that a deposed leader had appended, and has asked to be added itself
     }
     const std::optional<service::Outcome> outcome =
-        change_members({.kind = MemberChange::Kind::add, .urls = machine.urls()});
+        change_members({.kind = MemberChange::Kind::add, .urls = host.urls()});
     may_be_added = may_be_added || has_unknown_result(outcome);
     return outcome == service::Outcome::ok || (may_be_added && outcome == service::Outcome::peer_url_exists);
   });
-  retry("see " + machine.name() + " as a new member", [&] { return machine.member() != former; });
-  wait_until_serving(machine);
+  retry("see " + host.name() + " as a new member", [&] { return host.member() != former; });
+  wait_until_serving(host);
 }
 
 // ---- commands and checks ------------------------------------------------------------------------------------
 
-Machine& Operator::list_new_server() {
-  Machine& machine = ensemble_.unused_machine();
-  machine.install("server." + std::to_string(++servers_named_));
-  ensemble_.servers.push_back({machine.name(), machine.urls()});
-  return machine;
+SimHost& Operator::list_new_server() {
+  SimHost& host = ensemble_.unused_host();
+  host.install("server." + std::to_string(++servers_named_));
+  ensemble_.servers.push_back({host.name(), host.urls()});
+  return host;
 }
 
-void Operator::set_address(const Machine& machine) {
-  std::ranges::find(ensemble_.servers, machine.name(), &node::ListedServer::name)->urls = machine.urls();
+void Operator::set_address(const SimHost& host) {
+  std::ranges::find(ensemble_.servers, host.name(), &node::ListedServer::name)->urls = host.urls();
 }
 
 /// An earlier try may have removed the member without an answer. The operator sees that when the server stops serving.
-void Operator::remove_member(Machine& machine) {
-  ensemble_.tell("the operator removes " + machine.name());
-  retry("remove " + machine.name(), [&, member = machine.member()] {
-    return machine.waits_to_be_added() ||
+void Operator::remove_member(SimHost& host) {
+  ensemble_.log_event("the operator removes " + host.name());
+  retry("remove " + host.name(), [&, member = host.member()] {
+    return host.waits_to_be_added() ||
            change_members({.kind = MemberChange::Kind::remove, .node = member}) == service::Outcome::ok;
   });
 }
 
 std::optional<service::Outcome> Operator::change_members(const MemberChange& change) {
-  Machine* const at = ensemble_.any(&Machine::is_member);
+  SimHost* const at = ensemble_.any(&SimHost::is_member);
   if (at == nullptr) {
     return std::nullopt;
   }
-  const auto answer = call(*at, [&](service::AnswerTo to) { at->store().change_members(change, Instant::max(), to); });
-  return answer ? std::optional(answer->outcome) : std::nullopt;
+  const auto response = call(*at, [&](service::ResponseCallback to) { at->store().change_members(change, Instant::max(), to); });
+  return response ? std::optional(response->outcome) : std::nullopt;
 }
 
 /// A member that restarts between two of its votes cannot know that it is new. So after a restart only `srvr` is used.
-void Operator::wait_until_serving(Machine& machine, bool by_etcd) {
+void Operator::wait_until_serving(SimHost& host, bool by_etcd) {
   std::optional<std::uint32_t> first;
-  retry("see " + machine.name() + " serve", [&] {
-    if (!machine.is_member()) {
+  retry("see " + host.name() + " serve", [&] {
+    if (!host.is_member()) {
       return false;
     }
-    first = first.value_or(machine.incarnation());
-    if (!by_etcd || first != machine.incarnation()) {
-      return machine.tree().stats().is_serving;
+    first = first.value_or(host.incarnation());
+    if (!by_etcd || first != host.incarnation()) {
+      return host.tree().stats().is_serving;
     }
-    const auto answer = call(machine, [&](service::AnswerTo to) {
-      machine.store().range(range_request("health", "", 0, false), service::Client::node(Instant::max()), to);
+    const auto response = call(host, [&](service::ResponseCallback to) {
+      host.store().range(range_request("health", "", 0, false), etcd::Client::node(Instant::max()), to);
     });
-    return answer && answer->outcome == service::Outcome::ok;
+    return response && response->outcome == service::Outcome::ok;
   });
-  ensemble_.tell(machine.describe());
+  ensemble_.log_event(host.describe());
 }
 
 void Operator::retry(const std::string& what, const std::function<bool()>& attempt) {
@@ -208,17 +208,17 @@ void Operator::retry(const std::string& what, const std::function<bool()>& attem
   }
 }
 
-std::optional<service::Answer> Operator::call(Machine& at, const std::function<void(service::AnswerTo)>& send) {
-  answer_.reset();
-  send(service::AnswerTo::to<&Operator::on_answer>(this, ++calls_));
+std::optional<service::Response> Operator::call(SimHost& at, const std::function<void(service::ResponseCallback)>& send) {
+  response_.reset();
+  send(service::ResponseCallback::to<&Operator::on_response>(this, ++calls_));
   ensemble_.run_until(kElectionTimeoutsForAStep * ensemble_.election_timeout(),
-                      [&, incarnation = at.incarnation()] { return answer_ || !at.runs(incarnation); });
-  return std::exchange(answer_, {});
+                      [&, incarnation = at.incarnation()] { return response_ || !at.runs(incarnation); });
+  return std::exchange(response_, {});
 }
 
-void Operator::on_answer(std::uint64_t number, const service::Answer& answer) {
+void Operator::on_response(std::uint64_t number, const service::Response& response) {
   if (number == calls_) {
-    answer_ = answer;
+    response_ = response;
   }
 }
 

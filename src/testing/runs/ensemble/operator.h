@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "service/answer.h"
+#include "service/response.h"
 #include "service/members/change.h"
 #include "testing/runs/ensemble/ensemble.h"
 
@@ -21,39 +21,39 @@ class Operator {
   Operator(Ensemble& ensemble, Random random) : ensemble_(ensemble), random_(random) {}
 
   /// Starts `servers` servers, one after the other, and waits until all serve.
-  void found(std::uint32_t servers);
+  void bootstrap(std::uint32_t servers);
   /// One random step.
   void work();
 
   /// Sends a request to a server, and waits for its answer. Nothing if the process ends first.
-  std::optional<service::Answer> call(Machine& at, const std::function<void(service::AnswerTo)>& send);
+  std::optional<service::Response> call(SimHost& at, const std::function<void(service::ResponseCallback)>& send);
   /// Repeats `attempt` until it succeeds. If it never does, reports a violation that names `what`.
   void retry(const std::string& what, const std::function<bool()>& attempt);
 
  private:
-  void replace_disk(Machine& machine);
-  void replace_host(Machine& machine);
-  void move_disk(Machine& machine);
+  void replace_disk(SimHost& host);
+  void replace_host(SimHost& host);
+  void move_disk(SimHost& host);
   void add_server();
-  void exchange_server(Machine& machine);
-  void remove_server(Machine& machine);
-  void remove_and_add_again(Machine& machine);
+  void exchange_server(SimHost& host);
+  void remove_server(SimHost& host);
+  void remove_and_add_again(SimHost& host);
 
-  Machine& list_new_server();
-  void set_address(const Machine& machine);
-  void remove_member(Machine& machine);
+  SimHost& list_new_server();
+  void set_address(const SimHost& host);
+  void remove_member(SimHost& host);
   /// Sends the change to a random member.
   [[nodiscard]] std::optional<service::Outcome> change_members(const service::MemberChange& change);
   /// With `by_etcd`, tests with a linearizable read, like `etcdctl endpoint health`. Otherwise reads the mode from
   /// `srvr`.
-  void wait_until_serving(Machine& machine, bool by_etcd = false);
-  void on_answer(std::uint64_t number, const service::Answer& answer);
+  void wait_until_serving(SimHost& host, bool by_etcd = false);
+  void on_response(std::uint64_t number, const service::Response& response);
 
   Ensemble& ensemble_;
   Random random_;
   std::uint32_t servers_named_ = 0;
   std::uint64_t calls_ = 0;
-  std::optional<service::Answer> answer_;  ///< the answer to the last call
+  std::optional<service::Response> response_;  ///< the answer to the last call
 };
 
 }  // namespace quorate::sim

@@ -10,21 +10,21 @@ namespace quorate::sim {
 
 void DiskFaults::fail_writes(std::uint32_t node) {
   cluster_.node(node).disk().behaviour.fail_writes_per_million = 1'000'000;
-  disks_[node - 1].is_ill = true;
+  disks_[node - 1].is_failing = true;
   disks_[node - 1].refused_with = ErrorCode::io;
 }
 
 void DiskFaults::leave_no_space(std::uint32_t node) {
   cluster_.node(node).disk().leave_no_space();
-  disks_[node - 1].is_ill = true;
+  disks_[node - 1].is_failing = true;
   disks_[node - 1].refused_with = ErrorCode::no_space;
 }
 
-void DiskFaults::cure(std::uint32_t node) {
+void DiskFaults::heal(std::uint32_t node) {
   DiskBehaviour& behaviour = cluster_.node(node).disk().behaviour;
   behaviour.fail_writes_per_million = 0;
   behaviour.capacity_bytes = DiskBehaviour{}.capacity_bytes;
-  disks_[node - 1].is_ill = false;
+  disks_[node - 1].is_failing = false;
 }
 
 void DiskFaults::on_started(std::uint32_t node) {
@@ -36,10 +36,10 @@ bool DiskFaults::lost_without_fault(std::uint32_t node) const {
   return !disks_[node - 1].was_damaged && cluster_.node(node).host().groups_in_repair() > 0;
 }
 
-std::uint32_t DiskFaults::well_count() const {
+std::uint32_t DiskFaults::healthy_count() const {
   std::uint32_t count = 0;
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-    count += cluster_.node(node).is_alive() && !disks_[node - 1].is_ill ? 1 : 0;
+    count += cluster_.node(node).is_alive() && !disks_[node - 1].is_failing ? 1 : 0;
   }
   return count;
 }
@@ -53,17 +53,17 @@ bool DiskFaults::all_nodes(const std::function<bool(group::Host&)>& are) const {
   return true;
 }
 
-void DiskFaults::look() {
+void DiskFaults::update_repair_state() {
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
     if (cluster_.node(node).is_alive() && !disks_[node - 1].is_corrupted &&
         cluster_.node(node).host().groups_in_repair() == 0) {
       disks_[node - 1].is_in_repair = false;
-      cluster_.node(node).remove_what_was_laid_aside();
+      cluster_.node(node).remove_quarantined_records();
     }
   }
 }
 
-bool DiskFaults::all_whole() const {
+bool DiskFaults::all_repaired() const {
   return std::ranges::none_of(disks_, &DiskHealth::is_in_repair) &&
          all_nodes([](const group::Host& host) { return host.groups_in_repair() == 0; });
 }
@@ -71,23 +71,23 @@ bool DiskFaults::all_whole() const {
 /// A replica whose log has an uncertain end after a power loss does not vote, like a damaged one. Also, during a
 /// membership change it is unknown which nodes must be intact. A paused node may hold a change request that no other
 /// node knows of.
-bool DiskFaults::all_well() const {
+bool DiskFaults::all_healthy() const {
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
     if (cluster_.wakes_at(node) > cluster_.now()) {
       return false;
     }
   }
-  return well_count() == cluster_.node_count() && all_whole() &&
+  return healthy_count() == cluster_.node_count() && all_repaired() &&
          all_nodes([this](group::Host& host) { return are_settled(host); });
 }
 
 bool DiskFaults::may_damage(std::uint32_t node) const {
-  if (!all_well()) {
+  if (!all_healthy()) {
     return false;
   }
-  for (std::uint32_t witness = 1; witness <= cluster_.node_count(); ++witness) {
+  for (std::uint32_t observer = 1; observer <= cluster_.node_count(); ++observer) {
     for (std::uint64_t group = 1; group <= cluster_.group_count(); ++group) {
-      const consensus::CoreStatus status = cluster_.node(witness).host().status(GroupId(group));
+      const consensus::CoreStatus status = cluster_.node(observer).host().status(GroupId(group));
       if (is_needed(node, status.membership)) {
         return false;
       }
@@ -173,7 +173,7 @@ bool DiskFaults::restore_log(std::uint32_t node) {
   if (!disks_[node - 1].is_corrupted) {
     return false;
   }
-  cluster_.node(node).disk().make_good();
+  cluster_.node(node).disk().undo_corruption();
   disks_[node - 1].is_corrupted = false;
   return true;
 }

@@ -24,27 +24,27 @@ class DiskFaults {
   void fail_writes(std::uint32_t node);
   void leave_no_space(std::uint32_t node);
   /// Lets the disk accept writes again.
-  void cure(std::uint32_t node);
+  void heal(std::uint32_t node);
   /// A new incarnation starts on a healthy disk.
   void on_started(std::uint32_t node);
   /// True if the node reports a loss after its start, although no fault caused one.
   [[nodiscard]] bool lost_without_fault(std::uint32_t node) const;
-  /// True if the disk gave, or may have given, this incarnation the error `why`. Then the node may stop itself.
-  [[nodiscard]] bool gave_reason(std::uint32_t node, ErrorCode why) const {
+  /// True if the disk gave, or may have given, this incarnation the error `reason`. Then the node may stop itself.
+  [[nodiscard]] bool explains_error(std::uint32_t node, ErrorCode reason) const {
     const DiskHealth& disk = disks_[node - 1];
-    return disk.refused_with == why || (why == ErrorCode::corrupt && disk.is_corrupted);
+    return disk.refused_with == reason || (reason == ErrorCode::corrupt && disk.is_corrupted);
   }
   /// True if the node's disk refuses writes. A disk has at most one such fault at a time.
-  [[nodiscard]] bool is_ill(std::uint32_t node) const { return disks_[node - 1].is_ill; }
+  [[nodiscard]] bool is_failing(std::uint32_t node) const { return disks_[node - 1].is_failing; }
   /// Number of running nodes whose disks accept writes.
-  [[nodiscard]] std::uint32_t well_count() const;
+  [[nodiscard]] std::uint32_t healthy_count() const;
 
   /// True if the other nodes can repair everything that this node could lose now.
   [[nodiscard]] bool may_damage(std::uint32_t node) const;
   /// Notes which damaged nodes have been repaired. Call it before asking about repairs.
-  void look();
+  void update_repair_state();
   /// True if no replica is known to wait for repair.
-  [[nodiscard]] bool all_whole() const;
+  [[nodiscard]] bool all_repaired() const;
   /// Damages the log of the node, which may be running. `place` selects what. Returns false if nothing was written that
   /// could be lost.
   [[nodiscard]] bool damage_log(std::uint32_t node, Disk::Corruption how, std::uint64_t place);
@@ -53,7 +53,7 @@ class DiskFaults {
   /// nothing was damaged.
   [[nodiscard]] bool scatter_damage(GroupId group, std::uint32_t first);
   /// True if all nodes run and no replica waits for anything.
-  [[nodiscard]] bool all_well() const;
+  [[nodiscard]] bool all_healthy() const;
   /// Makes the records of a stopped node unreadable.
   void damage_records(std::uint32_t node);
   /// True if the node runs on a damaged log and has not noticed it.
@@ -65,7 +65,7 @@ class DiskFaults {
 
  private:
   struct DiskHealth {
-    bool is_ill = false;
+    bool is_failing = false;
     std::optional<ErrorCode> refused_with;  ///< the error that the disk may have returned to this incarnation
     bool is_corrupted = false;              ///< true until the node's next start
     bool was_damaged = false;               ///< true if the disk was ever damaged in this run

@@ -1,11 +1,11 @@
 // Faults of connections: partitions of every shape, resets, and connections that silently carry nothing.
 
-#include "testing/sim/faults/faults.h"
+#include "testing/sim/faults/fault_injector.h"
 
 namespace quorate::sim {
 
 /// Half of the nodes or more lose their connections, each at its own time, and get them back in any order.
-void Faults::swizzle() {
+void FaultInjector::swizzle() {
   count();
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
     if (detail(0, 2) == 0) {
@@ -13,21 +13,21 @@ void Faults::swizzle() {
     }
     const Duration clogged = milliseconds(detail(0, 200));
     const Duration unclogged = milliseconds(detail(200, 500));
-    cluster_.queue().schedule(cluster_.now() + clogged, Owner{}, Callback<>::to<&Faults::clog>(this, node));
-    cluster_.queue().schedule(cluster_.now() + unclogged, Owner{}, Callback<>::to<&Faults::unclog>(this, node));
+    cluster_.queue().schedule(cluster_.now() + clogged, Owner{}, Callback<>::to<&FaultInjector::clog>(this, node));
+    cluster_.queue().schedule(cluster_.now() + unclogged, Owner{}, Callback<>::to<&FaultInjector::unclog>(this, node));
   }
 }
 
-void Faults::clog(std::uint64_t node) {
+void FaultInjector::clog(std::uint64_t node) {
   for (std::uint32_t other = 1; !healed_ && other <= cluster_.node_count(); ++other) {
     cluster_.network().block(static_cast<std::uint32_t>(node), other);
     cluster_.network().block(other, static_cast<std::uint32_t>(node));
   }
 }
 
-void Faults::unclog(std::uint64_t node) { cluster_.network().heal(static_cast<std::uint32_t>(node)); }
+void FaultInjector::unclog(std::uint64_t node) { cluster_.network().heal(static_cast<std::uint32_t>(node)); }
 
-void Faults::cut() {
+void FaultInjector::cut() {
   Network& network = cluster_.network();
   std::uint32_t victim = event_.node;
   if (!schedule_) {
@@ -53,22 +53,22 @@ void Faults::cut() {
     }
   }
   cluster_.queue().schedule(cluster_.now() + milliseconds(detail(30, 600)), Owner{},
-                            Callback<>::to<&Faults::heal_network>(this));
+                            Callback<>::to<&FaultInjector::heal_network>(this));
 }
 
 /// Connections to and from some of the other nodes stay open, and new ones are accepted, but no data arrives.
-void Faults::swallow(std::uint32_t node) {
+void FaultInjector::blackhole(std::uint32_t node) {
   count(node);
   for (std::uint32_t other = 1; other <= cluster_.node_count(); ++other) {
     if (other != node && detail(0, 2) != 0) {
-      cluster_.network().swallow(node, other);
-      cluster_.network().swallow(other, node);
+      cluster_.network().blackhole(node, other);
+      cluster_.network().blackhole(other, node);
     }
   }
   cluster_.queue().schedule(cluster_.now() + milliseconds(detail(30, 300)), Owner{},
-                            Callback<>::to<&Faults::heal_network>(this));
+                            Callback<>::to<&FaultInjector::heal_network>(this));
 }
 
-void Faults::heal_network(std::uint64_t) { cluster_.network().heal_all(); }
+void FaultInjector::heal_network(std::uint64_t) { cluster_.network().heal_all(); }
 
 }  // namespace quorate::sim

@@ -39,7 +39,7 @@ std::uint32_t MembershipOperator::change(GroupId group, std::uint64_t roles) {
   if (target.voters.empty()) {
     target = cluster_.all_voters();
   }
-  ask(leader, group, std::move(target));
+  request_change(leader, group, std::move(target));
   return leader;
 }
 
@@ -51,7 +51,7 @@ void MembershipOperator::restore(std::uint64_t) {
     const std::uint32_t leader = cluster_.leader_of(GroupId(group));
     if (leader != 0 &&
         cluster_.node(leader).host().replica(GroupId(group)).status().membership != cluster_.all_voters()) {
-      ask(leader, GroupId(group), cluster_.all_voters());
+      request_change(leader, GroupId(group), cluster_.all_voters());
     }
   }
   cluster_.queue().schedule(cluster_.now() + kRestoreInterval, Owner{},
@@ -59,8 +59,8 @@ void MembershipOperator::restore(std::uint64_t) {
 }
 
 /// If the core refuses the change now, only restore() asks again.
-void MembershipOperator::ask(std::uint32_t node, GroupId group, consensus::Membership target) {
-  cluster_.node(node).host().replica(group).reconfigure(RequestId(kRequestIds + ++asked_), std::move(target), {});
+void MembershipOperator::request_change(std::uint32_t node, GroupId group, consensus::Membership target) {
+  cluster_.node(node).host().replica(group).reconfigure(RequestId(kRequestIds + ++requested_), std::move(target), {});
 }
 
 }  // namespace quorate::sim

@@ -23,11 +23,11 @@ class MembershipOperator {
   void restore_all();
 
  private:
-  void ask(std::uint32_t node, GroupId group, consensus::Membership target);
+  void request_change(std::uint32_t node, GroupId group, consensus::Membership target);
   void restore(std::uint64_t);
 
   Cluster& cluster_;
-  std::uint64_t asked_ = 0;
+  std::uint64_t requested_ = 0;
 };
 
 }  // namespace quorate::sim

@@ -3,18 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "testing/sim/invariants/leader_hears_quorum.h"
-#include "testing/sim/invariants/one_incarnation_counts.h"
-#include "testing/world/invariants/of_cores.h"
+#include "testing/sim/invariants/check_quorum.h"
+#include "testing/sim/invariants/no_impostor_accepted.h"
+#include "testing/world/invariants/core_invariants.h"
 
 namespace quorate::sim {
 
 std::vector<std::unique_ptr<Invariant>> invariants_of(const consensus::CoreFactory& protocol,
-                                                      const consensus::CoreConfig& config, const Watched& run) {
-  std::vector<std::unique_ptr<Invariant>> all = invariants_of_cores(protocol, config, run.ledger, run.memberships);
-  all.insert(all.begin(), std::make_unique<OneIncarnationCounts>(run.cluster));
+                                                      const consensus::CoreConfig& config, const InvariantContext& run) {
+  std::vector<std::unique_ptr<Invariant>> all = core_invariants(protocol, config, run.logs, run.memberships);
+  all.insert(all.begin(), std::make_unique<NoImpostorAccepted>(run.cluster));
   if (protocol.keeps_log() && protocol.commits_by_quorum && config.check_quorum) {
-    all.push_back(std::make_unique<LeaderHearsQuorum>(run.cluster, config));
+    all.push_back(std::make_unique<CheckQuorum>(run.cluster, config));
   }
   return all;
 }

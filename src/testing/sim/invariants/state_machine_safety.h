@@ -17,11 +17,11 @@ class StateMachineSafety : public Invariant {
 
   /// A replica executed a revision.
   [[nodiscard]] std::string on_events(std::uint32_t node, GroupId group, std::int64_t revision,
-                                      std::span<const kv::Event> events) {
+                                      std::span<const etcd::store::Event> events) {
     const std::string where = "node " + std::to_string(node) + ", group " + std::to_string(group.value()) +
                               ", revision " + std::to_string(revision);
     Changes changes;
-    for (const kv::Event& event : events) {
+    for (const etcd::store::Event& event : events) {
       changes.push_back(change_of(event));
     }
     std::int64_t& last = last_[{node, group}];
@@ -29,7 +29,7 @@ class StateMachineSafety : public Invariant {
       return "revision " + std::to_string(last) + " is not followed by the next one at " + where;
     }
     last = revision;
-    const auto [known, is_new] = histories_[group].trail.try_emplace(revision, changes);
+    const auto [known, is_new] = histories_[group].changelog.try_emplace(revision, changes);
     if (!is_new && known->second != changes) {
       return "replicas executed different changes: " + where;
     }

@@ -12,8 +12,8 @@
 
 #include "testing/world/invariants/invariant.h"
 #include "testing/world/invariants/phase_2_quorum.h"
-#include "testing/world/ledger.h"
-#include "testing/world/membership_ledger.h"
+#include "testing/world/log_tracker.h"
+#include "testing/world/membership_tracker.h"
 
 namespace quorate::sim {
 
@@ -21,11 +21,11 @@ class DurableOnQuorum : public Invariant {
  public:
   /// `memberships` is null for protocols that use a membership only when it is committed. Their leaders may commit
   /// entries that they learnt from others.
-  explicit DurableOnQuorum(const Ledger& ledger, const MembershipLedger* memberships, quorum::PhaseSizes sizes = {})
-      : ledger_(ledger), memberships_(memberships), sizes_(sizes) {}
+  explicit DurableOnQuorum(const LogTracker& logs, const MembershipTracker* memberships, quorum::PhaseSizes sizes = {})
+      : logs_(logs), memberships_(memberships), sizes_(sizes) {}
   [[nodiscard]] std::string_view id() const override { return "I-05"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     if (const auto* change = std::get_if<consensus::RoleChanged>(&effect); change != nullptr) {
       roles_[replica] = change->to;
@@ -35,22 +35,22 @@ class DurableOnQuorum : public Invariant {
       return {};
     }
     // The core's status is from the end of the step, and role and membership may have changed after the commit.
-    const EntryId id{commit->up_to, ledger_.term_at(replica, commit->up_to)};
+    const EntryId id{commit->up_to, logs_.term_at(replica, commit->up_to)};
     if (roles_[replica] != consensus::Role::leader || id.term == Term()) {
       return {};
     }
     const consensus::Membership members =
         memberships_ != nullptr ? memberships_->of(replica).back().membership : core.status().membership;
     const auto has = [&](NodeId node) {
-      const ReplicaName other{static_cast<std::uint32_t>(node.value()), replica.group};
-      return ledger_.has_durably(other, id) || ledger_.has_lost(other, id);
+      const ReplicaId other{static_cast<std::uint32_t>(node.value()), replica.group};
+      return logs_.has_durably(other, id) || logs_.has_lost(other, id);
     };
-    LogIndex& judged = judged_[replica.group];
+    LogIndex& verified = verified_[replica.group];
     if (is_phase_2_quorum(members, sizes_, has)) {
-      judged = std::max(judged, id.index);
+      verified = std::max(verified, id.index);
       return {};
     }
-    if (memberships_ == nullptr && id.index <= judged) {
+    if (memberships_ == nullptr && id.index <= verified) {
       return {};
     }
     return "node " + std::to_string(replica.node) + " commits " + std::to_string(id.index.value()) + " of term " +
@@ -63,11 +63,11 @@ class DurableOnQuorum : public Invariant {
   }
 
  private:
-  const Ledger& ledger_;
-  const MembershipLedger* const memberships_;
+  const LogTracker& logs_;
+  const MembershipTracker* const memberships_;
   const quorum::PhaseSizes sizes_;
-  std::map<ReplicaName, consensus::Role> roles_;
-  std::map<GroupId, LogIndex> judged_;  ///< the highest commit index that was found durable on a quorum
+  std::map<ReplicaId, consensus::Role> roles_;
+  std::map<GroupId, LogIndex> verified_;  ///< the highest commit index that was found durable on a quorum
 };
 
 }  // namespace quorate::sim

@@ -4,16 +4,16 @@
 // epoch of a whole history. For protocols whose ids identify a prefix.
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
+#include "testing/world/log_tracker.h"
 
 namespace quorate::sim {
 
 class EpochWithoutGaps : public Invariant {
  public:
-  explicit EpochWithoutGaps(const Ledger& ledger) : ledger_(ledger) {}
+  explicit EpochWithoutGaps(const LogTracker& logs) : logs_(logs) {}
   [[nodiscard]] std::string_view id() const override { return "I-39"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& /*core*/) override {
     const auto* persist = std::get_if<consensus::Persist>(&effect);
     if (persist == nullptr) {
@@ -27,8 +27,8 @@ class EpochWithoutGaps : public Invariant {
       }
       const EntryId id = put->entry.id;
       const LogIndex before = id.index.previous();
-      const Term previous = last.index == before ? last.term : ledger_.term_at(replica, before);
-      const bool is_after_gap = previous.is_none() && before > ledger_.base_of(replica);
+      const Term previous = last.index == before ? last.term : logs_.term_at(replica, before);
+      const bool is_after_gap = previous.is_none() && before > logs_.base_of(replica);
       if (is_after_gap || (previous != id.term && put->entry.kind != consensus::EntryKind::noop)) {
         return "node " + std::to_string(replica.node) + " of group " + std::to_string(replica.group.value()) +
                " writes " + std::to_string(id.index.value()) + " of term " + std::to_string(id.term.value()) +
@@ -40,7 +40,7 @@ class EpochWithoutGaps : public Invariant {
   }
 
  private:
-  const Ledger& ledger_;
+  const LogTracker& logs_;
 };
 
 }  // namespace quorate::sim

@@ -1,6 +1,6 @@
 #pragma once
 // An invariant checks every step of a run from outside, with access to every node. Each invariant has its own file,
-// which cites the source and names the protocols that it holds for. of_cores.cc lists them. A check returns an empty
+// which cites the source and names the protocols that it holds for. core_invariants.cc lists them. A check returns an empty
 // text, or one sentence that says what was broken and by which node.
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "consensus/contract/core.h"
-#include "testing/world/watched_core.h"
+#include "testing/world/observed_core.h"
 
 namespace quorate::sim {
 
@@ -28,23 +28,23 @@ class Invariant {
     return {};
   }
   /// A leader's knowledge about the other members. Called at the same times, after on_status() for all replicas.
-  [[nodiscard]] virtual std::string on_progress(const ReplicaName& /*leader*/,
+  [[nodiscard]] virtual std::string on_progress(const ReplicaId& /*leader*/,
                                                 std::span<const consensus::MemberProgress> /*members*/) {
     return {};
   }
-  virtual void on_receive(const ReplicaName& /*replica*/, NodeId /*from*/) {}
+  virtual void on_receive(const ReplicaId& /*replica*/, NodeId /*from*/) {}
   /// The core emits an effect. The ledger does not include the effect yet.
-  [[nodiscard]] virtual std::string on_effect(const ReplicaName& /*replica*/, const consensus::Effect& /*effect*/,
+  [[nodiscard]] virtual std::string on_effect(const ReplicaId& /*replica*/, const consensus::Effect& /*effect*/,
                                               const consensus::Core& /*core*/) {
     return {};
   }
   /// The core reports a cell as decided. Only in protocols without a log.
-  [[nodiscard]] virtual std::string on_chosen(const ReplicaName& /*replica*/, const consensus::Chosen& /*chosen*/,
+  [[nodiscard]] virtual std::string on_chosen(const ReplicaId& /*replica*/, const consensus::Chosen& /*chosen*/,
                                               const consensus::Core& /*core*/) {
     return {};
   }
   /// Every write of the replica up to `write_seq` is durable.
-  virtual void on_durable(const ReplicaName& /*replica*/, WriteSeq /*write_seq*/) {}
+  virtual void on_durable(const ReplicaId& /*replica*/, WriteSeq /*write_seq*/) {}
   virtual void on_process_ended(std::uint32_t /*node*/) {}
 };
 

@@ -6,20 +6,20 @@
 #include <algorithm>
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
+#include "testing/world/log_tracker.h"
 
 namespace quorate::sim {
 
 class LeaderAppendOnly : public Invariant {
  public:
-  explicit LeaderAppendOnly(const Ledger& ledger) : ledger_(ledger) {}
+  explicit LeaderAppendOnly(const LogTracker& logs) : logs_(logs) {}
   [[nodiscard]] std::string_view id() const override { return "I-11"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     const auto* persist = std::get_if<consensus::Persist>(&effect);
     if (persist == nullptr ||
-        !std::ranges::any_of(persist->ops, [&](const auto& op) { return takes_back(replica, op); })) {
+        !std::ranges::any_of(persist->ops, [&](const auto& op) { return removes_entry(replica, op); })) {
       return {};
     }
     if (core.status().role != consensus::Role::leader) {
@@ -30,15 +30,15 @@ class LeaderAppendOnly : public Invariant {
   }
 
  private:
-  [[nodiscard]] bool takes_back(const ReplicaName& replica, const consensus::PersistOp& op) const {
+  [[nodiscard]] bool removes_entry(const ReplicaId& replica, const consensus::PersistOp& op) const {
     if (const auto* put = std::get_if<consensus::Put>(&op)) {
-      return ledger_.term_at(replica, put->entry.id.index) != Term();
+      return logs_.term_at(replica, put->entry.id.index) != Term();
     }
     const auto* cut = std::get_if<consensus::TruncateFrom>(&op);
-    return cut != nullptr && ledger_.term_at(replica, cut->index) != Term();
+    return cut != nullptr && logs_.term_at(replica, cut->index) != Term();
   }
 
-  const Ledger& ledger_;
+  const LogTracker& logs_;
 };
 
 }  // namespace quorate::sim

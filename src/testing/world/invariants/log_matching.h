@@ -6,16 +6,16 @@
 #include <map>
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
+#include "testing/world/log_tracker.h"
 
 namespace quorate::sim {
 
 class LogMatching : public Invariant {
  public:
-  explicit LogMatching(const Ledger& ledger) : ledger_(ledger) {}
+  explicit LogMatching(const LogTracker& logs) : logs_(logs) {}
   [[nodiscard]] std::string_view id() const override { return "I-12"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& /*core*/) override {
     const auto* persist = std::get_if<consensus::Persist>(&effect);
     if (persist == nullptr) {
@@ -29,7 +29,7 @@ class LogMatching : public Invariant {
       }
       const EntryId id = put->entry.id;
       const LogIndex before = id.index.previous();
-      const Term previous = last.index == before ? last.term : ledger_.term_at(replica, before);
+      const Term previous = last.index == before ? last.term : logs_.term_at(replica, before);
       const auto [known, is_new] = previous_.try_emplace({replica.group, id.index, id.term}, previous);
       if (!is_new && known->second != previous) {
         return "node " + std::to_string(replica.node) + " of group " + std::to_string(replica.group.value()) +
@@ -44,7 +44,7 @@ class LogMatching : public Invariant {
 
  private:
   using Key = std::tuple<GroupId, LogIndex, Term>;
-  const Ledger& ledger_;
+  const LogTracker& logs_;
   std::map<Key, Term> previous_;  ///< for each entry that was ever written, the term of the entry before it
 };
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/contract/membership_codec.h"
-#include "testing/world/invariants/membership_of_log.h"
+#include "testing/world/invariants/membership_matches_log.h"
 #include "testing/world/invariants/one_change_at_a_time.h"
 #include "testing/world/invariants/only_voters_elect.h"
 #include "testing/world/invariants/rollback_restores_membership.h"
@@ -34,7 +34,7 @@ Membership of(std::vector<std::uint64_t> voters, std::vector<std::uint64_t> outg
 
 class MembershipInvariants : public ::testing::Test {
  protected:
-  static ReplicaName replica(std::uint32_t node) { return {node, kGroup}; }
+  static ReplicaId replica(std::uint32_t node) { return {node, kGroup}; }
   static PersistOp change(std::uint64_t index, std::uint64_t term, const Membership& membership) {
     return Put{{.id = {LogIndex(index), Term(term)},
                 .kind = EntryKind::configuration,
@@ -44,43 +44,43 @@ class MembershipInvariants : public ::testing::Test {
     return Put{{.id = {LogIndex(index), Term(term)}, .kind = EntryKind::noop, .payload = {}}};
   }
   void SetUp() override {
-    ledger_.start(replica(1), {});
+    logs_.start(replica(1), {});
     memberships_.start(replica(1), {});
     core_.says = {.role = Role::leader, .term = Term(2), .leader = NodeId(1), .membership = of({1, 2, 3})};
   }
   void write(std::vector<PersistOp> ops) {
     const Persist what{WriteSeq(1), std::move(ops)};
-    ledger_.write(replica(1), what);
+    logs_.write(replica(1), what);
     memberships_.write(replica(1), what);
   }
   /// Checks a write without adding it to the ledger.
-  std::string judge(Invariant& invariant, std::vector<PersistOp> ops) {
+  std::string check_effect(Invariant& invariant, std::vector<PersistOp> ops) {
     return invariant.on_effect(replica(1), Persist{WriteSeq(2), std::move(ops)}, core_);
   }
 
-  Ledger ledger_;
-  MembershipLedger memberships_{of({1, 2, 3})};
+  LogTracker logs_;
+  MembershipTracker memberships_{of({1, 2, 3})};
   StubCore core_;
 };
 
 TEST_F(MembershipInvariants, I20OneChangeAtATimeAndNeverTwoMajorities) {
-  OneChangeAtATime invariant(ledger_, memberships_);
+  OneChangeAtATime invariant(logs_, memberships_);
   write({noop(1, 1), noop(2, 2)});
   core_.says.commit = LogIndex(1);
-  EXPECT_NE(judge(invariant, {change(3, 2, of({1, 2, 3, 4}))}), "") << "nothing of term 2 is committed";
+  EXPECT_NE(check_effect(invariant, {change(3, 2, of({1, 2, 3, 4}))}), "") << "nothing of term 2 is committed";
   core_.says.commit = LogIndex(2);
-  EXPECT_EQ(judge(invariant, {change(3, 2, of({1, 2, 3, 4}))}), "");
-  EXPECT_EQ(judge(invariant, {change(3, 2, of({4, 5, 6}, {1, 2, 3}))}), "") << "both halves agree";
-  EXPECT_NE(judge(invariant, {change(3, 2, of({1, 4, 5}))}), "") << "2 and 3, and 4 and 5";
+  EXPECT_EQ(check_effect(invariant, {change(3, 2, of({1, 2, 3, 4}))}), "");
+  EXPECT_EQ(check_effect(invariant, {change(3, 2, of({4, 5, 6}, {1, 2, 3}))}), "") << "both halves agree";
+  EXPECT_NE(check_effect(invariant, {change(3, 2, of({1, 4, 5}))}), "") << "2 and 3, and 4 and 5";
   write({change(3, 2, of({1, 2, 3, 4}))});
-  EXPECT_NE(judge(invariant, {change(4, 2, of({1, 2, 3}))}), "") << "the one before is not committed";
+  EXPECT_NE(check_effect(invariant, {change(4, 2, of({1, 2, 3}))}), "") << "the one before is not committed";
   core_.says.commit = LogIndex(3);
-  EXPECT_EQ(judge(invariant, {change(4, 2, of({1, 2, 3}))}), "");
+  EXPECT_EQ(check_effect(invariant, {change(4, 2, of({1, 2, 3}))}), "");
 }
 
 TEST_F(MembershipInvariants, I21TheMembershipInUseIsInTheLog) {
-  MembershipOfLog latest(memberships_, true);
-  MembershipOfLog committed(memberships_, false);
+  MembershipMatchesLog latest(memberships_, true);
+  MembershipMatchesLog committed(memberships_, false);
   const auto says = [&](Invariant& invariant) { return invariant.on_status(1, kGroup, core_.says, LogIndex()); };
   EXPECT_EQ(says(latest), "");
   EXPECT_EQ(says(committed), "");
@@ -102,7 +102,7 @@ TEST_F(MembershipInvariants, I22LearnersDoNotElect) {
   consensus::CoreFactory protocol;
   protocol.vote_of = [](ByteView message) {
     return std::optional(consensus::Vote{
-        .kind = message == "asked" ? consensus::Vote::Kind::asked : consensus::Vote::Kind::given, .term = Term(2)});
+        .kind = message == "asked" ? consensus::Vote::Kind::requested : consensus::Vote::Kind::given, .term = Term(2)});
   };
   OnlyVotersElect invariant(protocol, {});
   const auto vote = [&](std::uint32_t node) {
@@ -143,11 +143,11 @@ TEST_F(MembershipInvariants, I23TruncatingRestoresTheEarlierMembership) {
   RollbackRestoresMembership invariant(memberships_);
   write({noop(1, 1), change(2, 1, of({1, 2}))});
   core_.says.membership = of({1, 2});
-  EXPECT_NE(judge(invariant, {consensus::TruncateFrom{LogIndex(2)}}), "");
-  EXPECT_EQ(judge(invariant, {consensus::TruncateFrom{LogIndex(3)}}), "");
+  EXPECT_NE(check_effect(invariant, {consensus::TruncateFrom{LogIndex(2)}}), "");
+  EXPECT_EQ(check_effect(invariant, {consensus::TruncateFrom{LogIndex(3)}}), "");
   core_.says.membership = of({1, 2, 3});
-  EXPECT_EQ(judge(invariant, {consensus::TruncateFrom{LogIndex(2)}, noop(2, 2)}), "");
-  EXPECT_NE(judge(invariant, {consensus::TruncateFrom{LogIndex(2)}, change(2, 2, of({2, 3}))}), "")
+  EXPECT_EQ(check_effect(invariant, {consensus::TruncateFrom{LogIndex(2)}, noop(2, 2)}), "");
+  EXPECT_NE(check_effect(invariant, {consensus::TruncateFrom{LogIndex(2)}, change(2, 2, of({2, 3}))}), "")
       << "another change in its place";
 }
 

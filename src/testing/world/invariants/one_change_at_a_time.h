@@ -9,23 +9,23 @@
 
 #include "testing/world/invariants/invariant.h"
 #include "testing/world/invariants/phase_2_quorum.h"
-#include "testing/world/ledger.h"
-#include "testing/world/membership_ledger.h"
+#include "testing/world/log_tracker.h"
+#include "testing/world/membership_tracker.h"
 
 namespace quorate::sim {
 
 class OneChangeAtATime : public Invariant {
  public:
-  OneChangeAtATime(const Ledger& ledger, const MembershipLedger& memberships)
-      : ledger_(ledger), memberships_(memberships) {}
+  OneChangeAtATime(const LogTracker& logs, const MembershipTracker& memberships)
+      : logs_(logs), memberships_(memberships) {}
   [[nodiscard]] std::string_view id() const override { return "I-20"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     const auto* persist = std::get_if<consensus::Persist>(&effect);
-    const std::optional<MembershipLedger::Version> now =
+    const std::optional<MembershipTracker::Version> now =
         persist == nullptr ? std::nullopt : memberships_.new_latest(replica, *persist);
-    const MembershipLedger::Version& before = memberships_.of(replica).back();
+    const MembershipTracker::Version& before = memberships_.of(replica).back();
     if (!now || now->id.index <= before.id.index) {
       return {};
     }
@@ -39,7 +39,7 @@ class OneChangeAtATime : public Invariant {
     if (before.id.index > status.commit) {
       return who + ", while the change at " + std::to_string(before.id.index.value()) + " is not committed";
     }
-    if (ledger_.term_at(replica, status.commit) != status.term) {
+    if (logs_.term_at(replica, status.commit) != status.term) {
       return who + " before it has committed an entry of its own term";
     }
     return share_a_node(before.membership, now->membership)
@@ -64,8 +64,8 @@ class OneChangeAtATime : public Invariant {
     return true;
   }
 
-  const Ledger& ledger_;
-  const MembershipLedger& memberships_;
+  const LogTracker& logs_;
+  const MembershipTracker& memberships_;
 };
 
 }  // namespace quorate::sim

@@ -13,7 +13,7 @@ class OneValuePerCell : public Invariant {
  public:
   [[nodiscard]] std::string_view id() const override { return "I-40"; }
 
-  [[nodiscard]] std::string on_chosen(const ReplicaName& replica, const consensus::Chosen& chosen,
+  [[nodiscard]] std::string on_chosen(const ReplicaId& replica, const consensus::Chosen& chosen,
                                       const consensus::Core& /*core*/) override {
     const auto [known, is_new] =
         decided_.try_emplace({replica.group, std::string(chosen.cell.view())}, std::string(chosen.value.view()));

@@ -4,16 +4,16 @@
 // in a given term). For every protocol.
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
+#include "testing/world/log_tracker.h"
 
 namespace quorate::sim {
 
 class OneValuePerTerm : public Invariant {
  public:
-  explicit OneValuePerTerm(const Ledger& ledger) : ledger_(ledger) {}
+  explicit OneValuePerTerm(const LogTracker& logs) : logs_(logs) {}
   [[nodiscard]] std::string_view id() const override { return "I-41"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& /*core*/) override {
     const auto* persist = std::get_if<consensus::Persist>(&effect);
     if (persist == nullptr) {
@@ -21,8 +21,8 @@ class OneValuePerTerm : public Invariant {
     }
     for (const consensus::PersistOp& op : persist->ops) {
       const auto* put = std::get_if<consensus::Put>(&op);
-      const std::uint64_t known = put == nullptr ? 0 : ledger_.value_of(replica.group, put->entry.id);
-      if (known != 0 && known != Ledger::value_of(put->entry)) {
+      const std::uint64_t known = put == nullptr ? 0 : logs_.value_of(replica.group, put->entry.id);
+      if (known != 0 && known != LogTracker::value_of(put->entry)) {
         return "node " + std::to_string(replica.node) + " of group " + std::to_string(replica.group.value()) +
                " writes " + std::to_string(put->entry.id.index.value()) + " of term " +
                std::to_string(put->entry.id.term.value()) + " with another value than before";
@@ -32,7 +32,7 @@ class OneValuePerTerm : public Invariant {
   }
 
  private:
-  const Ledger& ledger_;
+  const LogTracker& logs_;
 };
 
 }  // namespace quorate::sim

@@ -20,7 +20,7 @@ class OnlyVotersElect : public Invariant {
       : promise_in_(protocol.promise_in), vote_of_(protocol.vote_of), sizes_(sizes) {}
   [[nodiscard]] std::string_view id() const override { return "I-22"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     if (const auto* send = std::get_if<consensus::Send>(&effect)) {
       note(replica, *send);
@@ -49,10 +49,10 @@ class OnlyVotersElect : public Invariant {
   }
 
  private:
-  void note(const ReplicaName& replica, const consensus::Send& send) {
+  void note(const ReplicaId& replica, const consensus::Send& send) {
     if (vote_of_ != nullptr) {
       const std::optional<consensus::Vote> vote = vote_of_(send.message.view());
-      if (vote && vote->kind != consensus::Vote::Kind::asked) {
+      if (vote && vote->kind != consensus::Vote::Kind::requested) {
         given_[{replica.group, vote->term, send.to}].insert(replica.id());
       }
     } else if (promise_in_ != nullptr) {

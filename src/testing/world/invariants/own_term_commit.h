@@ -3,23 +3,23 @@
 // figure 8; R-01). For protocols whose ids identify a prefix. In others each entry is decided separately, in any term.
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
+#include "testing/world/log_tracker.h"
 
 namespace quorate::sim {
 
 class OwnTermCommit : public Invariant {
  public:
-  explicit OwnTermCommit(const Ledger& ledger) : ledger_(ledger) {}
+  explicit OwnTermCommit(const LogTracker& logs) : logs_(logs) {}
   [[nodiscard]] std::string_view id() const override { return "I-14"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     const auto* commit = std::get_if<consensus::Commit>(&effect);
     if (commit == nullptr) {
       return {};
     }
     const consensus::CoreStatus status = core.status();
-    const Term term = ledger_.term_at(replica, commit->up_to);
+    const Term term = logs_.term_at(replica, commit->up_to);
     if (status.role != consensus::Role::leader || term == Term() || term == status.term) {
       return {};
     }
@@ -29,7 +29,7 @@ class OwnTermCommit : public Invariant {
   }
 
  private:
-  const Ledger& ledger_;
+  const LogTracker& logs_;
 };
 
 }  // namespace quorate::sim

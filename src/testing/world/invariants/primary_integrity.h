@@ -7,16 +7,16 @@
 #include <map>
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
+#include "testing/world/log_tracker.h"
 
 namespace quorate::sim {
 
 class PrimaryIntegrity : public Invariant {
  public:
-  explicit PrimaryIntegrity(const Ledger& ledger) : ledger_(ledger) {}
+  explicit PrimaryIntegrity(const LogTracker& logs) : logs_(logs) {}
   [[nodiscard]] std::string_view id() const override { return "I-37"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     std::map<Term, Lead>& leads = leads_[replica.group];
     if (const auto* persist = std::get_if<consensus::Persist>(&effect)) {
@@ -31,7 +31,7 @@ class PrimaryIntegrity : public Invariant {
       return {};
     }
     const auto* commit = std::get_if<consensus::Commit>(&effect);
-    const Term term = commit == nullptr ? Term() : ledger_.term_at(replica, commit->up_to);
+    const Term term = commit == nullptr ? Term() : logs_.term_at(replica, commit->up_to);
     if (term.is_none()) {
       return {};
     }
@@ -55,7 +55,7 @@ class PrimaryIntegrity : public Invariant {
     bool is_established = false;
   };
 
-  const Ledger& ledger_;
+  const LogTracker& logs_;
   std::map<GroupId, std::map<Term, Lead>> leads_;
 };
 

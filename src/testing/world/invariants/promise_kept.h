@@ -22,7 +22,7 @@ class PromiseKept : public Invariant {
   explicit PromiseKept(PromiseIn promise_in) : promise_in_(promise_in) {}
   [[nodiscard]] std::string_view id() const override { return "I-42"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     const auto* send = std::get_if<consensus::Send>(&effect);
     const std::optional<consensus::ImpliedPromise> promise =
@@ -32,7 +32,7 @@ class PromiseKept : public Invariant {
     }
     Promises& promises = promises_[replica];
     if (core.status().loss.kind == consensus::Loss::Kind::promises) {
-      promises.told.clear();
+      promises.reported.clear();
     }
     const std::string cell(promise->cell);
     const Ballot ballot{promise->term, promise->incarnation};
@@ -41,7 +41,7 @@ class PromiseKept : public Invariant {
       release(promises);
       return {};
     }
-    Ballot promised = promises.told[cell];
+    Ballot promised = promises.reported[cell];
     for (const Held& held : promises.held) {
       promised = held.cell == cell ? std::max(promised, held.ballot) : promised;
     }
@@ -53,7 +53,7 @@ class PromiseKept : public Invariant {
            std::to_string(promised.first.value());
   }
 
-  void on_durable(const ReplicaName& replica, WriteSeq write_seq) override {
+  void on_durable(const ReplicaId& replica, WriteSeq write_seq) override {
     Promises& promises = promises_[replica];
     promises.durable = write_seq;
     release(promises);
@@ -77,20 +77,20 @@ class PromiseKept : public Invariant {
     Ballot ballot;
   };
   struct Promises {
-    std::map<std::string, Ballot> told;  ///< for each cell, the highest promise that was sent
+    std::map<std::string, Ballot> reported;  ///< for each cell, the highest promise that was sent
     WriteSeq durable;                    ///< the last durable write of this incarnation
     std::deque<Held> held;
   };
   static void release(Promises& promises) {
     while (!promises.held.empty() && promises.held.front().after <= promises.durable) {
-      Ballot& told = promises.told[promises.held.front().cell];
-      told = std::max(told, promises.held.front().ballot);
+      Ballot& reported = promises.reported[promises.held.front().cell];
+      reported = std::max(reported, promises.held.front().ballot);
       promises.held.pop_front();
     }
   }
 
   PromiseIn promise_in_;
-  std::map<ReplicaName, Promises> promises_;
+  std::map<ReplicaId, Promises> promises_;
 };
 
 }  // namespace quorate::sim

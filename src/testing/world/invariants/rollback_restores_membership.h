@@ -4,23 +4,23 @@
 // membership.
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/membership_ledger.h"
+#include "testing/world/membership_tracker.h"
 
 namespace quorate::sim {
 
 class RollbackRestoresMembership : public Invariant {
  public:
-  explicit RollbackRestoresMembership(const MembershipLedger& memberships) : memberships_(memberships) {}
+  explicit RollbackRestoresMembership(const MembershipTracker& memberships) : memberships_(memberships) {}
   [[nodiscard]] std::string_view id() const override { return "I-23"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     const auto* persist = std::get_if<consensus::Persist>(&effect);
     if (persist == nullptr) {
       return {};
     }
-    const MembershipLedger::Version& before = memberships_.of(replica).back();
-    const std::optional<MembershipLedger::Version> now = memberships_.new_latest(replica, *persist);
+    const MembershipTracker::Version& before = memberships_.of(replica).back();
+    const std::optional<MembershipTracker::Version> now = memberships_.new_latest(replica, *persist);
     if (!now || now->id.index > before.id.index || now->membership == core.status().membership) {
       return {};
     }
@@ -30,7 +30,7 @@ class RollbackRestoresMembership : public Invariant {
   }
 
  private:
-  const MembershipLedger& memberships_;
+  const MembershipTracker& memberships_;
 };
 
 }  // namespace quorate::sim

@@ -24,7 +24,7 @@ class SafeCellProposals : public Invariant {
       : promise_in_(promise_in), sizes_(sizes) {}
   [[nodiscard]] std::string_view id() const override { return "I-43"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     const std::size_t quorum = quorum_of(core);
     const auto* send = std::get_if<consensus::Send>(&effect);
@@ -46,13 +46,13 @@ class SafeCellProposals : public Invariant {
     return {};
   }
 
-  [[nodiscard]] std::string on_chosen(const ReplicaName& replica, const consensus::Chosen& chosen,
+  [[nodiscard]] std::string on_chosen(const ReplicaId& replica, const consensus::Chosen& chosen,
                                       const consensus::Core& core) override {
     return check_decided(replica, {replica.group, std::string(chosen.cell.view())}, std::string(chosen.value.view()),
                          quorum_of(core));
   }
 
-  void on_durable(const ReplicaName& replica, WriteSeq write_seq) override {
+  void on_durable(const ReplicaId& replica, WriteSeq write_seq) override {
     durable_[replica] = write_seq;
     release(replica, quorum_);
   }
@@ -74,7 +74,7 @@ class SafeCellProposals : public Invariant {
     return sizes_.phase_2_of(core.status().membership.voters.size());
   }
 
-  std::string check_proposal(const ReplicaName& replica, const Cell& cell, const Ballot& ballot,
+  std::string check_proposal(const ReplicaId& replica, const Cell& cell, const Ballot& ballot,
                              const std::string& value) {
     const auto [known, is_new] = proposals_[cell].try_emplace(ballot, Proposal{value, {}});
     const std::string who = "node " + std::to_string(replica.node) + " of group " +
@@ -90,7 +90,7 @@ class SafeCellProposals : public Invariant {
     return {};
   }
 
-  std::string check_decided(const ReplicaName& replica, const Cell& cell, const std::string& value,
+  std::string check_decided(const ReplicaId& replica, const Cell& cell, const std::string& value,
                             std::size_t quorum) {
     // The latest ballot counts, because in an earlier one the proposer's own acceptor may have refused.
     for (const auto& [ballot, proposal] : std::views::reverse(proposals_[cell])) {
@@ -103,7 +103,7 @@ class SafeCellProposals : public Invariant {
            cell.second + " for " + value + ", which no quorum has accepted";
   }
 
-  void release(const ReplicaName& replica, std::size_t quorum) {
+  void release(const ReplicaId& replica, std::size_t quorum) {
     const WriteSeq durable = durable_[replica];
     std::erase_if(held_, [&](const auto& held) {
       const auto& [who, after, cell, ballot] = held;
@@ -123,8 +123,8 @@ class SafeCellProposals : public Invariant {
   const quorum::PhaseSizes sizes_;
   std::map<Cell, std::map<Ballot, Proposal>> proposals_;
   std::map<Cell, std::pair<Ballot, std::string>> chosen_;
-  std::set<std::tuple<ReplicaName, WriteSeq, Cell, Ballot>> held_;  ///< acceptances that wait until a write is durable
-  std::map<ReplicaName, WriteSeq> durable_;
+  std::set<std::tuple<ReplicaId, WriteSeq, Cell, Ballot>> held_;  ///< acceptances that wait until a write is durable
+  std::map<ReplicaId, WriteSeq> durable_;
   std::size_t quorum_ = 1;
 };
 

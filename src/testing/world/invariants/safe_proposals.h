@@ -6,16 +6,16 @@
 #include <map>
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
+#include "testing/world/log_tracker.h"
 
 namespace quorate::sim {
 
 class SafeProposals : public Invariant {
  public:
-  explicit SafeProposals(const Ledger& ledger) : ledger_(ledger) {}
+  explicit SafeProposals(const LogTracker& logs) : logs_(logs) {}
   [[nodiscard]] std::string_view id() const override { return "I-43"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& core) override {
     const auto* persist = std::get_if<consensus::Persist>(&effect);
     const auto* commit = std::get_if<consensus::Commit>(&effect);
@@ -34,7 +34,7 @@ class SafeProposals : public Invariant {
     }
     for (const consensus::PersistOp& op : persist->ops) {
       const auto* put = std::get_if<consensus::Put>(&op);
-      if (put == nullptr || put->entry.id.term != status.term || ledger_.value_of(replica.group, put->entry.id) != 0) {
+      if (put == nullptr || put->entry.id.term != status.term || logs_.value_of(replica.group, put->entry.id) != 0) {
         continue;  // not new: proposed before, by this leader or another
       }
       for (auto [term, up_to] : decided) {
@@ -50,7 +50,7 @@ class SafeProposals : public Invariant {
   }
 
  private:
-  const Ledger& ledger_;
+  const LogTracker& logs_;
   std::map<GroupId, std::map<Term, LogIndex>> decided_;  ///< the commit index that the leader of each term reached
 };
 

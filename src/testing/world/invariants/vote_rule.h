@@ -18,25 +18,25 @@
 #include <utility>
 
 #include "testing/world/invariants/invariant.h"
-#include "testing/world/ledger.h"
+#include "testing/world/log_tracker.h"
 
 namespace quorate::sim {
 
 class VoteRule : public Invariant {
  public:
   using VoteOf = std::optional<consensus::Vote> (*)(ByteView message);
-  VoteRule(const Ledger& ledger, VoteOf vote_of) : ledger_(ledger), vote_of_(vote_of) {}
+  VoteRule(const LogTracker& logs, VoteOf vote_of) : logs_(logs), vote_of_(vote_of) {}
   [[nodiscard]] std::string_view id() const override { return "I-16"; }
 
-  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                       const consensus::Core& /*core*/) override {
     const auto* send = std::get_if<consensus::Send>(&effect);
     const std::optional<consensus::Vote> vote = send == nullptr ? std::nullopt : vote_of_(send->message.view());
     if (!vote) {
       return {};
     }
-    if (vote->kind == consensus::Vote::Kind::asked) {
-      asked_[{replica.group, replica.id(), vote->term}] = vote->last;
+    if (vote->kind == consensus::Vote::Kind::requested) {
+      requested_[{replica.group, replica.id(), vote->term}] = vote->last;
       return give(replica, *send, vote->term, replica.id());
     }
     const bool is_late = leads_.contains({replica.group, vote->term, send->to});
@@ -45,9 +45,9 @@ class VoteRule : public Invariant {
       return twice;
     }
     given_[replica].compared.insert({vote->term, send->to});
-    const auto asked = asked_.find({replica.group, send->to, vote->term});
-    const EntryId own = ledger_.last_of(replica);
-    if (vote->kind == consensus::Vote::Kind::conditional || (asked != asked_.end() && !is_newer(own, asked->second))) {
+    const auto requested = requested_.find({replica.group, send->to, vote->term});
+    const EntryId own = logs_.last_of(replica);
+    if (vote->kind == consensus::Vote::Kind::conditional || (requested != requested_.end() && !is_newer(own, requested->second))) {
       return {};
     }
     return name_of(replica) + ", whose log ends at " + std::to_string(own.index.value()) + " of term " +
@@ -62,7 +62,7 @@ class VoteRule : public Invariant {
     return {};
   }
 
-  void on_durable(const ReplicaName& replica, WriteSeq write_seq) override {
+  void on_durable(const ReplicaId& replica, WriteSeq write_seq) override {
     Given& given = given_[replica];
     given.durable = write_seq;
     release(given);
@@ -84,28 +84,28 @@ class VoteRule : public Invariant {
     NodeId candidate;
   };
   struct Given {
-    std::map<Term, NodeId> told;
+    std::map<Term, NodeId> reported;
     WriteSeq durable;  ///< the last durable write of this incarnation
     std::deque<Held> held;
     std::set<std::pair<Term, NodeId>> compared;  ///< terms and candidates
   };
 
   static bool is_newer(EntryId a, EntryId b) { return std::tie(a.term, a.index) > std::tie(b.term, b.index); }
-  static std::string name_of(const ReplicaName& replica) {
+  static std::string name_of(const ReplicaId& replica) {
     return "node " + std::to_string(replica.node) + " of group " + std::to_string(replica.group.value());
   }
 
   static void release(Given& given) {
     while (!given.held.empty() && given.held.front().after <= given.durable) {
-      given.told[given.held.front().term] = given.held.front().candidate;
+      given.reported[given.held.front().term] = given.held.front().candidate;
       given.held.pop_front();
     }
   }
 
-  std::string give(const ReplicaName& replica, const consensus::Send& send, Term term, NodeId candidate) {
+  std::string give(const ReplicaId& replica, const consensus::Send& send, Term term, NodeId candidate) {
     Given& given = given_[replica];
-    const auto told = given.told.find(term);
-    const bool is_other = told != given.told.end() && told->second != candidate;
+    const auto reported = given.reported.find(term);
+    const bool is_other = reported != given.reported.end() && reported->second != candidate;
     const bool is_other_held = std::ranges::any_of(
         given.held, [&](const Held& held) { return held.term == term && held.candidate != candidate; });
     if (is_other || is_other_held) {
@@ -116,10 +116,10 @@ class VoteRule : public Invariant {
     return {};
   }
 
-  const Ledger& ledger_;
+  const LogTracker& logs_;
   VoteOf vote_of_;
-  std::map<std::tuple<GroupId, NodeId, Term>, EntryId> asked_;  ///< for each candidate, the last entry of its log
-  std::map<ReplicaName, Given> given_;
+  std::map<std::tuple<GroupId, NodeId, Term>, EntryId> requested_;  ///< for each candidate, the last entry of its log
+  std::map<ReplicaId, Given> given_;
   std::set<std::tuple<GroupId, Term, NodeId>> leads_;
 };
 

@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "codec/json.h"
-#include "zookeeper/api/figures.h"
+#include "zookeeper/api/number_format.h"
 #include "zookeeper/api/four_letter_words.h"
 
 namespace quorate::zookeeper {
@@ -45,7 +45,7 @@ std::string in_snake_case(std::string_view name) {
 }
 
 void configuration(json::Object& out, const ServerReport& server) {
-  for_each_pair(server.facts.settings(), '=', [&](std::string_view key, std::string_view value) {
+  for_each_pair(server.info.settings(), '=', [&](std::string_view key, std::string_view value) {
     if (!key.starts_with("server.") && !key.ends_with("Size") && key != "version") {
       out.add(in_snake_case(key), json_value(value));
     }
@@ -54,13 +54,13 @@ void configuration(json::Object& out, const ServerReport& server) {
 
 void environment(json::Object& out, const ServerReport& server) {
   out.text("zookeeper.version", server.version);
-  for_each_pair(server.facts.environment(), '=',
+  for_each_pair(server.info.environment(), '=',
                 [&](std::string_view key, std::string_view value) { out.text(key, value); });
 }
 
 void monitor(json::Object& out, const ServerReport& server) {
   constexpr std::string_view kPrefix = "zk_";
-  for_each_pair(answer_word("mntr", server), '\t', [&](std::string_view key, std::string_view value) {
+  for_each_pair(word_response("mntr", server), '\t', [&](std::string_view key, std::string_view value) {
     out.add(key.substr(kPrefix.size()), json_value(value));
   });
 }
@@ -99,7 +99,7 @@ void connections(json::Object& out, const ServerReport& server) {
 }
 
 void dirs(json::Object& out, const ServerReport& server) {
-  const DirectorySizes sizes = server.facts.directory_sizes();
+  const DirectorySizes sizes = server.info.directory_sizes();
   out.number("datadir_size", sizes.data_bytes).number("logdir_size", sizes.log_bytes);
 }
 
@@ -122,7 +122,7 @@ std::string groups(const std::map<std::string, std::vector<std::string>>& values
 
 void dump(json::Object& out, const ServerReport& server) {
   std::map<std::string, std::vector<std::string>> expiring;
-  for (const service::ZnodeSessionReport& session : server.service.report_sessions()) {
+  for (const ZnodeSessionReport& session : server.service.report_sessions()) {
     if (session.remaining) {
       expiring[std::to_string(server.now.unix_ms + session.remaining->count())].push_back(std::to_string(session.id));
     }
@@ -132,13 +132,13 @@ void dump(json::Object& out, const ServerReport& server) {
 }
 
 void leader(json::Object& out, const ServerReport& server) {
-  const AdminFacts facts = server.facts.admin();
-  out.flag("is_leader", server.tree.is_leader).number("leader_id", facts.leader_id).text("leader_ip", facts.leader_ip);
+  const AdminInfo info = server.info.admin();
+  out.flag("is_leader", server.tree.is_leader).number("leader_id", info.leader_id).text("leader_ip", info.leader_ip);
 }
 
 void observers(json::Object& out, const ServerReport& server) {
   std::vector<std::string> list;
-  for (const AdminFacts::Observer& one : server.facts.admin().observers) {
+  for (const AdminInfo::Observer& one : server.info.admin().observers) {
     list.push_back(json::Object()
                        .text("remote_socket_address", one.address)
                        .number("sid", one.id)
@@ -146,15 +146,15 @@ void observers(json::Object& out, const ServerReport& server) {
                        .number("queued_packets", one.missing_entries)
                        .done());
   }
-  out.number("synced_observers", server.facts.ensemble().synced_observers).add("observers", json::list(list));
+  out.number("synced_observers", server.info.ensemble().synced_observers).add("observers", json::list(list));
 }
 
 void system_properties(json::Object& out, const ServerReport& server) {
-  for_each_pair(server.facts.system_properties(), '=',
+  for_each_pair(server.info.system_properties(), '=',
                 [&](std::string_view key, std::string_view value) { out.text(key, value); });
 }
 
-std::string sizes_of(const service::SizeRange& range) {
+std::string sizes_of(const SizeRange& range) {
   return json::Object()
       .number("last_buffer_size", range.last)
       .number("min_buffer_size", range.min)
@@ -164,13 +164,13 @@ std::string sizes_of(const service::SizeRange& range) {
 
 void server_stats(json::Object& out, const ServerReport& server) {
   const ServerTraffic& traffic = server.traffic;
-  const DirectorySizes sizes = server.facts.directory_sizes();
-  const std::string_view state = mode_of(server, server.facts.ensemble());
+  const DirectorySizes sizes = server.info.directory_sizes();
+  const std::string_view state = mode_of(server, server.info.ensemble());
   json::Object stats;
   stats.number("packets_sent", traffic.sent)
       .number("packets_received", traffic.received)
       .number("fsync_threshold_exceed_count", 0)
-      .add("client_response_stats", sizes_of(traffic.answer_bytes))
+      .add("client_response_stats", sizes_of(traffic.response_bytes))
       .flag("provider_null", false)
       .number("uptime", in_ms(server.uptime))
       .text("server_state", state)
@@ -188,7 +188,7 @@ void server_stats(json::Object& out, const ServerReport& server) {
   out.text("version", server.version)
       .flag("read_only", server.tree.is_read_only)
       .add("server_stats", stats.done())
-      .add("client_response", sizes_of(traffic.answer_bytes));
+      .add("client_response", sizes_of(traffic.response_bytes));
   if (state == "leader") {
     out.add("proposal_stats", sizes_of(server.tree.proposals));
   }
@@ -202,7 +202,7 @@ void stats(json::Object& out, const ServerReport& server) {
 
 void voting_view(json::Object& out, const ServerReport& server) {
   json::Object all;
-  for (const AdminFacts::Server& one : server.facts.admin().servers) {
+  for (const AdminInfo::Server& one : server.info.admin().servers) {
     if (!one.votes) {
       continue;
     }
@@ -253,16 +253,16 @@ std::string address_set(std::string_view address) {
 }
 
 void zabstate(json::Object& out, const ServerReport& server) {
-  const AdminFacts facts = server.facts.admin();
-  const auto self = std::ranges::find(facts.servers, facts.own_id, &AdminFacts::Server::id);
-  const AdminFacts::Server known = self == facts.servers.end() ? AdminFacts::Server() : *self;
+  const AdminInfo info = server.info.admin();
+  const auto self = std::ranges::find(info.servers, info.own_id, &AdminInfo::Server::id);
+  const AdminInfo::Server known = self == info.servers.end() ? AdminInfo::Server() : *self;
   const auto zxid = static_cast<std::uint64_t>(server.tree.zxid);
-  out.number("myid", facts.own_id)
+  out.number("myid", info.own_id)
       .flag("is_leader", server.tree.is_leader)
       .add("quorum_address", address_set(known.address))
       .add("election_address", address_set(known.election))
       .text("client_address", known.clients)
-      .flag("voting", facts.votes)
+      .flag("voting", info.votes)
       .text("last_zxid", in_hex(server.tree.zxid))
       .number("zab_epoch", zxid >> 32U)
       .number("zab_counter", zxid & 0xFFFF'FFFFU)
@@ -274,7 +274,7 @@ void nothing(json::Object& /*out*/, const ServerReport& /*server*/) {}
 struct Command {
   std::string_view name;
   std::string_view other_names;  ///< separated by spaces
-  void (*answer)(json::Object& out, const ServerReport& server);
+  void (*handler)(json::Object& out, const ServerReport& server);
   bool needs_leader = true;
 };
 
@@ -290,13 +290,13 @@ constexpr Command kCommands[] = {
     {"hash", "", nothing},  // AdminServer handles `hash` and the commands that change something or send a file
     {"initial_configuration", "icfg",
      [](json::Object& out, const ServerReport& server) {
-       out.text("initial_configuration", server.facts.admin().server_lines);
+       out.text("initial_configuration", server.info.admin().server_lines);
      }},
     {"is_read_only", "isro",
      [](json::Object& out, const ServerReport& server) { out.flag("read_only", server.tree.is_read_only); }},
     {"last_snapshot", "lsnp",
      [](json::Object& out, const ServerReport& server) {
-       const service::SavedState& saved = server.tree.saved;
+       const SavedState& saved = server.tree.saved;
        out.text("zxid", in_hex(saved.zxid).substr(2)).number("timestamp", saved.unix_s);
      }},
     {"leader", "lead", leader},
@@ -345,14 +345,14 @@ std::string list_admin_commands(std::string_view url) {
   return html;
 }
 
-std::string answer_admin_command(std::string_view command, const ServerReport& server) {
+std::string admin_command_response(std::string_view command, const ServerReport& server) {
   const Command& known = *std::ranges::find(kCommands, command, &Command::name);
   if (known.needs_leader && !server.tree.is_serving && !server.tree.is_read_only) {
     return refuse_admin_command(command, "This ZooKeeper instance is not currently serving requests");
   }
   json::Object out;
   out.text("command", command).add("error", "null");
-  known.answer(out, server);
+  known.handler(out, server);
   return out.done() + "\n";
 }
 

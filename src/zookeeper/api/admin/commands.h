@@ -22,7 +22,7 @@ namespace quorate::zookeeper {
 [[nodiscard]] std::string list_admin_commands(std::string_view url);
 
 /// The JSON answer. `command`: a primary name. A command that resets something must have been executed already.
-[[nodiscard]] std::string answer_admin_command(std::string_view command, const ServerReport& server);
+[[nodiscard]] std::string admin_command_response(std::string_view command, const ServerReport& server);
 
 /// An answer that has only an error.
 [[nodiscard]] std::string refuse_admin_command(std::string_view command, std::string_view error);

@@ -7,7 +7,7 @@
 
 #include "codec/json.h"
 #include "zookeeper/api/admin/commands.h"
-#include "zookeeper/api/logins/credentials.h"
+#include "zookeeper/api/auth/credentials.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -60,7 +60,7 @@ void AdminServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Http
   const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   const bool is_snapshot = path == url_ + "/snapshot" || path == url_ + "/snap";
   if (!is_snapshot && path != url_ + "/hash") {
-    if (std::optional<rpc::HttpResponse> response = answer(request, responder)) {
+    if (std::optional<rpc::HttpResponse> response = make_response(request, responder)) {
       responder->respond(std::move(*response));
     }
   } else if (std::optional<rpc::HttpResponse> refusal = is_snapshot ? refuse_snapshot(request) : refuse_digest()) {
@@ -73,7 +73,7 @@ void AdminServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Http
 }
 
 std::optional<rpc::HttpResponse> AdminServer::refuse_digest() const {
-  const service::ZnodeStats tree = service_.stats();
+  const ZnodeStats tree = service_.stats();
   if (!tree.is_serving && !tree.is_read_only) {
     return json_response(refuse_admin_command("hash", "This ZooKeeper instance is not currently serving requests"));
   }
@@ -82,19 +82,19 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_digest() const {
              : std::nullopt;
 }
 
-std::optional<std::vector<znode::Identity>> AdminServer::identities_of(const rpc::HttpRequest& request) const {
+std::optional<std::vector<tree::Identity>> AdminServer::identities_of(const rpc::HttpRequest& request) const {
   constexpr std::string_view kScheme = "digest ";
   const std::string_view proof = request.header("authorization");
-  std::optional<znode::Identity> user =
+  std::optional<tree::Identity> user =
       proof.starts_with(kScheme) ? identity_of("digest", proof.substr(kScheme.size()), {}) : std::nullopt;
   return user ? std::optional(front_end_.identities_of(std::move(*user))) : std::nullopt;
 }
 
 // The order of the checks, their codes and texts are ZooKeeper's.
-std::optional<rpc::HttpResponse> AdminServer::refuse_stranger(std::string_view command,
+std::optional<rpc::HttpResponse> AdminServer::refuse_unauthorized(std::string_view command,
                                                               const rpc::HttpRequest& request) const {
-  const auto refuse = [command](int status, std::string_view why) {
-    return json_response(refuse_admin_command(command, why), status);
+  const auto refuse = [command](int status, std::string_view reason) {
+    return json_response(refuse_admin_command(command, reason), status);
   };
   const std::string_view proof = request.header("authorization");
   if (proof.empty()) {
@@ -104,7 +104,7 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_stranger(std::string_view c
   if (scheme != "digest" || scheme.size() == proof.size()) {
     return refuse(401, "Not authenticated");
   }
-  const std::optional<std::vector<znode::Identity>> identities = identities_of(request);
+  const std::optional<std::vector<tree::Identity>> identities = identities_of(request);
   if (!identities || !service_.has_root(*identities)) {
     return refuse(403, "Not authorized");
   }
@@ -112,14 +112,14 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_stranger(std::string_view c
 }
 
 std::optional<rpc::HttpResponse> AdminServer::refuse_snapshot(const rpc::HttpRequest& request) const {
-  const auto refuse = [](int status, std::string_view why) {
-    return json_response(refuse_admin_command("snapshot", why), status);
+  const auto refuse = [](int status, std::string_view reason) {
+    return json_response(refuse_admin_command("snapshot", reason), status);
   };
-  const service::ZnodeStats tree = service_.stats();
+  const ZnodeStats tree = service_.stats();
   if (tree.has_leader && !tree.is_serving) {  // a leaderless server still sends its tree, as a last resort
     return refuse(503, "This ZooKeeper instance is not currently serving requests");
   }
-  if (std::optional<rpc::HttpResponse> refusal = refuse_stranger("snapshot", request)) {
+  if (std::optional<rpc::HttpResponse> refusal = refuse_unauthorized("snapshot", request)) {
     return refusal;
   }
   if (!sends_snapshots_) {
@@ -136,17 +136,17 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_snapshot(const rpc::HttpReq
 
 rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request) {
   static constexpr std::string_view kCommand = "shed_connections";
-  const auto refuse = [](int status, std::string_view why) {
-    return json_response(refuse_admin_command(kCommand, why), status);
+  const auto refuse = [](int status, std::string_view reason) {
+    return json_response(refuse_admin_command(kCommand, reason), status);
   };
   if (request.method != "POST") {
     return refuse(405, "shed_connections needs the method POST");
   }
-  if (const service::ZnodeStats tree = service_.stats(); !tree.is_serving && !tree.is_read_only) {
+  if (const ZnodeStats tree = service_.stats(); !tree.is_serving && !tree.is_read_only) {
     // The tree's access lists may be old.
     return refuse(503, "This ZooKeeper instance is not currently serving requests");
   }
-  if (std::optional<rpc::HttpResponse> refusal = refuse_stranger(kCommand, request)) {
+  if (std::optional<rpc::HttpResponse> refusal = refuse_unauthorized(kCommand, request)) {
     return std::move(*refusal);
   }
   const std::expected<std::int64_t, std::string_view> percentage = percentage_in(request.body);
@@ -163,7 +163,7 @@ rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request)
                        "\n");
 }
 
-std::optional<rpc::HttpResponse> AdminServer::answer(const rpc::HttpRequest& request,
+std::optional<rpc::HttpResponse> AdminServer::make_response(const rpc::HttpRequest& request,
                                                      const std::shared_ptr<rpc::HttpResponder>& responder) {
   const std::string_view target = request.target;
   std::string_view name = target.substr(0, target.find('?'));
@@ -210,7 +210,7 @@ std::optional<rpc::HttpResponse> AdminServer::answer(const rpc::HttpRequest& req
   } else if (command == "connection_stat_reset") {
     front_end_.reset_connections();
   }
-  return json_response(answer_admin_command(command, front_end_.report()));
+  return json_response(admin_command_response(command, front_end_.report()));
 }
 
 void AdminServer::schedule_slice() {
@@ -225,7 +225,7 @@ void AdminServer::collect_slice(std::uint64_t) {
     listed_.pop_front();
     ServerReport report = front_end_.report();
     report.listing = std::move(done.listing);
-    done.responder->respond(json_response(answer_admin_command(done.command, report)));
+    done.responder->respond(json_response(admin_command_response(done.command, report)));
   }
   schedule_slice();
 }

@@ -26,7 +26,7 @@ namespace quorate::zookeeper {
 class AdminServer final : public rpc::HttpHandler {
  public:
   /// `url`: where the commands are, such as "/commands".
-  AdminServer(FrontEnd& front_end, service::ZnodeService& service, const env::Clock& clock, env::Loop& loop,
+  AdminServer(FrontEnd& front_end, ZnodeService& service, const env::Clock& clock, env::Loop& loop,
               std::string url, bool sends_snapshots)
       : front_end_(front_end),
         service_(service),
@@ -48,23 +48,23 @@ class AdminServer final : public rpc::HttpHandler {
   };
 
   /// Nothing if the command needs a listing: `responder` gets its answer later.
-  [[nodiscard]] std::optional<rpc::HttpResponse> answer(const rpc::HttpRequest& request,
+  [[nodiscard]] std::optional<rpc::HttpResponse> make_response(const rpc::HttpRequest& request,
                                                         const std::shared_ptr<rpc::HttpResponder>& responder);
   void schedule_slice();
   void collect_slice(std::uint64_t);
   /// Closes a part of the clients' connections.
   [[nodiscard]] rpc::HttpResponse shed_connections(const rpc::HttpRequest& request);
   /// The identities that the header `Authorization` proves; nothing if it proves none.
-  [[nodiscard]] std::optional<std::vector<znode::Identity>> identities_of(const rpc::HttpRequest& request) const;
+  [[nodiscard]] std::optional<std::vector<tree::Identity>> identities_of(const rpc::HttpRequest& request) const;
   /// The refusal for a client that does not prove all permissions on the root. Nothing if the client proves them.
-  [[nodiscard]] std::optional<rpc::HttpResponse> refuse_stranger(std::string_view command,
+  [[nodiscard]] std::optional<rpc::HttpResponse> refuse_unauthorized(std::string_view command,
                                                                  const rpc::HttpRequest& request) const;
   /// The refusal if this client may not get a snapshot, else nothing.
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_snapshot(const rpc::HttpRequest& request) const;
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_digest() const;
 
   FrontEnd& front_end_;
-  service::ZnodeService& service_;
+  ZnodeService& service_;
   const env::Clock& clock_;
   const std::string url_;
   const bool sends_snapshots_;

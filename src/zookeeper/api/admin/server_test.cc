@@ -10,7 +10,7 @@
 
 #include "testing/fakes/loop.h"
 #include "zookeeper/api/fake_service_for_test.h"
-#include "zookeeper/api/logins/credentials.h"
+#include "zookeeper/api/auth/credentials.h"
 #include "zookeeper/files/format/server_state.h"
 #include "zookeeper/tree/store_world_for_test.h"
 
@@ -18,10 +18,10 @@ namespace quorate::zookeeper {
 namespace {
 
 struct KeptResponse final : rpc::HttpResponder {
-  void respond(rpc::HttpResponse answer) override { response = std::move(answer); }
+  void respond(rpc::HttpResponse given) override { response = std::move(given); }
   void set_producer(rpc::HttpProducer* the_producer) override { producer = the_producer; }
   void begin(rpc::HttpResponse head) override { response = std::move(head); }
-  void add(std::string piece) override { response.body += piece; }
+  void add(std::string chunk) override { response.body += chunk; }
   void end() override { has_ended = true; }
   void abort() override {}
   [[nodiscard]] std::size_t unsent_bytes() const override { return reads ? 0 : response.body.size(); }
@@ -33,7 +33,7 @@ struct KeptResponse final : rpc::HttpResponder {
 
 class AdminServerTest : public ::testing::Test {
  protected:
-  rpc::HttpResponse ask(const std::string& target) { return begin(target, {})->response; }
+  rpc::HttpResponse send_request(const std::string& target) { return begin(target, {})->response; }
   std::shared_ptr<KeptResponse> begin(const std::string& target, const std::string& login) {
     const auto kept = std::make_shared<KeptResponse>();
     admin_.on_request({.method = "GET", .target = target, .headers = {{"authorization", login}}, .body = {}}, kept);
@@ -44,65 +44,65 @@ class AdminServerTest : public ::testing::Test {
     admin_.on_request({.method = "POST", .target = target, .headers = {{"authorization", login}}, .body = body}, kept);
     return kept->response;
   }
-  int ask_for_snapshot(const std::string& login, const std::string& query = "?streaming=true") {
+  int request_snapshot(const std::string& login, const std::string& query = "?streaming=true") {
     return begin("/commands/snapshot" + query, login)->response.status;
   }
 
   testing::FakeClock clock_;
-  storage::TestLoop loop_;
+  fakes::TestLoop loop_;
   testing::FakeService service_;
-  testing::FakeFacts facts_;
-  FrontEnd front_end_{service_, facts_, clock_, {.super_users = {*identity_of("digest", "super:secret", {})}}};
+  testing::FakeServerInfo info_;
+  FrontEnd front_end_{service_, info_, clock_, {.super_users = {*identity_of("digest", "super:secret", {})}}};
   AdminServer admin_{front_end_, service_, clock_, loop_, "/commands", true};
 };
 
-TEST_F(AdminServerTest, AnswersByEachName) {
+TEST_F(AdminServerTest, RespondsToEachName) {
   for (const char* name : {"leader", "lead"}) {
-    EXPECT_EQ(ask("/commands/" + std::string(name)).body,
+    EXPECT_EQ(send_request("/commands/" + std::string(name)).body,
               "{\"command\":\"leader\",\"error\":null,\"is_leader\":true,\"leader_id\":1,\"leader_ip\":\"a\"}\n");
   }
-  EXPECT_EQ(ask("/commands/conf").body, "{\"command\":\"configuration\",\"error\":null,\"client_port\":2181}\n");
-  EXPECT_TRUE(ask("/commands/monitor").body.contains("\"znode_count\":5,"));
-  EXPECT_TRUE(ask("/commands/last_snapshot").body.contains("\"zxid\":\"ffffffffffffffff\",\"timestamp\":-1"));
+  EXPECT_EQ(send_request("/commands/conf").body, "{\"command\":\"configuration\",\"error\":null,\"client_port\":2181}\n");
+  EXPECT_TRUE(send_request("/commands/monitor").body.contains("\"znode_count\":5,"));
+  EXPECT_TRUE(send_request("/commands/last_snapshot").body.contains("\"zxid\":\"ffffffffffffffff\",\"timestamp\":-1"));
   service_.tree.saved = {.zxid = 0x100000002, .unix_s = 1798057700};
-  EXPECT_TRUE(ask("/commands/lsnp").body.contains("\"zxid\":\"100000002\",\"timestamp\":1798057700"));
-  EXPECT_TRUE(ask("/commands/observers")
+  EXPECT_TRUE(send_request("/commands/lsnp").body.contains("\"zxid\":\"100000002\",\"timestamp\":1798057700"));
+  EXPECT_TRUE(send_request("/commands/observers")
                   .body.contains("\"observers\":[{\"remote_socket_address\":\"b:2888\",\"sid\":4,"
                                  "\"established\":1798057700000,\"queued_packets\":7}]"));
-  EXPECT_TRUE(ask("/commands/sysp").body.contains("\"os.name\":\"Linux\""));
+  EXPECT_TRUE(send_request("/commands/sysp").body.contains("\"os.name\":\"Linux\""));
   EXPECT_TRUE(
-      ask("/commands/zabstate").body.contains("\"quorum_address\":{\"empty\":false,\"all_addresses\":[\"a:2888\"],"));
-  EXPECT_TRUE(ask("/commands").body.contains("<a href=\"/commands/server_stats\">server_stats</a>"));
-  EXPECT_EQ(ask("/other").status, 404);
+      send_request("/commands/zabstate").body.contains("\"quorum_address\":{\"empty\":false,\"all_addresses\":[\"a:2888\"],"));
+  EXPECT_TRUE(send_request("/commands").body.contains("<a href=\"/commands/server_stats\">server_stats</a>"));
+  EXPECT_EQ(send_request("/other").status, 404);
 }
 
 TEST_F(AdminServerTest, ChangesTheTraceMask) {
-  EXPECT_TRUE(ask("/commands/stmk").body.contains("requires long traceMask"));
-  EXPECT_TRUE(ask("/commands/stmk?traceMask=7").body.contains("\"tracemask\":7"));
+  EXPECT_TRUE(send_request("/commands/stmk").body.contains("requires long traceMask"));
+  EXPECT_TRUE(send_request("/commands/stmk?traceMask=7").body.contains("\"tracemask\":7"));
 }
 
-TEST_F(AdminServerTest, SaysWhyItDoesNotAnswer) {
-  EXPECT_EQ(ask("/commands/a%22b\"").body, "{\"command\":\"a%22b\\\"\",\"error\":\"Unknown command: a%22b\\\"\"}\n");
-  EXPECT_EQ(ask("/commands/restore").status, 503);
+TEST_F(AdminServerTest, ExplainsARefusal) {
+  EXPECT_EQ(send_request("/commands/a%22b\"").body, "{\"command\":\"a%22b\\\"\",\"error\":\"Unknown command: a%22b\\\"\"}\n");
+  EXPECT_EQ(send_request("/commands/restore").status, 503);
   service_.tree.has_leader = service_.tree.is_serving = false;
-  EXPECT_TRUE(ask("/commands/srvr").body.contains("not currently serving requests"));
-  EXPECT_TRUE(ask("/commands/environment").body.contains("\"host.name\":\"here\""));
+  EXPECT_TRUE(send_request("/commands/srvr").body.contains("not currently serving requests"));
+  EXPECT_TRUE(send_request("/commands/environment").body.contains("\"host.name\":\"here\""));
 }
 
 // The texts and codes are those of ZooKeeper 3.10.
 TEST_F(AdminServerTest, ShedsAPartOfTheConnections) {
   const std::string login = "digest super:secret";
-  EXPECT_EQ(ask("/commands/shed").status, 405);
+  EXPECT_EQ(send_request("/commands/shed").status, 405);
   EXPECT_EQ(post("/commands/shed", R"({"percentage":50})", "").status, 401);
   EXPECT_EQ(post("/commands/shed", R"({"percentage":50})", "digest super:wrong").status, 403);
-  for (const auto& [body, why] :
+  for (const auto& [body, reason] :
        {std::pair("", "Request body is required"), std::pair("{}", "Missing required parameter: percentage"),
         std::pair(R"({"percentage": })", "Invalid JSON or failed to read request body"),
         std::pair("50", "Invalid JSON or failed to read request body"),
         std::pair(R"({"percentage": 101})", "Percentage must be between 0 and 100")}) {
     const rpc::HttpResponse refusal = post("/commands/shed_connections", body, login);
     EXPECT_EQ(refusal.status, 400);
-    EXPECT_TRUE(refusal.body.contains(why)) << refusal.body;
+    EXPECT_TRUE(refusal.body.contains(reason)) << refusal.body;
   }
   std::vector<std::unique_ptr<testing::FakeClient>> clients;
   for (int i = 0; i < 4; ++i) {
@@ -121,35 +121,35 @@ TEST_F(AdminServerTest, ShedsAPartOfTheConnections) {
 
 TEST_F(AdminServerTest, OnlyThoseWhoMayDoEverythingGetASnapshot) {
   for (const char* login : {"", "digest", "basic super:secret"}) {
-    EXPECT_EQ(ask_for_snapshot(login), 401) << login;
+    EXPECT_EQ(request_snapshot(login), 401) << login;
   }
-  EXPECT_EQ(ask_for_snapshot("digest super:wrong"), 403);
-  EXPECT_EQ(ask_for_snapshot("digest super:secret", "?streaming=false"), 400);
+  EXPECT_EQ(request_snapshot("digest super:wrong"), 403);
+  EXPECT_EQ(request_snapshot("digest super:secret", "?streaming=false"), 400);
   EXPECT_TRUE(service_.pins.empty());
   const std::shared_ptr<KeptResponse> first = begin("/commands/snap", "digest super:secret");
   EXPECT_EQ(service_.pins.size(), 1U);
-  EXPECT_EQ(ask_for_snapshot("digest super:secret"), 429) << "one at a time";
+  EXPECT_EQ(request_snapshot("digest super:secret"), 429) << "one at a time";
   first->producer->on_client_gone();
   begin("/commands/snap", "digest super:secret");
   EXPECT_EQ(service_.pins.size(), 2U);
   service_.tree.is_serving = false;
-  EXPECT_EQ(ask_for_snapshot("digest super:secret"), 503) << "this server catches up";
+  EXPECT_EQ(request_snapshot("digest super:secret"), 503) << "this server catches up";
 }
 
 TEST_F(AdminServerTest, AnOldOrEmptyTreeGivesNoRights) {
   service_.is_root_open = true;
   service_.tree.has_leader = service_.tree.is_serving = false;
   EXPECT_EQ(post("/commands/shed", R"({"percentage": 100})", "digest any:body").status, 503);
-  const std::shared_ptr<KeptResponse> answer = begin("/commands/snapshot", "digest any:body");
+  const std::shared_ptr<KeptResponse> download = begin("/commands/snapshot", "digest any:body");
   service_.is_root_open = false;  // a snapshot of the leader has replaced the tree
-  znode::test::World world;
+  tree::test::World world;
   world.connect();
   world.save(LogIndex(world.log.size()));
-  const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
+  const group::RecordSpace space{GroupId(1), group::kFirstGeneration};
   service_.pins.at(0)(
       {.first = world.records.scan(space.first().view(), space.end_key().view()), .store = &world.records});
   world.loop.pass(std::chrono::seconds(1));
-  EXPECT_EQ(answer->response.status, 403);
+  EXPECT_EQ(download->response.status, 403);
 }
 
 TEST_F(AdminServerTest, SnapshotsMayBeSwitchedOff) {
@@ -162,41 +162,41 @@ TEST_F(AdminServerTest, SnapshotsMayBeSwitchedOff) {
 }
 
 TEST_F(AdminServerTest, ASnapshotWaitsForASlowClient) {
-  znode::test::World world;
-  znode::test::Client client = world.connect();
+  tree::test::World world;
+  tree::test::Client client = world.connect();
   for (int i = 0; i < 20; ++i) {
     world.created(client, {.path = "/" + std::to_string(i), .data = std::string(100'000, 'x')});
   }
   world.save(LogIndex(world.log.size()));
-  const std::shared_ptr<KeptResponse> answer = begin("/commands/snapshot", "digest super:secret");
-  answer->reads = false;
-  const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
+  const std::shared_ptr<KeptResponse> download = begin("/commands/snapshot", "digest super:secret");
+  download->reads = false;
+  const group::RecordSpace space{GroupId(1), group::kFirstGeneration};
   service_.pins.front()(
       {.first = world.records.scan(space.first().view(), space.end_key().view()), .store = &world.records});
   world.loop.pass(std::chrono::seconds(1));
-  EXPECT_GT(answer->response.body.size(), 200'000U);
-  EXPECT_LT(answer->response.body.size(), 600'000U);
-  answer->reads = true;
-  answer->producer->on_writable();
+  EXPECT_GT(download->response.body.size(), 200'000U);
+  EXPECT_LT(download->response.body.size(), 600'000U);
+  download->reads = true;
+  download->producer->on_writable();
   world.loop.pass(std::chrono::seconds(1));
-  EXPECT_TRUE(answer->has_ended);
-  EXPECT_GT(answer->response.body.size(), 2'000'000U);
+  EXPECT_TRUE(download->has_ended);
+  EXPECT_GT(download->response.body.size(), 2'000'000U);
 }
 
 TEST_F(AdminServerTest, HashComputesTheDigestOfTheTree) {
-  znode::test::World world;
-  znode::test::Client client = world.connect();
+  tree::test::World world;
+  tree::test::Client client = world.connect();
   world.created(client, {.path = "/a", .data = "x"});
   world.save(LogIndex(world.log.size()));
-  const std::shared_ptr<KeptResponse> answer = begin("/commands/hash", "");
-  EXPECT_EQ(ask("/commands/hash").status, 429) << "one at a time";
-  const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
+  const std::shared_ptr<KeptResponse> download = begin("/commands/hash", "");
+  EXPECT_EQ(send_request("/commands/hash").status, 429) << "one at a time";
+  const group::RecordSpace space{GroupId(1), group::kFirstGeneration};
   service_.pins.front()(
       {.first = world.records.scan(space.first().view(), space.end_key().view()), .store = &world.records});
   world.loop.pass(std::chrono::seconds(1));
-  EXPECT_EQ(answer->response.body,
+  EXPECT_EQ(download->response.body,
             "{\"command\":\"hash\",\"error\":null,\"digests\":[{\"zxid\":" + std::to_string(world.store->zxid()) +
-                ",\"digest_version\":2,\"digest\":" + std::to_string(zookeeper_data::digest_of(world.store->tree())) +
+                ",\"digest_version\":2,\"digest\":" + std::to_string(files::digest_of(world.store->tree())) +
                 "}]}\n");
 }
 

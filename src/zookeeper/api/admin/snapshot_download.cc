@@ -5,15 +5,15 @@
 
 #include "codec/json.h"
 #include "zookeeper/api/admin/commands.h"
-#include "zookeeper/api/figures.h"
+#include "zookeeper/api/number_format.h"
 
 namespace quorate::zookeeper {
 
-void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<znode::Identity> identities) {
+void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<tree::Identity> identities) {
   client_ = std::move(client);
   identities_ = std::move(identities);
   client_->set_producer(this);
-  client_->let_last();
+  client_->set_long_lived();
   service_.pin_records(Callback<group::PinnedRecords>::to<&SnapshotDownload::on_pinned>(this, ++number_));
 }
 
@@ -30,11 +30,11 @@ void SnapshotDownload::on_pinned(std::uint64_t number, group::PinnedRecords reco
     return;
   }
   store_ = records.store;
-  file_ = std::make_shared<zookeeper_data::SnapshotCursor>(*records.store, std::move(records.first));
-  go_on();
+  file_ = std::make_shared<files::SnapshotCursor>(*records.store, std::move(records.first));
+  resume();
 }
 
-void SnapshotDownload::go_on() {
+void SnapshotDownload::resume() {
   constexpr std::size_t kMaxUnsentBytes = 256U << 10;
   if (file_ == nullptr || is_reading_ || client_->unsent_bytes() > kMaxUnsentBytes) {
     return;
@@ -59,39 +59,39 @@ void SnapshotDownload::on_page(std::uint64_t number, Result<env::RecordPage> pag
     content_ == Content::file ? forget()->end() : send_digest();
     return;
   }
-  go_on();
+  resume();
 }
 
 void SnapshotDownload::send_digest() {
   const std::string digest = json::Object()
                                  .number("zxid", file_->zxid())
-                                 .number("digest_version", zookeeper_data::kDigestVersion)
+                                 .number("digest_version", files::kDigestVersion)
                                  .number("digest", file_->digest())
                                  .done();
-  const std::string answer =
+  const std::string response =
       json::Object().text("command", "hash").add("error", "null").add("digests", json::list({digest})).done();
-  forget()->respond({.content_type = "application/json", .body = answer + "\n"});
+  forget()->respond({.content_type = "application/json", .body = response + "\n"});
 }
 
-void SnapshotDownload::send(std::string piece) {
+void SnapshotDownload::send(std::string chunk) {
   if (std::exchange(has_begun_, true)) {
-    client_->add(std::move(piece));
+    client_->add(std::move(chunk));
     return;
   }
   const std::int64_t zxid = file_->zxid();
   client_->begin({.content_type = "application/octet-stream",
-                  .body = std::move(piece),
+                  .body = std::move(chunk),
                   .headers = {{"last_zxid", in_hex(zxid)},
-                              {"Content-Disposition", "attachment; filename=" + zookeeper_data::snapshot_name(zxid)}}});
+                              {"Content-Disposition", "attachment; filename=" + files::snapshot_name(zxid)}}});
 }
 
-void SnapshotDownload::fail(const std::string& why, int status) {
+void SnapshotDownload::fail(const std::string& reason, int status) {
   if (has_begun_) {
     forget()->abort();
   } else {
     const std::string_view command = content_ == Content::file ? "snapshot" : "hash";
     forget()->respond(
-        {.status = status, .content_type = "application/json", .body = refuse_admin_command(command, why)});
+        {.status = status, .content_type = "application/json", .body = refuse_admin_command(command, reason)});
   }
 }
 

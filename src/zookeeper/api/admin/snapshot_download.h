@@ -25,36 +25,36 @@ class SnapshotDownload final : public rpc::HttpProducer {
  public:
   enum class Content : std::uint8_t { file, digest };
 
-  SnapshotDownload(service::ZnodeService& service, Content content) : service_(service), content_(content) {}
+  SnapshotDownload(ZnodeService& service, Content content) : service_(service), content_(content) {}
   ~SnapshotDownload() override { forget(); }
   SnapshotDownload(const SnapshotDownload&) = delete;
   SnapshotDownload& operator=(const SnapshotDownload&) = delete;
 
   [[nodiscard]] bool is_running() const { return client_ != nullptr; }
   /// Call it only if no download is running. To get a file, `identities` must have all permissions on the root.
-  void begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<znode::Identity> identities = {});
+  void begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<tree::Identity> identities = {});
 
   // ---- rpc::HttpProducer
   void on_client_gone() override { forget(); }
-  void on_writable() override { go_on(); }
+  void on_writable() override { resume(); }
 
  private:
   void on_pinned(std::uint64_t number, group::PinnedRecords records);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
-  void go_on();
-  void send(std::string piece);
+  void resume();
+  void send(std::string chunk);
   void send_digest();
-  void fail(const std::string& why, int status = 500);
+  void fail(const std::string& reason, int status = 500);
   /// Ends this download. Returns its client, so that the caller can end the answer.
   std::shared_ptr<rpc::HttpResponder> forget();
 
-  service::ZnodeService& service_;
+  ZnodeService& service_;
   const Content content_;
   std::uint64_t number_ = 0;  ///< answers for earlier downloads are ignored
   std::shared_ptr<rpc::HttpResponder> client_;
-  std::vector<znode::Identity> identities_;
+  std::vector<tree::Identity> identities_;
   env::RecordStore* store_ = nullptr;
-  std::shared_ptr<zookeeper_data::SnapshotCursor> file_;
+  std::shared_ptr<files::SnapshotCursor> file_;
   bool is_reading_ = false;
   bool has_begun_ = false;  ///< the head of the answer was sent
 };

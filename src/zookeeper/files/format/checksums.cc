@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 namespace {
 
 constexpr std::uint32_t kAdlerModulus = 65521;
@@ -48,4 +48,4 @@ std::uint32_t crc32(ByteView bytes, std::uint32_t seed) {
   return ~value;
 }
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -5,10 +5,10 @@
 
 #include "base/bytes.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 
 /// `seed`: the checksum of the bytes before.
 [[nodiscard]] std::uint32_t adler32(ByteView bytes, std::uint32_t seed = 1);
 [[nodiscard]] std::uint32_t crc32(ByteView bytes, std::uint32_t seed = 0);
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -5,7 +5,7 @@
 
 #include "zookeeper/tree/jute.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 namespace {
 
 /// Types of packets (ZooKeeper's Leader).
@@ -46,7 +46,7 @@ void Learner::connect(std::string_view address) {
 }
 
 void Learner::on_opened() {
-  codec::JuteWriter info;
+  tree::JuteWriter info;
   info.int64(id_);
   info.int32(kProtocol);
   info.int64(0);  // the version of the configuration
@@ -55,14 +55,14 @@ void Learner::on_opened() {
 
 void Learner::on_closed(env::CloseReason /*reason*/, std::string_view detail) { end(std::string(detail)); }
 
-void Learner::end(const std::string& why) {
+void Learner::end(const std::string& reason) {
   is_synced_ = false;
   stream_.reset();
-  events_.on_ended(why);
+  events_.on_ended(reason);
 }
 
 void Learner::send(std::int32_t type, std::int64_t zxid, std::optional<ByteView> data) {
-  codec::JuteWriter packet;
+  tree::JuteWriter packet;
   packet.int32(type);
   packet.int64(zxid);
   packet.buffer(data);
@@ -97,7 +97,7 @@ bool Learner::read_next() {
       return snapshot_->is_complete();
     }
     case Reads::signature: {
-      codec::JuteReader in(left);
+      tree::JuteReader in(left);
       const ByteView signature = in.string();
       if (!in.ok()) {
         return false;
@@ -115,7 +115,7 @@ bool Learner::read_next() {
 
 bool Learner::read_packet() {
   const ByteView left = ByteView(rest_).substr(used_);
-  codec::JuteReader in(left);
+  tree::JuteReader in(left);
   Packet packet;
   packet.type = in.int32();
   packet.zxid = in.int64();
@@ -136,7 +136,7 @@ void Learner::handle(const Packet& packet) {
   constexpr std::size_t kLeaderBytes = 8;  // the leader's id precedes a transaction that changes the configuration
   switch (packet.type) {
     case kLeaderInfo: {
-      codec::JuteWriter epoch;
+      tree::JuteWriter epoch;
       epoch.int32(kNoEpoch);
       send(kAckEpoch, 0, epoch.view());
       return;
@@ -177,11 +177,11 @@ void Learner::handle(const Packet& packet) {
 }
 
 void Learner::apply(ByteView bytes) {
-  const std::optional<znode::Transaction> transaction = znode::decode_transaction(bytes);
+  const std::optional<tree::Transaction> transaction = tree::decode_transaction(bytes);
   if (transaction && transaction->zxid <= state_->zxid) {
     return;  // the snapshot has it
   }
-  std::optional<znode::LoggedDigest> digest;
+  std::optional<tree::LoggedDigest> digest;
   if (!transaction || !state_->apply(*transaction, digest)) {
     end("the leader sent a transaction that cannot be read");
     return;
@@ -191,4 +191,4 @@ void Learner::apply(ByteView bytes) {
   }
 }
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -17,7 +17,7 @@
 #include "zookeeper/files/format/server_state.h"
 #include "zookeeper/files/format/snapshot.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 
 class LearnerEvents {
  public:
@@ -25,9 +25,9 @@ class LearnerEvents {
   /// state() has everything that the leader had committed when this server connected.
   virtual void on_synced() = 0;
   /// state() now includes this transaction. `transaction` is valid only during the call.
-  virtual void on_transaction(const znode::Transaction& transaction) = 0;
+  virtual void on_transaction(const tree::Transaction& transaction) = 0;
   /// The connection has ended, or there was none. connect() may be called again, but not inside this call.
-  virtual void on_ended(const std::string& why) = 0;
+  virtual void on_ended(const std::string& reason) = 0;
 };
 
 class Learner final : private env::StreamEvents {
@@ -65,7 +65,7 @@ class Learner final : private env::StreamEvents {
   void handle(const Packet& packet);
   void apply(ByteView transaction);
   void send(std::int32_t type, std::int64_t zxid, std::optional<ByteView> data);
-  void end(const std::string& why);
+  void end(const std::string& reason);
 
   env::Transport& transport_;
   const std::int64_t id_;
@@ -82,4 +82,4 @@ class Learner final : private env::StreamEvents {
   std::uint64_t received_ = 0;
 };
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -6,7 +6,7 @@
 #include "zookeeper/files/format/checksums.h"
 #include "zookeeper/tree/jute.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 namespace {
 
 constexpr std::int32_t kLogMagic = 0x5A4B4C47;  // "ZKLG"
@@ -17,13 +17,13 @@ constexpr char kEndOfEntry = 'B';
 
 /// The payload of the complete entry at the front of `bytes`. Nothing if there is no complete entry.
 std::optional<ByteView> whole_entry(ByteView bytes) {
-  codec::JuteReader in(bytes);
+  tree::JuteReader in(bytes);
   static_cast<void>(in.int64());
   const std::optional<ByteView> payload = in.buffer();
   return payload && !payload->empty() && !in.at_end() && in.rest().front() == kEndOfEntry ? payload : std::nullopt;
 }
 
-bool is_sum_right(ByteView entry, ByteView payload) { return codec::JuteReader(entry).int64() == adler32(payload); }
+bool is_sum_right(ByteView entry, ByteView payload) { return tree::JuteReader(entry).int64() == adler32(payload); }
 
 /// True if a complete entry begins anywhere after the first byte.
 bool has_entry_behind(ByteView bytes) {
@@ -44,12 +44,12 @@ std::unexpected<Error> LogFile::damaged(const char* what) const {
   return fail(ErrorCode::corrupt, "damaged at offset " + std::to_string(next_) + ": " + what);
 }
 
-Result<std::optional<znode::Transaction>> LogFile::next() {
+Result<std::optional<tree::Transaction>> LogFile::next() {
   if (next_ == 0) {
     if (bytes_.find_first_not_of('\0') == ByteView::npos) {
       return std::nullopt;  // the server ended before it wrote the first entry
     }
-    codec::JuteReader header(bytes_);
+    tree::JuteReader header(bytes_);
     if (const std::int32_t magic = header.int32(); magic != kLogMagic || header.int32() != kLogVersion) {
       return damaged("this is no transaction log of ZooKeeper");
     }
@@ -66,7 +66,7 @@ Result<std::optional<znode::Transaction>> LogFile::next() {
   if (!is_sum_right(left, *payload)) {
     return damaged("the checksum is wrong");
   }
-  const std::optional<znode::Transaction> transaction = znode::decode_transaction(*payload);
+  const std::optional<tree::Transaction> transaction = tree::decode_transaction(*payload);
   if (!transaction) {
     return damaged("the entry is too short");
   }
@@ -75,4 +75,4 @@ Result<std::optional<znode::Transaction>> LogFile::next() {
   return transaction;
 }
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "zookeeper/tree/replay.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 
 class LogFile {
  public:
@@ -20,7 +20,7 @@ class LogFile {
   explicit LogFile(ByteView bytes) : bytes_(bytes) {}
 
   /// Returns nothing at the end of the file. The text of a `corrupt` error has the offset.
-  [[nodiscard]] Result<std::optional<znode::Transaction>> next();
+  [[nodiscard]] Result<std::optional<tree::Transaction>> next();
   /// The offset of the last transaction that next() returned.
   [[nodiscard]] std::size_t offset() const { return begin_; }
 
@@ -32,4 +32,4 @@ class LogFile {
   std::size_t next_ = 0;
 };
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -9,14 +9,14 @@
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/tree/jute.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 namespace {
 
 constexpr std::int64_t kSession = 0x1000'0000'0000'0001;
 
 /// A payload of the log.
 std::string transaction(std::int64_t zxid, std::int32_t type, const std::string& body) {
-  codec::JuteWriter out;
+  tree::JuteWriter out;
   out.int64(kSession);
   out.int32(7);
   out.int64(zxid);
@@ -27,28 +27,28 @@ std::string transaction(std::int64_t zxid, std::int32_t type, const std::string&
 }
 
 std::string creation(std::int64_t zxid, std::string_view path, std::int32_t counted, bool is_ephemeral = false) {
-  codec::JuteWriter out;
+  tree::JuteWriter out;
   out.string(path);
   out.buffer("data of " + std::string(path));
-  out.encoded(znode::encode_access({{1, {"world", "anyone"}}}));
+  out.encoded(tree::encode_acl({{1, {"world", "anyone"}}}));
   out.boolean(is_ephemeral);
   out.int32(counted);
   return transaction(zxid, 1, out.take());
 }
 
 std::string deletion(std::int64_t zxid, std::string_view path) {
-  codec::JuteWriter out;
+  tree::JuteWriter out;
   out.string(path);
   return transaction(zxid, 2, out.take());
 }
 
 void add(ServerState& state, const std::string& payload) {
-  std::optional<znode::LoggedDigest> digest;
-  ASSERT_TRUE(state.apply(*znode::decode_transaction(payload), digest));
+  std::optional<tree::LoggedDigest> digest;
+  ASSERT_TRUE(state.apply(*tree::decode_transaction(payload), digest));
 }
 
 std::string log_of(const std::vector<std::string>& payloads) {
-  codec::JuteWriter out;
+  tree::JuteWriter out;
   out.encoded("ZKLG");
   out.int32(2);
   out.int64(0);
@@ -69,7 +69,7 @@ LogEnd read_log(const std::string& bytes) {
   LogFile log(bytes);
   LogEnd end;
   while (true) {
-    const Result<std::optional<znode::Transaction>> next = log.next();
+    const Result<std::optional<tree::Transaction>> next = log.next();
     if (!next || !*next) {
       end.error = next ? "" : next.error().text;
       return end;
@@ -151,8 +151,8 @@ TEST(ZookeeperFiles, TransactionsThatTheSnapshotHasAlreadyChangeNothing) {
   EXPECT_EQ(digest_of(once.tree), digest_of(twice.tree));
   EXPECT_EQ(once.tree.nodes().path(once.tree.first_owned(kSession)), "/a/c");
   add(once, transaction(7, -11, ""));  // as old versions log the end of a session
-  EXPECT_EQ(once.tree.nodes().find("/a/c"), znode::kNoNode);
+  EXPECT_EQ(once.tree.nodes().find("/a/c"), tree::kNoNode);
 }
 
 }  // namespace
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -14,22 +14,22 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 #include "zookeeper/tree/command.h"
 #include "zookeeper/tree/replay.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 
 struct ServerState {
-  znode::Tree tree;
+  tree::Tree tree;
   std::map<std::int64_t, std::int32_t> sessions;  ///< session id to timeout in ms
   std::int64_t zxid = 0;
   /// Nodes whose access list the snapshot does not have: a later transaction of the same server set it.
-  std::vector<std::string> without_access;
+  std::vector<std::string> without_acl;
 
-  /// Applies one transaction. The result is that of znode::replay().
-  [[nodiscard]] bool apply(const znode::Transaction& transaction, std::optional<znode::LoggedDigest>& digest);
+  /// Applies one transaction. The result is that of tree::replay().
+  [[nodiscard]] bool apply(const tree::Transaction& transaction, std::optional<tree::LoggedDigest>& digest);
   /// False if a node has no access list, so transactions are missing.
   [[nodiscard]] bool is_complete() const;
   /// Fails with `invalid` if a session began on a server with the id 255. Such a session id looks like a time to live,
@@ -40,26 +40,26 @@ struct ServerState {
   void add_missing_sessions();
 };
 
-/// The access list of a node in ServerState::without_access, until a transaction sets one. It allows nothing.
-[[nodiscard]] const znode::AccessList& missing_access();
+/// The access list of a node in ServerState::without_acl, until a transaction sets one. It allows nothing.
+[[nodiscard]] const tree::Acl& missing_acl();
 
 /// ZooKeeper's digest of the tree (DigestCalculator, version 2). Servers with the same tree have the same digest.
 inline constexpr std::int32_t kDigestVersion = 2;
-[[nodiscard]] std::int64_t digest_of(const znode::Tree& tree);
+[[nodiscard]] std::int64_t digest_of(const tree::Tree& tree);
 /// The digest of one node. The tree's digest is the sum over all nodes.
-[[nodiscard]] std::uint64_t digest_of(ByteView path, const znode::NodeImage& node,
-                                      const znode::ChildrenImage& children);
+[[nodiscard]] std::uint64_t digest_of(ByteView path, const tree::NodeImage& node,
+                                      const tree::ChildrenImage& children);
 
 /// Calls `visit` for all nodes, parents first. `path` of the root: "/".
-void visit_nodes(const znode::Tree& tree,
-                 const std::function<void(const std::string& path, znode::NodeIndex node)>& visit);
+void visit_nodes(const tree::Tree& tree,
+                 const std::function<void(const std::string& path, tree::NodeIndex node)>& visit);
 
 /// The password that ZooKeeper's servers compute from the id of a session (ZooKeeperServer.generatePasswd).
 [[nodiscard]] std::string session_password(std::int64_t session);
 
 /// The records of a znode store with this state, after entry `applied` of its log. docs/internals/formats/znode.md has
 /// their bytes.
-[[nodiscard]] Status write_records(const ServerState& state, state::RecordSpace space, LogIndex applied,
+[[nodiscard]] Status write_records(const ServerState& state, group::RecordSpace space, LogIndex applied,
                                    const std::function<Status(Buffer key, Buffer value)>& put);
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

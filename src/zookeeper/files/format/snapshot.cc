@@ -6,7 +6,7 @@
 #include "zookeeper/files/format/checksums.h"
 #include "zookeeper/tree/jute.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 namespace {
 
 constexpr std::int32_t kSnapshotMagic = 0x5A4B534E;  // "ZKSN"
@@ -58,7 +58,7 @@ class FileBytes {
       return damaged(offset_, "the file ends before its checksum");
     }
     const std::uint32_t expected = sum_;
-    codec::JuteReader in(view().substr(0, kSealBytes));
+    tree::JuteReader in(view().substr(0, kSealBytes));
     if (in.int64() != expected || in.string() != kLastPath) {
       return damaged(offset_, "the checksum is wrong");
     }
@@ -81,7 +81,7 @@ class FileBytes {
 Result<std::size_t> SnapshotReader::take(ByteView bytes) {
   std::size_t taken = 0;
   while (part_ != Part::end) {
-    codec::JuteReader in(bytes.substr(taken));
+    tree::JuteReader in(bytes.substr(taken));
     if (!take_one(in)) {
       break;
     }
@@ -90,7 +90,7 @@ Result<std::size_t> SnapshotReader::take(ByteView bytes) {
   return outcome_ ? Result<std::size_t>(taken) : std::unexpected(outcome_.error());
 }
 
-bool SnapshotReader::take_one(codec::JuteReader& in) {
+bool SnapshotReader::take_one(tree::JuteReader& in) {
   switch (part_) {
     case Part::session_count:
     case Part::list_count:
@@ -116,9 +116,9 @@ bool SnapshotReader::take_one(codec::JuteReader& in) {
         return true;
       }
       const std::int64_t id = in.int64();
-      const znode::AccessList list = znode::take_access(in);
+      const tree::Acl list = tree::take_acl(in);
       if (in.ok()) {
-        lists_[id] = state_.tree.access().use(list);
+        lists_[id] = state_.tree.acls().use(list);
         --left_;
       }
       return in.ok();
@@ -129,28 +129,28 @@ bool SnapshotReader::take_one(codec::JuteReader& in) {
   return false;
 }
 
-bool SnapshotReader::take_node(codec::JuteReader& in) {
+bool SnapshotReader::take_node(tree::JuteReader& in) {
   const ByteView path = in.string();
   if (in.ok() && path == kLastPath) {
     state_.tree.finish_restore();
     for (const auto& [id, list] : lists_) {
-      state_.tree.access().release(list);
+      state_.tree.acls().release(list);
     }
     part_ = Part::end;
     return true;
   }
-  znode::NodeImage image;
+  tree::NodeImage image;
   const std::optional<ByteView> data = in.buffer();
   const std::int64_t list = in.int64();
-  image.created_zxid = in.int64();
-  image.modified_zxid = in.int64();
-  image.created_ms = in.int64();
-  image.modified_ms = in.int64();
+  image.czxid = in.int64();
+  image.mzxid = in.int64();
+  image.ctime_ms = in.int64();
+  image.mtime_ms = in.int64();
   image.version = in.int32();
   const auto created_children = static_cast<std::uint32_t>(in.int32());
-  image.access_version = in.int32();
+  image.aversion = in.int32();
   image.owner = in.int64();
-  const std::int64_t children_zxid = in.int64();
+  const std::int64_t pzxid = in.int64();
   if (!in.ok()) {
     return false;
   }
@@ -159,14 +159,14 @@ bool SnapshotReader::take_node(codec::JuteReader& in) {
   }
   const std::string name(path.empty() ? kLastPath : path);
   if (const auto known = lists_.find(list); list == kOpenList || known != lists_.end()) {
-    image.access = list == kOpenList ? znode::kOpenAccess : known->second;
-    state_.tree.access().use_again(image.access);
+    image.acl = list == kOpenList ? tree::kOpenAcl : known->second;
+    state_.tree.acls().use_again(image.acl);
   } else {
-    image.access = state_.tree.access().use(missing_access());
-    state_.without_access.push_back(name);
+    image.acl = state_.tree.acls().use(missing_acl());
+    state_.without_acl.push_back(name);
   }
   if (!state_.tree.restore(name, image) ||
-      !state_.tree.restore(name, znode::ChildrenImage{children_zxid, created_children})) {
+      !state_.tree.restore(name, tree::ChildrenImage{pzxid, created_children})) {
     outcome_ = fail(ErrorCode::corrupt, "the parent of '" + name + "' is missing");
     return false;
   }
@@ -178,7 +178,7 @@ Status read_snapshot_file(const std::function<Result<std::string>()>& read, Serv
   FileBytes file(read);
   const Result<bool> has_header = file.has(kHeaderBytes);
   QUORATE_TRY(has_header);
-  codec::JuteReader header(file.view());
+  tree::JuteReader header(file.view());
   if (!*has_header || header.int32() != kSnapshotMagic || header.int32() != kSnapshotVersion) {
     return damaged(0, "this is no snapshot of ZooKeeper");
   }
@@ -234,8 +234,8 @@ std::string SnapshotWriter::take() {
   return std::exchange(summed_, {});
 }
 
-void SnapshotWriter::begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<znode::AccessId>& lists,
-                           const znode::AccessTable& access) {
+void SnapshotWriter::begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<tree::AclId>& lists,
+                           const tree::AclTable& acl) {
   out_.int32(kSnapshotMagic);
   out_.int32(kSnapshotVersion);
   out_.int64(-1);
@@ -244,25 +244,25 @@ void SnapshotWriter::begin(const std::map<std::int64_t, std::int32_t>& sessions,
     out_.int64(id);
     out_.int32(timeout_ms);
   }
-  out_.count(lists.size() - lists.count(znode::kOpenAccess));
-  for (const znode::AccessId id : lists) {
-    if (id != znode::kOpenAccess) {
+  out_.count(lists.size() - lists.count(tree::kOpenAcl));
+  for (const tree::AclId id : lists) {
+    if (id != tree::kOpenAcl) {
       out_.int64(id);
-      out_.encoded(znode::encode_access(access.list(id)));
+      out_.encoded(tree::encode_acl(acl.list(id)));
     }
   }
 }
 
-void SnapshotWriter::add(ByteView path, const znode::NodeImage& node, const znode::ChildrenImage& children) {
+void SnapshotWriter::add(ByteView path, const tree::NodeImage& node, const tree::ChildrenImage& children) {
   out_.string(path == "/" ? ByteView() : path);
   out_.buffer(node.data);
-  out_.int64(node.access == znode::kOpenAccess ? kOpenList : std::int64_t{node.access});
-  for (const std::int64_t value : {node.created_zxid, node.modified_zxid, node.created_ms, node.modified_ms}) {
+  out_.int64(node.acl == tree::kOpenAcl ? kOpenList : std::int64_t{node.acl});
+  for (const std::int64_t value : {node.czxid, node.mzxid, node.ctime_ms, node.mtime_ms}) {
     out_.int64(value);
   }
   out_.int32(node.version);
   out_.int32(static_cast<std::int32_t>(children.created));
-  out_.int32(node.access_version);
+  out_.int32(node.aversion);
   out_.int64(node.owner);
   out_.int64(children.zxid);
   digest_ += digest_of(path, node, children);
@@ -280,13 +280,13 @@ void SnapshotWriter::finish(std::int64_t zxid) {
 }
 
 Status write_snapshot_file(const SnapshotContent& content, const std::function<Status(ByteView)>& write) {
-  const znode::Tree& tree = content.tree;
-  std::set<znode::AccessId> lists;
-  visit_nodes(tree, [&](const std::string&, znode::NodeIndex node) { lists.insert(tree.nodes().at(node).access); });
+  const tree::Tree& tree = content.tree;
+  std::set<tree::AclId> lists;
+  visit_nodes(tree, [&](const std::string&, tree::NodeIndex node) { lists.insert(tree.nodes().at(node).acl); });
   SnapshotWriter out;
-  out.begin(content.sessions, lists, tree.access());
+  out.begin(content.sessions, lists, tree.acls());
   Status status;
-  visit_nodes(tree, [&](const std::string& path, znode::NodeIndex node) {
+  visit_nodes(tree, [&](const std::string& path, tree::NodeIndex node) {
     out.add(path, tree.image(node), tree.children(node));
     if (status && out.size() >= kWriteBytes) {
       status = write(out.take());
@@ -298,4 +298,4 @@ Status write_snapshot_file(const SnapshotContent& content, const std::function<S
 
 std::string snapshot_name(std::int64_t zxid) { return "snapshot." + hex(static_cast<std::uint64_t>(zxid)); }
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -14,7 +14,7 @@
 #include "zookeeper/files/format/server_state.h"
 #include "zookeeper/tree/jute.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 
 /// Reads sessions, access lists and nodes: everything but the header and the checksums of a file.
 class SnapshotReader {
@@ -31,13 +31,13 @@ class SnapshotReader {
   enum class Part : std::uint8_t { session_count, sessions, list_count, lists, nodes, end };
 
   /// False if the record is incomplete.
-  [[nodiscard]] bool take_one(codec::JuteReader& in);
-  [[nodiscard]] bool take_node(codec::JuteReader& in);
+  [[nodiscard]] bool take_one(tree::JuteReader& in);
+  [[nodiscard]] bool take_node(tree::JuteReader& in);
 
   ServerState& state_;
   Part part_ = Part::session_count;
   std::int32_t left_ = 0;  ///< records left in this part
-  std::map<std::int64_t, znode::AccessId> lists_;
+  std::map<std::int64_t, tree::AclId> lists_;
   Status outcome_;
 };
 
@@ -48,10 +48,10 @@ class SnapshotReader {
 class SnapshotWriter {
  public:
   /// `sessions`: the timeout of each session in ms. `lists`: the ids, in `access`, of the access lists of all nodes.
-  void begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<znode::AccessId>& lists,
-             const znode::AccessTable& access);
+  void begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<tree::AclId>& lists,
+             const tree::AclTable& acl);
   /// Parents come before their children.
-  void add(ByteView path, const znode::NodeImage& node, const znode::ChildrenImage& children);
+  void add(ByteView path, const tree::NodeImage& node, const tree::ChildrenImage& children);
   void finish(std::int64_t zxid);
 
   [[nodiscard]] std::size_t size() const { return summed_.size() + out_.size(); }
@@ -65,14 +65,14 @@ class SnapshotWriter {
   /// Writes the checksum of everything before.
   void seal();
 
-  codec::JuteWriter out_;
+  tree::JuteWriter out_;
   std::string summed_;  ///< the bytes before `out_`, which are in the checksum
   std::uint32_t sum_ = 1;
   std::uint64_t digest_ = 0;
 };
 
 struct SnapshotContent {
-  const znode::Tree& tree;
+  const tree::Tree& tree;
   std::map<std::int64_t, std::int32_t> sessions;  ///< session id to timeout in ms
   std::int64_t zxid = 0;
 };
@@ -81,4 +81,4 @@ struct SnapshotContent {
 [[nodiscard]] Status write_snapshot_file(const SnapshotContent& content, const std::function<Status(ByteView)>& write);
 [[nodiscard]] std::string snapshot_name(std::int64_t zxid);
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

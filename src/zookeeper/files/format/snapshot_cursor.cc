@@ -3,16 +3,16 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "group/machine/record_space.h"
+#include "group/state_machine/record_space.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 namespace {
 
-using znode::RecordKind;
+using tree::RecordKind;
 
 /// The records of one kind, in the same space as `record`.
 std::unique_ptr<env::RecordCursor> scan(env::RecordStore& store, const env::RecordCursor& record, RecordKind kind) {
-  std::string first(record.key().substr(0, state::kSpaceBytes));
+  std::string first(record.key().substr(0, group::kSpaceBytes));
   std::string behind = first;
   first += static_cast<char>(std::to_underlying(kind));
   behind += static_cast<char>(std::to_underlying(kind) + 1);
@@ -20,7 +20,7 @@ std::unique_ptr<env::RecordCursor> scan(env::RecordStore& store, const env::Reco
 }
 
 /// The path or the session.
-ByteView name_of(const env::RecordCursor& record) { return record.key().substr(state::kSpaceBytes + 1); }
+ByteView name_of(const env::RecordCursor& record) { return record.key().substr(group::kSpaceBytes + 1); }
 
 std::unexpected<Error> unreadable(const env::RecordCursor& record) {
   return fail(ErrorCode::corrupt, "the record of '" + std::string(name_of(record)) + "' cannot be read");
@@ -32,15 +32,15 @@ SnapshotCursor::SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::Rec
     : all_(std::move(records)),
       nodes_(scan(store, *all_, RecordKind::node)),
       children_(scan(store, *all_, RecordKind::children)) {
-  const znode::Tree new_tree;
-  visit_nodes(new_tree, [&](const std::string& path, znode::NodeIndex node) {
-    lists_.insert(new_tree.nodes().at(node).access);  // these access lists have the same ids in all tables
+  const tree::Tree new_tree;
+  visit_nodes(new_tree, [&](const std::string& path, tree::NodeIndex node) {
+    lists_.insert(new_tree.nodes().at(node).acl);  // these access lists have the same ids in all tables
     permanent_.emplace(path, Node{new_tree.image(node), new_tree.children(node)});
   });
 }
 
 void SnapshotCursor::next() {
-  piece_.clear();
+  chunk_.clear();
   switch (stage_) {
     case Stage::collecting: status_ = collect(); return;
     case Stage::writing: status_ = write(); return;
@@ -55,7 +55,7 @@ Status SnapshotCursor::collect() {
     if (!all_->valid()) {
       QUORATE_TRY(all_->status());
       all_.reset();
-      writer_.begin(sessions_, lists_, access_);
+      writer_.begin(sessions_, lists_, acls_);
       sessions_.clear();
       stage_ = Stage::writing;
       return {};
@@ -69,22 +69,22 @@ Status SnapshotCursor::collect() {
 Status SnapshotCursor::collect_record() {
   const ByteView value = all_->value();
   bool is_good = true;
-  switch (static_cast<RecordKind>(all_->key()[state::kSpaceBytes])) {
+  switch (static_cast<RecordKind>(all_->key()[group::kSpaceBytes])) {
     case RecordKind::state: {
-      znode::StateRecord state;
+      tree::StateRecord state;
       is_good = decode(value, state);
       zxid_ = state.zxid;
       break;
     }
     case RecordKind::node: {
-      znode::NodeImage node;
-      is_good = decode(value, node, access_);
-      lists_.insert(node.access);
+      tree::NodeImage node;
+      is_good = decode(value, node, acls_);
+      lists_.insert(node.acl);
       break;
     }
     case RecordKind::session: {
-      znode::Session session;
-      const std::optional<std::int64_t> id = znode::session_of(name_of(*all_));
+      tree::Session session;
+      const std::optional<std::int64_t> id = tree::session_of(name_of(*all_));
       is_good = id && decode(value, session);
       sessions_[id.value_or(0)] = session.timeout_ms;
       break;
@@ -95,7 +95,7 @@ Status SnapshotCursor::collect_record() {
 }
 
 Status SnapshotCursor::write() {
-  while (writer_.size() < kPieceBytes && stage_ == Stage::writing) {
+  while (writer_.size() < kChunkBytes && stage_ == Stage::writing) {
     if (nodes_->valid() || !permanent_.empty()) {
       QUORATE_TRY(write_node());
       continue;
@@ -104,7 +104,7 @@ Status SnapshotCursor::write() {
     writer_.finish(zxid_);
     stage_ = Stage::written;
   }
-  piece_ = writer_.take();
+  chunk_ = writer_.take();
   return {};
 }
 
@@ -114,11 +114,11 @@ Status SnapshotCursor::write_node() {
   const auto permanent = permanent_.extract(path);
   Node node = permanent.empty() ? Node() : std::move(permanent.mapped());
   if (has_record) {
-    if (!decode(nodes_->value(), node.image, access_)) {
+    if (!decode(nodes_->value(), node.image, acls_)) {
       return unreadable(*nodes_);
     }
     if (permanent.empty()) {
-      node.children.zxid = node.image.created_zxid;
+      node.children.zxid = node.image.czxid;
     }
     nodes_->next();
   }
@@ -127,7 +127,7 @@ Status SnapshotCursor::write_node() {
   return {};
 }
 
-Status SnapshotCursor::read_children(ByteView path, znode::ChildrenImage& children) {
+Status SnapshotCursor::read_children(ByteView path, tree::ChildrenImage& children) {
   if (!children_->valid()) {
     return children_->status();
   }
@@ -140,4 +140,4 @@ Status SnapshotCursor::read_children(ByteView path, znode::ChildrenImage& childr
   return {};
 }
 
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

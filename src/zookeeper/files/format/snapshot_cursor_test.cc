@@ -8,11 +8,11 @@
 
 #include "zookeeper/tree/store_world_for_test.h"
 
-namespace quorate::zookeeper_data {
+namespace quorate::zookeeper::files {
 namespace {
 
-using znode::test::Client;
-using znode::test::World;
+using tree::test::Client;
+using tree::test::World;
 
 struct Summary {
   std::int64_t digest = 0;
@@ -22,7 +22,7 @@ struct Summary {
   friend bool operator==(const Summary&, const Summary&) = default;
 };
 
-Summary summary_of(const znode::Tree& tree, std::size_t sessions, std::int64_t zxid) {
+Summary summary_of(const tree::Tree& tree, std::size_t sessions, std::int64_t zxid) {
   Hasher hasher;
   tree.hash_into(hasher);
   return {digest_of(tree), hasher.value(), sessions, zxid};
@@ -36,7 +36,7 @@ class SnapshotCursorTest : public ::testing::Test {
  protected:
   [[nodiscard]] SnapshotCursor open() {
     world_.save(LogIndex(world_.log.size()));
-    const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
+    const group::RecordSpace space{GroupId(1), group::kFirstGeneration};
     return SnapshotCursor(world_.records, world_.records.scan(space.first().view(), space.end_key().view()));
   }
   /// Reads the whole file, and then the state in it.
@@ -62,23 +62,23 @@ TEST_F(SnapshotCursorTest, ANewTreeHasTheNodesThatAlwaysExist) { EXPECT_EQ(read(
 
 TEST_F(SnapshotCursorTest, TheFileIsTheStateOfOneMoment) {
   Client other = world_.connect();
-  const znode::AccessList hers{{1, {"digest", "her:hash"}}, {31, {"world", "anyone"}}};
+  const tree::Acl hers{{1, {"digest", "her:hash"}}, {31, {"world", "anyone"}}};
   for (const char* path : {"/a", "/a/b", "/a-b", "/a/b/c", "/a-b/c", "/z", "/zookeeper/quota/a"}) {
-    EXPECT_EQ(world_.created(client_, {.path = path, .access = hers}), path);
+    EXPECT_EQ(world_.created(client_, {.path = path, .acl = hers}), path);
   }
   world_.created(client_, {.path = "/empty", .data = std::nullopt});
-  world_.created(client_, {.path = "/a/mine", .mode = znode::CreateMode::ephemeral});
-  world_.created(client_, {.path = "/a/timed", .mode = znode::CreateMode::persistent_with_ttl, .ttl_ms = 1000});
-  world_.created(client_, {.path = "/a/n-", .mode = znode::CreateMode::persistent_sequential});
-  world_.write(client_, znode::Operation::erase, znode::test::erase_body("/a-b/c"));
-  world_.write(client_, znode::Operation::set_data, znode::test::set_data_body("/", "top"));
-  world_.write(client_, znode::Operation::set_acl, znode::test::set_access_body("/", hers));
+  world_.created(client_, {.path = "/a/mine", .mode = tree::CreateMode::ephemeral});
+  world_.created(client_, {.path = "/a/timed", .mode = tree::CreateMode::persistent_with_ttl, .ttl_ms = 1000});
+  world_.created(client_, {.path = "/a/n-", .mode = tree::CreateMode::persistent_sequential});
+  world_.write(client_, tree::Operation::erase, tree::test::erase_body("/a-b/c"));
+  world_.write(client_, tree::Operation::set_data, tree::test::set_data_body("/", "top"));
+  world_.write(client_, tree::Operation::set_acl, tree::test::set_acl_body("/", hers));
   for (int i = 0; i < 50; ++i) {
     world_.created(client_, {.path = "/z/" + std::to_string(i), .data = std::string(100'000, 'x')});
   }
   const Summary before = summary_of(world_);
   SnapshotCursor file = open();
-  world_.write(client_, znode::Operation::erase, znode::test::erase_body("/z/7"));
+  world_.write(client_, tree::Operation::erase, tree::test::erase_body("/z/7"));
   world_.created(client_, {.path = "/later"});
   world_.end(other);
   world_.save(LogIndex(world_.log.size()));
@@ -88,4 +88,4 @@ TEST_F(SnapshotCursorTest, TheFileIsTheStateOfOneMoment) {
 }
 
 }  // namespace
-}  // namespace quorate::zookeeper_data
+}  // namespace quorate::zookeeper::files

@@ -4,7 +4,7 @@
 #include <bit>
 #include <cstring>
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 /// Rounds up to one of 32 size classes per power of two, so that few pages are partly used.
 std::uint16_t BlockPool::units_for(std::size_t size) {
@@ -12,11 +12,11 @@ std::uint16_t BlockPool::units_for(std::size_t size) {
   return static_cast<std::uint16_t>(((size + step - 1) & ~(step - 1)) / kUnitBytes);
 }
 
-bool BlockPool::fits(Place place, std::size_t size) const {
-  return size <= kLargestBytes && pages_[place.page].block_units == units_for(size);
+bool BlockPool::fits(Handle handle, std::size_t size) const {
+  return size <= kLargestBytes && pages_[handle.page].block_units == units_for(size);
 }
 
-BlockPool::Place BlockPool::take(std::size_t size) {
+BlockPool::Handle BlockPool::take(std::size_t size) {
   if (size > kLargestBytes) {
     return {add_page(size), 0};
   }
@@ -28,33 +28,33 @@ BlockPool::Place BlockPool::take(std::size_t size) {
   }
   const std::uint32_t number = with_room_[units];
   Page& page = pages_[number];
-  const Place place{number, page.free == kNoUnit ? page.unused : page.free};
+  const Handle handle{number, page.free == kNoUnit ? page.unused : page.free};
   if (page.free == kNoUnit) {
     page.unused += units;
   } else {
-    std::memcpy(&page.free, at(place), sizeof page.free);
+    std::memcpy(&page.free, at(handle), sizeof page.free);
   }
   ++page.blocks;
   if (!has_room(page)) {
     leave(number);
   }
-  return place;
+  return handle;
 }
 
-void BlockPool::give_back(Place place) {
-  Page& page = pages_[place.page];
+void BlockPool::deallocate(Handle handle) {
+  Page& page = pages_[handle.page];
   if (page.block_units == 0) {
-    free_page(place.page);
+    free_page(handle.page);
     return;
   }
   if (!has_room(page)) {
-    enter(place.page);
+    enter(handle.page);
   }
-  std::memcpy(at(place), &page.free, sizeof page.free);
-  page.free = place.unit;
+  std::memcpy(at(handle), &page.free, sizeof page.free);
+  page.free = handle.unit;
   if (--page.blocks == 0) {
-    leave(place.page);
-    free_page(place.page);
+    leave(handle.page);
+    free_page(handle.page);
   }
 }
 
@@ -97,4 +97,4 @@ void BlockPool::leave(std::uint32_t number) {
   page.next = page.previous = kNoPage;
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

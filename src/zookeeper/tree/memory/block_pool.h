@@ -12,25 +12,25 @@
 #include <memory>
 #include <vector>
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 class BlockPool {
  public:
   /// Where a block is. It is smaller than a pointer and a size.
-  struct Place {
+  struct Handle {
     std::uint32_t page = 0;
     std::uint16_t unit = 0;
-    friend bool operator==(const Place&, const Place&) = default;
+    friend bool operator==(const Handle&, const Handle&) = default;
   };
 
   BlockPool() : pages_(1) {}
 
   /// `size`: at least 1.
-  [[nodiscard]] Place take(std::size_t size);
-  void give_back(Place place);
+  [[nodiscard]] Handle take(std::size_t size);
+  void deallocate(Handle handle);
   /// True if take(size) would give a block of the same size as this one. Never for large blocks.
-  [[nodiscard]] bool fits(Place place, std::size_t size) const;
-  [[nodiscard]] char* at(Place place) const { return pages_[place.page].bytes.get() + place.unit * kUnitBytes; }
+  [[nodiscard]] bool fits(Handle handle, std::size_t size) const;
+  [[nodiscard]] char* at(Handle handle) const { return pages_[handle.page].bytes.get() + handle.unit * kUnitBytes; }
   [[nodiscard]] std::size_t pages() const { return pages_.size() - 1 - free_numbers_.size(); }
 
  private:
@@ -63,4 +63,4 @@ class BlockPool {
   std::array<std::uint32_t, kLargestBytes / kUnitBytes + 1> with_room_{};
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

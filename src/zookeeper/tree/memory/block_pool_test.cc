@@ -11,11 +11,11 @@
 
 #include "base/bytes.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 struct Block {
-  BlockPool::Place place;
+  BlockPool::Handle handle;
   std::string bytes;
 };
 
@@ -25,8 +25,8 @@ TEST(BlockPool, BlocksKeepTheirBytesAndPagesAreFreed) {
   std::vector<Block> blocks;
   const auto remove = [&](std::size_t i) {
     const Block& block = blocks[i];
-    ASSERT_EQ(ByteView(pool.at(block.place), block.bytes.size()), block.bytes);
-    pool.give_back(block.place);
+    ASSERT_EQ(ByteView(pool.at(block.handle), block.bytes.size()), block.bytes);
+    pool.deallocate(block.handle);
     std::swap(blocks[i], blocks.back());
     blocks.pop_back();
   };
@@ -37,9 +37,9 @@ TEST(BlockPool, BlocksKeepTheirBytesAndPagesAreFreed) {
       continue;
     }
     const std::size_t size = 1 + random() % (random() % 50 == 0 ? 5000 : 300);
-    const BlockPool::Place place = pool.take(size);
-    blocks.push_back({place, std::string(size, static_cast<char>(random()))});
-    std::ranges::copy(blocks.back().bytes, pool.at(place));
+    const BlockPool::Handle handle = pool.take(size);
+    blocks.push_back({handle, std::string(size, static_cast<char>(random()))});
+    std::ranges::copy(blocks.back().bytes, pool.at(handle));
   }
   EXPECT_GT(blocks.size(), 1000U);
   while (!blocks.empty()) {
@@ -59,4 +59,4 @@ TEST(BlockPool, SmallBlocksTakeHardlyMoreThanTheirBytes) {
 }
 
 }  // namespace
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

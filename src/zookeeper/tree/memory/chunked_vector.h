@@ -9,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 template <class Element>
 class ChunkedVector {
@@ -38,4 +38,4 @@ class ChunkedVector {
   std::size_t size_ = 0;
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -7,7 +7,7 @@
 #include "codec/short_writer.h"
 #include "codec/varint.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 // A node's text: the size of the name, the name, one more than the size of the data (0: null), the data, and the
@@ -56,10 +56,10 @@ std::int64_t sum(std::int64_t from, std::uint64_t difference) {
 
 codec::ShortWriter encode_history(const NodeHistory& history) {
   codec::ShortWriter out;
-  out.varint(difference(history.created_zxid, 0));
-  out.varint(difference(history.modified_zxid, history.created_zxid));
-  out.varint(difference(history.created_ms, 0));
-  out.varint(difference(history.modified_ms, history.created_ms));
+  out.varint(difference(history.czxid, 0));
+  out.varint(difference(history.mzxid, history.czxid));
+  out.varint(difference(history.ctime_ms, 0));
+  out.varint(difference(history.mtime_ms, history.ctime_ms));
   out.varint(difference(history.version, 0));
   return out;
 }
@@ -72,18 +72,18 @@ NodeTable::NodeTable(HashKey hash_key) : hash_name_{hash_key} {
   size_ = 1;
 }
 
-BlockPool::Place NodeTable::make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
-                                      BlockPool::Place present) {
+BlockPool::Handle NodeTable::make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
+                                      BlockPool::Handle present) {
   const ByteView bytes = data.value_or(ByteView());
   const std::size_t data_mark = data ? bytes.size() + 1 : 0;
   const codec::ShortWriter times = encode_history(history);
   const std::size_t size = codec::varint_size(name.size()) + name.size() + codec::varint_size(data_mark) +
                            bytes.size() + times.view().size();
-  const BlockPool::Place place = texts_.fits(present, size) ? present : texts_.take(size);
-  char* to = put_bytes(codec::store_varint(texts_.at(place), name.size()), name);
+  const BlockPool::Handle handle = texts_.fits(present, size) ? present : texts_.take(size);
+  char* to = put_bytes(codec::store_varint(texts_.at(handle), name.size()), name);
   to = put_bytes(codec::store_varint(to, data_mark), bytes);
   put_bytes(to, times.view());
-  return place;
+  return handle;
 }
 
 ByteView NodeTable::name(NodeIndex index) const {
@@ -103,10 +103,10 @@ NodeContent NodeTable::content(NodeIndex index) const {
   content.name = take_name(text);
   content.data = take_data(text);
   NodeHistory& history = content.history;
-  history.created_zxid = sum(0, take_number(text));
-  history.modified_zxid = sum(history.created_zxid, take_number(text));
-  history.created_ms = sum(0, take_number(text));
-  history.modified_ms = sum(history.created_ms, take_number(text));
+  history.czxid = sum(0, take_number(text));
+  history.mzxid = sum(history.czxid, take_number(text));
+  history.ctime_ms = sum(0, take_number(text));
+  history.mtime_ms = sum(history.ctime_ms, take_number(text));
   history.version = static_cast<std::int32_t>(sum(0, take_number(text)));
   return content;
 }
@@ -116,9 +116,9 @@ void NodeTable::change(NodeIndex index, const NodeHistory& history, std::optiona
   const ByteView name = take_name(before);
   data_bytes_ -= take_data(before).value_or(ByteView()).size();
   data_bytes_ += data.value_or(ByteView()).size();
-  BlockPool::Place& present = at(index).text;
-  if (const BlockPool::Place text = make_text(name, history, data, present); text != present) {
-    texts_.give_back(std::exchange(present, text));
+  BlockPool::Handle& present = at(index).text;
+  if (const BlockPool::Handle text = make_text(name, history, data, present); text != present) {
+    texts_.deallocate(std::exchange(present, text));
   }
 }
 
@@ -142,12 +142,12 @@ std::string NodeTable::path(NodeIndex index) const {
 
 NodeExtra NodeTable::extra(NodeIndex index) const {
   const Node& node = at(index);
-  return node.extra == 0 ? NodeExtra{.children_zxid = history(index).created_zxid} : extras_[node.extra];
+  return node.extra == 0 ? NodeExtra{.pzxid = history(index).czxid} : extras_[node.extra];
 }
 
 NodeExtra NodeTable::extra(NodeIndex index, const NodeHistory& history) const {
   const Node& node = at(index);
-  return node.extra == 0 ? NodeExtra{.children_zxid = history.created_zxid} : extras_[node.extra];
+  return node.extra == 0 ? NodeExtra{.pzxid = history.czxid} : extras_[node.extra];
 }
 
 NodeExtra& NodeTable::mutable_extra(NodeIndex index) {
@@ -159,7 +159,7 @@ NodeExtra& NodeTable::mutable_extra(NodeIndex index) {
     }
     node.extra = free_extras_.back();
     free_extras_.pop_back();
-    extras_[node.extra] = NodeExtra{.children_zxid = history(index).created_zxid};
+    extras_[node.extra] = NodeExtra{.pzxid = history(index).czxid};
   }
   return extras_[node.extra];
 }
@@ -290,10 +290,10 @@ void NodeTable::remove(NodeIndex index) {
   if (node.extra != 0) {
     free_extras_.push_back(node.extra);
   }
-  texts_.give_back(node.text);
+  texts_.deallocate(node.text);
   node = Node();
   free_nodes_.push_back(index);
   --size_;
 }
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

@@ -19,19 +19,19 @@
 
 #include "base/bytes.h"
 #include "base/keyed_hash.h"
-#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/memory/block_pool.h"
 #include "zookeeper/tree/memory/chunked_vector.h"
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 
 using NodeIndex = std::uint32_t;
 inline constexpr NodeIndex kNoNode = 0;
 inline constexpr NodeIndex kRoot = 1;
 
 struct Node {
-  BlockPool::Place text;  ///< name, data and history
-  AccessId access = kOpenAccess;
+  BlockPool::Handle text;  ///< name, data and history
+  AclId acl = kOpenAcl;
   NodeIndex parent = kNoNode;
   NodeIndex next = kNoNode;  ///< a sibling
   NodeIndex previous = kNoNode;
@@ -41,10 +41,10 @@ static_assert(sizeof(Node) == 28);
 
 /// When a node was created and last changed.
 struct NodeHistory {
-  std::int64_t created_zxid = 0;
-  std::int64_t modified_zxid = 0;
-  std::int64_t created_ms = 0;
-  std::int64_t modified_ms = 0;
+  std::int64_t czxid = 0;
+  std::int64_t mzxid = 0;
+  std::int64_t ctime_ms = 0;
+  std::int64_t mtime_ms = 0;
   std::int32_t version = 0;
 };
 
@@ -56,10 +56,10 @@ struct NodeContent {
 };
 
 struct NodeExtra {
-  std::int64_t children_zxid = 0;  ///< ZooKeeper's pzxid
+  std::int64_t pzxid = 0;  ///< ZooKeeper's pzxid
   std::int64_t owner = 0;          ///< a session id, or a special value for a container or a time to live
   std::uint32_t created_children = 0;
-  std::int32_t access_version = 0;
+  std::int32_t aversion = 0;
   NodeIndex first_child = kNoNode;
   std::uint32_t child_count = 0;
   NodeIndex next_owned = kNoNode;  ///< the next node with the same owner
@@ -74,7 +74,7 @@ class NodeTable {
 
   [[nodiscard]] const Node& at(NodeIndex index) const { return nodes_[index]; }
   [[nodiscard]] Node& at(NodeIndex index) { return nodes_[index]; }
-  /// The values for a node without an extra part: no children, no owner, and the zxid of its creation as children_zxid.
+  /// The values for a node without an extra part: no children, no owner, and the zxid of its creation as pzxid.
   [[nodiscard]] NodeExtra extra(NodeIndex index) const;
   /// The same, if the caller knows the node's history already.
   [[nodiscard]] NodeExtra extra(NodeIndex index, const NodeHistory& history) const;
@@ -82,7 +82,7 @@ class NodeTable {
   [[nodiscard]] NodeExtra& mutable_extra(NodeIndex index);
 
   /// False if no node has this index now.
-  [[nodiscard]] bool is_used(NodeIndex index) const { return nodes_[index].text != BlockPool::Place(); }
+  [[nodiscard]] bool is_used(NodeIndex index) const { return nodes_[index].text != BlockPool::Handle(); }
 
   /// "/" or "" is the root. kNoNode: there is none.
   [[nodiscard]] NodeIndex find(ByteView path) const;
@@ -119,8 +119,8 @@ class NodeTable {
   [[nodiscard]] std::uint64_t hash(NodeIndex parent, ByteView name) const;
   [[nodiscard]] std::uint64_t hash(NodeIndex index) const { return hash(at(index).parent, name(index)); }
   /// Writes into the block `present` if it fits, and otherwise into a new one.
-  [[nodiscard]] BlockPool::Place make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
-                                           BlockPool::Place present = {});
+  [[nodiscard]] BlockPool::Handle make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
+                                           BlockPool::Handle present = {});
   void enter(NodeIndex index);
   void leave(NodeIndex index);
   void grow(Shard& shard) const;
@@ -136,4 +136,4 @@ class NodeTable {
   std::uint64_t data_bytes_ = 0;
 };
 
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

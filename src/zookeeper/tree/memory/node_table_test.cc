@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::znode {
+namespace quorate::zookeeper::tree {
 namespace {
 
 /// Names that libstdc++'s std::hash (MurmurHash64A) does not tell apart, whatever its seed is. Each pair of words gives
@@ -56,4 +56,4 @@ TEST(node_table, clients_cannot_find_names_that_it_confuses) {
 }
 
 }  // namespace
-}  // namespace quorate::znode
+}  // namespace quorate::zookeeper::tree

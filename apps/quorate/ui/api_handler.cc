@@ -1,0 +1,233 @@
+#include "ui/api_handler.h"
+
+#include <algorithm>
+#include <charconv>
+#include <future>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "codec/json.h"
+#include "doctor/diagnosis.h"
+#include "etcd/rpc.pb.h"
+#include "net/client/rpc_client.h"
+#include "ui/cluster_json.h"
+#include "ui/key_change.h"
+#include "ui/key_history.h"
+#include "ui/local_responses.h"
+#include "ranges/admin/messages.h"
+#include "server/metrics/load.h"
+#include "service/operator_call.h"
+
+namespace quorate {
+namespace {
+
+constexpr int kQueryTimeoutMs = 1500;     // a member that does not answer must not stop the page
+constexpr int kOnceTimeoutMs = 10'000;  // for logins and keys, which go to one member only
+
+const ui::ApiResponse kNotFound{.status = 404, .json = R"({"error":"there is no such question"})"};
+
+/// The error of the node, without the address and without advice for command lines.
+std::string reason_of(const Error& error) {
+  constexpr std::string_view kRefused = " refused: ";
+  const std::size_t at = error.text.find(kRefused);
+  const std::string text = at == std::string::npos ? error.text : error.text.substr(at + kRefused.size());
+  return text.substr(0, text.find(';'));
+}
+
+std::int64_t number_in(const ui::ApiRequest& api_request, std::string_view name) {
+  return parse_number<std::int64_t>(api_request.parameter(name)).value_or(0);
+}
+
+ui::ApiResponse failure(const Error& error) {
+  const std::string reason = reason_of(error);
+  const bool needs_login = reason == "etcdserver: user name is empty" || reason == "etcdserver: invalid auth token" ||
+                           reason == "etcdserver: revision of auth store is old";
+  return {.status = needs_login ? 401 : 503, .json = json::Object().text("error", reason).done()};
+}
+
+/// If no member answered, returns the error of the first. For example, the user may lack permission.
+ui::ApiResponse from_members(const std::vector<NodeResponse>& responses,
+                        std::string (*as_json)(const std::vector<NodeResponse>&)) {
+  return best_view(responses) != nullptr ? ui::ApiResponse{.json = as_json(responses)} : failure(responses.front().view.error());
+}
+
+ui::ApiResponse log_in(const std::string& endpoint, client::Security security, const ui::ApiRequest& api_request) {
+  client::Login login(std::string(api_request.parameter("name")), std::string(api_request.parameter("password")));
+  security.login = client::Login::forwarded("");
+  const Result<std::string> response =
+      client::call_node(endpoint, "/etcdserverpb.Auth/Authenticate", login.request(), kOnceTimeoutMs, security);
+  if (!response) {
+    return {.status = 403, .json = json::Object().text("error", reason_of(response.error())).done()};
+  }
+  login.handle_response(*response);
+  return {.json = json::Object().text("token", login.token()).done()};
+}
+
+ui::ApiResponse find_problems(ClusterClient& cluster) {
+  std::vector<NodeResponse> responses = cluster.query_all();
+  if (best_view(responses) == nullptr) {
+    return failure(responses.front().view.error());
+  }
+  const Diagnosis diagnosis = examine_responses(cluster, std::move(responses));
+  return {.json = json::Object()
+                      .add("findings", findings_as_json(diagnosis.findings))
+                      .add("not_seen", json::texts(diagnosis.failed_requests))
+                      .add("not_looked_at", json::texts(diagnosis.not_checked))
+                      .done()};
+}
+
+/// A member of an older version reports no load, and gets null.
+ui::ApiResponse collect_load(ClusterClient& cluster) {
+  const std::vector<NodeResponse> responses = cluster.query_all();
+  if (best_view(responses) == nullptr) {
+    return failure(responses.front().view.error());
+  }
+  const auto fetch = [&cluster](const NodeResponse* member) {
+    const Result<std::string> sent =
+        client::call_node(member->endpoint, service::kInspectMethod,
+                          service::encode_operator_request(server::kLoadCall, ""), kQueryTimeoutMs, cluster.security());
+    const Result<std::string> load = sent ? service::decode_operator_response(*sent) : sent;
+    return json::Object().text("id", hex(member->view->node.id())).add("load", load.value_or("null")).done();
+  };
+  std::vector<std::shared_future<std::string>> members;
+  for (const NodeResponse& response : responses) {
+    if (response.view) {
+      members.push_back(std::async(std::launch::async, fetch, &response).share());
+    }
+  }
+  return {.json = json::Object().add("members", json::list(members, [](const auto& one) { return one.get(); })).done()};
+}
+
+/// Gives null if the member does not serve the key space.
+ui::ApiResponse map_ranges(const std::string& endpoint, const client::Security& security, const ui::ApiRequest& api_request) {
+  const auto number = [&api_request](std::string_view name) { return parse_number(api_request.parameter(name)).value_or(0); };
+  const ranges::MapQuery query{.first = number("first"), .count = number("count"), .columns = number("columns")};
+  const ranges::KeySpaceKind kind = api_request.parameter("space") == ranges::label_of(ranges::KeySpaceKind::transactional)
+                                        ? ranges::KeySpaceKind::transactional
+                                        : ranges::KeySpaceKind::raw;
+  const std::string request =
+      service::encode_operator_request(ranges::call_name(kind, ranges::kMapCall), ranges::encode_call(query));
+  const Result<std::string> sent =
+      client::call_node(endpoint, service::kInspectMethod, request, kOnceTimeoutMs, security);
+  const Result<std::string> map = sent ? service::decode_operator_response(*sent) : sent;
+  if (!map && (map.error().code == ErrorCode::foreign || map.error().text.contains("unknown service"))) {
+    return {.json = "null"};
+  }
+  return map ? ui::ApiResponse{.json = *map} : failure(map.error());
+}
+
+}  // namespace
+
+client::Security ApiHandler::security_for(const ui::ApiRequest& api_request) const {
+  client::Security security = source_.security;
+  if (!api_request.token.empty() || (security.login == nullptr && !source_.certificate_counts)) {
+    security.login = client::Login::forwarded(api_request.token);
+  }
+  return security;
+}
+
+/// Tells the page of `quorate ui` what it may offer. Only a member's own page shows the nodes of ZooKeeper's tree.
+ui::ApiResponse ApiHandler::describe_features() const {
+  const ui::ApiResponse member = query_member_api(first_endpoint(), source_.security, kQueryTimeoutMs, {.name = "page"});
+  return {.json = json::Object()
+                      .flag("writes", source_.may_write)
+                      .flag("znodes", member.json.contains(R"("znodes":true)"))
+                      .done()};
+}
+
+/// The messages that each member has sent. The parameter `after` gives the last known message of each member, as
+/// "ID:NUMBER,...".
+ui::ApiResponse ApiHandler::collect_messages(const ui::ApiRequest& api_request) const {
+  v1::DescribeRequest request;
+  auto& seen = *request.mutable_seen_messages()->mutable_numbers();
+  for (const std::string_view pair : split_items(api_request.parameter("after"))) {
+    const char* const end = pair.data() + pair.size();
+    std::uint64_t member = 0;
+    const char* const colon = std::from_chars(pair.data(), end, member, 16).ptr;
+    if (colon != end) {
+      std::from_chars(colon + 1, end, seen[member]);
+    }
+  }
+  ClusterClient cluster(source_.endpoints, security_for(api_request), kQueryTimeoutMs);
+  return from_members(cluster.query_all(request), messages_as_json);
+}
+
+/// "put" and "delete" take `key`, `revision` and `value`, with bytes in hexadecimal. "lead" takes `member`.
+ui::ApiResponse ApiHandler::change(const ui::ApiRequest& api_request) const {
+  const client::Security security = security_for(api_request);
+  if (api_request.name == "lead") {
+    etcdserverpb::MoveLeaderRequest request;
+    request.set_targetid(parse_number(api_request.parameter("member"), 16).value_or(0));
+    ClusterClient cluster(source_.endpoints, security, kQueryTimeoutMs);
+    if (const Result<MembershipView> view = cluster.fetch_view(); !view) {  // finds the leader, which gets the request
+      return failure(view.error());
+    }
+    const Result<std::string> moved = cluster.change("/etcdserverpb.Maintenance/MoveLeader", request);
+    return moved ? ui::ApiResponse{.json = "{}"} : failure(moved.error());
+  }
+  if (api_request.name != "put" && api_request.name != "delete") {
+    return kNotFound;
+  }
+  KeyChange wanted{.key = bytes_from_hex(api_request.parameter("key")), .revision = number_in(api_request, "revision")};
+  if (api_request.name == "put") {
+    wanted.value = bytes_from_hex(api_request.parameter("value"));
+  }
+  const ClusterClient cluster(source_.endpoints, security);
+  const Result<bool> changed = change_key(first_endpoint(), cluster.security(), kOnceTimeoutMs, wanted);
+  if (!changed) {
+    return failure(changed.error());
+  }
+  return *changed
+             ? ui::ApiResponse{.json = "{}"}
+             : ui::ApiResponse{.status = 409, .json = R"({"error":"somebody else has changed this key: look at it again"})"};
+}
+
+ui::ApiResponse ApiHandler::respond(const ui::ApiRequest& api_request) const {
+  if (api_request.is_change) {
+    return change(api_request);
+  }
+  if (api_request.name == "page") {
+    return describe_features();
+  }
+  if (api_request.name == "znode") {
+    return query_member_api(first_endpoint(), source_.security, kQueryTimeoutMs, api_request);
+  }
+  if (api_request.name == "messages") {
+    return collect_messages(api_request);
+  }
+  ClusterClient cluster(source_.endpoints, security_for(api_request), kQueryTimeoutMs);
+  if (api_request.name == "cluster") {
+    return from_members(cluster.query_all(), cluster_as_json);
+  }
+  if (api_request.name == "history") {
+    v1::DescribeRequest request;
+    request.set_history_since_ms(std::max<std::int64_t>(number_in(api_request, "since"), 1));
+    return from_members(cluster.query_all(request), history_as_json);
+  }
+  if (api_request.name == "load") {
+    return collect_load(cluster);
+  }
+  if (api_request.name == "findings") {
+    return find_problems(cluster);
+  }
+  if (api_request.name == "ranges") {
+    return map_ranges(first_endpoint(), cluster.security(), api_request);
+  }
+  if (api_request.name == "login") {
+    return log_in(first_endpoint(), source_.security, api_request);
+  }
+  if (api_request.name == "keys" || api_request.name == "key") {
+    KeyReader reader(first_endpoint(), cluster.security(), kOnceTimeoutMs);
+    const Result<std::string> found =
+        api_request.name == "keys"
+            ? reader.list({.prefix = bytes_from_hex(api_request.parameter("prefix")),
+                           .from = bytes_from_hex(api_request.parameter("from")),
+                           .revision = number_in(api_request, "revision")})
+            : reader.history(bytes_from_hex(api_request.parameter("key")), number_in(api_request, "revision"));
+    return found ? ui::ApiResponse{.json = *found} : failure(found.error());
+  }
+  return kNotFound;
+}
+
+}  // namespace quorate

@@ -1,0 +1,122 @@
+#include "ui/command.h"
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <memory>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+
+#include "base/text.h"
+#include "env/posix/address.h"
+#include "env/posix/entropy.h"
+#include "env/posix/loop.h"
+#include "env/posix/tcp_transport.h"
+#include "ui/api_handler.h"
+#include "ui/local_responses.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
+#include "server/listen/client_listener.h"
+#include "server/listen/unimplemented_handler.h"
+#include "server/ui/web_ui.h"
+
+namespace quorate {
+namespace {
+
+constexpr std::string_view kUi = "quorate ui";
+constexpr std::size_t kMaxConnections = 64;
+
+posix::EventLoop* g_ui_loop = nullptr;  // a signal stops this loop
+
+/// Handles all paths that do not belong to the page.
+class NotFoundHandler final : public rpc::HttpHandler {
+ public:
+  void on_request(rpc::HttpRequest /*request*/, std::shared_ptr<rpc::HttpResponder> responder) override {
+    responder->respond({.status = 404, .body = "404 page not found\n", .headers = {}});
+  }
+};
+
+/// The page's URL contains this key, so that other users of this machine cannot use the operator's rights.
+std::string random_key() {
+  posix::SystemEntropy entropy;
+  std::string key(32, '\0');
+  std::ranges::generate(key, [&entropy] { return static_cast<char>(entropy.next()); });
+  return bytes_to_hex(key);
+}
+
+int serve_ui(const std::string& endpoints, const client::Security& security, const std::string& address,
+             bool may_write) {
+  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
+  if (!loop) {
+    return print_error(kUi, loop.error().text);
+  }
+  const ApiHandler handler(
+      {.endpoints = endpoints, .security = security, .certificate_counts = true, .may_write = may_write});
+  const std::string key = random_key();
+  NotFoundHandler not_found;
+  ui::WebUi web_ui({.hosts = {},
+                 .key = key,
+                 .may_write = may_write,
+                 .handler = [&handler](const ui::ApiRequest& api_request) { return handler.respond(api_request); }},
+                **loop, not_found);
+  server::UnimplementedHandler no_grpc;
+  server::ClientListener clients({}, no_grpc, web_ui, **loop, **loop, kMaxConnections, nullptr);
+  posix::TcpTransport transport(**loop);
+  if (const Status listening = transport.listen(address, clients); !listening) {
+    return print_error(kUi, "--listen " + address + ": " + listening.error().text);
+  }
+  const std::string bound_address = address.substr(0, address.rfind(':') + 1) + std::to_string(transport.last_port());
+  print_line("The cluster's page, with your rights: http://" + bound_address + "/ui/#key=" + key + " (end with Ctrl-C)");
+  std::fflush(stdout);
+  g_ui_loop = loop->get();
+  for (const int signal : {SIGINT, SIGTERM}) {
+    std::signal(signal, [](int) { g_ui_loop->stop(); });
+  }
+  std::signal(SIGPIPE, SIG_IGN);
+  (*loop)->run();
+  return 0;
+}
+
+}  // namespace
+
+int ui_command(std::span<const std::string> arguments) {
+  std::string endpoints = "127.0.0.1:2379";
+  std::string address = "127.0.0.1:0";
+  client::Security security;
+  bool may_write = false;
+  CLI::App app("serves the page of a cluster on this machine, with your certificate or user", std::string(kUi));
+  app.add_option("--endpoints", endpoints, "one node or several, separated by commas; the other members are asked too")
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+  app.add_option("--listen", address, "an address on loopback; port 0: a free one")
+      ->type_name("[HOST:]PORT")
+      ->capture_default_str();
+  app.add_flag("--ui-write", may_write, "the page can also change keys and move the leader, as you may");
+  add_security_flags(app, security);
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
+    return *ended;
+  }
+  address = with_loopback_host(address);
+  const std::string host = posix::host_of(address);
+  if (host != "localhost" && host != "::1" && !host.starts_with("127.")) {
+    return print_error(kUi, "--listen " + address + ": must be on loopback, as 127.0.0.1:7000; the page has your rights",
+                    2);
+  }
+  return serve_ui(endpoints, security, address, may_write);
+}
+
+std::unique_ptr<rpc::HttpHandler> make_web_ui(server::WebUiContext ui_context) {
+  auto handler = std::make_shared<const ApiHandler>(
+      ApiHandlerConfig{.endpoints = ui_context.endpoint, .security = std::move(ui_context.security)});
+  return std::make_unique<ui::WebUi>(
+      ui::WebUiConfig{.hosts = std::move(ui_context.hosts),
+                     .key = "",
+                     .may_write = ui_context.member.may_write,
+                     .immediate_handler = [member = ui_context.member](
+                                           const ui::ApiRequest& api_request) { return local_response(member, api_request); },
+                     .handler = [handler](const ui::ApiRequest& api_request) { return handler->respond(api_request); }},
+      ui_context.loop, ui_context.next);
+}
+
+}  // namespace quorate

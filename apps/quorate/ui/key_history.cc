@@ -1,0 +1,165 @@
+#include "ui/key_history.h"
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "base/text.h"
+#include "codec/json.h"
+#include "etcd/rpc.pb.h"
+#include "net/client/rpc_client.h"
+
+namespace quorate {
+namespace {
+
+constexpr std::string_view kRange = "/etcdserverpb.KV/Range";
+
+Result<etcdserverpb::RangeResponse> fetch_range(client::RpcClient& client, const std::string& key, std::int64_t revision,
+                                              etcdserverpb::RangeRequest request = {}) {
+  request.set_key(key);
+  request.set_revision(revision);
+  request.set_serializable(true);
+  etcdserverpb::RangeResponse response;
+  bool is_valid = false;
+  QUORATE_TRY(client.call(kRange, request.SerializeAsString(), [&](std::string_view message) {
+    is_valid = response.ParseFromArray(message.data(), static_cast<int>(message.size()));
+    return Status();
+  }));
+  if (!is_valid) {
+    return fail(ErrorCode::invalid, "the node's answer is invalid");
+  }
+  return response;
+}
+
+Result<std::unique_ptr<client::RpcClient>> connect(const std::string& endpoint, const client::Security& security,
+                                                   int timeout_ms) {
+  const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, security);
+  QUORATE_TRY(where);
+  Result<client::Socket> socket = client::connect_to(*where, timeout_ms);
+  QUORATE_TRY(socket);
+  return std::make_unique<client::RpcClient>(std::move(*socket), *where);
+}
+
+/// The first key after all keys with this prefix; "\0" if there is none, which means the end of the store.
+std::string end_of_prefix(std::string prefix) {
+  while (prefix.ends_with('\xFF')) {
+    prefix.pop_back();
+  }
+  if (prefix.empty()) {
+    return std::string(1, '\0');
+  }
+  ++prefix.back();
+  return prefix;
+}
+
+json::Object describe_key(const mvccpb::KeyValue& line) {
+  return json::Object()
+      .number("revision", line.mod_revision())
+      .number("created", line.create_revision())
+      .number("version", line.version())
+      .text("lease", line.lease() == 0 ? "" : hex(static_cast<std::uint64_t>(line.lease())));
+}
+
+/// A key or a folder in a list.
+struct ListedName {
+  std::string name;
+  bool is_folder = false;
+  std::int64_t revision = 0;
+  std::int64_t keys_left = 0;  ///< the keys with the list's prefix, from this entry on
+};
+
+/// A slash at the very beginning makes no folder of its own.
+void add_listed_names(const etcdserverpb::RangeResponse& response, const std::string& prefix,
+                      std::vector<ListedName>& names) {
+  std::int64_t keys_left = response.count();
+  for (const mvccpb::KeyValue& line : response.kvs()) {
+    const std::size_t slash = line.key().find('/', std::max<std::size_t>(prefix.size(), 1));
+    const bool is_folder = slash != std::string::npos;
+    const std::string name = is_folder ? line.key().substr(0, slash + 1) : line.key();
+    if (names.empty() || names.back().name != name) {
+      names.push_back({name, is_folder, line.mod_revision(), keys_left});
+    }
+    --keys_left;
+  }
+}
+
+/// The last of `names` is not shown: the next page begins with it.
+std::string listed_names_as_json(const std::vector<ListedName>& names, std::int64_t revision) {
+  std::vector<std::string> entries;
+  for (std::size_t i = 0; i + 1 < names.size(); ++i) {
+    const ListedName& one = names[i];
+    entries.push_back(one.is_folder
+                          ? json::Object()
+                                .text("folder", bytes_to_hex(one.name))
+                                .number("count", one.keys_left - names[i + 1].keys_left)
+                                .done()
+                          : json::Object().text("key", bytes_to_hex(one.name)).number("revision", one.revision).done());
+  }
+  return json::Object()
+      .number("revision", revision)
+      .number("count", names.front().keys_left)
+      .text("next", bytes_to_hex(names.back().name))
+      .add("entries", json::list(entries))
+      .done();
+}
+
+}  // namespace
+
+Result<std::string> KeyReader::list(const KeyList& wanted) const {
+  const Result<std::unique_ptr<client::RpcClient>> client = connect(endpoint_, security_, timeout_ms_);
+  QUORATE_TRY(client);
+  std::string begin = std::max({wanted.prefix, wanted.from, std::string(1, '\0')});
+  etcdserverpb::RangeRequest page;
+  page.set_range_end(end_of_prefix(wanted.prefix));
+  page.set_limit(kPageKeys + 1);
+  page.set_keys_only(true);
+  std::vector<ListedName> names;
+  std::int64_t revision = wanted.revision;
+  for (int reads = 0; reads < kMaxReads && std::ssize(names) <= kPageKeys; ++reads) {
+    const auto response = fetch_range(**client, begin, revision, page);
+    QUORATE_TRY(response);
+    revision = revision == 0 ? response->header().revision() : revision;
+    add_listed_names(*response, wanted.prefix, names);
+    if (!response->more() || response->kvs().empty()) {
+      names.emplace_back();
+      break;
+    }
+    begin = names.back().is_folder ? end_of_prefix(names.back().name) : names.back().name + '\0';
+  }
+  return listed_names_as_json(names, revision);
+}
+
+Result<std::string> KeyReader::history(const std::string& key, std::int64_t revision) const {
+  const Result<std::unique_ptr<client::RpcClient>> client = connect(endpoint_, security_, timeout_ms_);
+  QUORATE_TRY(client);
+  std::vector<std::string> versions;
+  std::string ended;
+  std::int64_t newest = 0;
+  for (std::int64_t at = revision; ended.empty();) {
+    const auto response = fetch_range(**client, key, at);
+    if (!response && versions.empty()) {
+      return std::unexpected(response.error());
+    }
+    if (!response) {
+      ended = "older versions were compacted";
+      break;
+    }
+    newest = std::max(newest, response->header().revision());
+    if (response->kvs().empty()) {
+      ended = versions.empty() ? "there is no such key at this revision" : "it was created here";
+      break;
+    }
+    const mvccpb::KeyValue& line = response->kvs(0);
+    versions.push_back(describe_key(line)
+                           .text("value", bytes_to_hex(std::string_view(line.value()).substr(0, kMaxValueBytes)))
+                           .number("bytes", line.value().size())
+                           .done());
+    at = line.mod_revision() - 1;
+    ended = line.version() == 1 || at == 0     ? "it was created here"
+            : versions.size() >= kMaxVersions ? "there are older versions"
+                                               : "";
+  }
+  return json::Object().number("revision", newest).add("versions", json::list(versions)).text("ended", ended).done();
+}
+
+}  // namespace quorate

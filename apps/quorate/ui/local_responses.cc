@@ -1,0 +1,65 @@
+#include "ui/local_responses.h"
+
+#include <string_view>
+#include <vector>
+
+#include "base/text.h"
+#include "cluster/http_get.h"
+#include "cluster/membership_view.h"
+#include "codec/json.h"
+
+namespace quorate {
+namespace {
+
+std::string percent_encoded(std::string_view text) {
+  std::string encoded;
+  for (const std::string digits = bytes_to_hex(text); const char digit : digits) {
+    encoded += encoded.size() % 3 == 0 ? "%" : "";
+    encoded += digit;
+  }
+  return encoded;
+}
+
+}  // namespace
+
+std::optional<ui::ApiResponse> local_response(const server::MemberView& member, const ui::ApiRequest& api_request) {
+  if (api_request.is_change) {
+    return std::nullopt;
+  }
+  if (api_request.name == "page") {
+    return ui::ApiResponse{
+        .json = json::Object().flag("writes", member.may_write).flag("znodes", member.parts.contains("znode")).done()};
+  }
+  if (const auto part = member.parts.find(api_request.name); part != member.parts.end()) {
+    return part->second(api_request);
+  }
+  if (api_request.name == "znode") {
+    const std::string reason =
+        "this page cannot show ZooKeeper's nodes: the member has no --zookeeper-listen, or its clients must log in";
+    return ui::ApiResponse{.status = 404, .json = json::Object().text("error", reason).done()};
+  }
+  return std::nullopt;
+}
+
+ui::ApiResponse query_member_api(const std::string& endpoint, const client::Security& security, int timeout_ms,
+                              const ui::ApiRequest& api_request) {
+  std::string path = "/ui/data/" + api_request.name;
+  for (const auto& [name, value] : api_request.parameters) {
+    path += (path.contains('?') ? "&" : "?") + name + "=" + percent_encoded(value);
+  }
+  const std::string token =
+      api_request.token.empty() && security.login != nullptr ? security.login->token() : api_request.token;
+  const std::string headers =
+      "X-Quorate-Page: 1\r\n" + (token.empty() ? "" : "Authorization: Bearer " + token + "\r\n");
+  const Result<client::Endpoint> member = client::Endpoint::parse(endpoint, security);
+  const std::optional<HttpResult> response = member ? http_get(*member, path, timeout_ms, headers) : std::nullopt;
+  if (response && response->status == 200) {
+    return {.json = response->body};
+  }
+  if (response && response->status == 403) {
+    return {.status = 403, .json = json::Object().text("error", response->body).done()};
+  }
+  return {.status = 503, .json = R"({"error":"this member shows no page"})"};
+}
+
+}  // namespace quorate

@@ -1,0 +1,103 @@
+#include "play_server.h"
+
+#include <csignal>
+#include <span>
+#include <utility>
+
+#include <arpa/inet.h>
+
+#include "base/embedded_text.h"
+#include "env/posix/address.h"
+#include "env/posix/loop.h"
+#include "env/posix/tcp_transport.h"
+#include "server/command_line/output.h"
+#include "server/listen/client_listener.h"
+#include "server/listen/unimplemented_handler.h"
+#include "server/ui/static_files.h"
+#include "timeline_run.h"
+
+namespace quorate {
+
+std::span<const EmbeddedText> page_files();  // written by cmake/embed_texts.cmake
+
+namespace {
+
+constexpr std::size_t kMaxConnections = 64;
+constexpr std::string_view kTimelinePath = "/told/";
+constexpr std::string_view kPolicy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
+    "form-action 'none'; frame-ancestors 'none'";
+
+posix::EventLoop* g_loop = nullptr;  // a signal stops this loop
+
+bool is_ip_address(const std::string& host) {
+  unsigned char bytes[16];
+  return ::inet_pton(AF_INET, host.c_str(), bytes) == 1 || ::inet_pton(AF_INET6, host.c_str(), bytes) == 1;
+}
+
+rpc::HttpResponse refusal(int status, std::string text) { return {.status = status, .body = std::move(text) + "\n"}; }
+
+}  // namespace
+
+rpc::HttpResponse PlayServer::make_response(const rpc::HttpRequest& request) {
+  const std::string host = posix::host_of(request.header("host"));
+  if (host != "localhost" && host != host_ && !is_ip_address(host)) {
+    return refusal(403, "This page answers only to localhost, to IP addresses and to the host of --serve.");
+  }
+  if (request.method != "GET") {
+    rpc::HttpResponse refused = refusal(405, "Only GET is served.");
+    refused.headers.emplace_back("Allow", "GET");
+    return refused;
+  }
+  const std::string_view target = request.target;
+  const std::string_view path = target.substr(0, target.find('?'));
+  const bool is_timeline = path.starts_with(kTimelinePath);
+  if (path == "/scenarios" || path.starts_with("/play/") || is_timeline) {
+    const std::string_view site = request.header("sec-fetch-site");
+    if (!site.empty() && site != "same-origin" && site != "none") {
+      return refusal(403, "Pages of other sites may not ask.");
+    }
+    std::optional<std::string> response =
+        is_timeline ? timeline_of_run(path.substr(kTimelinePath.size())) : plays_.respond(target.substr(1));
+    return response ? rpc::HttpResponse{.content_type = is_timeline ? "text/plain" : "application/json; charset=utf-8",
+                                      .body = std::move(*response)}
+                  : refusal(404, "There is no such run.");
+  }
+  return ui::file_response(page_files(), path.substr(path.rfind('/') + 1));
+}
+
+void PlayServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
+  rpc::HttpResponse response = make_response(request);
+  response.headers.insert(response.headers.end(), {{"Content-Security-Policy", std::string(kPolicy)},
+                                                   {"X-Content-Type-Options", "nosniff"},
+                                                   {"Referrer-Policy", "no-referrer"},
+                                                   {"Cross-Origin-Resource-Policy", "same-origin"},
+                                                   {"Cache-Control", "no-cache"}});
+  responder->respond(std::move(response));
+}
+
+int serve_play_ui(const std::string& address) {
+  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
+  if (!loop) {
+    return print_error("quorate sim", loop.error().text);
+  }
+  PlayServer handler(posix::host_of(address));
+  server::UnimplementedHandler no_grpc;
+  server::ClientListener clients({}, no_grpc, handler, **loop, **loop, kMaxConnections, nullptr);
+  posix::TcpTransport transport(**loop);
+  if (const Status listening = transport.listen(address, clients); !listening) {
+    return print_error("quorate sim", "--serve " + address + ": " + listening.error().text);
+  }
+  const std::string bound_address = address.substr(0, address.rfind(':') + 1) + std::to_string(transport.last_port());
+  print_line("Play consensus: http://" + bound_address + "/ (end with Ctrl-C)");
+  std::fflush(stdout);
+  g_loop = loop->get();
+  for (const int signal : {SIGINT, SIGTERM}) {
+    std::signal(signal, [](int) { g_loop->stop(); });
+  }
+  std::signal(SIGPIPE, SIG_IGN);
+  (*loop)->run();
+  return 0;
+}
+
+}  // namespace quorate

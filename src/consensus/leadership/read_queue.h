@@ -1,0 +1,79 @@
+#pragma once
+// Two queues for linearizable reads with heartbeat rounds (Ongaro's thesis, 6.4). In the leader's queue, a read waits
+// until a quorum confirms a round that began after the read arrived. The queue of every other replica holds the reads
+// that it forwarded to the leader.
+//
+// Invariants: 1. a read's index is taken when its round begins, never before the read arrived. 2. reads that arrive
+//                during a round share the next one. 3. an answer serves every earlier read of the same incarnation.
+// Values inside a core; they emit nothing.
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/fifo.h"
+#include "base/hash.h"
+#include "base/ids.h"
+
+namespace quorate::consensus {
+
+/// Maximum number of waiting reads per replica. Each stands for all reads of a loop iteration, so reaching the limit
+/// means overload.
+inline constexpr std::size_t kMaxWaitingReads = 4096;
+
+/// On the leader: its own reads and the forwarded reads of other replicas.
+class ReadQueue {
+ public:
+  struct Read {
+    NodeId from;
+    RequestId request_id;      ///< set only for the leader's own reads
+    Incarnation incarnation;   ///< set only for forwarded reads
+    std::uint64_t number = 0;  ///< set only for forwarded reads
+    std::uint64_t round = 0;   ///< the heartbeat round that the read waits for; 0: not begun yet
+    LogIndex index;            ///< the read must see the log up to here; set when the round begins
+  };
+
+  [[nodiscard]] bool is_full() const { return reads_.size() >= kMaxWaitingReads; }
+  [[nodiscard]] bool is_empty() const { return reads_.empty(); }
+  [[nodiscard]] std::size_t size() const { return reads_.size(); }
+  /// The round that the oldest read waits for; 0: it has not begun.
+  [[nodiscard]] std::uint64_t round() const { return reads_.empty() ? 0 : reads_.front().round; }
+  void add(Read read) { reads_.push_back(read); }
+  /// Every waiting read joins `round`, which starts now.
+  void begin(std::uint64_t round, LogIndex index);
+  /// Removes and returns the oldest read, if its round is at most `confirmed`.
+  [[nodiscard]] std::optional<Read> take_confirmed(std::uint64_t confirmed);
+  [[nodiscard]] std::vector<Read> take_all();
+  void hash_into(Hasher& hasher) const;
+
+ private:
+  Fifo<Read> reads_;  ///< reads whose round has begun come first
+};
+
+/// On every other replica: the reads that were forwarded to the leader, numbered per incarnation.
+class ForwardedReads {
+ public:
+  [[nodiscard]] bool is_full() const { return reads_.size() >= kMaxWaitingReads; }
+  [[nodiscard]] bool is_empty() const { return reads_.empty(); }
+  /// Returns the number for the request to the leader.
+  [[nodiscard]] std::uint64_t add(RequestId request_id);
+  [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
+  /// Removes and returns the reads that an answer with `number` serves.
+  [[nodiscard]] std::vector<RequestId> take_up_to(std::uint64_t number);
+  [[nodiscard]] std::vector<RequestId> take_all() { return take_up_to(last_number_); }
+  /// Call it at regular intervals. True if the oldest read was already waiting at the previous call, so the request or
+  /// its answer may be lost. One new request with last_number() then serves all reads.
+  [[nodiscard]] bool must_resend();
+  void hash_into(Hasher& hasher) const;
+
+ private:
+  struct Read {
+    RequestId request_id;
+    std::uint64_t number = 0;
+  };
+  Fifo<Read> reads_;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t old_up_to_ = 0;
+};
+
+}  // namespace quorate::consensus

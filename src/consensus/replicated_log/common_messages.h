@@ -1,0 +1,135 @@
+#pragma once
+// The messages that Raft and ZAB have in common, and their fields. Each protocol adds its own, for elections and for
+// entries, and has the encoding (wire.h there).
+//
+// Raft's names are used; README.md has those of ZAB.
+
+#include <cstdint>
+#include <string>
+#include <type_traits>
+
+#include "base/ids.h"
+#include "base/version.h"
+#include "consensus/contract/message_fields.h"
+
+namespace quorate::consensus {
+
+/// Acknowledges one append. Up to `match`, the sender's log is durable and equals the log of the leader of `term`.
+struct AppendAccepted {
+  Term term;
+  LogIndex match;
+  bool uncounted = false;  ///< the sender has lost promises: it gets entries, but counts for no majority
+  std::uint64_t loss = 0;  ///< the sender's Loss::Kind; sent only with CoreConfig::may_quiesce
+};
+struct AppendRejected {
+  Term term;
+  LogIndex rejected;  ///< the index of the append's previous entry
+  /// The logs cannot agree after this entry. It is the sender's last entry up to `rejected` whose term is at most that
+  /// of the append's previous entry.
+  EntryId hint;
+  std::uint64_t loss = 0;  ///< as in AppendAccepted
+};
+
+/// Sent at regular intervals, and for each round of reads.
+struct Heartbeat {
+  Term term;
+  std::uint64_t round = 0;
+  LogIndex commit;                 ///< the receiver commits only up to where its log equals the leader's
+  LogIndex min_match;              ///< the minimum match index: every member has everything up to here
+  bool regular = false;            ///< sent by the timer, not for a read
+  std::uint64_t next_version = 0;  ///< a made-up field for tests of upgrades (kNextVersion); 0: not sent
+};
+struct HeartbeatResponse {
+  Term term;
+  std::uint64_t round = 0;
+  LogIndex verified;              ///< up to here the sender's log equals the leader's
+  bool regular = false;           ///< copied from the heartbeat
+  bool uncounted = false;         ///< the sender has lost promises, and counts for no majority
+  std::uint64_t loss = 0;         ///< as in AppendAccepted
+  std::uint64_t has_readers = 0;  ///< 1: the sender has LocalReaders
+};
+/// A commit index in a message of its own, so that a follower with waiting clients need not wait for a heartbeat.
+struct CommitNotice {
+  Term term;
+  LogIndex commit;
+};
+
+/// A follower asks which index its reads must include.
+struct ReadRequest {
+  Term term;
+  /// Identifies the sender's incarnation, so that it can ignore answers to an earlier one (L-03).
+  Incarnation incarnation;
+  std::uint64_t number = 0;  ///< rises with each read of that incarnation; an answer serves all reads up to it
+};
+struct ReadResponse {
+  Term term;
+  Incarnation incarnation;
+  std::uint64_t number = 0;
+  LogIndex index;
+  bool served = false;  ///< false: the sender cannot serve the read
+};
+
+/// The leader transfers leadership: the receiver campaigns at once (thesis 3.10).
+struct TimeoutNow {
+  Term term;
+};
+
+/// The leader's last message before it stops its heartbeats. The receiver stops its election timer, and does not
+/// answer. This message and the next are sent only with CoreConfig::may_quiesce.
+struct Quiesce {
+  Term term;
+  LogIndex commit;     ///< the end of the leader's log
+  LogIndex min_match;  ///< as in Heartbeat
+};
+/// The sender's election timer runs, and it asks for a message from the leader.
+struct Wake {
+  Term term;
+};
+
+/// The number of the added field `loss`.
+inline constexpr std::uint64_t kLossField = 2;
+
+/// Lists the fields of a common message after its term, for both encoding and decoding: `io` is a writer or a reader.
+template <class Fields, class M>
+void common_fields(Fields& io, M& m) {
+  using One = std::remove_cvref_t<M>;
+  if constexpr (std::is_same_v<One, AppendAccepted>) {
+    io.number(m.match);
+    io.rare_flag(m.uncounted);
+    io.added(kLossField, 0, m.loss);
+  } else if constexpr (std::is_same_v<One, AppendRejected>) {
+    io.number(m.rejected);
+    io.entry(m.hint);
+    io.added(kLossField, 0, m.loss);
+  } else if constexpr (std::is_same_v<One, Heartbeat>) {
+    io.number(m.round);
+    io.number(m.commit);
+    io.number(m.min_match);
+    io.flag(m.regular);
+    io.added(kNextVersionField, kNextVersion, m.next_version);
+  } else if constexpr (std::is_same_v<One, HeartbeatResponse>) {
+    io.number(m.round);
+    io.number(m.verified);
+    io.flag(m.regular);
+    io.rare_flag(m.uncounted);
+    io.added(kLossField, 0, m.loss);
+    io.added(kHasReadersField, 0, m.has_readers);
+  } else if constexpr (std::is_same_v<One, CommitNotice>) {
+    io.number(m.commit);
+  } else if constexpr (std::is_same_v<One, ReadRequest>) {
+    io.any(m.incarnation);
+    io.number(m.number);
+  } else if constexpr (std::is_same_v<One, ReadResponse>) {
+    io.any(m.incarnation);
+    io.number(m.number);
+    io.number(m.index);
+    io.flag(m.served);
+  } else if constexpr (std::is_same_v<One, Quiesce>) {
+    io.number(m.commit);
+    io.number(m.min_match);
+  } else {
+    static_assert(is_one_of<One, TimeoutNow, Wake>);
+  }
+}
+
+}  // namespace quorate::consensus

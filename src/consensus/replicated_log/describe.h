@@ -1,0 +1,35 @@
+#pragma once
+// The common messages and the small durable state as text, for scenarios. `term` is " in term 3", or " in epoch 3".
+// Pure functions.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "consensus/replicated_log/common_messages.h"
+
+namespace quorate::consensus {
+
+/// "7@2": index and term.
+[[nodiscard]] std::string describe_entry(const EntryId& id);
+/// "granted", "refused if all others do"
+[[nodiscard]] std::string describe_vote(bool granted, bool conditional);
+
+[[nodiscard]] std::string describe(const AppendAccepted& message, const std::string& term);
+[[nodiscard]] std::string describe(const AppendRejected& message, const std::string& term);
+[[nodiscard]] std::string describe(const Heartbeat& message, const std::string& term);
+[[nodiscard]] std::string describe(const HeartbeatResponse& message, const std::string& term);
+[[nodiscard]] std::string describe(const CommitNotice& message, const std::string& term);
+[[nodiscard]] std::string describe(const ReadRequest& message, const std::string& term);
+[[nodiscard]] std::string describe(const ReadResponse& message, const std::string& term);
+[[nodiscard]] std::string describe(const TimeoutNow& message, const std::string& term);
+[[nodiscard]] std::string describe(const Quiesce& message, const std::string& term);
+[[nodiscard]] std::string describe(const Wake& message, const std::string& term);
+
+/// "term 2 vote n3", "term 0 vote none"
+[[nodiscard]] std::string describe_state(ByteView blob);
+/// The reverse of describe_state(). The part "vote ..." is optional.
+[[nodiscard]] std::optional<Buffer> parse_state(std::string_view words);
+
+}  // namespace quorate::consensus

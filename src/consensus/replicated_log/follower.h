@@ -1,0 +1,135 @@
+#pragma once
+// Part of core.h: how a follower accepts its leader, answers heartbeats, and learns the commit index.
+
+#include "consensus/replicated_log/core.h"
+
+namespace quorate::consensus {
+
+/// Accepts `from` as the leader of the current term. False if `from` cannot be that leader.
+template <class Types>
+bool ReplicatedLogCore<Types>::follow(NodeId from) {
+  if (is_leader() || (!leader_.is_none() && leader_ != from)) {
+    trace(Point::unexpected_leader, from.value(), hard_.term.value());
+    return false;
+  }
+  if (leader_ != from || campaign_) {
+    become_follower(from, RoleCause::leader_heard);
+  }
+  quiescence_.set_quiesced(false);
+  on_leader_contact();
+  return true;
+}
+
+template <class Types>
+void ReplicatedLogCore<Types>::on(NodeId from, const Heartbeat& message) {
+  // A round for reads does not wake a follower, so the leader need not send another Quiesce.
+  const bool stays_quiesced =
+      quiescence_.is_quiesced() && from == leader_ && !message.regular && message.commit == commit_;
+  if (!stays_quiesced && !follow(from)) {
+    return;
+  }
+  if (message.next_version != 0) {
+    emit(Trace{{.name = Types::kNextVersionFieldSeen, .a = from.value(), .b = message.next_version}});
+  }
+  learn_commit(message.commit);
+  min_match_ = std::max(min_match_, std::min(message.min_match, commit_));
+  if (message.regular) {
+    resend_reads();
+  }
+  respond_to_heartbeat(from, message.round, message.regular);
+}
+
+template <class Types>
+void ReplicatedLogCore<Types>::respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular) {
+  send(from, HeartbeatResponse{.term = hard_.term,
+                               .round = round,
+                               .verified = verified_,
+                               .regular = regular,
+                               .uncounted = !repair_.may_vote(),
+                               .loss = repair_.loss_to_report(config_),
+                               .has_readers = has_readers_ ? 1U : 0U});
+}
+
+template <class Types>
+void ReplicatedLogCore<Types>::on(NodeId from, const CommitNotice& message) {
+  if (follow(from)) {
+    learn_commit(message.commit);
+  }
+}
+
+template <class Types>
+void ReplicatedLogCore<Types>::on(NodeId from, const Quiesce& message) {
+  if (!follow(from)) {
+    return;
+  }
+  learn_commit(message.commit);
+  min_match_ = std::max(min_match_, std::min(message.min_match, commit_));
+  if (verified_ < message.commit || repair_.is_damaged()) {
+    trace(Point::quiesce_refused, from.value(), verified_.value());
+    respond_to_heartbeat(from, 0, true);
+  } else if (!forwarded_.is_empty()) {
+    request_read_index(forwarded_.last_number());  // the request or its answer may be lost
+  } else if (config_.may_quiesce && links_.is_up(from)) {
+    quiescence_.quiesce_follower(context());
+  }
+}
+
+/// An uncertain tail may have lost entries that this node had acknowledged. It is settled when the whole log equals the
+/// leader's and no committed entry can be missing. For that, this log must reach the leader's commit index, and the
+/// entry there must be of the leader's term. That index then covers all earlier commits (paper 5.4.3).
+template <class Types>
+void ReplicatedLogCore<Types>::settle_tail(LogIndex leader_commit) {
+  if (!uncertain_tail_ || verified_ != log_.last_index() || leader_commit > verified_ ||
+      log_.term_at(leader_commit) != hard_.term) {
+    return;
+  }
+  // The lost tail may have held a vote in this term. To avoid a second vote, this node records a vote for this leader.
+  uncertain_tail_ = false;
+  trace(Point::uncertain_tail_settled, verified_.value());
+  if (hard_.vote.is_none()) {
+    hard_.vote = leader_;
+    write_state();
+  }
+}
+
+template <class Types>
+void ReplicatedLogCore<Types>::finish_repair() {
+  trace(Point::damage_repaired, log_.last_index().value());
+  if (!repair_.may_vote()) {
+    // The earlier incarnation may have voted in this term. If that vote counted, it was for this leader.
+    hard_.vote = leader_;
+    write_state();
+  }
+  repair_ = LogRepair();
+}
+
+/// A follower accepts a commit index only as far as its log equals the leader's.
+template <class Types>
+void ReplicatedLogCore<Types>::learn_commit(LogIndex leader_commit) {
+  const LogIndex known = std::min(leader_commit, verified_);
+  if (known > commit_) {
+    set_commit(known);
+  } else if (known < commit_ && QUORATE_INJECTED_BUG(commit_regress)) {
+    commit_ = known;
+  }
+  settle_tail(leader_commit);
+  repair_.on_leader_commit(leader_commit);
+  if (repair_.is_damaged() && repair_.is_complete(context(), verified_)) {
+    finish_repair();
+  }
+}
+
+template <class Types>
+void ReplicatedLogCore<Types>::set_commit(LogIndex index) {
+  QUORATE_ASSERT(index > commit_ && index <= log_.last_index(), "commits rise within the log", index, commit_,
+                 log_.last_index());
+  const LogIndex before = std::exchange(commit_, index);
+  verified_ = std::max(verified_, commit_);
+  emit(Commit{commit_});
+  memberships_.visit_between(before, commit_, [this](const MembershipHistory::Version& version) {
+    emit(
+        ConfigurationChanged{.membership = version.membership, .id = version.id, .committed = true, .member_urls = {}});
+  });
+}
+
+}  // namespace quorate::consensus

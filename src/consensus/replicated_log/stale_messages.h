@@ -1,0 +1,26 @@
+#pragma once
+// Which messages can no longer have an effect on a replica, for the explorer (Protocol::ignores).
+
+#include "base/injected_bug.h"
+#include "consensus/contract/core.h"
+#include "consensus/replicated_log/common_messages.h"
+
+namespace quorate::consensus {
+
+/// True for answers of an old term, and for answers in a term that this replica can never lead. Requests of an old term
+/// are answered, so they do have an effect. `Vote` is the type of the answer to a candidate.
+template <class Vote, class One>
+[[nodiscard]] bool is_stale(const CoreStatus& replica, const One& message) {
+  constexpr bool is_vote = is_one_of<One, Vote>;
+  constexpr bool is_for_leader = is_one_of<One, AppendAccepted, AppendRejected, HeartbeatResponse>;
+  constexpr bool is_for_follower = is_one_of<One, CommitNotice, ReadResponse, TimeoutNow>;
+  if (message.term < replica.term) {
+    return (is_vote && !QUORATE_INJECTED_BUG(stale_vote_counted)) || is_for_leader || is_for_follower;
+  }
+  // Only the candidate of a term can lead it, and no node campaigns twice in one term.
+  const bool cannot_lead = replica.role == Role::follower || replica.role == Role::learner;
+  return message.term == replica.term &&
+         ((is_vote && replica.role != Role::candidate) || (is_for_leader && cannot_lead));
+}
+
+}  // namespace quorate::consensus

@@ -1,0 +1,57 @@
+#pragma once
+// The parts of a replica's volatile state that exist only in one role. A crash loses all of it, by design.
+//
+// Values inside ReplicatedLogCore. Each comment names the file that changes the value.
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/fifo.h"
+#include "base/ids.h"
+#include "consensus/leadership/leader_state.h"
+#include "consensus/replicated_log/progress.h"
+#include "consensus/quorum/tally.h"
+
+namespace quorate::consensus {
+
+/// An election in which this node is the pre-candidate or candidate (election.h).
+struct Campaign {
+  quorum::Tally votes;       ///< all answers
+  quorum::Tally firm_votes;  ///< all answers except conditional grants
+  WriteSeq own_vote;         ///< this node's own vote counts once this write is durable
+  bool by_transfer = false;
+};
+
+/// A write of the leader that is not durable yet (replication.h).
+struct OwnWrite {
+  WriteSeq write_seq;
+  LogIndex last;
+};
+
+/// The state that only a leader has (replication.h, reads.h, quiescence.h).
+struct Leadership : LeaderState {
+  std::vector<Progress> followers;  ///< sorted by node, without self
+  LogIndex own_match;               ///< the leader's own log is durable up to here: it counts itself only so far
+  Fifo<OwnWrite> own_writes;
+  LogIndex settled_membership;  ///< the last membership whose commit was handled
+
+  /// The last AppendEntries encoded: followers with the same next index get the same bytes.
+  struct {
+    EntryId previous;
+    LogIndex commit;
+    Buffer bytes;
+  } last_append;
+
+  /// The minimum match index, as far as this leader knows.
+  [[nodiscard]] LogIndex lowest_match() const {
+    LogIndex lowest = own_match;
+    for (const Progress& follower : followers) {
+      lowest = std::min(lowest, follower.match());
+    }
+    return lowest;
+  }
+};
+
+}  // namespace quorate::consensus

@@ -1,0 +1,135 @@
+#include "etcd/api/authentication.h"
+
+#include "etcd/api/generated.h"
+#include "etcd/api/token_user.h"
+#include "etcd/rpc.pb.h"
+
+namespace quorate::etcd {
+namespace {
+
+std::string_view token_of(const rpc::Call& call) {
+  constexpr std::string_view kBearer = "Bearer ";
+  std::string_view token = call.metadata("token");
+  if (token.empty()) {
+    token = call.metadata("authorization");
+  }
+  if (token.starts_with(kBearer)) {
+    token.remove_prefix(kBearer.size());
+  }
+  return token;
+}
+
+template <Authentication::Wait Waited>
+void on_state(Request& request, const service::Response& response) {
+  // After Wait::catch_up, a member that still lags continues too: the service decides which requests it may answer.
+  const bool lags =
+      response.outcome == service::Outcome::waits_for_leader || response.outcome == service::Outcome::catching_up;
+  if (response.outcome == service::Outcome::ok || (Waited == Authentication::Wait::catch_up && lags)) {
+    request.took = {};
+    authenticate_and_dispatch(request, Waited);
+  } else {
+    request.fail(response);
+  }
+}
+
+/// False if the MemberListRequest cannot be decoded.
+bool is_linearizable_member_list(ByteView request) {
+  google::protobuf::Arena arena;
+  auto& message = make<etcdserverpb::MemberListRequest>(arena);
+  return parse(message, request) && message.linearizable();
+}
+
+void call_handler(Request& request, const service::Response& /*auth_result*/) {
+  request.api.methods.of(request.call).handler(request);
+}
+
+/// Calls the handler in the step in which the Authorizer allows the client to see `subject`.
+void authorize(Request& request, Authorizer::Subject subject) {
+  Authorizer& authorizer = *request.group.authorizer;
+  if (authorizer.must_wait(subject)) {
+    request.call_service(call_handler,
+                [&](Request& pending, service::ResponseCallback to) { return authorizer.authorize(subject, pending.client, to); });
+    return;
+  }
+  const service::Response auth_result = authorizer.check(subject, request.client);
+  auth_result.outcome == service::Outcome::ok ? call_handler(request, auth_result) : request.fail(auth_result);
+}
+
+}  // namespace
+
+/// Identifies the client by its token, or else by its certificate. A gateway's certificate does not count, because many
+/// clients share it (CVE-2018-16886).
+Authentication identify(const ApiContext& api, const rpc::Call& call, Group& group) {
+  const AuthPolicy auth_policy = api.methods.of(call).auth_policy;
+  Authentication out{.client = call.deadline()};
+  if (auth_policy == AuthPolicy::login) {
+    out.wait = Authentication::Wait::linearizable;
+    return out;
+  }
+  const std::string_view token = token_of(call);
+  const bool has_certificate = api.config.has_certificate_users && !call.peer_common_name().empty() &&
+                               call.metadata("grpcgateway-accept").empty();
+  if (token.empty() && !has_certificate) {
+    return out;
+  }
+  const auth::AuthState& state = group.service->store().auth();
+  if (!token.empty()) {
+    out.client = client_of_token(token, *group.service, api.config.token_signer, api.clock.now(), call.deadline());
+    const bool is_known = out.client.kind != auth::Caller::Kind::anonymous;
+    const bool is_ahead = index_of_token(token).value_or(0) > group.service->store().applied().value();
+    if (api.config.token_signer == nullptr && (is_known ? auth_policy == AuthPolicy::linearizable : is_ahead)) {
+      out.wait = Authentication::Wait::linearizable;
+    }
+  } else if (state.is_enabled() || auth_policy == AuthPolicy::watch || auth_policy == AuthPolicy::linearizable) {
+    // These calls may still be running when authentication is turned on, so they always get the name. Other calls skip
+    // the copy while it is off.
+    out.client = {call.deadline(), Buffer::copy_of(call.peer_common_name()), state.revision()};
+  }
+  if (!token.empty() && out.client.kind == auth::Caller::Kind::anonymous && state.is_enabled()) {
+    out.refusal = status_of(auth::AuthError::invalid_token);
+  }
+  if (out.wait == Authentication::Wait::none && group.service->catch_up_state() != service::Outcome::ok &&
+      auth_policy != AuthPolicy::diagnosis) {
+    out.wait = Authentication::Wait::catch_up;
+  }
+  return out;
+}
+
+Ticket wait_for_state(Group& group, Authentication::Wait wait, Instant deadline, service::ResponseCallback to) {
+  return wait == Authentication::Wait::linearizable ? group.service->barrier_read(deadline, to)
+                                         : group.service->await_catch_up(deadline, to);
+}
+
+void authenticate_and_dispatch(Request& request, Authentication::Wait waited) {
+  using Subject = Authorizer::Subject;
+  using Wait = Authentication::Wait;
+  Authentication authentication = identify(request.api, request.call, request.group);
+  if (const Wait wait = authentication.wait; wait > waited) {
+    Requests& requests = request.api.requests;
+    const Continuation then = wait == Wait::linearizable ? &on_state<Wait::linearizable> : &on_state<Wait::catch_up>;
+    requests.wait(std::move(request), Requests::Purpose::authentication, then, [wait](Request& pending, service::ResponseCallback to) {
+      return wait_for_state(pending.group, wait, pending.call.deadline(), to);
+    });
+    return;
+  }
+  if (authentication.refusal.code != rpc::Code::ok) {
+    request.finish(authentication.refusal);
+    return;
+  }
+  request.client = std::move(authentication.client);
+  switch (const Method& method = request.api.methods.of(request.call); method.auth_policy) {
+    case AuthPolicy::status: authorize(request, Subject::status); break;
+    case AuthPolicy::members:
+      authorize(request,
+                is_linearizable_member_list(request.message.view()) ? Subject::linearizable_members : Subject::members);
+      break;
+    case AuthPolicy::maintenance: authorize(request, Subject::maintenance); break;
+    case AuthPolicy::service:
+    case AuthPolicy::linearizable:
+    case AuthPolicy::watch:
+    case AuthPolicy::diagnosis:
+    case AuthPolicy::login: method.handler(request); break;
+  }
+}
+
+}  // namespace quorate::etcd

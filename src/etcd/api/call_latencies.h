@@ -1,0 +1,74 @@
+#pragma once
+// How long calls took, by etcd's names, for /metrics; and the report of a slow call, for the log.
+//
+// Owned by the Api, on the loop.
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/histogram.h"
+#include "net/rpc/server.h"
+
+namespace quorate::etcd {
+
+/// Nanoseconds: the default of Prometheus' client libraries, 5 ms to 10 s.
+inline constexpr std::array<std::int64_t, 11> kHandlingBounds = {
+    5'000'000,   10'000'000,    25'000'000,    50'000'000,    100'000'000,   250'000'000,
+    500'000'000, 1'000'000'000, 2'500'000'000, 5'000'000'000, 10'000'000'000};
+/// Nanoseconds, 0.1 ms to 52 s.
+inline constexpr auto kRangeBounds = doubling_bounds<20>(100'000);
+/// Nanoseconds, 10 ms to 164 s.
+inline constexpr auto kHashBounds = doubling_bounds<15>(10'000'000);
+/// Nanoseconds, 10 ms to 655 s.
+inline constexpr auto kBackupBounds = doubling_bounds<17>(10'000'000);
+
+/// Two histograms: the first for failed calls, the second for successful ones.
+struct LatencyBySuccess {
+  explicit LatencyBySuccess(std::span<const std::int64_t> bounds) : histograms{Histogram(bounds), Histogram(bounds)} {}
+  void add(bool succeeded, Duration took) { histograms[succeeded ? 1 : 0].add(took); }
+  std::array<Histogram, 2> histograms;
+};
+
+/// Times of calls, in addition to the counters of MethodStats.
+struct CallLatencies {
+  LatencyBySuccess ranges{kRangeBounds};
+  LatencyBySuccess read_txns{kLatencyBounds};  ///< transactions that change nothing
+  Histogram hashes{kHashBounds};
+  Histogram hashes_at_revision{kHashBounds};
+  Histogram backups{kBackupBounds};
+};
+
+/// Calls by the version that the client's library reports.
+class ClientVersions {
+ public:
+  struct Row {
+    std::string version;
+    std::uint64_t unary = 0;
+    std::uint64_t stream = 0;
+  };
+  /// Empty if unknown. The number of rows is limited, because clients choose the text.
+  void count(std::string_view version, bool is_stream);
+  [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
+
+ private:
+  std::vector<Row> rows_;
+};
+
+struct SlowCall {
+  std::string_view method;  ///< "/etcdserverpb.KV/Put"
+  std::string_view remote;
+  Duration took{};
+  ByteView request;
+  std::size_t response_bytes = 0;
+  bool is_read = false;       ///< nothing went through the log
+  bool is_abandoned = false;  ///< the client stopped waiting
+};
+
+/// The request as text for the log: keys, but never values. At most about 1000 characters.
+[[nodiscard]] std::string request_text(std::string_view method, ByteView request);
+
+}  // namespace quorate::etcd

@@ -1,0 +1,175 @@
+#include "etcd/api/services/large_responses.h"
+
+#include <array>
+#include <cstdint>
+#include <utility>
+
+#include "codec/writer.h"
+#include "etcd/store/range_scan.h"
+#include "etcd/store/validate.h"
+#include "etcd/wire/request.h"
+
+namespace quorate::etcd {
+namespace {
+
+constexpr std::uint8_t kRangeResponseTag = 0x0A;  // RangeStreamResponse.range_response
+
+constexpr RpcStatus kResponseTooLarge = {
+    rpc::Code::resource_exhausted,
+    "quorate: the answer is larger than 2147483647 bytes; read it in parts, with a limit"};
+constexpr RpcStatus kTooMuchHeld = {
+    rpc::Code::resource_exhausted,
+    "quorate: the unread answers of this node exceed --max-client-memory-bytes; a write has still taken effect"};
+constexpr RpcStatus kStateReplaced = {rpc::Code::unavailable,
+                                      "quorate: a snapshot replaced the state that was being read; try again"};
+constexpr RpcStatus kResponseStalled = {rpc::Code::deadline_exceeded,
+                                      "quorate: the client read nothing of the answer for 1 minute"};
+
+}  // namespace
+
+RpcStatus check_range_stream(ByteView request) {
+  wire::RangeRequest range;
+  if (store::validate_range(request) != store::Failure::none || !wire::read_request(request, range)) {
+    return {};  // the service will refuse this invalid request, with the same error as for Range
+  }
+  const bool is_in_order =
+      range.sort_order == wire::RangeRequest::none ||
+      (range.sort_order == wire::RangeRequest::ascend && range.sort_target == wire::RangeRequest::by_key);
+  if (!is_in_order) {
+    return {rpc::Code::unimplemented, "RangeStream does not support custom sort orders"};
+  }
+  return store::has_filters(range) ? RpcStatus{rpc::Code::unimplemented, "RangeStream does not support revision filters"}
+                                : RpcStatus{};
+}
+
+LargeResponses::~LargeResponses() {
+  while (!responses_.empty()) {
+    erase(responses_.back());
+  }
+}
+
+void LargeResponses::reply(Request& request, const service::Response& response) {
+  rpc::Call& call = request.call;
+  const bool is_stream = call.method().server_streams;
+  if (response.streamed_reply == nullptr && !is_stream) {
+    reply_with_body(request, response);
+    return;
+  }
+  const Buffer header = request.group.headers.header(response.revision, response.term);
+  if (response.streamed_reply == nullptr) {
+    send_part(call, header, response.body);
+    request.finish({});
+    return;
+  }
+  if (!is_stream) {
+    const std::uint64_t size = header.size() + response.streamed_reply->size_bytes();
+    if (size > group::StreamedReply::kMaxBytes) {
+      request.finish(kResponseTooLarge);
+      return;
+    }
+    api_.responder.begin_message(call, size);
+    call.add_part(header);
+  }
+  call.owner = this;
+  Response& added = responses_.add(std::make_unique<Response>(*this));
+  added.number = ++last_number_;
+  added.call = &call;
+  added.reply = response.streamed_reply;
+  added.header = is_stream ? header : Buffer();
+  count(added);
+  resume(added);
+}
+
+void LargeResponses::count(Response& response) {
+  if (api_.config.client_memory != nullptr) {
+    api_.config.client_memory->count(response);
+  }
+}
+
+/// The call may not end here, because its connection may be in the middle of a read.
+void LargeResponses::Response::cut_off() {
+  reply.reset();
+  stall_timer.arm(owner.api_.clock.now());
+}
+
+void LargeResponses::on_call_gone(rpc::Call& call) { erase(*responses_.find(&Response::call, &call)); }
+
+void LargeResponses::shut_down() {
+  while (!responses_.empty()) {
+    finish(responses_.back(), kStopped);
+  }
+}
+
+void LargeResponses::resume(Response& response) {
+  if (response.reply == nullptr) {
+    response.stall_timer.arm(api_.clock.now());
+    return;
+  }
+  const std::uint64_t number = response.number;
+  while (response.made_bytes < response.reply->size_bytes()) {
+    if (response.call->unsent_bytes() > kMaxUnsentBytes) {
+      if (!response.stall_timer.is_armed()) {
+        response.stall_timer.arm(api_.clock.now() + kStallTimeout);
+      }
+      return;
+    }
+    Buffer chunk;
+    if (response.reply->read(chunk, Callback<>::to<&LargeResponses::on_read>(this, number)) == group::WorkStatus::pending) {
+      return;
+    }
+    if (response.reply->is_lost()) {
+      finish(response, kStateReplaced);
+      return;
+    }
+    send(response, std::move(chunk));
+  }
+  finish(response, {});
+}
+
+void LargeResponses::send(Response& response, Buffer chunk) {
+  response.made_bytes += chunk.size();
+  if (response.header.empty()) {
+    response.call->add_part(std::move(chunk));
+  } else {
+    const bool is_last = response.made_bytes == response.reply->size_bytes();
+    send_part(*response.call, is_last ? response.header : Buffer(), chunk);
+  }
+}
+
+void LargeResponses::send_part(rpc::Call& call, const Buffer& header, const Buffer& fields) {
+  codec::Writer front;
+  front.u8(kRangeResponseTag);
+  front.varint(header.size() + fields.size());
+  const std::array<Buffer, 3> parts = {front.take_buffer(), header, fields};
+  api_.responder.send(call, parts);
+}
+
+void LargeResponses::on_read(std::uint64_t number) {
+  if (Response* response = responses_.find(&Response::number, number); response != nullptr) {
+    resume(*response);
+  }
+}
+
+void LargeResponses::on_writable(rpc::Call& call) {
+  Response& response = *responses_.find(&Response::call, &call);
+  response.stall_timer.cancel();
+  resume(response);
+}
+
+void LargeResponses::Response::on_stalled(std::uint64_t) {
+  owner.finish(*this, reply == nullptr ? kTooMuchHeld : kResponseStalled);
+}
+
+void LargeResponses::finish(Response& response, RpcStatus status) {
+  rpc::Call& call = *response.call;
+  erase(response);
+  api_.responder.finish(call, status, api_.responder.age_of(call));
+}
+
+void LargeResponses::erase(Response& response) {
+  response.reply.reset();
+  count(response);
+  responses_.remove(response);
+}
+
+}  // namespace quorate::etcd

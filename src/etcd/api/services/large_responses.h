@@ -1,0 +1,76 @@
+#pragma once
+// Range responses that are made while they are sent. As in etcd's API, the answer to Range is one message, whose size
+// is known before its first byte. RangeStream sends a message for each piece; merged, they are the same answer.
+//
+// Invariants:
+//   1. Memory holds only two pieces of a walk, plus the bytes that wait for flow control. Responses that are in memory
+//      as a whole, such as those of writes, count against the node's rpc::ClientMemory.
+//   2. One piece is made at a time, and other work runs between two pieces.
+//   3. If a client reads nothing for kStallTimeout, its call fails, because its revision prevents compaction from
+//      removing records.
+// Owned by the Api, on the loop.
+
+#include <cstdint>
+#include <memory>
+
+#include "env/timer.h"
+#include "etcd/api/call_list.h"
+#include "etcd/api/request.h"
+#include "group/state_machine/streamed_reply.h"
+#include "net/rpc/client_memory.h"
+
+namespace quorate::etcd {
+
+/// The reason why RangeStream refuses a request that Range accepts, or `ok`.
+[[nodiscard]] RpcStatus check_range_stream(ByteView request);
+
+class LargeResponses final : public rpc::CallOwner {
+ public:
+  static constexpr std::size_t kMaxUnsentBytes = 256U << 10;
+  static constexpr Duration kStallTimeout = std::chrono::minutes(1);
+
+  explicit LargeResponses(ApiContext& api) : api_(api) {}
+  ~LargeResponses() override;
+  LargeResponses(const LargeResponses&) = delete;
+  LargeResponses& operator=(const LargeResponses&) = delete;
+
+  /// Replies to a call whose answer may be large. A small answer is sent at once.
+  void reply(Request& request, const service::Response& response);
+  void on_call_gone(rpc::Call& call) override;
+  void on_writable(rpc::Call& call) override;
+  void shut_down();
+
+ private:
+  struct Response final : rpc::ClientMemory::Holder {
+    explicit Response(LargeResponses& the_owner)
+        : owner(the_owner), stall_timer(the_owner.api_.loop, Callback<>::to<&Response::on_stalled>(this)) {}
+    [[nodiscard]] std::string_view remote() const override { return call->remote(); }
+    [[nodiscard]] std::size_t held_bytes() const override { return reply == nullptr ? 0 : reply->held_bytes(); }
+    void cut_off() override;
+    void on_stalled(std::uint64_t);
+
+    LargeResponses& owner;
+    std::uint64_t number = 0;
+    rpc::Call* call = nullptr;
+    std::shared_ptr<group::StreamedReply> reply;  ///< null: it was cut off, and its timer ends the call
+    Buffer header;                            ///< only for RangeStream
+    std::uint64_t made_bytes = 0;
+    env::Timer stall_timer;  ///< armed while the client does not read
+    std::size_t list_index = 0;
+  };
+
+  void count(Response& response);
+  /// Sends a RangeStreamResponse. `header` is empty in all messages but the last.
+  void send_part(rpc::Call& call, const Buffer& header, const Buffer& fields);
+  void on_read(std::uint64_t number);
+  void resume(Response& response);
+  void send(Response& response, Buffer chunk);
+  void finish(Response& response, RpcStatus status);
+  void erase(Response& response);
+
+  ApiContext& api_;
+  CallList<Response> responses_;
+  std::uint64_t last_number_ = 0;
+};
+
+}  // namespace quorate::etcd

@@ -1,0 +1,37 @@
+#pragma once
+// Why a request of the Auth service, or a request of a user without the right, failed. `etcd/api` maps each value to
+// its gRPC code and etcd's text.
+
+#include <cstdint>
+
+namespace quorate::etcd::auth {
+
+/// These values are also values of store::Failure, so their numbers start after its own.
+enum class AuthError : std::uint8_t {
+  none = 0,
+  // Failures of the Auth service
+  root_user_missing = 64,
+  root_role_missing,  ///< user root does not have role root
+  user_exists,
+  user_name_empty,  ///< also: the request has no user, and authentication is on
+  user_not_found,
+  role_exists,
+  role_not_found,
+  role_name_empty,
+  authentication_failed,
+  no_password_user,  ///< such a user has a certificate instead
+  permission_not_given,
+  role_not_granted,
+  permission_not_granted,
+  not_enabled,
+  invalid_management,  ///< the change would lock everybody out, or the key range is impossible
+  malformed,
+  members_too_old,  ///< a member has not started yet, or runs a version without authentication
+  password_too_long,
+  // Failures of requests to the store
+  permission_denied,
+  old_revision,  ///< users or roles have changed since the client was authenticated
+  invalid_token,
+};
+
+}  // namespace quorate::etcd::auth

@@ -1,0 +1,203 @@
+#include "etcd/files/backup/etcd_wal.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "codec/crc32c.h"
+#include "codec/proto_fields.h"
+
+namespace quorate::etcd::backup {
+namespace {
+
+constexpr std::size_t kLengthBytes = 8;
+/// A disk writes whole sectors. So an incomplete write leaves sectors that have only zeros.
+constexpr std::size_t kSectorBytes = 512;
+
+// The types of walpb.Record
+constexpr std::int64_t kIdsRecord = 1;
+constexpr std::int64_t kEntryRecord = 2;
+constexpr std::int64_t kStateRecord = 3;
+constexpr std::int64_t kChecksumRecord = 4;
+constexpr std::int64_t kSnapshotRecord = 5;
+
+/// 0 if the message has no such field.
+std::uint64_t number_in(ByteView message, std::uint32_t field) {
+  std::uint64_t number = 0;
+  for (codec::FieldReader fields(message); fields.next();) {
+    number = fields.is_varint(field) ? fields.value() : number;
+  }
+  return number;
+}
+
+/// Empty if the message has no such field.
+ByteView bytes_in(ByteView message, std::uint32_t field) {
+  ByteView bytes;
+  for (codec::FieldReader fields(message); fields.next();) {
+    bytes = fields.is_bytes(field) ? fields.bytes() : bytes;
+  }
+  return bytes;
+}
+
+std::uint64_t read_length(ByteView bytes) {
+  std::uint64_t length = 0;
+  for (std::size_t i = kLengthBytes; i > 0; --i) {
+    length = length << 8 | static_cast<unsigned char>(bytes[i - 1]);
+  }
+  return length;
+}
+
+/// True if a sector of the record was not written.
+bool has_empty_sector(ByteView file, std::size_t offset, std::size_t size) {
+  const std::size_t end = std::min(file.size(), offset + size);
+  while (offset < end) {
+    const std::size_t sector_end = std::min(end, (offset / kSectorBytes + 1) * kSectorBytes);
+    const ByteView sector = file.substr(offset, sector_end - offset);
+    if (sector.find_first_not_of('\0') == ByteView::npos) {
+      return true;
+    }
+    offset = sector_end;
+  }
+  return false;
+}
+
+std::unexpected<Error> damaged_log(const std::string& what) { return fail(ErrorCode::corrupt, "etcd's log: " + what); }
+
+}  // namespace
+
+Status EtcdWal::add_file(ByteView bytes, bool is_last) {
+  std::size_t offset = 0;
+  while (offset + kLengthBytes <= bytes.size()) {
+    const std::uint64_t field = read_length(bytes.substr(offset, kLengthBytes));
+    if (field == 0) {
+      break;  // the rest of the file is preallocated and unused
+    }
+    // The upper byte has the number of bytes that align the next record.
+    const std::uint64_t size = field & 0x00FF'FFFF'FFFF'FFFFU;
+    const std::uint64_t padding = (field >> 63U) != 0 ? (field >> 56U) & 7U : 0;
+    const std::size_t begin = offset + kLengthBytes;
+    if (size + padding > bytes.size() - begin) {
+      if (is_last) {
+        break;
+      }
+      return damaged_log("a record at offset " + std::to_string(offset) + " is longer than its file");
+    }
+    const auto length = static_cast<std::size_t>(size);
+    if (const Status added = add_record(bytes.substr(begin, length)); !added) {
+      if (is_last && has_empty_sector(bytes, begin, length)) {
+        break;
+      }
+      return damaged_log(added.error().text + " at offset " + std::to_string(offset));
+    }
+    offset = begin + length + static_cast<std::size_t>(padding);
+  }
+  return {};
+}
+
+Status EtcdWal::add_record(ByteView record) {
+  codec::FieldReader fields(record);
+  std::int64_t type = 0;
+  std::uint32_t checksum = 0;
+  ByteView data;
+  while (fields.next()) {
+    type = fields.is_varint(1) ? fields.int64() : type;
+    checksum = fields.is_varint(2) ? static_cast<std::uint32_t>(fields.value()) : checksum;
+    data = fields.is_bytes(3) ? fields.bytes() : data;
+  }
+  if (!fields.ok()) {
+    return fail(ErrorCode::corrupt, "a record is not readable");
+  }
+  if (type == kChecksumRecord) {  // each file begins with the checksum of those before it
+    checksum_ = checksum;
+    return {};
+  }
+  const std::uint32_t expected = codec::crc32c(data, checksum_);
+  if (checksum != expected) {
+    return fail(ErrorCode::corrupt, "a record has a wrong checksum");
+  }
+  checksum_ = expected;
+  switch (type) {
+    case kEntryRecord: return add_entry(data);
+    case kStateRecord:
+      current_term_ = number_in(data, 1);
+      commit_ = number_in(data, 3);
+      break;
+    case kSnapshotRecord:
+      snapshot_index_ = number_in(data, 1);
+      snapshot_term_ = number_in(data, 2);
+      snapshot_members_ = bytes_in(data, 3);
+      began_with_restore_ = began_with_restore_ || snapshot_term_ == 1;
+      break;
+    case kIdsRecord:
+      member_id_ = number_in(data, 1);
+      cluster_id_ = number_in(data, 2);
+      break;
+    default: break;
+  }
+  return {};
+}
+
+bool EtcdWal::is_only_restored() const {
+  return current_term_ == 1 && !entries_.empty() && snapshot_index_ == last_index_ &&
+         std::ranges::all_of(entries_, &EtcdEntry::changes_members);
+}
+
+std::optional<std::set<std::uint64_t>> EtcdWal::members(ByteView snapshot_file) const {
+  constexpr std::uint64_t kRemoveNode = 1;
+  constexpr std::uint32_t kLastListOfIds = 4;
+  const ByteView state =
+      snapshot_members_.empty() ? bytes_in(bytes_in(bytes_in(snapshot_file, 2), 2), 1) : ByteView(snapshot_members_);
+  std::set<std::uint64_t> members;
+  for (codec::FieldReader fields(state); fields.next();) {
+    if (fields.number() <= kLastListOfIds && fields.is_varint(fields.number())) {
+      members.insert(fields.value());
+    }
+  }
+  if (members.empty() && snapshot_index_ != 0) {
+    return std::nullopt;
+  }
+  for (const auto& [index, change] : member_changes_) {
+    if (index > snapshot_index_ && number_in(change, 2) != kRemoveNode) {
+      members.insert(number_in(change, 3));
+    } else if (index > snapshot_index_ && index <= commit_) {
+      members.erase(number_in(change, 3));
+    }
+  }
+  return members;
+}
+
+Status EtcdWal::add_entry(ByteView message) {
+  codec::FieldReader fields(message);
+  EtcdEntry entry;
+  while (fields.next()) {
+    entry.changes_members = fields.is_varint(1) ? fields.value() != 0 : entry.changes_members;
+    entry.term = fields.is_varint(2) ? fields.value() : entry.term;
+    entry.index = fields.is_varint(3) ? fields.value() : entry.index;
+    if (fields.is_bytes(4)) {
+      entry.data = fields.bytes();
+    }
+  }
+  if (!fields.ok()) {
+    return fail(ErrorCode::corrupt, "an entry is not readable");
+  }
+  member_changes_.erase(member_changes_.lower_bound(entry.index), member_changes_.end());
+  if (entry.changes_members) {
+    member_changes_[entry.index] = entry.data;
+  }
+  if (entry.index <= applied_) {
+    entries_.clear();
+    last_index_ = applied_;
+    last_term_ = entry.term;
+    return {};
+  }
+  const std::uint64_t position = entry.index - applied_ - 1;
+  if (position > entries_.size()) {
+    return fail(ErrorCode::corrupt, "entry " + std::to_string(applied_ + entries_.size() + 1) + " is missing");
+  }
+  entries_.resize(static_cast<std::size_t>(position));
+  last_term_ = entry.term;
+  last_index_ = entry.index;
+  entries_.push_back(std::move(entry));
+  return {};
+}
+
+}  // namespace quorate::etcd::backup

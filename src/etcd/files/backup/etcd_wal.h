@@ -1,0 +1,75 @@
+#pragma once
+// Reads the write-ahead log of a stopped etcd member: the files of member/wal, in the order of their names.
+//
+// Invariants: 1. the entries have no gap. An entry that was written again replaces the first one and all after it.
+//             2. an incomplete last write ends the log. All other damage is an error.
+//             3. the files are untrusted: nothing outside them is read.
+// A value type, owned by one function. docs/internals/formats/etcd_log.md has the format.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace quorate::etcd::backup {
+
+struct EtcdEntry {
+  std::uint64_t index = 0;
+  std::uint64_t term = 0;
+  bool changes_members = false;
+  std::string data;  ///< an encoded etcdserverpb.InternalRaftRequest, unless it changes members; may be empty
+};
+
+class EtcdWal {
+ public:
+  /// Entries up to index `applied` are skipped.
+  explicit EtcdWal(std::uint64_t applied) : applied_(applied), last_index_(applied) {}
+
+  /// Adds the next file. `is_last`: the file may end with an incomplete write.
+  [[nodiscard]] Status add_file(ByteView bytes, bool is_last);
+
+  [[nodiscard]] const std::vector<EtcdEntry>& entries() const { return entries_; }
+  /// The term of the newest entry, even if that entry was skipped; 0 if there is none.
+  [[nodiscard]] std::uint64_t last_term() const { return last_term_; }
+  [[nodiscard]] std::uint64_t last_index() const { return last_index_; }
+  [[nodiscard]] std::uint64_t member_id() const { return member_id_; }
+  [[nodiscard]] std::uint64_t cluster_id() const { return cluster_id_; }
+  /// True if the log is as `etcdutl snapshot restore` writes it: one entry of term 1 for each member, then a snapshot.
+  /// A new cluster has no such snapshot, and an election raises the term. Requires that `applied` is 0.
+  [[nodiscard]] bool is_only_restored() const;
+
+  /// True if the log begins with the snapshot of a restore. Only that one has term 1.
+  [[nodiscard]] bool began_with_restore() const { return began_with_restore_; }
+  [[nodiscard]] std::uint64_t snapshot_index() const { return snapshot_index_; }
+  [[nodiscard]] std::uint64_t snapshot_term() const { return snapshot_term_; }
+  /// The voters and learners at the end of the log, if all its files were added. An uncommitted addition counts, and an
+  /// uncommitted removal does not. `snapshot_file`: the content of the newest snapshot's file, where etcd 3.4 has its
+  /// members. Nothing if they are not known.
+  [[nodiscard]] std::optional<std::set<std::uint64_t>> members(ByteView snapshot_file) const;
+
+ private:
+  [[nodiscard]] Status add_record(ByteView record);
+  [[nodiscard]] Status add_entry(ByteView message);
+
+  std::uint64_t applied_;
+  std::uint64_t last_index_;
+  std::uint64_t last_term_ = 0;
+  std::uint64_t member_id_ = 0;
+  std::uint64_t cluster_id_ = 0;
+  std::uint64_t current_term_ = 0;
+  std::uint64_t snapshot_index_ = 0;
+  std::uint64_t snapshot_term_ = 0;
+  std::uint64_t commit_ = 0;
+  bool began_with_restore_ = false;
+  std::string snapshot_members_;                         ///< a raftpb.ConfState; empty before etcd 3.5
+  std::map<std::uint64_t, std::string> member_changes_;  ///< each raftpb.ConfChange, by index
+  std::uint32_t checksum_ = 0;  ///< covers the last checksum record's value and all data since that record
+  std::vector<EtcdEntry> entries_;
+};
+
+}  // namespace quorate::etcd::backup

@@ -1,0 +1,263 @@
+#include "etcd/http/http_endpoints.h"
+
+#include <algorithm>
+
+#include "base/assert.h"
+#include "net/rpc/gzip.h"
+
+namespace quorate::etcd::http {
+namespace {
+
+constexpr std::size_t kMaxProbes = 64;
+constexpr Duration kReadTimeout = std::chrono::seconds(5);
+constexpr std::uint64_t kTokenShift = 8;  // the slot is above these bits, the index of the check below
+
+constexpr std::int32_t kNoSpaceAlarm = 1;
+constexpr std::int32_t kCorruptAlarm = 2;
+
+constexpr std::string_view kNoProfiles =
+    "quorate is not a Go program, so it has no Go profiles. Use perf (perf record -g -p PID), /metrics and "
+    "/debug/vars.\n";
+
+// etcdserverpb.RangeRequest{key: "health", limit: 1}, and the same with serializable.
+constexpr std::string_view kLinearizableRead = "\x0A\x06health\x18\x01";
+constexpr std::string_view kSerializableRead = "\x0A\x06health\x18\x01\x38\x01";
+
+std::string_view text_of(service::Outcome outcome) {
+  using service::Outcome;
+  switch (outcome) {
+    case Outcome::ok: return {};
+    case Outcome::no_leader: return "etcdserver: no leader";
+    case Outcome::leader_changed: return "etcdserver: leader changed";
+    case Outcome::timed_out:
+    case Outcome::timed_out_leader_lost:
+    case Outcome::timed_out_connection: return "etcdserver: request timed out";
+    case Outcome::too_many_requests: return "etcdserver: too many requests";
+    case Outcome::corrupt: return "etcdserver: corrupt cluster";
+    case Outcome::stopped: return "etcdserver: server stopped";
+    default: break;  // outcomes of other requests
+  }
+  return "the read failed";
+}
+
+}  // namespace
+
+HttpEndpoints::HttpEndpoints(KvService& service, const env::Clock& clock, std::function<std::string()> metrics,
+             Versions versions)
+    : service_(service), clock_(clock), metrics_(std::move(metrics)), versions_(std::move(versions)) {}
+
+HttpEndpoints::~HttpEndpoints() {
+  for (const std::unique_ptr<Probe>& probe : probes_) {
+    if (probe != nullptr) {
+      for (const Ticket ticket : probe->tickets) {
+        service_.abandon(ticket);
+      }
+    }
+  }
+}
+
+void HttpEndpoints::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
+  const quorate::http::Target target = quorate::http::parse_target(request.target);
+  const std::string& path = target.path;
+  if (vars_ && path == "/debug/vars") {
+    responder->respond({.content_type = "application/json; charset=utf-8", .body = vars_()});
+    return;
+  }
+  if (serves_profiles_ && path.starts_with("/debug/pprof")) {
+    responder->respond({.status = 501, .body = std::string(kNoProfiles)});
+    return;
+  }
+  const bool is_page = path == "/health" || path == "/version" || path == "/metrics" || path == "/livez" ||
+                       path == "/readyz" || path.starts_with("/livez/") || path.starts_with("/readyz/") ||
+                       (stop_check_ && path == "/can-stop");
+  if (!is_page) {
+    responder->respond({.status = 404, .body = "404 page not found\n"});
+    return;
+  }
+  if (request.method != "GET" && !(request.method == "HEAD" && path == "/metrics")) {
+    responder->respond({.status = 405, .body = "Method Not Allowed\n", .headers = {{"Allow", "GET"}}});
+    return;
+  }
+  if (path == "/version") {
+    responder->respond({.content_type = "application/json",
+                        .body = R"({"etcdserver":")" + versions_.server + R"(","etcdcluster":")" + versions_.cluster +
+                                R"(","storage":")" + versions_.storage + R"(","quorate":")" +
+                                std::to_string(service_.cluster_version()) + "\"}"});
+  } else if (path == "/metrics") {
+    ++counts_.metrics_reads;
+    responder->respond(
+        rpc::gzip_if_accepted(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
+  } else if (path == "/can-stop") {
+    stop_check_(std::move(responder));
+  } else if (path == "/health") {
+    begin_health(target, std::move(responder));
+  } else if (path.starts_with("/livez")) {
+    begin_checks(target, "/livez", {{.check = Check::serializable_read, .name = "serializable_read"}},
+                 std::move(responder));
+  } else {
+    begin_checks(target, "/readyz", readiness_checks(), std::move(responder));
+  }
+}
+
+std::vector<HttpEndpoints::Outcome> HttpEndpoints::readiness_checks() const {
+  std::vector<Outcome> checks = {{.check = Check::data_corruption, .name = "data_corruption"},
+                                 {.check = Check::serializable_read, .name = "serializable_read"},
+                                 {.check = Check::linearizable_read, .name = "linearizable_read"},
+                                 {.check = Check::non_learner, .name = "non_learner"}};
+  for (ServiceCheck& service : services_ ? services_() : std::vector<ServiceCheck>()) {
+    checks.push_back({.check = Check::service, .name = std::move(service.name), .failure = std::move(service.failure)});
+  }
+  return checks;
+}
+
+bool HttpEndpoints::has_alarm(std::int32_t type) const {
+  const std::vector<store::Alarm> alarms = service_.store().alarms();
+  return std::any_of(alarms.begin(), alarms.end(), [&](const store::Alarm& alarm) { return alarm.type == type; });
+}
+
+void HttpEndpoints::begin_health(const quorate::http::Target& target, std::shared_ptr<rpc::HttpResponder> responder) {
+  const bool is_serializable = target.is_true("serializable");
+  std::string failure;
+  if (has_alarm(kNoSpaceAlarm) && !target.has_value("exclude", "NOSPACE")) {
+    failure = "ALARM NOSPACE";
+  } else if (has_alarm(kCorruptAlarm) && !target.has_value("exclude", "CORRUPT")) {
+    failure = "ALARM CORRUPT";
+  } else if (service_.status().loss.kind != consensus::Loss::Kind::none) {
+    failure = "LOG DAMAGED: WAITS FOR REPAIR BY THE OTHER MEMBERS";
+  } else if (!is_serializable && service_.status().leader.is_none()) {
+    failure = "RAFT NO LEADER";
+  }
+  if (!failure.empty()) {
+    responder->respond(health_page(failure));
+    return;
+  }
+  auto probe = std::make_unique<Probe>();
+  probe->responder = std::move(responder);
+  probe->is_health = true;
+  probe->outcomes.push_back({.check = is_serializable ? Check::serializable_read : Check::linearizable_read});
+  run(std::move(probe));
+}
+
+void HttpEndpoints::begin_checks(const quorate::http::Target& target, std::string_view root, std::vector<Outcome> checks,
+                         std::shared_ptr<rpc::HttpResponder> responder) {
+  std::string_view wanted = std::string_view(target.path).substr(root.size());
+  if (wanted.starts_with('/')) {
+    wanted.remove_prefix(1);
+  }
+  auto probe = std::make_unique<Probe>();
+  probe->responder = std::move(responder);
+  probe->verbose = target.has("verbose");
+  probe->type = root.substr(1);
+  for (Outcome& check : checks) {
+    if (wanted.empty() || check.name == wanted) {
+      check.excluded = wanted.empty() && target.has_value("exclude", check.name);
+      probe->outcomes.push_back(std::move(check));
+    }
+  }
+  if (probe->outcomes.empty()) {
+    probe->responder->respond({.status = 404, .body = "404 page not found\n"});
+    return;
+  }
+  run(std::move(probe));
+}
+
+void HttpEndpoints::run(std::unique_ptr<Probe> probe) {
+  std::size_t slot = 0;
+  while (slot < probes_.size() && probes_[slot] != nullptr) {
+    ++slot;
+  }
+  if (slot >= kMaxProbes) {
+    probe->responder->respond({.status = 503, .body = "quorate: too many health checks wait already\n"});
+    return;
+  }
+  if (slot == probes_.size()) {
+    probes_.emplace_back();
+  }
+  probes_[slot] = std::move(probe);
+  Probe& running = *probes_[slot];
+  for (std::size_t i = 0; i < running.outcomes.size(); ++i) {
+    Outcome& outcome = running.outcomes[i];
+    if (outcome.excluded || outcome.check == Check::service) {
+      continue;
+    }
+    if (outcome.check == Check::non_learner) {
+      outcome.failure = service_.is_learner() ? "not supported for learner" : "";
+      continue;
+    }
+    if (outcome.check == Check::serializable_read && service_.catch_up_state() != service::Outcome::ok) {
+      continue;  // a member that catches up is alive; restarting it would only delay it
+    }
+    if (outcome.check == Check::data_corruption) {
+      outcome.failure = has_alarm(kCorruptAlarm) ? "alarm activated: CORRUPT" : "";
+      continue;
+    }
+    const std::string_view read = outcome.check == Check::serializable_read ? kSerializableRead : kLinearizableRead;
+    running.tickets.push_back(service_.range(Buffer::copy_of(read), Client::node(clock_.now() + kReadTimeout),
+                                             service::ResponseCallback::to<&HttpEndpoints::on_read>(this, slot << kTokenShift | i)));
+    ++running.waiting;
+  }
+  if (running.waiting == 0) {
+    complete(slot);
+  }
+}
+
+void HttpEndpoints::on_read(std::uint64_t token, const service::Response& response) {
+  const std::size_t slot = token >> kTokenShift;
+  QUORATE_ASSERT(slot < probes_.size() && probes_[slot] != nullptr, "the inquiry waits", slot);
+  Probe& probe = *probes_[slot];
+  probe.outcomes[token & ((1U << kTokenShift) - 1)].failure = text_of(response.outcome);
+  if (--probe.waiting == 0) {
+    complete(slot);
+  }
+}
+
+void HttpEndpoints::complete(std::size_t slot) {
+  const std::unique_ptr<Probe> probe = std::move(probes_[slot]);
+  if (!probe->is_health) {
+    count(*probe);
+    probe->responder->respond(checks_page(*probe));
+    return;
+  }
+  const std::string& failure = probe->outcomes.front().failure;
+  probe->responder->respond(health_page(failure.empty() ? "" : "RANGE ERROR:" + failure));
+}
+
+void HttpEndpoints::count(const Probe& probe) {
+  for (const Outcome& outcome : probe.outcomes) {
+    if (!outcome.excluded) {
+      HealthCounts::Check& check = counts_.checks[{probe.type, outcome.name}];
+      check.is_ok = outcome.failure.empty();
+      ++(check.is_ok ? check.successes : check.failures);
+    }
+  }
+}
+
+rpc::HttpResponse HttpEndpoints::health_page(std::string_view failure) {
+  ++(failure.empty() ? counts_.successes : counts_.failures);
+  if (failure.empty()) {
+    return {.body = R"({"health":"true","reason":""})"};
+  }
+  return {.status = 503, .body = R"({"health":"false","reason":")" + std::string(failure) + "\"}\n"};
+}
+
+rpc::HttpResponse HttpEndpoints::checks_page(const Probe& probe) {
+  std::string lines;
+  bool has_failed = false;
+  for (const Outcome& outcome : probe.outcomes) {
+    const std::string& name = outcome.name;
+    if (outcome.excluded) {
+      lines += "[+]" + name + " excluded: ok\n";
+    } else if (outcome.failure.empty()) {
+      lines += "[+]" + name + " ok\n";
+    } else {
+      lines += "[-]" + name + " failed: " + outcome.failure + "\n";
+      has_failed = true;
+    }
+  }
+  if (has_failed) {
+    return {.status = 503, .body = std::move(lines)};
+  }
+  return {.body = probe.verbose ? lines + "ok\n" : "ok\n"};
+}
+
+}  // namespace quorate::etcd::http

@@ -1,0 +1,36 @@
+#pragma once
+// One change, as watchers receive it. Each form is encoded once, however many watchers want it.
+//
+// Invariant: the bytes are those of mvccpb.Event. A delete event has only its key and revision.
+// A value type of the watchers, on the loop.
+
+#include "base/bytes.h"
+#include "base/callback.h"
+#include "etcd/store/store.h"
+
+namespace quorate::etcd {
+
+class SharedEvent {
+ public:
+  explicit SharedEvent(store::Event event) : event_(std::move(event)) {}
+
+  [[nodiscard]] const store::Event& event() const { return event_; }
+  [[nodiscard]] std::size_t bytes() const { return event_.key.size() + event_.value.size(); }
+
+  /// The event without prev_kv.
+  [[nodiscard]] const Buffer& plain();
+  /// Fetches the previous version, once. False if it is still being fetched; call again after `ready`.
+  [[nodiscard]] bool fetch_previous(store::Store& store, Callback<> ready);
+  /// With prev_kv, if there is a previous version. Call only after fetch_previous() returned true.
+  [[nodiscard]] const Buffer& with_previous();
+
+ private:
+  store::Event event_;
+  store::Event previous_;
+  bool is_fetched_ = false;
+  bool has_previous_ = false;
+  Buffer plain_;
+  Buffer with_previous_;
+};
+
+}  // namespace quorate::etcd

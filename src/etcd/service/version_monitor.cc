@@ -1,0 +1,63 @@
+#include "etcd/service/version_monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "etcd/store/records/version_record.h"
+
+namespace quorate::etcd {
+namespace {
+
+constexpr GroupId kGroupWithVersion(1);
+
+}  // namespace
+
+void VersionMonitor::check() {
+  if (context_.is_stopped || context_.store == nullptr) {
+    return;
+  }
+  const Version present = context_.store->cluster_version();
+  if (context_.group == kGroupWithVersion && present != context_.replica->cluster_version()) {
+    context_.trace(service::TracePoint::cluster_version_changed, present);
+    context_.replica->set_cluster_version(present);
+  }
+  if (!context_.leadership.is_leader()) {
+    return;
+  }
+  if (context_.group == kGroupWithVersion && !is_raising_) {
+    std::vector<NodeId> members = context_.replica->status().membership.all_nodes();
+    if (const Version lowest = lowest_of(members); lowest > present) {
+      raise(lowest, std::move(members));
+    }
+  }
+  mark_.maybe_propose();
+}
+
+Version VersionMonitor::lowest_of(const std::vector<NodeId>& members) const {
+  const std::map<NodeId, Buffer>& published = context_.store->members();
+  Version lowest = context_.replica->version();
+  for (const NodeId member : members) {
+    const auto own = published.find(member);
+    lowest = std::min(lowest, own == published.end() ? 0 : store::published_version(own->second.view()));
+  }
+  return lowest;
+}
+
+void VersionMonitor::raise(Version version, std::vector<NodeId> members) {
+  is_raising_ = true;
+  engine_.write_internal(std::to_underlying(store::CommandKind::raise_version),
+                    store::encode_version_raise({.version = version, .members = std::move(members)}),
+                    service::ResponseCallback::to<&VersionMonitor::on_raised>(this));
+}
+
+/// Waits after a failure, because an immediate retry might fail for the same reason.
+void VersionMonitor::on_raised(std::uint64_t, const service::Response& response) {
+  is_raising_ = false;
+  if (response.outcome == service::Outcome::ok) {
+    check();  // a member may have published another version meanwhile
+  } else if (!context_.is_stopped && !retry_timer_.is_armed()) {
+    retry_timer_.arm(context_.clock.now() + context_.config.election_timeout);
+  }
+}
+
+}  // namespace quorate::etcd

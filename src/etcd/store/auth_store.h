@@ -1,0 +1,44 @@
+#pragma once
+// Users and roles as a part of the store, and the rights that each command needs. The rules are etcd's.
+//
+// Owned by the store.
+
+#include <cstdint>
+#include <utility>
+
+#include "etcd/store/loaded_state.h"
+#include "etcd/store/lease_table.h"
+#include "etcd/store/records/write_buffer.h"
+#include "etcd/store/apply_task.h"
+
+namespace quorate::etcd::store {
+
+class AuthStore {
+ public:
+  AuthStore(WriteBuffer& write_buffer, const LeaseTable& leases, StoreObserver& observer)
+      : write_buffer_(write_buffer), leases_(leases), observer_(observer) {}
+  void adopt(LoadedState& loaded) { auth_ = std::move(loaded.auth); }
+  [[nodiscard]] const auth::AuthState& state() const { return auth_; }
+
+  /// Executes a command of the Auth service.
+  void apply(ApplyTask& task);
+  /// `none` if the caller of this command may execute it.
+  [[nodiscard]] Failure check(const ApplyTask& task) const;
+  /// See Store.
+  [[nodiscard]] Failure check_permission(const auth::Caller& caller, CommandKind kind, ByteView request) const;
+  [[nodiscard]] Failure may_use_lease(const auth::Caller& caller, std::int64_t lease, auth::Access access) const;
+
+ private:
+  [[nodiscard]] Failure may_put(const auth::Caller& caller, const wire::PutRequest& request) const;
+  [[nodiscard]] Failure may_delete(const auth::Caller& caller, const wire::DeleteRangeRequest& request) const;
+  [[nodiscard]] Failure may_run(const auth::Caller& caller, const wire::TxnRequest& txn) const;
+  [[nodiscard]] Failure may_run(const auth::Caller& caller, const wire::RequestOp& op) const;
+  void assign_token(ApplyTask& task, const auth::Request& request);
+
+  WriteBuffer& write_buffer_;
+  const LeaseTable& leases_;
+  StoreObserver& observer_;
+  auth::AuthState auth_;
+};
+
+}  // namespace quorate::etcd::store

@@ -1,0 +1,78 @@
+#pragma once
+// The state of a store, built from its records one by one: at start from the engine, and from the chunks of an arriving
+// snapshot. In the second case the old state still serves.
+//
+// Invariants:
+//   1. Records are added in the order of their keys, so the meta record is the first.
+//   2. finish() succeeds only if no record above the compacted revision is missing. A state that lost a record is not
+//      used. With a saved index, the same holds for the records above its revision.
+// Owned by the store. The bytes are in docs/internals/formats/records.md.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "etcd/auth/auth_state.h"
+#include "etcd/store/index/key_index.h"
+#include "etcd/store/lease_table.h"
+#include "etcd/store/records/record.h"
+#include "etcd/store/records/version_record.h"
+#include "etcd/store/saved_index/format.h"
+
+namespace quorate::etcd::store {
+
+class LoadedState {
+ public:
+  /// `runs_as`: the version that this node runs as. Records that need a newer one are refused.
+  explicit LoadedState(quorate::Version runs_as) : runs_as_(runs_as) {}
+
+  /// `key` is without group and generation.
+  [[nodiscard]] Status add(ByteView key, ByteView value);
+  /// The rows of the saved index that the meta record names will stand for the records up to its revision. Call it
+  /// after the records that precede the revisions. False if there is no such index.
+  [[nodiscard]] bool begin_saved();
+  void add_saved(const IndexRow& row);
+  /// Call after all records were added.
+  [[nodiscard]] Status finish() const;
+
+  /// Frees at most `max_keys` keys. Freeing the memory of millions of keys at once would block the loop. Returns false
+  /// if nothing is left.
+  bool release(std::size_t max_keys);
+
+  Meta meta;
+  KeyIndex index;
+  LeaseTable leases;
+  std::set<Alarm> alarms;
+  std::map<NodeId, Buffer> members;
+  std::map<NodeId, Buffer> member_urls;
+  VersionRecord version_record;
+  auth::AuthState auth;
+  std::uint64_t size_bytes = 0;
+  /// False for a cluster that was restored with a raised revision, until the next compaction.
+  bool has_compacted_revision = false;
+  std::optional<IndexHead> saved_index;  ///< the one that this state was built from
+  std::uint64_t read_bytes = 0;          ///< of the revisions that add() got
+
+ private:
+  [[nodiscard]] Status add_meta(ByteView key, ByteView value);
+  [[nodiscard]] Status add_lease(ByteView key, ByteView value);
+  [[nodiscard]] Status add_alarm(ByteView key, ByteView value);
+  [[nodiscard]] static Status add_member(std::map<NodeId, Buffer>& to, ByteView key, ByteView value);
+  [[nodiscard]] Status add_version(ByteView key, ByteView value);
+  [[nodiscard]] Status add_auth(auth::ChangedRecord::Kind kind, ByteView name, ByteView value);
+  [[nodiscard]] Status add_revision(ByteView key, ByteView value);
+  KeyEntry& add_row(const IndexRow& row);
+
+  quorate::Version runs_as_;
+  bool has_meta_ = false;
+  std::optional<IndexHead> named_index_;
+  std::string last_key_;
+  std::int64_t complete_above_ = -1;  ///< no later revision may be missing
+  Revision expected_{2, 0};           ///< the next of these revisions
+};
+
+}  // namespace quorate::etcd::store

@@ -1,0 +1,303 @@
+#include "etcd/store/range_scan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "codec/varint.h"
+#include "etcd/store/key_range.h"
+#include "etcd/wire/reply.h"
+
+namespace quorate::etcd::store {
+namespace {
+
+using wire::RangeRequest;
+
+constexpr std::size_t kRunItems = 4096;        ///< sorted in one step
+constexpr std::size_t kBatchItems = 4096;      ///< most records in one read
+constexpr std::size_t kBatchBytes = 1U << 20;  ///< a read ends with the record that exceeds this
+constexpr char kPairTag = 0x12;                // RangeResponse.kvs
+constexpr std::size_t kFlagBytes = 1;          // precedes the pair in a record's value
+
+}  // namespace
+
+RangeScan::RangeScan(Source source, RangeCountCache& count_cache, Buffer request, std::int64_t revision,
+                         std::optional<std::int64_t> count)
+    : source_(source), count_cache_(count_cache), bytes_(std::move(request)), revision_(revision), known_count_(count) {
+  const bool is_read = wire::read_request(bytes_.view(), request_);
+  QUORATE_ASSERT(is_read, "only a valid request begins a walk", bytes_.size());
+}
+
+void RangeScan::lose() {
+  is_lost_ = true;
+  items_.clear();
+  merged_.clear();
+  const std::shared_ptr<RangeScan> self = std::move(self_);
+  if (const Callback<> waiting = std::exchange(waiting_, {})) {
+    waiting();
+  }
+}
+
+VersionInfo RangeScan::info_of(const KeyEntry& entry) const {
+  VersionInfo info;
+  const bool exists = entry.find_at(revision_, info);
+  QUORATE_ASSERT(exists, "the records of a walk stay readable until its end", revision_, entry.key());
+  return info;
+}
+
+// ---- choosing and sorting keys ----------------------------------------------------------------------------------
+
+group::WorkStatus RangeScan::prepare(group::Work& work, Callback<> ready) {
+  while (!is_lost_ && stage_ != Stage::prepared) {
+    if (stage_ == Stage::sort_runs) {
+      if (const group::WorkStatus progress = sort_runs(work, ready); progress != group::WorkStatus::done) {
+        return progress;
+      }
+    } else if (!(stage_ == Stage::choose    ? choose(work)
+                 : stage_ == Stage::measure ? measure(work)
+                                            : merge_runs(work))) {
+      return group::WorkStatus::paused;
+    }
+    stage_ = static_cast<Stage>(static_cast<std::uint8_t>(stage_) + 1);
+  }
+  return group::WorkStatus::done;
+}
+
+bool RangeScan::choose(group::Work& work) {
+  const KeyRange range = key_range(request_.key, request_.range_end);
+  // In key order, one key beyond the limit is enough to set `more`. In any other order, all keys are needed, because
+  // any of them may sort first.
+  const std::size_t max = request_.count_only ? 0
+                           : is_in_key_order(request_) && !has_filters(request_) && request_.limit > 0
+                               ? static_cast<std::size_t>(request_.limit) + 1
+                               : items_.max_size();
+  KeyIndex::Cursor at = source_.index.lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
+  for (; at.valid() && range.contains(at.entry().key()); at.next()) {
+    if (known_count_ && items_.size() == max) {
+      count_ = *known_count_;
+      break;
+    }
+    const KeyEntry& entry = at.entry();
+    if (work.is_used_up()) {
+      next_key_.assign(entry.key());
+      return false;
+    }
+    work.spend(1);
+    VersionInfo info;
+    if (!entry.find_at(revision_, info)) {
+      continue;
+    }
+    ++count_;
+    if (items_.size() < max && passes_filters(request_, info)) {
+      items_.push_back({&entry, sort_number(request_.sort_target, info)});
+    }
+  }
+  if (max > 0 && items_.size() == max) {  // another page follows
+    count_cache_.add(key_range(items_[max - 2].entry->key(), request_.range_end), revision_,
+                     count_ - request_.limit + 1);
+  }
+  return true;
+}
+
+bool RangeScan::comes_before(const Item& a, const Item& b) const {
+  const bool descends = request_.sort_order == RangeRequest::descend;
+  if (request_.sort_target == RangeRequest::by_value) {
+    const ByteView left = values_[static_cast<std::size_t>(a.number)].view();
+    const ByteView right = values_[static_cast<std::size_t>(b.number)].view();
+    return descends ? right < left : left < right;
+  }
+  return descends ? b.number < a.number : a.number < b.number;
+}
+
+/// Sorts one run of items after the other. To sort by value, it reads the values first.
+group::WorkStatus RangeScan::sort_runs(group::Work& work, Callback<> ready) {
+  if (request_.sort_target == RangeRequest::by_key) {
+    return group::WorkStatus::done;
+  }
+  while (sorted_runs_ * kRunItems < items_.size()) {
+    const std::size_t begin = sorted_runs_ * kRunItems;
+    const std::size_t end = std::min(begin + kRunItems, items_.size());
+    while (request_.sort_target == RangeRequest::by_value && values_.size() < end) {
+      if (batch_.begin == batch_.end) {
+        begin_batch(values_.size(), end, [this](std::size_t i) -> const KeyEntry& { return *items_[i].entry; });
+      }
+      if (batch_.is_fetching) {
+        waiting_ = ready;
+        return group::WorkStatus::pending;
+      }
+      if (is_lost_) {
+        return group::WorkStatus::done;
+      }
+      for (const Buffer& record : batch_.records) {
+        items_[values_.size()].number = static_cast<std::int64_t>(values_.size());
+        values_.push_back(record.slice_of(view_of(record).kv.value));
+      }
+      batch_ = {};
+    }
+    const auto first = items_.begin() + static_cast<std::ptrdiff_t>(begin);
+    std::stable_sort(first, items_.begin() + static_cast<std::ptrdiff_t>(end),
+                     [this](const Item& a, const Item& b) { return comes_before(a, b); });
+    heads_.push_back(begin);
+    heap_.push_back(sorted_runs_++);
+    work.spend(end - begin);
+    if (work.is_used_up()) {
+      return group::WorkStatus::paused;
+    }
+  }
+  return group::WorkStatus::done;
+}
+
+/// Equal items stay in key order, because the runs are numbered in key order.
+bool RangeScan::merge_runs(group::Work& work) {
+  const auto comes_later = [this](std::size_t a, std::size_t b) {
+    const Item& left = items_[heads_[a]];
+    const Item& right = items_[heads_[b]];
+    return comes_before(right, left) || (!comes_before(left, right) && b < a);
+  };
+  if (merged_.empty()) {
+    std::ranges::make_heap(heap_, comes_later);
+  }
+  while (!heap_.empty()) {
+    if (work.is_used_up()) {
+      return false;
+    }
+    work.spend(1);
+    std::ranges::pop_heap(heap_, comes_later);
+    const std::size_t run = heap_.back();
+    merged_.push_back(items_[heads_[run]]);
+    if (++heads_[run] < std::min((run + 1) * kRunItems, items_.size())) {
+      std::ranges::push_heap(heap_, comes_later);
+    } else {
+      heap_.pop_back();
+    }
+  }
+  if (!merged_.empty()) {
+    items_.swap(merged_);
+    merged_.clear();
+    values_.clear();
+  }
+  shown_ = items_.size();
+  if (request_.limit > 0 && shown_ > static_cast<std::size_t>(request_.limit)) {
+    shown_ = static_cast<std::size_t>(request_.limit);
+    has_more_ = true;
+  }
+  return true;
+}
+
+/// The i-th key of the response. Descending key order is ascending order read backwards.
+const KeyEntry& RangeScan::shown(std::size_t i) const {
+  const bool is_reversed = request_.sort_target == RangeRequest::by_key && request_.sort_order == RangeRequest::descend;
+  return *items_[is_reversed ? items_.size() - 1 - i : i].entry;
+}
+
+std::size_t RangeScan::pair_size(std::size_t i) const {
+  const KeyEntry& entry = shown(i);
+  const VersionInfo info = info_of(entry);
+  return request_.keys_only ? wire::key_value_size(key_only(entry, info))
+                            : info.at.size_bytes - kRevisionKeyBytes - kFlagBytes;
+}
+
+bool RangeScan::measure(group::Work& work) {
+  for (; measured_ < shown_; ++measured_) {
+    if (work.is_used_up()) {
+      return false;
+    }
+    work.spend(1);
+    const std::size_t size = pair_size(measured_);
+    size_bytes_ += 1 + codec::varint_size(size) + size;
+  }
+  size_bytes_ += wire::encode_reply(wire::RangeFields{.more = has_more_, .count = count_}).size();
+  return true;
+}
+
+// ---- records ----------------------------------------------------------------------------------------------------
+
+/// Reads the records of items from `begin` on. Records in memory are there at once; the others take one read of the
+/// engine.
+template <class EntryOf>
+void RangeScan::begin_batch(std::size_t begin, std::size_t limit, EntryOf entry_of) {
+  batch_ = {.begin = begin, .end = begin};
+  for (std::size_t bytes = 0; batch_.end < limit && batch_.end - begin < kBatchItems && bytes < kBatchBytes;
+       ++batch_.end) {
+    const Version at = info_of(entry_of(batch_.end)).at;
+    bytes += at.size_bytes;
+    Buffer& record = batch_.records.emplace_back();
+    if (const Buffer* block = source_.recent.find(at.revision())) {
+      record = block->slice(kRevisionKeyBytes, block->size() - kRevisionKeyBytes);
+    } else {
+      batch_.missing.emplace_back(at.revision(), batch_.end - begin);
+    }
+  }
+  if (batch_.missing.empty()) {
+    return;
+  }
+  std::ranges::sort(batch_.missing);
+  std::vector<Buffer> keys;
+  keys.reserve(batch_.missing.size());
+  for (const auto& [at, place] : batch_.missing) {
+    const RevisionKey key = source_.keys.revision(at);
+    keys.push_back(Buffer::copy_of({key.data(), key.size()}));
+  }
+  batch_.is_fetching = true;
+  self_ = shared_from_this();
+  source_.records.read_async(std::move(keys), Callback<Result<env::RecordPage>>::to<&RangeScan::on_records>(this));
+}
+
+void RangeScan::on_records(std::uint64_t, Result<env::RecordPage> page) {
+  const std::shared_ptr<RangeScan> self = std::move(self_);
+  batch_.is_fetching = false;
+  if (!page || page->sizes.size() != batch_.missing.size()) {
+    is_lost_ = true;
+  } else {
+    const Buffer bytes = Buffer::adopt(std::move(page->bytes));
+    std::size_t at = 0;
+    for (std::size_t i = 0; i < page->sizes.size(); ++i) {
+      at += page->sizes[i].key;
+      batch_.records[batch_.missing[i].second] = bytes.slice(at, page->sizes[i].value);
+      at += page->sizes[i].value;
+    }
+  }
+  if (const Callback<> waiting = std::exchange(waiting_, {})) {
+    waiting();
+  }
+}
+
+group::WorkStatus RangeScan::read(Buffer& chunk, Callback<> ready) {
+  const auto entry_of = [this](std::size_t i) -> const KeyEntry& { return shown(i); };
+  if (!request_.keys_only && !is_lost_ && batch_.begin == batch_.end && sent_ < shown_) {
+    begin_batch(sent_, shown_, entry_of);
+  }
+  if (batch_.is_fetching && !is_lost_) {
+    waiting_ = ready;
+    return group::WorkStatus::pending;
+  }
+  if (is_lost_) {
+    return group::WorkStatus::done;
+  }
+  std::string out;
+  const std::size_t end = request_.keys_only ? std::min(sent_ + kBatchItems, shown_) : batch_.end;
+  for (; sent_ < end; ++sent_) {
+    const std::size_t size = pair_size(sent_);
+    out.push_back(kPairTag);
+    codec::append_varint(out, size);
+    if (request_.keys_only) {
+      const KeyEntry& entry = shown(sent_);
+      out.resize(out.size() + size);
+      wire::write_key_value(out.data() + out.size() - size, key_only(entry, info_of(entry)));
+    } else {
+      const ByteView pair = batch_.records[sent_ - batch_.begin].view().substr(kFlagBytes);
+      QUORATE_ASSERT(pair.size() == size, "the index knows the size of each record", sent_, pair.size(), size);
+      out.append(pair);
+    }
+  }
+  batch_ = {};
+  if (sent_ == shown_) {
+    out.append(wire::encode_reply(wire::RangeFields{.more = has_more_, .count = count_}).view());
+  } else if (!request_.keys_only) {
+    begin_batch(sent_, shown_, entry_of);  // reads the next piece while this one is being sent
+  }
+  chunk = Buffer::adopt(std::move(out));
+  return group::WorkStatus::done;
+}
+
+}  // namespace quorate::etcd::store

@@ -1,0 +1,138 @@
+#pragma once
+// The response to a Range that is too large for one step. It is made piece by piece, at one revision.
+//
+// Invariants:
+//   1. The pieces together are the same bytes as a small response would have. Their total size is known before the
+//      first piece.
+//   2. One call does a bounded amount of work.
+//   3. Only the values of the current piece and the next one are in memory, unless the response is sorted by value.
+//   4. While the walk exists, the store removes nothing that its revision needs.
+// Created by the store, owned by the sender of the response, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "env/record_store.h"
+#include "etcd/store/index/key_index.h"
+#include "etcd/store/range_count_cache.h"
+#include "etcd/store/records/recent_records.h"
+#include "etcd/store/records/record.h"
+#include "etcd/store/store.h"
+#include "etcd/wire/request.h"
+#include "group/state_machine/streamed_reply.h"
+#include "group/state_machine/state_machine.h"
+
+namespace quorate::etcd::store {
+
+class IncrementalScan : public group::StreamedReply {
+ public:
+  /// Finds and sorts the keys and measures the response. It may take several calls. The other functions may be called
+  /// when it is done.
+  [[nodiscard]] virtual group::WorkStatus prepare(group::Work& work, Callback<> ready) = 0;
+  [[nodiscard]] virtual std::int64_t revision() const = 0;
+  /// Valid when prepare() is done. After a failure there is no response to read.
+  [[nodiscard]] virtual Failure failure() const { return Failure::none; }
+};
+
+[[nodiscard]] bool has_filters(const wire::RangeRequest& request);
+/// Filters and order of a Range: the same functions serve small and large responses.
+[[nodiscard]] bool passes_filters(const wire::RangeRequest& request, const VersionInfo& info);
+/// True if the limit applies in key order.
+[[nodiscard]] bool is_in_key_order(const wire::RangeRequest& request);
+/// The pair in a keys_only response, from the index alone. As in etcd 3.7, the lease is not filled in.
+[[nodiscard]] inline wire::KeyValue key_only(const KeyEntry& entry, const VersionInfo& info) {
+  return {.key = entry.key(),
+          .create_revision = info.create_revision,
+          .mod_revision = info.at.main,
+          .version = info.version};
+}
+[[nodiscard]] std::int64_t sort_number(std::int32_t target, const VersionInfo& info);
+
+class RangeScan final : public IncrementalScan, public std::enable_shared_from_this<RangeScan> {
+ public:
+  /// The parts of the store that a walk reads.
+  struct Source {
+    const KeyIndex& index;
+    const RecentRecords& recent;
+    env::RecordStore& records;
+    const RecordKeys& keys;
+  };
+
+  /// The request must be valid and its revision readable. `count`: the number of keys in its range, if that is known.
+  RangeScan(Source source, RangeCountCache& count_cache, Buffer request, std::int64_t revision,
+              std::optional<std::int64_t> count);
+
+  [[nodiscard]] group::WorkStatus prepare(group::Work& work, Callback<> ready) override;
+  [[nodiscard]] std::uint64_t size_bytes() const override { return size_bytes_; }
+  [[nodiscard]] group::WorkStatus read(Buffer& chunk, Callback<> ready) override;
+  [[nodiscard]] bool is_lost() const override { return is_lost_; }
+  [[nodiscard]] std::int64_t revision() const override { return revision_; }
+
+  /// The store's keys were replaced, or the store is destroyed.
+  void lose();
+  /// The owner ends. A read in progress will not call it back.
+  void abandon() { waiting_ = {}; }
+
+ private:
+  enum class Stage : std::uint8_t { choose, sort_runs, merge_runs, measure, prepared };
+  struct Item {
+    const KeyEntry* entry = nullptr;
+    std::int64_t number = 0;  ///< the sort key; when sorting by value, the index in values_
+  };
+  /// Records of consecutive items that are being read.
+  struct Batch {
+    std::size_t begin = 0;
+    std::size_t end = 0;
+    std::vector<Buffer> records;
+    std::vector<std::pair<Revision, std::size_t>> missing;  ///< each revision with its index in the batch
+    bool is_fetching = false;
+  };
+
+  /// These return false if the work is used up.
+  [[nodiscard]] bool choose(group::Work& work);
+  [[nodiscard]] bool merge_runs(group::Work& work);
+  [[nodiscard]] bool measure(group::Work& work);
+  [[nodiscard]] group::WorkStatus sort_runs(group::Work& work, Callback<> ready);
+  [[nodiscard]] bool comes_before(const Item& a, const Item& b) const;
+  [[nodiscard]] const KeyEntry& shown(std::size_t i) const;
+  [[nodiscard]] VersionInfo info_of(const KeyEntry& entry) const;
+  [[nodiscard]] std::size_t pair_size(std::size_t i) const;
+
+  template <class EntryOf>
+  void begin_batch(std::size_t begin, std::size_t limit, EntryOf entry_of);
+  void on_records(std::uint64_t, Result<env::RecordPage> page);
+
+  const Source source_;
+  RangeCountCache& count_cache_;
+  const Buffer bytes_;  ///< the encoded request; request_ points into it
+  wire::RangeRequest request_;
+  const std::int64_t revision_;
+  const std::optional<std::int64_t> known_count_;
+  Stage stage_ = Stage::choose;
+  bool is_lost_ = false;
+
+  std::string next_key_;  ///< where choosing continues
+  std::int64_t count_ = 0;
+  std::deque<Item> items_;
+  std::deque<Buffer> values_;  ///< only when sorting by value
+  std::size_t sorted_runs_ = 0;
+  std::vector<std::size_t> heads_;  ///< for each run, the next item to merge
+  std::vector<std::size_t> heap_;   ///< runs with items left; the smallest on top
+  std::deque<Item> merged_;
+
+  std::size_t shown_ = 0;  ///< items in the response
+  bool has_more_ = false;
+  std::size_t measured_ = 0;
+  std::uint64_t size_bytes_ = 0;
+
+  std::size_t sent_ = 0;
+  Batch batch_;
+  Callback<> waiting_;
+  std::shared_ptr<RangeScan> self_;  ///< set while the engine will call back
+};
+
+}  // namespace quorate::etcd::store

@@ -1,0 +1,69 @@
+#pragma once
+// The changes of executed commands that the engine does not have yet, in the order of the log.
+//
+// Invariants:
+//   1. A change goes to the engine only when its entry is durable.
+//   2. Each collected batch ends with the meta record. All other records are complete up to its applied index.
+// Owned by the store.
+
+#include <cstdint>
+#include <utility>
+
+#include "env/record_store.h"
+#include "etcd/store/records/recent_records.h"
+#include "etcd/store/records/record.h"
+#include "etcd/store/ring_buffer.h"
+
+namespace quorate::etcd::store {
+
+class WriteBuffer {
+ public:
+  WriteBuffer(GroupId group, std::size_t recent_bytes)
+      : keys_({group, group::kFirstGeneration}), recent_(2, recent_bytes) {}
+  /// Becomes empty. The engine has this state in `space`. `index_head`: see encode_meta().
+  void restart(group::RecordSpace space, const Meta& state, Buffer index_head);
+
+  [[nodiscard]] const RecordKeys& keys() const { return keys_; }
+  [[nodiscard]] const RecentRecords& recent() const { return recent_; }
+  [[nodiscard]] bool is_collected(LogIndex applied) const { return applied == collected_ && states_.empty(); }
+
+  void add_revision(Revision at, Buffer block) { recent_.append(at, std::move(block)); }
+  /// Call it after each command that changed the revision or the compacted revision.
+  void add_state(const Meta& state) { states_.push_back(state); }
+  /// Other changes of records, made by the entry at `index`.
+  void put(LogIndex index, Buffer key, Buffer value) {
+    ops_.push_back({index, {Op::Kind::put, std::move(key), std::move(value)}});
+  }
+  void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
+  /// The meta record gets this head when the engine has the entry at `index`, and all earlier changes.
+  void set_index_head(LogIndex index, Buffer head) { put(index, {}, std::move(head)); }
+  /// The head in the last batch for the engine.
+  [[nodiscard]] const Buffer& written_index_head() const { return index_head_; }
+
+  /// See StateMachine::collect(). Entries up to `applied` are executed and durable.
+  [[nodiscard]] LogIndex collect(LogIndex applied, env::RecordBatch& batch);
+  /// Writes the changes that background work has made for entries that are collected already.
+  /// After a failure they stay here, and the runtime meets the error with its next batch.
+  void write_late_changes(env::RecordStore& records);
+
+ private:
+  using Op = env::RecordBatch::Op;
+  struct IndexedOp {
+    LogIndex index;
+    Op op;  ///< without a key, its value is the head of a saved index
+  };
+
+  /// Adds the changes of collected entries, and the meta record. Returns their number.
+  std::size_t add_changes(env::RecordBatch& batch);
+  void forget_changes(std::size_t count);
+
+  RecordKeys keys_;
+  RecentRecords recent_;
+  RingBuffer<Meta> states_;
+  RingBuffer<IndexedOp> ops_;
+  LogIndex collected_;
+  Meta collected_state_;
+  Buffer index_head_;
+};
+
+}  // namespace quorate::etcd::store

@@ -1,0 +1,67 @@
+#pragma once
+// The response to a transaction that only reads, if its comparisons or ranges are too large for one step. Each range is
+// a walk of its own. The pieces together are the same bytes as a small response would have.
+//
+// Invariants: those of range_scan.h.
+// Created by the store, owned by the sender of the response, on the loop.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "etcd/store/mvcc/comparisons.h"
+#include "etcd/store/range_scan.h"
+#include "etcd/wire/request.h"
+
+namespace quorate::etcd::store {
+
+class TxnScan final : public IncrementalScan {
+ public:
+  using BeginScan = std::function<std::shared_ptr<IncrementalScan>(Buffer request)>;
+
+  /// Reads the view's present revision. `pin` is a walk at the compacted revision: it keeps all that the request may
+  /// read. It is lost when `index`, `view` and `begin_scan` must not be used any more.
+  TxnScan(Buffer request, const KeyIndex& index, View& view, std::shared_ptr<IncrementalScan> pin, BeginScan begin_scan);
+
+  [[nodiscard]] group::WorkStatus prepare(group::Work& work, Callback<> ready) override;
+  [[nodiscard]] std::uint64_t size_bytes() const override { return response_.size; }
+  [[nodiscard]] group::WorkStatus read(Buffer& chunk, Callback<> ready) override;
+  [[nodiscard]] bool is_lost() const override;
+  [[nodiscard]] std::int64_t revision() const override { return revision_; }
+  [[nodiscard]] Failure failure() const override { return failure_; }
+
+ private:
+  /// An encoded message without the fields of its ranges.
+  struct Message {
+    std::string bytes;
+    std::vector<std::size_t> ranges;  ///< for each range, the offset in `bytes` where its fields belong
+    std::uint64_t size = 0;           ///< total size, including the ranges
+  };
+
+  [[nodiscard]] group::WorkStatus compare(group::Work& work, Callback<> ready);
+  void find_ranges(const wire::TxnRequest& txn, std::size_t& transaction);
+  [[nodiscard]] Message encode(const wire::TxnRequest& txn, std::size_t& transaction, std::size_t& range) const;
+
+  const Buffer bytes_;  ///< the encoded request; request_ points into it
+  const wire::TxnRequest request_;
+  const KeyIndex& index_;
+  View& view_;
+  const std::int64_t revision_;
+  std::shared_ptr<IncrementalScan> pin_;  ///< null when all ranges have begun
+  const BeginScan begin_scan_;
+  Comparisons comparisons_;
+  bool is_compared_ = false;
+  Failure failure_ = Failure::none;
+  std::vector<wire::RangeRequest> requests_;       ///< the ranges of the chosen branches
+  std::vector<std::shared_ptr<IncrementalScan>> ranges_;  ///< those that have begun
+  std::size_t prepared_ = 0;                        ///< ranges that are prepared
+  Message response_;
+
+  std::size_t sent_ = 0;          ///< how many of response_.bytes were sent
+  std::size_t range_ = 0;         ///< the next range to send, or the one being sent
+  std::uint64_t range_sent_ = 0;  ///< bytes of range_ that were sent
+};
+
+}  // namespace quorate::etcd::store

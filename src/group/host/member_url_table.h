@@ -1,0 +1,67 @@
+#pragma once
+// The peer URLs of the cluster's nodes. The host makes its links from them, and tells them to nodes that want to join.
+//
+// Invariant: the address of a member is that of its first URL.
+// Owned by the host, on the loop. Format of the answer to a joining node: docs/internals/formats/peer.md.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "codec/added_fields.h"
+#include "consensus/contract/entry.h"
+#include "consensus/quorum/phase_sizes.h"
+
+namespace quorate::group {
+
+class MemberUrlTable {
+ public:
+  /// True if something changed.
+  bool learn(const consensus::MemberUrls& member);
+  void forget(NodeId node) { member_urls_.erase(node); }
+  [[nodiscard]] std::vector<consensus::MemberUrls> all() const;
+
+ private:
+  std::map<NodeId, consensus::MemberUrls> member_urls_;
+};
+
+/// The first URL as an address for env::Transport: "host:port", after env::kTlsPrefix for https.
+[[nodiscard]] std::string address_of(const consensus::MemberUrls& member);
+
+/// The status of a server that asks to be added. If several nodes answer, the greatest value is the most informative.
+enum class JoinStatus : std::uint8_t {
+  unknown = 0,     ///< the asked node does not add others, or its program is older than this field
+  no_data = 1,     ///< this cluster has no data yet
+  member = 2,      ///< the server is a member, and has never started
+  awaited = 3,     ///< the cluster will add the server as soon as it can, or replace it if it was a member
+  not_listed = 4,  ///< the asked node's configuration does not list the server
+};
+
+/// A node's part of the answer to a server without data.
+struct JoinResponse {
+  JoinStatus join_status = JoinStatus::unknown;
+  std::string listed_urls{};  ///< only if the server has asked with its name: its URLs in this node's configuration
+};
+
+/// The answer to a node that asks for the members of this cluster.
+struct MembersReply {
+  ClusterId cluster;
+  consensus::Configuration configuration;
+  quorum::PhaseSizes quorum_sizes{};
+  JoinStatus join_status = JoinStatus::unknown;
+  std::string listed_urls{};  ///< as in JoinResponse
+};
+[[nodiscard]] Buffer encode_members_reply(const MembersReply& response);
+[[nodiscard]] std::optional<MembersReply> decode_members_reply(ByteView bytes,
+                                                                 codec::UnknownField* unknown = nullptr);
+/// Nothing if the request has failed, or if the response cannot be decoded.
+[[nodiscard]] inline std::optional<MembersReply> members_reply_in(const Result<Buffer>& response) {
+  return response ? decode_members_reply(response->view()) : std::nullopt;
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,112 @@
+#pragma once
+// Objects that the replicas of a node share, and the events that they report to their host.
+//
+// Invariants:
+// 1. Nothing in this file lets a replica reach another replica of this node.
+// 2. `mesh` is null until the host has started; every sender checks it.
+// Owned by the host, which outlives its replicas; on the node's loop.
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "base/trace.h"
+#include "base/version.h"
+#include "consensus/contract/effect.h"
+#include "consensus/contract/input.h"
+#include "env/clock.h"
+#include "env/entropy.h"
+#include "env/loop.h"
+#include "env/record_store.h"
+#include "group/replica/write_throttle.h"
+#include "group/snapshot/limits.h"
+#include "group/snapshot/rate_limiter.h"
+#include "net/peer/mesh.h"
+#include "wal/log.h"
+
+namespace quorate::group {
+
+class EngineWriter;
+class ReplicaImpl;
+class SliceBudget;
+class SnapshotSlots;
+
+/// The host as its replicas see it.
+class ReplicaOwner {
+ public:
+  virtual ~ReplicaOwner() = default;
+  /// The replica has applied entries whose records the engine does not have yet.
+  virtual void on_applied(ReplicaImpl& replica) = 0;
+  /// Called before the replica's own GroupEvents.
+  virtual void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) = 0;
+  [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
+  /// For a replica that waits for payloads: see PayloadRepair.
+  [[nodiscard]] virtual bool on_snapshot_offered(GroupId group, EntryId id) = 0;
+  [[nodiscard]] virtual bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) = 0;
+  /// The node cannot go on: every replica must stop.
+  virtual void on_fatal(const Error& reason) = 0;
+  /// True while the log or the engine cannot keep up: new proposals are refused.
+  [[nodiscard]] virtual bool has_backpressure() const = 0;
+  /// The node's log has reached its size limit for members that catch up.
+  [[nodiscard]] virtual bool is_log_full() const = 0;
+  /// The node has had no link for longer than a restart takes.
+  [[nodiscard]] virtual bool is_away(NodeId node) const = 0;
+};
+
+/// The memory in which an outbox builds a message. Empty between messages.
+struct MessageBuffers {
+  std::vector<wal::LogEntry> entries;
+  std::vector<Buffer> parts;
+  std::string head;
+};
+
+struct HostContext {
+  env::Clock& clock;
+  env::Loop& loop;
+  env::Entropy& entropy;
+  TraceSink& traces;
+  wal::Log& log;
+  env::RecordStore& records;
+  RateLimiter& rate_limiter;  ///< limits the snapshots that this node sends
+  ReplicaOwner& owner;
+  Version version = kNewestVersion;  ///< the version that this node runs
+  Version cluster_version = 0;
+  peer::Mesh* mesh = nullptr;
+  std::size_t proposed_bytes = 0;        ///< size of all replicas' proposals that are not executed yet
+  std::uint64_t postponed_appliers = 0;  ///< appliers that continue in the next loop iteration
+  std::vector<wal::LogOp> log_ops;   ///< empty between writes; all replicas use its memory again
+  MessageBuffers message;                ///< likewise
+  EngineWriter* engine = nullptr;        ///< for flushes that replicas share
+
+  // Shared by the ranges (range_groups.h).
+  std::vector<std::vector<consensus::Effect>> spare_effects;  ///< empty vectors, which a range borrows for an input
+  SliceBudget* slices = nullptr;
+  SnapshotSlots* sending_slots = nullptr;
+  SnapshotSlots* receiving_slots = nullptr;
+  std::uint64_t snapshot_sessions = 0;  ///< a range that leaves and comes back must not repeat their numbers
+};
+
+/// Limits for the work and the memory of one replica.
+struct ReplicaLimits {
+  /// Limit for the bytes of proposals that are not executed yet; more are refused. All replicas of the node share this
+  /// limit. A replica that uses less than an even share is not refused because of the others.
+  std::size_t max_uncommitted_bytes = 64U << 20;
+  std::size_t uncommitted_share_bytes = 64U << 20;
+  std::size_t max_attached_bytes = 1U << 20;  ///< payload bytes in one message; at least one entry is sent
+  std::size_t max_parked_sends = 256;         ///< per destination, while entries are read from the disk
+  std::size_t slice_entries = 1024;           ///< executed in one loop iteration, so that heartbeats are not delayed
+  std::size_t slice_bytes = 4U << 20;         ///< most payload bytes executed in one loop iteration
+  std::uint64_t slice_work = 2048;            ///< most Work in one loop iteration; SliceWork adjusts it
+  Duration slice_time = std::chrono::milliseconds(4);  ///< the time that a slice should take
+  /// If at least this many committed entries wait, they are executed in the next loop iteration. So the messages and
+  /// the log write of the current iteration leave first, and the other nodes and the disk work in parallel.
+  std::uint64_t postponed_entries = 8;
+  std::uint64_t tail_entries = 250'000;        ///< entries kept in the log for members that are away
+  std::uint64_t tail_bytes = 64U << 20;        ///< limit of those entries in payload bytes
+  std::uint64_t catch_up_entries = 1'000'000;  ///< entries kept for members that catch up, while the node's log is full
+  std::uint64_t catch_up_bytes = 2ULL << 30;   ///< limit of those entries in payload bytes
+  WriteThrottleLimits throttle;
+  SnapshotLimits snapshots;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,54 @@
+#pragma once
+// The highest index up to which a replica's log is durable in its present form: no unconfirmed write touches an index
+// up to there.
+//
+// The last index of the last confirmed write would be wrong: a later write may have replaced entries below it. The new
+// entries may already be committed by other nodes and executed here, but must not reach the engine before the local log
+// has them.
+// Invariant: every applied index up to limit() is durable in the local log, with the content that was executed. Owned
+// by the replica's runtime, on the node's loop.
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+
+#include "base/fifo.h"
+#include "base/ids.h"
+
+namespace quorate::group {
+
+class DurableWatermark {
+ public:
+  /// The write changes the index `lowest` and perhaps later ones. `write_seq` must rise from call to call.
+  void on_write(WriteSeq write_seq, LogIndex lowest) { unconfirmed_.push_back({write_seq, lowest}); }
+
+  void on_durable(WriteSeq write_seq) {
+    while (!unconfirmed_.empty() && unconfirmed_.front().write_seq <= write_seq) {
+      unconfirmed_.pop_front();
+    }
+  }
+
+  void release_buffers() {
+    if (unconfirmed_.empty()) {
+      unconfirmed_ = {};
+    }
+  }
+
+  /// No unconfirmed write touches an index up to this one.
+  [[nodiscard]] LogIndex limit() const {
+    LogIndex lowest(std::numeric_limits<std::uint64_t>::max());
+    for (const Write& write : unconfirmed_) {
+      lowest = std::min(lowest, write.lowest);
+    }
+    return lowest.previous();
+  }
+
+ private:
+  struct Write {
+    WriteSeq write_seq;
+    LogIndex lowest;
+  };
+  Fifo<Write> unconfirmed_;
+};
+
+}  // namespace quorate::group

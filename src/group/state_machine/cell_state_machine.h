@@ -1,0 +1,18 @@
+#pragma once
+// The state machine of a protocol without a log: it gets the decided cells.
+//
+// At each start the core reports all earlier decisions again, from the node's log. So such a machine needs no records
+// and no snapshots. Owned by the service, on the loop.
+
+#include "base/bytes.h"
+
+namespace quorate::group {
+
+class CellStateMachine {
+ public:
+  virtual ~CellStateMachine() = default;
+  /// `cell` is decided as `value`, for ever. The same cell may be reported again.
+  virtual void decide(const Buffer& cell, const Buffer& value) = 0;
+};
+
+}  // namespace quorate::group

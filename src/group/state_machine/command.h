@@ -1,0 +1,48 @@
+#pragma once
+// The log entry of one request to a replicated service: a small header that the leader writes, then the request's bytes
+// as the client encoded them. They are never encoded again.
+//
+// Layout (little-endian): docs/internals/formats/command.md. The command contains times, decisions of the leader and
+// its origin. So executing it needs no clock, no random numbers and no setting of the node.
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "base/time.h"
+#include "base/version.h"
+
+namespace quorate::group {
+
+/// Identifies a request in the whole cluster: the node that the client asked, that node's incarnation, and a number.
+struct RequestOrigin {
+  NodeId origin;
+  Incarnation incarnation;
+  std::uint64_t number = 0;
+  friend bool operator==(const RequestOrigin&, const RequestOrigin&) = default;
+};
+
+struct CommandHeader {
+  std::uint8_t kind = 1;  ///< the service's own, not 0
+  RequestOrigin request;
+  WallTime time;
+  /// The decision of the leader for all replicas. Its meaning depends on the kind. 0: nothing.
+  std::uint64_t decided = 0;
+};
+
+struct Command {
+  CommandHeader header;
+  ByteView request;  ///< points into the decoded bytes
+};
+
+[[nodiscard]] Buffer encode_command(const CommandHeader& header, ByteView request);
+/// Fails on an unknown version, or if the bytes are too short.
+[[nodiscard]] Result<Command> decode_command(ByteView bytes);
+
+/// Fails if a program that runs as version `runs_as` cannot execute commands of this kind. `first`: the first version
+/// that can; nothing: none that this program knows.
+[[nodiscard]] Status check_kind(std::uint8_t kind, std::optional<Version> first, Version runs_as);
+
+}  // namespace quorate::group

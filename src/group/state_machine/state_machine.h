@@ -1,0 +1,116 @@
+#pragma once
+// The state machine of a replica. It is deterministic and keeps its state in a record store.
+//
+// Invariants:
+//   1. apply() depends only on the state and the entry, so every replica gets the same result.
+//   2. Changes of the state reach the engine only through collect(). The runtime calls it when the log is durable here
+//      up to the applied index. So the engine never contains an entry that the local log could lose.
+//   3. The applied index is written in the same batch as the records that it covers.
+//   4. All records together are a snapshot at that index; nothing else is needed to rebuild the state.
+//   5. A large entry is applied in several calls. Their number does not change the result, and readers never see a
+//      part of a transaction.
+// Owned by the group's runtime, on its loop.
+
+#include <algorithm>
+#include <cstdint>
+#include <span>
+
+#include "base/bytes.h"
+#include "base/callback.h"
+#include "base/hash.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "base/time.h"
+#include "env/record_store.h"
+#include "group/state_machine/record_space.h"
+
+namespace quorate::group {
+
+enum class WorkStatus : std::uint8_t {
+  done,
+  pending,  ///< a record is being fetched: call again, for the same entry, after `ready`
+  paused,   ///< the allowed work is done: call again, for the same entry, in a later loop iteration
+};
+
+/// Limits the work of one call. One unit is about one key that is looked at or changed. State machines have no clock:
+/// the caller knows how many units fit into its time.
+struct Work {
+  std::uint64_t left = UINT64_MAX;
+  void spend(std::uint64_t units) { left -= std::min(left, units); }
+  [[nodiscard]] bool is_used_up() const { return left == 0; }
+};
+
+/// A member of the group and its URLs.
+struct MemberWithUrls {
+  NodeId node;
+  ByteView text;
+};
+
+/// A group's membership from some entry on. All lists of nodes ascend.
+struct Members {
+  std::span<const NodeId> all;
+  std::span<const NodeId> voters;  ///< of both sets, if the membership is joint
+  std::span<const NodeId> learners;
+  bool is_joint = false;
+  std::span<const MemberWithUrls> urls;  ///< of some members, or of none
+};
+
+class StateMachine {
+ public:
+  virtual ~StateMachine() = default;
+
+  /// Blocking, at start: rebuilds the memory from the records of this generation. Returns their applied index. May be
+  /// called again, for another generation, before anything is executed.
+  [[nodiscard]] virtual Result<LogIndex> recover(Generation generation) = 0;
+
+  /// Executes one command, or continues it. The machine reports the result to its observers (service). A call does at
+  /// least one unit of work, so that a command ends even with small limits.
+  [[nodiscard]] virtual WorkStatus apply(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) = 0;
+  /// A hint while an entry is pending: this command comes later. The machine may prefetch the records for it.
+  virtual void look_ahead(const Buffer& /*command*/) {}
+  /// True between two calls for the same entry.
+  [[nodiscard]] virtual bool is_applying() const { return false; }
+  /// For machines whose entries can hold several writes: the number of executed writes, not counting the first of each
+  /// entry. It never falls. The runtime counts these writes like entries when it decides to save records.
+  [[nodiscard]] virtual std::uint64_t additional_writes() const { return 0; }
+
+  /// The calls of apply() in this loop iteration took this long together. Only for metrics.
+  virtual void on_time_spent(Duration /*took*/) {}
+
+  /// Called instead of apply() for an entry without a command, unless configure() gets it. `index` becomes the applied
+  /// index.
+  virtual void skip(LogIndex index) = 0;
+  /// Called instead of skip() for an entry that changes the membership. A machine that serves membership requests
+  /// stores the members.
+  virtual void configure(LogIndex index, const Members& /*members*/) { skip(index); }
+  [[nodiscard]] virtual LogIndex applied() const = 0;
+
+  /// Moves to `batch` the records of entries up to `durable` that were not collected yet, with the applied index that
+  /// they cover. Returns that index. One call moves about as many records as a loop iteration can write. So if the
+  /// result is below `durable`, there may be more. If a call moves nothing, call again when more entries are durable.
+  /// Applied entries above `durable` stay in memory.
+  [[nodiscard]] virtual LogIndex collect(LogIndex durable, env::RecordBatch& batch) = 0;
+
+  /// Everything up to `index` is durable in the engine. `index` is an earlier result of collect().
+  virtual void on_saved(LogIndex index) { static_cast<void>(index); }
+
+  // ---- replacement by a snapshot: a second state is built beside the current one, then replaces it ----
+  // Begins to build a state from the records of `generation`. An unfinished one is abandoned.
+  virtual void begin_restore(Generation generation) = 0;
+  /// The next record in the order of keys. `key` is without the common prefix of the space. An error means that these
+  /// records are not a valid state.
+  [[nodiscard]] virtual Status restore(ByteView key, ByteView value) = 0;
+  /// Called after the last record. Returns the applied index of the new state.
+  [[nodiscard]] virtual Result<LogIndex> finish_restore() = 0;
+  /// False while the current state or its log has data that the finished state lacks, and that must not be deleted yet.
+  /// The runtime asks again at intervals.
+  [[nodiscard]] virtual bool may_adopt_restored() { return true; }
+  /// The finished state replaces the current one, whose records are not read any more. Observers are told.
+  virtual void adopt_restored() = 0;
+  virtual void abandon_restore() = 0;
+
+  /// A hash of the whole logical state: equal on all replicas at equal indexes.
+  virtual void hash_into(Hasher& hasher) const = 0;
+};
+
+}  // namespace quorate::group

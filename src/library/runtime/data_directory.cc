@@ -1,0 +1,138 @@
+#include "library/runtime/data_directory.h"
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "env/posix/entropy.h"
+#include "env/posix/files.h"
+#include "library/service/member_options.h"
+#include "library/service/backup_restorer.h"
+
+namespace quorate::library {
+namespace {
+
+using posix::DataDirectory;
+using posix::DataOrigin;
+
+/// The protocol in the identity file, until a restore is complete.
+constexpr std::string_view kRestoring = "restoring";
+
+std::unexpected<Error> foreign_directory(const v1::Options& options, const std::string& reason) {
+  return fail(ErrorCode::foreign, "Options::directory '" + options.directory.string() + "' " + reason);
+}
+
+Result<DataDirectory> open_as(const v1::Options& options, const node::ClusterIdentity& identity,
+                              std::string_view protocol, std::uint64_t restored) {
+  std::error_code ignored;  // DataDirectory reports what is missing
+  std::filesystem::create_directories(options.directory.parent_path(), ignored);
+  DataOrigin origin{.kind = identity.bootstrapped ? DataOrigin::Kind::bootstrapped : DataOrigin::Kind::joined};
+  for (const consensus::MemberUrls& member : identity.member_urls()) {
+    origin.members.push_back({member.node, member.urls});
+  }
+  return DataDirectory::open(options.directory, {identity.cluster, identity.self, std::string(protocol), restored},
+                             origin, /*is_unused=*/[restored] { return restored != 0; });
+}
+
+/// The files of the directory that are not the file system's own.
+std::vector<v1::Path> content_of(const v1::Path& directory) {
+  std::vector<v1::Path> paths;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().filename() != "lost+found") {
+      paths.push_back(at->path());
+    }
+  }
+  return paths;
+}
+
+struct AwaitedRestore {
+  void on_done(std::uint64_t, Status result) { status = std::move(result); }
+  std::optional<Status> status;
+};
+
+Result<std::uint64_t> copy_backups(const MemberConfig& config, const std::map<v1::GroupNumber, v1::Path>& backups) {
+  const Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
+  QUORATE_TRY(loop);
+  const auto files = posix::PosixFiles::open(config.group.files.state_machine_root, **loop);
+  QUORATE_TRY(files);
+  posix::SystemEntropy entropy;
+  AwaitedRestore awaited;
+  BackupRestorer restorer(config, **files, **loop, **loop, entropy);
+  Result<std::uint64_t> restored =
+      restorer.begin(backups, Callback<Status>::to<&AwaitedRestore::on_done>(&awaited));
+  QUORATE_TRY(restored);
+  while (!awaited.status) {
+    (*loop)->run_once(Duration::max());
+  }
+  QUORATE_TRY(*awaited.status);
+  return restored;
+}
+
+}  // namespace
+
+Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& options) {
+  const Result<std::optional<posix::StoredIdentity>> stored = DataDirectory::look(options.directory);
+  QUORATE_TRY(stored);
+  if (!*stored) {
+    return std::nullopt;
+  }
+  const auto& [who, origin, data_dir_id] = **stored;
+  node::ClusterIdentity identity{
+      .cluster = who.cluster, .self = who.member, .bootstrapped = origin.kind == DataOrigin::Kind::bootstrapped};
+  for (const DataOrigin::Member& member : origin.members) {
+    identity.members.push_back({member.node, member_at(member.urls).name, copies_of(split_items(member.urls))});
+  }
+  const node::MemberIdentity* const own = identity.find(identity.self);
+  if (own == nullptr || own->name.empty()) {
+    return foreign_directory(options, "belongs to a server, and not to a program with the library");
+  }
+  if (own->name != options.name) {
+    return foreign_directory(options, "belongs to '" + own->name + "', and Options::name is '" + options.name + "'");
+  }
+  if (who.protocol == kRestoring) {
+    return foreign_directory(options, "has an unfinished restore; empty it, and call Node::restore again");
+  }
+  if (const std::string wanted(cores_of(options).protocol); who.protocol != wanted) {
+    return foreign_directory(options, "has the protocol " + who.protocol + ", and Options::protocol is " + wanted);
+  }
+  return identity;
+}
+
+Result<DataDirectory> open_directory(const v1::Options& options, const node::ClusterIdentity& identity) {
+  return open_as(options, identity, cores_of(options).protocol, 0);
+}
+
+Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups) {
+  if (options.join || backups.empty()) {
+    return fail(ErrorCode::invalid,
+                "a restore begins a new cluster: it needs a backup, and Options::join must be false");
+  }
+  if (!content_of(options.directory).empty()) {
+    return foreign_directory(options, "is not empty; a restore begins a new cluster");
+  }
+  const node::ClusterIdentity identity = initial_member_identity(options);
+  std::uint64_t restored = 0;
+  {
+    const Result<DataDirectory> locked = open_as(options, identity, kRestoring, 0);
+    QUORATE_TRY(locked);
+    const Result<std::uint64_t> copied = copy_backups(member_config(options, identity, {}), backups);
+    if (!copied) {
+      std::error_code ignored;
+      for (const v1::Path& path : content_of(options.directory)) {
+        std::filesystem::remove_all(path, ignored);
+      }
+      return std::unexpected(copied.error());
+    }
+    restored = *copied;
+  }
+  QUORATE_TRY(open_as(options, identity, cores_of(options).protocol, restored));  // replaces the identity
+  return {};
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,26 @@
+#pragma once
+// A node's data directory: the identity in it, and its first content after a restore.
+//
+// The functions block, and take checked options whose directory is an absolute path.
+
+#include <map>
+#include <optional>
+
+#include "base/result.h"
+#include "env/posix/data_directory.h"
+#include "node/identity.h"
+#include "quorate/options.h"
+
+namespace quorate::library {
+
+/// Nothing if the directory is new. ErrorCode::foreign: it is not this member's, or has another protocol.
+[[nodiscard]] Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& options);
+
+/// Creates the directory if it is missing, locks it, and counts this start.
+[[nodiscard]] Result<posix::DataDirectory> open_directory(const v1::Options& options,
+                                                              const node::ClusterIdentity& identity);
+
+/// See v1::Node::restore(). After an error the directory is empty again. After a crash it cannot be opened.
+[[nodiscard]] Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups);
+
+}  // namespace quorate::library

@@ -1,0 +1,58 @@
+#pragma once
+// A thread of the library with a queue of jobs. Users' callbacks run there too.
+//
+// Invariants:
+//   1. Jobs run in the order of the calls. One wake-up serves all jobs that wait.
+//   2. The thread begins with the first job, so a lane without work costs nothing.
+//   3. A job that was accepted runs, at the latest in end(). So no callback is lost.
+// Any thread may call it, except that one other thread calls end().
+
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "library/service/workers.h"
+#include "quorate/pending.h"
+
+namespace quorate::library {
+
+/// The thread receives only the signals that it causes itself, such as SIGSEGV. `name`: at most 15 characters.
+/// Throws std::system_error if the system refuses.
+[[nodiscard]] std::thread start_library_thread(const std::string& name, const v1::detail::Executor& executor, Job body);
+/// The executor of the calling thread; null if it is not a thread of the library.
+[[nodiscard]] const v1::detail::Executor* current_executor();
+
+class ExecutorThread final : public v1::detail::Executor {
+ public:
+  explicit ExecutorThread(std::string name) : name_(std::move(name)) {}
+  ~ExecutorThread() override { end(); }
+  ExecutorThread(const ExecutorThread&) = delete;
+  ExecutorThread& operator=(const ExecutorThread&) = delete;
+
+  /// False after end(); `job` is then unchanged.
+  bool add(Job&& job);
+  /// Waits until no job is left, and for the thread.
+  void end();
+
+  [[nodiscard]] bool is_current() const override { return current_executor() == this; }
+  void post(std::function<void()> work) override;
+
+ private:
+  void run();
+
+  const std::string name_;
+  std::thread thread_;
+  std::mutex mutex_;  ///< guards the members below, and the start of the thread
+  std::condition_variable wake_;
+  std::vector<Job> jobs_;
+  bool has_thread_ = false;
+  bool is_sleeping_ = false;
+  bool is_ending_ = false;
+  bool has_ended_ = false;
+};
+
+}  // namespace quorate::library

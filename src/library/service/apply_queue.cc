@@ -1,0 +1,263 @@
+#include "library/service/apply_queue.h"
+
+#include <tuple>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "group/state_machine/command.h"
+
+namespace quorate::library {
+namespace {
+
+/// About what an entry takes in the log and in memory, beside its payload.
+constexpr std::size_t kEntryOverheadBytes = 64;
+/// The machine reports its progress this often for a full queue. So the queue is refilled before it is empty.
+constexpr std::size_t kReportsPerQueue = 4;
+
+}  // namespace
+
+ApplyQueue::ApplyQueue(const service::GroupContext& context, const GroupConfig& config, const GroupEnvironment& environment,
+               Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed)
+    : group_(context.group),
+      config_(config),
+      loop_(context.loop),
+      records_(context.records),
+      workers_(environment.workers),
+      calls_(calls),
+      engine_(engine),
+      on_changed_(std::move(on_changed)),
+      files_(context.group, config.files, environment.files),
+      queue_(context.loop, environment.workers, config.applies_on_loop),
+      runner_(context.group, files_, environment.workers, queue_.worker(), *this),
+      snapshots_(context, files_, environment.workers, *this),
+      policy_(config, context.clock, context.loop, Callback<>::to<&ApplyQueue::schedule>(this)) {}
+
+// ---- start and stop -----------------------------------------------------------------------------------------
+
+Result<LogIndex> ApplyQueue::recover(Generation generation) {
+  const Result<Manifest> manifest = read_manifest(records_, {group_, generation});
+  QUORATE_TRY(manifest);
+  generation_ = generation;
+  manifest_ = *manifest;
+  if (manifest_.is_damaged) {
+    // This blocks, but only at a start after damage. An operator may have put the files back.
+    manifest_.is_damaged = !files_.check_state({generation, manifest_.index}, manifest_.is_on_disk);
+    manifest_.index = manifest_.is_damaged ? LogIndex() : manifest_.index;
+  }
+  manifest_index_ = enqueued_ = manifest_.index;
+  return enqueued_;
+}
+
+void ApplyQueue::set_owner(group::FileStateMachineOwner* owner) {
+  owner_ = owner;
+  resume_ = {};
+  snapshots_.set_owner(owner);
+}
+
+void ApplyQueue::open_state_machine(v1::detail::StateMachineType type, Done<void> done) {
+  if (!damage_.text.empty()) {
+    done(damage_);
+  } else {
+    // The log is complete, and the machine begins empty. The old mark must not fit the files that it will write.
+    if (manifest_.is_damaged && write_manifest(records_, {group_, generation_}, {})) {
+      records_.flush(Callback<Status>::to<&ApplyQueue::on_manifest_flushed>(this));
+    }
+    opened_ = std::move(done);
+    is_on_disk_ = type.is_on_disk;
+    queue_.add([this, type = std::move(type), from = StateName{generation_, manifest_.index}]() mutable {
+      runner_.start(std::move(type), from);
+    });
+  }
+}
+
+void ApplyQueue::on_loaded(std::uint64_t size_bytes) {
+  status_.saved_bytes = size_bytes;
+  if (opened_) {
+    status_.is_open = true;
+    status_.stopped.reset();
+    schedule();
+    on_changed_();
+    std::exchange(opened_, nullptr)({});
+  }
+}
+
+void ApplyQueue::on_state_machine_stopped(const v1::Error& reason, Generation damaged) {
+  const Manifest manifest{.index = manifest_.index, .is_on_disk = manifest_.is_on_disk, .is_damaged = true};
+  if (damaged != generation_ || !write_manifest(records_, {group_, generation_}, manifest)) {
+    stop(reason);
+    return;
+  }
+  damage_ = reason;
+  records_.flush(Callback<Status>::to<&ApplyQueue::on_manifest_flushed>(this));
+}
+
+void ApplyQueue::on_manifest_flushed(std::uint64_t, Status) {
+  if (!damage_.text.empty()) {
+    stop(damage_);
+  }
+}
+
+void ApplyQueue::shut_down(const v1::Error& reason) {
+  files_.cancel();
+  stop(reason);
+  snapshots_.shut_down(reason);
+}
+
+void ApplyQueue::stop(const v1::Error& reason) {
+  if (!status_.stopped || opened_) {
+    status_.stopped = reason;
+  }
+  policy_.on_state_machine_stopped();
+  calls_.fail_all(reason.text);
+  for (std::vector<SaveCallback>* wishes : {&current_save_callbacks_, &next_save_callbacks_}) {
+    for (SaveCallback& on_saved_state : std::exchange(*wishes, {})) {
+      on_saved_state(nullptr);
+    }
+  }
+  on_changed_();
+  if (opened_) {
+    std::exchange(opened_, nullptr)(reason);
+  }
+}
+
+StateMachineStatus ApplyQueue::status() const {
+  StateMachineStatus status = status_;
+  status.applied = runner_.applied();
+  status.version = runner_.version();
+  return status;
+}
+
+// ---- entries and reads --------------------------------------------------------------------------------------
+
+bool ApplyQueue::takes_entries() const {
+  return is_running() && queued_bytes_ < config_.max_queued_bytes && !policy_.is_due();
+}
+
+group::WorkStatus ApplyQueue::apply(const EntryId& id, const Buffer& command, group::Work& work, Callback<> ready) {
+  if (!takes_entries()) {
+    resume_ = ready;
+    return group::WorkStatus::pending;
+  }
+  work.spend(1);
+  enqueued_ = id.index;
+  const Result<group::Command> decoded = group::decode_command(command.view());
+  std::shared_ptr<Replies> replies = decoded ? calls_.on_committed(decoded->header.request) : nullptr;
+  queue_.add([this, index = id.index, command, replies = std::move(replies)] {
+    runner_.apply(index, command.view(), replies.get());
+  });
+  count(command.size() + kEntryOverheadBytes);
+  return group::WorkStatus::done;
+}
+
+void ApplyQueue::count(std::size_t bytes) {
+  queued_bytes_ += bytes;
+  unreported_bytes_ += bytes;
+  if (unreported_bytes_ >= config_.max_queued_bytes / kReportsPerQueue) {
+    queue_.add([this, done = std::exchange(unreported_bytes_, 0)] {
+      workers_.post(Worker::loop, [this, done] {
+        queued_bytes_ -= done;
+        schedule();
+      });
+    });
+  }
+  policy_.on_entry(bytes, status_.saved_bytes, is_on_disk_);
+}
+
+void ApplyQueue::run_queries(std::shared_ptr<Queries> queries) {
+  queue_.add([this, queries = std::move(queries)] { runner_.read(*queries); });
+}
+
+void ApplyQueue::schedule(std::uint64_t) {
+  if (is_running() && (resume_ || policy_.is_due()) && !std::exchange(is_scheduled_, true)) {
+    loop_.defer(Callback<>::to<&ApplyQueue::advance>(this));
+  }
+}
+
+void ApplyQueue::advance(std::uint64_t) {
+  is_scheduled_ = false;
+  if (owner_ == nullptr || !is_running()) {
+    return;
+  }
+  if (policy_.is_due() && (owner_->writable() >= enqueued_ || QUORATE_INJECTED_BUG(library_saves_ahead_of_log))) {
+    policy_.on_save_started();
+    current_save_callbacks_ = std::exchange(next_save_callbacks_, {});
+    const bool is_copied = is_on_disk_ && !current_save_callbacks_.empty();
+    queue_.add([this, index = enqueued_, copy = is_copied ? files_.copy_directory(++copies_) : std::filesystem::path()] {
+      runner_.save(index, copy);
+    });
+  }
+  if (resume_ && takes_entries()) {
+    std::exchange(resume_, {})();
+  }
+}
+
+// ---- saving -------------------------------------------------------------------------------------------------
+
+void ApplyQueue::save_soon(SaveCallback on_saved_state) {
+  if (!is_running()) {
+    on_saved_state(nullptr);
+    return;
+  }
+  next_save_callbacks_.push_back(std::move(on_saved_state));
+  policy_.request_save();
+}
+
+SavedState ApplyQueue::last_saved() const { return {.name = {generation_, manifest_.index}, .is_on_disk = manifest_.is_on_disk}; }
+
+void ApplyQueue::on_state_durable(std::shared_ptr<const SavedState> state) {
+  policy_.on_save_finished();
+  ++status_.saves;
+  status_.saved_bytes = state->size_bytes;
+  if (state->name.generation == generation_ && state->name.index > manifest_.index && owner_ != nullptr) {
+    manifest_ = {.index = state->name.index, .is_on_disk = state->is_on_disk};
+    owner_->on_state_saved();
+  }
+  snapshots_.on_saved(state);
+  for (SaveCallback& on_saved_state : std::exchange(current_save_callbacks_, {})) {
+    on_saved_state(state->is_on_disk && state->copy.empty() ? nullptr : state);
+  }
+  schedule();
+}
+
+LogIndex ApplyQueue::collect(LogIndex durable, env::RecordBatch& batch) {
+  if (manifest_.index > manifest_index_ && manifest_.index <= durable) {
+    put_manifest(batch, {group_, generation_}, manifest_);
+    manifest_index_ = manifest_.index;
+  }
+  return manifest_index_;
+}
+
+/// A file that cannot be removed does no harm, and the next removal tries again.
+void ApplyQueue::on_saved(LogIndex index) {
+  if (index > purged_before_) {
+    purged_before_ = index;
+    workers_.post(Worker::saving,
+                  [this, name = StateName{generation_, index}] { std::ignore = files_.remove_states_before(name); });
+  }
+}
+
+// ---- a snapshot replaces the state --------------------------------------------------------------------------
+
+void ApplyQueue::adopt_restored() {
+  std::tie(generation_, manifest_) = snapshots_.take_received();
+  manifest_index_ = purged_before_ = enqueued_ = manifest_.index;
+  policy_.on_state_replaced();
+  resume_ = {};
+  engine_.on_state_replaced();
+  if (opened_ || is_running()) {
+    queue_.add([this, from = StateName{generation_, manifest_.index}] { runner_.load(from); });
+  }
+}
+
+/// The job passes the machine's queue first, so the old machine has closed its files.
+void ApplyQueue::drop_other_generations() {
+  snapshots_.remove_stale_snapshots(generation_);
+  if (generation_ > group::kFirstGeneration) {
+    queue_.add([this, last = generation_.previous()] {
+      workers_.post(Worker::saving,
+                    [this, last] { std::ignore = files_.remove_generations(group::kFirstGeneration, last); });
+    });
+  }
+}
+
+}  // namespace quorate::library

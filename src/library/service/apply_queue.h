@@ -1,0 +1,130 @@
+#pragma once
+// The state machine of a user's group, as its replica sees it. It feeds the runner with committed entries, and with the
+// saves that SnapshotPolicy asks for. An entry counts as applied once it is in the machine's queue; reads follow it.
+//
+//   without machine --open_machine()--> loading --> running --exception, or a failed file--> stopped
+//
+// Invariants:
+//   1. Entries enter the queue only while the machine runs and the queue has room. The others stay in the log.
+//   2. A save enters the queue only when the log is durable up to the last entry there. Until then no entry follows.
+// Owned by the group's service, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "group/state_machine/file_state_machine.h"
+#include "library/service/calls.h"
+#include "library/service/group_service.h"
+#include "library/service/job_queue.h"
+#include "library/service/state_machine_runner.h"
+#include "library/service/snapshot_policy.h"
+#include "library/service/snapshots.h"
+#include "library/state/manifest.h"
+
+namespace quorate::library {
+
+class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, private StateSource {
+ public:
+  /// `on_changed` is called when the machine has begun to run, and when it has stopped.
+  ApplyQueue(const service::GroupContext& context, const GroupConfig& config, const GroupEnvironment& environment,
+         Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed);
+
+  /// True if a machine is being loaded, or was loaded. One that could not be loaded has got no entry.
+  [[nodiscard]] bool is_taken() const { return opened_ || status_.is_open; }
+  void open_state_machine(v1::detail::StateMachineType type, Done<void> done);
+  void run_queries(std::shared_ptr<Queries> queries);
+  [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
+  [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
+  [[nodiscard]] bool is_running() const { return status_.is_open && !status_.stopped; }
+  /// True if the machine has applied no command, and the group has a lower version.
+  [[nodiscard]] bool is_unused_and_below(std::uint32_t version) const {
+    return runner_.applied() == 0 && runner_.version() < version;
+  }
+  [[nodiscard]] StateMachineStatus status() const;
+  /// The node stops.
+  void shut_down(const v1::Error& reason);
+
+  // group::StateMachine
+  [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
+  [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
+                                       Callback<> ready) override;
+  void skip(LogIndex index) override { enqueued_ = index; }
+  [[nodiscard]] LogIndex applied() const override { return enqueued_; }
+  [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
+  void on_saved(LogIndex index) override;
+  void begin_restore(Generation generation) override { snapshots_.begin_receiving(generation); }
+  [[nodiscard]] Status restore(ByteView key, ByteView value) override { return snapshots_.receive(key, value); }
+  void adopt_restored() override;
+  void abandon_restore() override { snapshots_.abandon_receiving(); }
+  void hash_into(Hasher& hasher) const override { hasher.add(enqueued_); }
+
+  // group::FileStateMachine
+  void set_owner(group::FileStateMachineOwner* owner) override;
+  [[nodiscard]] LogIndex saved() const override { return manifest_.index; }
+  void on_log_durable() override { schedule(); }
+  [[nodiscard]] bool is_damaged() const override { return manifest_.is_damaged; }
+  void drop_other_generations() override;
+  void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened) override {
+    snapshots_.open(min_index, opened);
+  }
+  [[nodiscard]] bool is_restore_behind() const override { return snapshots_.is_receiving_behind(); }
+  void persist_restore(LogIndex index, Callback<Status> done) override { snapshots_.settle_receiving(index, done); }
+
+ private:
+  // RunnerEvents
+  void on_loaded(std::uint64_t size_bytes) override;
+  void on_state_durable(std::shared_ptr<const SavedState> state) override;
+  void on_state_machine_stopped(const v1::Error& reason, Generation damaged) override;
+
+  // StateSource
+  [[nodiscard]] SavedState last_saved() const override;
+  [[nodiscard]] bool is_last_saved_old() const override { return is_running() && policy_.is_last_save_old(); }
+  void save_soon(SaveCallback on_saved_state) override;
+
+  void count(std::size_t bytes);
+  [[nodiscard]] bool takes_entries() const;
+  /// Calls advance() at the end of the loop iteration, if anything waits for it.
+  void schedule(std::uint64_t = 0);
+  void advance(std::uint64_t);
+  void on_manifest_flushed(std::uint64_t, Status);
+  void stop(const v1::Error& reason);
+
+  const GroupId group_;
+  const GroupConfig& config_;
+  env::Loop& loop_;
+  env::RecordStore& records_;
+  Workers& workers_;
+  Calls& calls_;
+  service::RequestEngine& engine_;
+  const std::function<void()> on_changed_;
+  GroupFiles files_;
+  JobQueue queue_;
+  StateMachineRunner runner_;
+  Snapshots snapshots_;
+  SnapshotPolicy policy_;
+  group::FileStateMachineOwner* owner_ = nullptr;
+  StateMachineStatus status_;
+  Done<void> opened_;  ///< set while the machine is loaded for the first time
+  bool is_on_disk_ = false;
+  v1::Error damage_;  ///< reported when the mark says so durably
+
+  Generation generation_;
+  Manifest manifest_;          ///< of the last saved state
+  LogIndex manifest_index_;    ///< the index in the record of the mark
+  LogIndex purged_before_;    ///< the state files before this index were removed
+  LogIndex enqueued_;       ///< the last entry that is in the queue, or has passed it
+  Callback<> resume_;  ///< set while an entry waits
+  bool is_scheduled_ = false;
+
+  std::size_t queued_bytes_ = 0;      ///< at least the bytes in the queue
+  std::size_t unreported_bytes_ = 0;  ///< those of them that no report will cover yet
+  std::vector<SaveCallback> next_save_callbacks_;          ///< for the next save
+  std::vector<SaveCallback> current_save_callbacks_;          ///< by the save in progress
+  std::uint64_t copies_ = 0;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,47 @@
+#pragma once
+// Fills the empty files of a first member from backups. Its groups then begin as after a snapshot at log index 1.
+//
+// So does the members' group, whose table lists them. Else a member that is added before a group is opened would be
+// among that group's first members, without its state.
+// Deterministic. Owned by the caller, on its loop.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "library/service/member_options.h"
+#include "library/state/record_file.h"
+#include "wal/log.h"
+
+namespace quorate::library {
+
+class BackupRestorer final : private wal::LogEvents {
+ public:
+  /// `config` has the identity of a founder. All arguments outlive this object.
+  BackupRestorer(const MemberConfig& config, env::FileSystem& files, env::Loop& loop, env::Clock& clock,
+              env::Entropy& entropy)
+      : config_(config), files_(files), loop_(loop), clock_(clock), entropy_(entropy) {}
+
+  /// Blocking: copies the backups. Returns a number that identifies them, and is not 0. After a success `done` is
+  /// called when everything is durable.
+  [[nodiscard]] Result<std::uint64_t> begin(const std::map<v1::GroupNumber, v1::Path>& backups, Callback<Status> done);
+
+ private:
+  [[nodiscard]] Status write_member_table();
+  void on_flushed(std::uint64_t, Status flushed);
+  void on_durable(GroupId group, WriteSeq write_seq) override;
+  void on_log_failed(const Error& error) override { done_(std::unexpected(error)); }
+
+  const MemberConfig& config_;
+  env::FileSystem& files_;
+  env::Loop& loop_;
+  env::Clock& clock_;
+  env::Entropy& entropy_;
+  Callback<Status> done_;
+  std::vector<GroupId> groups_;  ///< in the order of their frames
+  std::unique_ptr<RecordFile> records_;
+  std::unique_ptr<wal::Log> log_;
+};
+
+}  // namespace quorate::library

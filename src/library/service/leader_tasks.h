@@ -1,0 +1,64 @@
+#pragma once
+// The things that the members of a user's group arrange with its leader, outside the log.
+//
+//   - A member asks the leader to transfer its leadership.
+//   - A leader without a running machine looks for a member that has one, and transfers its leadership there. So the
+//     leadership does not go round if all machines have stopped.
+//   - A leader whose machine has a higher version than the group asks all members for theirs. When all have a higher
+//     one, it logs the lowest.
+//
+// Timers run only while one of these is open. Owned by the group's service, on the loop.
+
+#include <cstdint>
+#include <map>
+
+#include "env/timer.h"
+#include "library/service/apply_queue.h"
+#include "service/pending_calls.h"
+#include "service/request_engine.h"
+
+namespace quorate::library {
+
+class LeaderTasks {
+ public:
+  LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine, const ApplyQueue& apply_queue);
+
+  /// The version of this program's machine.
+  void set_version(std::uint32_t version) { version_ = version; }
+  void transfer(NodeId to, Done<void> done);
+  /// The leader, the members or the machine's status may have changed.
+  void on_changed();
+  /// See service::ServiceState::handle_member_query().
+  void respond(service::Request& query);
+  [[nodiscard]] std::size_t transfers() const { return transfers_.size(); }
+  void shut_down();
+
+ private:
+  struct Transfer {
+    NodeId target{};
+    Instant next_attempt{};
+    bool was_requested = false;
+  };
+  using Transfers = service::PendingCalls<Transfer, v1::Result<void>, Done<void>>;
+
+  [[nodiscard]] bool must_poll() const;
+  void poll_members(std::uint64_t);
+  void advance(std::uint64_t, Transfers::Call& transfer, service::CallStatus status);
+  void send_query(NodeId member, NodeId successor);
+  void on_response(std::uint64_t member, const service::Response& response);
+  void raise_version();
+
+  const GroupConfig& config_;
+  service::EngineContext& context_;
+  service::RequestEngine& engine_;
+  const ApplyQueue& apply_queue_;
+  std::uint32_t version_ = 1;
+  Transfers transfers_;
+  std::map<NodeId, std::uint32_t> versions_;  ///< the answers since the last survey; 0: no machine runs there
+  Instant next_poll_;
+  bool has_acted_ = false;  ///< on the answers of this survey
+  bool is_stopped_ = false;
+  env::Timer poll_timer_{context_.loop, Callback<>::to<&LeaderTasks::poll_members>(this)};
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,208 @@
+// The runner's part in loading and saving.
+
+#include <istream>
+#include <limits>
+#include <locale>
+#include <ostream>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/injected_bug.h"
+#include "library/service/state_machine_errors.h"
+#include "library/service/state_machine_runner.h"
+#include "library/state/real_files.h"
+
+namespace quorate::library {
+namespace {
+
+/// Numbers must have the same text on all members, and lose no digits.
+void prepare_stream(std::ios& stream) {
+  stream.imbue(std::locale::classic());
+  stream.precision(std::numeric_limits<double>::max_digits10);
+}
+
+/// An error of the file comes first, because it may be the cause of an exception.
+Status write_state_machine(BlockWriter& file, const std::function<void(std::ostream&)>& write) {
+  std::ostream out(&file);
+  prepare_stream(out);
+  const Status called = call_state_machine("save", [&] { write(out); });
+  QUORATE_TRY(file.status());
+  QUORATE_TRY(called);
+  return out ? Status() : fail(kStateMachineFailed, "save has left its stream in a failed state");
+}
+
+Result<Metadata> read_state_metadata(GroupFiles& files, StateName name) {
+  const Result<std::unique_ptr<BlockReader>> file = files.open_state(name);
+  QUORATE_TRY(file);
+  return read_metadata(**file);
+}
+
+}  // namespace
+
+// ---- loading ------------------------------------------------------------------------------------------------
+
+void StateMachineRunner::start(v1::detail::StateMachineType type, StateName from) {
+  type_ = std::move(type);
+  is_stopped_ = false;
+  std::ignore = files_.remove_copies();  // of an earlier incarnation
+  load(from);
+}
+
+void StateMachineRunner::load(StateName from) {
+  if (is_stopped_) {
+    return;
+  }
+  state_machine_.reset();
+  metadata_ = {.is_on_disk = type_.is_on_disk};
+  reached_ = from;
+  std::uint64_t size_bytes = 0;
+  // Without a mark the log is complete. Files of that generation may be the remains of a transfer.
+  Status loaded = from.index.is_none() ? files_.remove_generations(from.generation, from.generation) : Status();
+  if (loaded) {
+    loaded = type_.is_on_disk ? open_on_disk(from) : load_in_memory(from, size_bytes);
+  }
+  if (!loaded) {
+    stop(loaded.error(), loaded.error().code == ErrorCode::corrupt ? from.generation : Generation());
+    return;
+  }
+  publish();
+  workers_.post(Worker::loop, [this, size_bytes] { events_.on_loaded(size_bytes); });
+}
+
+Status StateMachineRunner::check_metadata(const Metadata& metadata) const {
+  if (metadata.is_on_disk != type_.is_on_disk) {
+    return fail(ErrorCode::foreign, metadata.is_on_disk ? "its state is that of a machine on disk, not in memory"
+                                                        : "its state is that of a machine in memory, not on disk");
+  }
+  if (metadata.version > type_.version) {
+    return fail(kStateMachineFailed, "after index " + std::to_string(metadata.index) + " it needs version " +
+                                    std::to_string(metadata.version) +
+                                    " of its machine, and this program has version " + std::to_string(type_.version));
+  }
+  return {};
+}
+
+Status StateMachineRunner::load_in_memory(StateName from, std::uint64_t& size_bytes) {
+  QUORATE_TRY(call_state_machine("the machine's constructor", [this] { state_machine_ = type_.make({}); }));
+  if (from.index.is_none()) {
+    return {};
+  }
+  const Result<std::unique_ptr<BlockReader>> file = files_.open_state(from);
+  QUORATE_TRY(file);
+  Result<Metadata> metadata = read_metadata(**file);
+  QUORATE_TRY(metadata);
+  QUORATE_TRY(check_metadata(*metadata));
+  metadata_ = std::move(*metadata);
+  std::istream in(file->get());
+  prepare_stream(in);
+  const Status called =
+      call_state_machine("at index " + std::to_string(metadata_.index) + ", load", [&] { state_machine_->load(in); });
+  QUORATE_TRY((*file)->finish());
+  size_bytes = (*file)->size();
+  return called;
+}
+
+/// Takes the newest state file that fits the machine's last commit. Several fit if only sessions changed between them.
+Status StateMachineRunner::open_on_disk(StateName from) {
+  const std::filesystem::path directory = files_.state_machine_directory(from.generation);
+  if (std::error_code reason; from.index.is_none()) {
+    QUORATE_TRY(make_real_directory(directory, files_.config()));
+  } else if (!std::filesystem::exists(directory, reason) && !reason) {
+    const Result<Metadata> marked = read_state_metadata(files_, from);
+    QUORATE_TRY(marked ? check_metadata(*marked) : Status());
+    return fail(ErrorCode::corrupt, "the saved state is damaged: '" + directory.string() + "' is missing");
+  }
+  QUORATE_TRY(call_state_machine("the machine's constructor", [&] { state_machine_ = type_.make(directory); }));
+  QUORATE_TRY(call_state_machine("committed", [this] { committed_index_ = state_machine_->committed(); }));
+  Result<std::vector<LogIndex>> indexes = files_.saved_indexes(from.generation);
+  QUORATE_TRY(indexes);
+  std::erase_if(*indexes, [from](LogIndex index) { return index <= from.index; });
+  indexes->push_back(from.index);
+  Status failure;
+  for (const LogIndex index : *indexes) {
+    Result<Metadata> metadata = index.is_none() ? metadata_ : read_state_metadata(files_, {from.generation, index});
+    if (!metadata) {
+      failure = std::unexpected(metadata.error());
+    } else if (metadata->index == committed_index_) {
+      metadata_ = std::move(*metadata);
+      reached_.index = QUORATE_INJECTED_BUG(library_applies_committed_again) ? from.index : index;
+      return check_metadata(metadata_);
+    }
+  }
+  QUORATE_TRY(failure);
+  return fail(kStateMachineFailed, "committed returned " + std::to_string(committed_index_) +
+                                  ", which is not the index of the last commit; commit must make that index durable");
+}
+
+// ---- saving -------------------------------------------------------------------------------------------------
+
+void StateMachineRunner::save(LogIndex index, const std::filesystem::path& copy) {
+  if (is_stopped_) {
+    return;
+  }
+  auto state = std::make_shared<SavedState>(SavedState{
+      .name = {reached_.generation, index}, .command_index = metadata_.index, .is_on_disk = type_.is_on_disk});
+  const Status saved = type_.is_on_disk ? commit_on_disk(std::move(state), copy) : save_in_memory(std::move(state));
+  if (!saved) {
+    stop({saved.error().code, "at index " + std::to_string(metadata_.index) + ", " + saved.error().text});
+  }
+}
+
+/// Commands wait only for save() or freeze(). The rest, with the last sync, is done on the lane for saving.
+Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
+  std::function<void(std::ostream&)> frozen;
+  QUORATE_TRY(call_state_machine("freeze", [&] { frozen = state_machine_->freeze(); }));
+  Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);
+  QUORATE_TRY(file);
+  (*file)->write(encode_metadata(metadata_));
+  if (!frozen) {
+    QUORATE_TRY(write_state_machine(**file, [this](std::ostream& out) { state_machine_->save(out); }));
+  }
+  workers_.post(
+      Worker::saving, [this, state, file = std::move(*file), frozen = std::move(frozen), state_machine = state_machine_]() mutable {
+        Status saved = frozen ? write_state_machine(*file, frozen) : Status();
+        if (saved) {
+          saved = files_.finish_state(*file, state->name);
+        }
+        state->size_bytes = file->size();
+        if (saved) {
+          workers_.post(Worker::loop, [this, state] { events_.on_state_durable(state); });
+        }
+        // The user's objects are destroyed on the machine's lane.
+        workers_.post(worker_, [this, saved, state, frozen = std::move(frozen), state_machine = std::move(state_machine)]() mutable {
+          frozen = nullptr;
+          state_machine.reset();
+          if (!saved) {
+            stop({saved.error().code, "at index " + std::to_string(state->command_index) + ", " + saved.error().text});
+          }
+        });
+      });
+  return {};
+}
+
+Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, const std::filesystem::path& copy) {
+  // A machine that is still ahead of the replayed log has a newer state file already.
+  if (state->name.index >= reached_.index) {
+    std::string metadata = encode_metadata(metadata_);
+    const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);
+    QUORATE_TRY(file);
+    (*file)->write(metadata);
+    QUORATE_TRY(files_.finish_state(**file, state->name));
+    state->size_bytes = (*file)->size();
+    if (std::exchange(committed_index_, metadata_.index) != metadata_.index) {
+      QUORATE_TRY(call_state_machine("commit", [this] { state_machine_->commit(committed_index_); }));
+    }
+    if (!copy.empty()) {
+      QUORATE_TRY(remove_real(copy));
+      QUORATE_TRY(make_real_directory(copy, files_.config()));
+      QUORATE_TRY(call_state_machine("copy_to", [&] { state_machine_->copy_to(copy); }));
+      state->copy = copy;
+      state->metadata = std::move(metadata);
+    }
+  }
+  workers_.post(Worker::loop, [this, state] { events_.on_state_durable(state); });
+  return {};
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,30 @@
+#pragma once
+// The threads of one group, as queues of jobs. The runtime has real threads; the simulator runs the jobs in virtual
+// time.
+//
+// Invariants:
+//   1. The jobs of one lane run one at a time, in the order of posting, and never inside post().
+//   2. The owner ends all lanes before it destroys the group's service. Jobs that have not run by then are dropped.
+// post() may be called on any lane.
+
+#include <cstdint>
+#include <functional>
+
+namespace quorate::library {
+
+enum class Worker : std::uint8_t {
+  loop,      ///< the node's event loop
+  apply,   ///< the user's machine; not used with GroupConfig::applies_on_loop
+  saving,    ///< long work on files: a frozen state, a backup, removals
+  transfer,  ///< short pieces of snapshots, which must not wait for that work
+};
+
+using Job = std::move_only_function<void()>;
+
+class Workers {
+ public:
+  virtual ~Workers() = default;
+  virtual void post(Worker worker, Job job) = 0;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,37 @@
+#pragma once
+// Gives each simulated process its own date, process id and random numbers, while a function of its machine runs.
+//
+// fake_process_env.cc defines time(), getpid(), rand() and their relatives. The linker prefers these to the C library's,
+// also for calls from shared libraries. On other threads, and outside of an Inside, they pass the call on. Invariant:
+// all values follow from the constructor's arguments and the order of the calls.
+
+#include <cstdint>
+
+#include "testing/world/random.h"
+
+namespace quorate::library::simulated {
+
+struct FakeProcessEnv {
+  /// The dates of odd members are years before the simulator's, those of even members years after it.
+  FakeProcessEnv(std::uint32_t member, sim::Random source);
+
+  sim::Random random;
+  sim::Random rand;  ///< for rand() and random(), which a machine may seed
+  std::int64_t wall_ns;
+  std::int64_t steady_ns;
+  int process_id;
+};
+
+/// While it exists, this thread sees these surroundings.
+class ScopedProcessEnv {
+ public:
+  explicit ScopedProcessEnv(FakeProcessEnv& process_env);
+  ~ScopedProcessEnv();
+  ScopedProcessEnv(const ScopedProcessEnv&) = delete;
+  ScopedProcessEnv& operator=(const ScopedProcessEnv&) = delete;
+
+ private:
+  FakeProcessEnv* const outer_;
+};
+
+}  // namespace quorate::library::simulated

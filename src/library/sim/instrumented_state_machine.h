@@ -1,0 +1,72 @@
+#pragma once
+// The user's machine as the simulator runs it. It tells the history about each command and state, and runs the user's
+// functions in the surroundings of its process. Their exceptions are violations.
+//
+// A saved state begins with the ordinal. A machine on disk finds its ordinal by the index of its last commit.
+// Owned by the library's service, or by the examiner if it is a twin.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "library/sim/fake_process_env.h"
+#include "quorate/state_machine.h"
+
+namespace quorate::library::simulated {
+
+class StateMachineChecker;
+
+/// The text of an exception that the simulator throws in place of the machine.
+inline constexpr std::string_view kSimulatedException = "a simulated exception";
+
+/// The state that the machines of one process share.
+struct ProcessState {
+  std::string name;
+  std::size_t kind = 0;  ///< which of the run's classes of machines it has
+  FakeProcessEnv process_env;
+  /// Called before `apply`, `save` and `commit`. True: the call throws instead. May be empty.
+  std::function<bool()> throws{};
+  std::uint32_t state_machines_made = 0;
+};
+
+class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
+ public:
+  InstrumentedStateMachine(StateMachineChecker& checker, std::shared_ptr<ProcessState> host, const v1::Path& directory);
+
+  /// A query gets the InstrumentedStateMachine, not the user's object.
+  [[nodiscard]] const void* object() const override { return this; }
+  std::string apply(const v1::Step& step, std::string_view command) override;
+  std::optional<std::string> digest() override { return std::nullopt; }
+  void save(std::ostream& out) override;
+  std::function<void(std::ostream&)> freeze() override;
+  void load(std::istream& in) override;
+  void commit(std::uint64_t index) override;
+  std::uint64_t committed() override;
+  void copy_to(const v1::Path& directory) override;
+
+  [[nodiscard]] std::uint64_t ordinal() const { return ordinal_; }
+  [[nodiscard]] std::size_t kind() const { return host_->kind; }
+  [[nodiscard]] const void* users_object() const { return state_machine_->object(); }
+  /// Gives the history the state, if the machine can show one.
+  void compare_state() const;
+  /// The bytes that save() writes.
+  [[nodiscard]] std::string saved() const;
+  /// Known after compare_state().
+  [[nodiscard]] bool has_digest() const { return has_digest_; }
+
+ private:
+  void maybe_throw() const;
+
+  StateMachineChecker& checker_;
+  const std::shared_ptr<ProcessState> host_;
+  std::string who_;
+  std::unique_ptr<v1::detail::AnyStateMachine> state_machine_;  ///< null only after a violation
+  std::uint64_t ordinal_ = 0;
+  mutable bool has_digest_ = false;
+};
+
+}  // namespace quorate::library::simulated

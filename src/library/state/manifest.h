@@ -1,0 +1,29 @@
+#pragma once
+// The one record that a group has for each generation. It names the saved state after which the log is replayed.
+//
+// Invariants:
+//   1. A mark is written only after its files are durable. Older files are removed only after the mark is durable.
+//   2. A machine on disk may have committed more than its mark says, but never less.
+// Format: docs/internals/formats/library.md.
+
+#include <cstdint>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "env/record_store.h"
+#include "group/state_machine/record_space.h"
+
+namespace quorate::library {
+
+struct Manifest {
+  LogIndex index{};  ///< none: the machine begins empty, whatever files there are
+  bool is_on_disk = false;
+  bool is_damaged = false;  ///< the files could not be loaded; each start checks them again
+};
+
+/// An empty mark if there is no record.
+[[nodiscard]] Result<Manifest> read_manifest(env::RecordStore& records, group::RecordSpace space);
+void put_manifest(env::RecordBatch& batch, group::RecordSpace space, const Manifest& manifest);
+[[nodiscard]] Status write_manifest(env::RecordStore& records, group::RecordSpace space, const Manifest& manifest);
+
+}  // namespace quorate::library

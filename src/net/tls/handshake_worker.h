@@ -1,0 +1,83 @@
+#pragma once
+// Does the expensive part of TLS on a thread of its own: public key arithmetic, and reading certificate files. So a
+// flood of handshakes costs existing connections nothing.
+//
+// Invariants:
+//   1. A handshake is used either by the worker thread or by its stream, never by both at once.
+//   2. Outcomes arrive on the loop, one for each call of run(), unless the handshake was abandoned.
+// Owned by the transport, on the loop.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "env/posix/task_runner.h"
+#include "env/posix/worker_thread.h"
+#include "net/tls/credentials.h"
+#include "net/tls/session.h"
+
+namespace quorate::tls {
+
+/// Reports for the operator. Called on the loop.
+struct Reports {
+  /// A client was refused. `remote`: its address without the port.
+  std::function<void(std::string_view remote, std::string_view reason)> rejected;
+  /// Changed files cannot be used: the earlier ones stay.
+  std::function<void(std::string_view reason)> bad_files;
+};
+
+class Handshake;
+
+/// Receives the outcome of a step.
+class HandshakeOwner {
+ public:
+  virtual void on_step(Session::Progress progress, std::string output) = 0;
+
+ protected:
+  ~HandshakeOwner() = default;
+};
+
+/// One handshake. Its session exists after the first step, unless the files cannot be used.
+class Handshake {
+ public:
+  Handshake(HandshakeOwner& owner, std::string peer_host, bool is_server)
+      : owner_(&owner), peer_host_(std::move(peer_host)), is_server_(is_server) {}
+
+  /// Call it if the owner is destroyed before the handshake ends.
+  void abandon() { owner_ = nullptr; }
+  [[nodiscard]] bool is_running() const { return is_running_; }
+
+  // Only while it is not running:
+  [[nodiscard]] std::unique_ptr<Session> take_session() { return std::move(session_); }
+  [[nodiscard]] const std::string& failure() const { return failure_; }
+
+ private:
+  friend class HandshakeWorker;
+  HandshakeOwner* owner_;  ///< used only on the loop
+  bool is_running_ = false;
+  const std::string peer_host_;
+  const bool is_server_;
+  std::unique_ptr<Session> session_;
+  std::string failure_;
+};
+
+class HandshakeWorker {
+ public:
+  HandshakeWorker(std::unique_ptr<Credentials> credentials, std::shared_ptr<posix::TaskRunner> loop, Reports reports);
+
+  /// Takes one step with the bytes that have arrived.
+  void run(const std::shared_ptr<Handshake>& handshake, std::string bytes);
+  [[nodiscard]] const Reports& reports() const { return *reports_; }
+
+ private:
+  [[nodiscard]] Session::Progress step(Handshake& handshake, ByteView bytes);
+  [[nodiscard]] Status begin(Handshake& handshake);
+
+  const std::unique_ptr<Credentials> credentials_;  ///< used only by the worker
+  const std::shared_ptr<posix::TaskRunner> loop_;
+  const std::shared_ptr<const Reports> reports_;
+  std::optional<posix::WorkerThread> worker_;  ///< begins with the first handshake
+};
+
+}  // namespace quorate::tls

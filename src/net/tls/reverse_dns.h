@@ -1,0 +1,14 @@
+#pragma once
+// All host names of an IP address. getnameinfo() returns only the first, but a pod behind two services has two.
+
+#include <string>
+#include <vector>
+
+#include "env/posix/address.h"
+
+namespace quorate::tls {
+
+/// The names from the hosts file and from DNS, without a last dot. Waits for the name server.
+[[nodiscard]] std::vector<std::string> names_of_address(const posix::SocketAddress& address);
+
+}  // namespace quorate::tls

@@ -1,0 +1,307 @@
+#include "node/auto_join.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "base/text.h"
+#include "net/peer/handshake.h"
+
+namespace quorate::node {
+namespace {
+
+using consensus::MemberUrls;
+using group::JoinStatus;
+using service::MemberChange;
+
+// Times, in election timeouts.
+constexpr int kTimeToChange = 5;
+constexpr int kTimeToConnect = 3;  // a member that runs connects again in this time
+constexpr int kTimeToTakeId = 15;  // longer than an empty server waits with a new id
+constexpr int kTimeBetweenTicks = 5;
+
+bool is_empty(const consensus::CoreStatus& group) { return group.last.is_none() && group.leader.is_none(); }
+
+}  // namespace
+
+AutoJoin::AutoJoin(NodeContext context, AutoJoinConfig config, const MemberSync& member_sync, group::Host& host,
+                     env::Transport& transport)
+    : context_(std::move(context)),
+      config_(std::move(config)),
+      member_sync_(member_sync),
+      members_(member_sync.members()),
+      host_(host),
+      transport_(transport),
+      compare_at_(after(kTimeBetweenTicks)) {
+  tick_timer_.arm(after(1));
+}
+
+AutoJoin::~AutoJoin() {
+  if (changing_ != 0) {
+    members_.abandon(changing_);
+  }
+}
+
+Instant AutoJoin::after(int election_timeouts) const {
+  return context_.clock.now() + election_timeouts * context_.election_timeout;
+}
+
+// ---- empty servers ------------------------------------------------------------------------------------------
+
+group::JoinResponse AutoJoin::consider(std::string_view question) {
+  if (is_name(question)) {
+    return {.listed_urls = urls_of(config_.read_list(), question)};
+  }
+  return {.join_status = join_status_of(question)};
+}
+
+JoinStatus AutoJoin::join_status_of(std::string_view urls) {
+  const consensus::CoreStatus status = members_.status();
+  if (is_empty(status) && std::ranges::all_of(member_sync_.following(), is_empty, &service::FollowingGroup::status) &&
+      !status.membership.all_nodes().empty()) {
+    return JoinStatus::no_data;
+  }
+  const std::vector<MemberUrls> members = members_.urls();
+  const auto known = std::ranges::find_if(members, [urls](const auto& one) { return has_common_url(one.urls, urls); });
+  const bool has_not_started = known != members.end() && !members_.published_name(known->node);
+  // A new leader may drop an addition that is not committed. The others would then refuse that id as a removed one.
+  if (has_not_started && status.is_changing_members && !status.membership.is_voter(known->node) &&
+      !members_.stored_urls().contains(known->node)) {
+    return JoinStatus::awaited;
+  }
+  const ServerList list = config_.read_list();
+  const ListedServer* const server = find_by_url(list, urls);
+  // This node would refuse a member's new data directory if it knows the old one. The leader may not know the old one.
+  if (has_not_started &&
+      (server == nullptr || !host_.has_known_incarnation(known->node) || QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
+    if (server != nullptr && status.role == consensus::Role::leader && !status.membership.is_voter(known->node)) {
+      consider_replacing(known->node, {server->name, std::string(urls), server->votes}, kTimeToTakeId);
+    }
+    return JoinStatus::member;
+  }
+  if (server == nullptr) {
+    return JoinStatus::not_listed;
+  }
+  compare_at_ = after(kTimeBetweenTicks);
+  if (changing_ != 0 || corrects_own_address()) {
+    return JoinStatus::awaited;
+  }
+  const ListedServer* const owner = known == members.end() ? nullptr : entry_of(*known, list);
+  if (owner != nullptr && owner != server) {  // that member has moved away from this address
+    if (config_.list_decides_addresses) {
+      correct_address(known->node, *owner);
+    }
+    return JoinStatus::awaited;
+  }
+  if (status.role != consensus::Role::leader && !has_not_started) {
+    return JoinStatus::awaited;
+  }
+  const ListedServer requester{server->name, std::string(urls), server->votes};
+  if (const NodeId lost = known != members.end() ? known->node : predecessor_of(*server, list); !lost.is_none()) {
+    consider_replacing(lost, requester, kTimeToConnect);
+  } else {
+    change({.kind = requester.votes ? MemberChange::Kind::add : MemberChange::Kind::add_learner, .urls = requester.urls},
+           requester.name + " joins the cluster");
+  }
+  return JoinStatus::awaited;
+}
+
+/// A member that has never started has no name. If no list entry has its address, it never will, so it may be replaced.
+NodeId AutoJoin::predecessor_of(const ListedServer& server, const ServerList& list) const {
+  NodeId nameless;
+  for (const MemberUrls& member : members_.urls()) {
+    const std::optional<std::string> name = members_.published_name(member.node);
+    if (name == server.name) {
+      return member.node;
+    }
+    if (!name && config_.list_decides_addresses && find_by_url(list, member.urls) == nullptr &&
+        !members_.is_linked(member.node)) {
+      nameless = member.node;
+    }
+  }
+  return nameless;
+}
+
+const ListedServer* AutoJoin::entry_of(const MemberUrls& member, const ServerList& list) const {
+  const ListedServer* const named = find_by_name(list, members_.published_name(member.node).value_or(""));
+  return named != nullptr ? named : find_by_url(list, member.urls);
+}
+
+std::vector<peer::MemberNames> AutoJoin::listed_names() const {
+  const ServerList list = config_.read_list();
+  std::vector<peer::MemberNames> names;
+  std::set<const ListedServer*> taken{find_by_url(list, config_.own_urls)};
+  std::vector<NodeId> nameless;
+  for (const MemberUrls& member : members_.urls()) {
+    if (const ListedServer* const server = entry_of(member, list)) {
+      names.push_back({member.node, server->name, server->urls});
+      taken.insert(server);
+    } else if (member.node != context_.self && !members_.published_name(member.node)) {
+      nameless.push_back(member.node);
+    }
+  }
+  for (const ListedServer& server : list) {
+    // After a crash a member's name may be only in entries that wait for a leader. Any free line may then be its own.
+    if (!taken.contains(&server)) {
+      for (const NodeId member : nameless) {
+        names.push_back({member, server.name, server.urls});
+      }
+    }
+    names.push_back({NodeId(), server.name, server.urls});
+  }
+  return names;
+}
+
+/// Anybody can send a question with these URLs. Only the answer at the listed address shows that the data are lost.
+void AutoJoin::consider_replacing(NodeId member, const ListedServer& server, int timeout) {
+  if (members_.is_linked(member)) {
+    replaceable_at_.erase({member, timeout});
+    return;
+  }
+  const Instant replaceable = replaceable_at_.emplace(std::pair(member, timeout), after(timeout)).first->second;
+  const std::string listed = urls_of(config_.read_list(), server.name);
+  if (is_querying_ || context_.clock.now() < replaceable || listed.empty()) {
+    return;
+  }
+  is_querying_ = true;
+  members_query_ = std::make_unique<peer::MembersQuery>(context_.loop, context_.clock, transport_,
+                                             [this, member, server] { on_server_reported(member, server); });
+  members_query_->join_as(config_.own_urls);
+  members_query_->send_query({group::address_of({member, listed})}, kTimeToConnect * context_.election_timeout);
+}
+
+void AutoJoin::on_server_reported(NodeId member, const ListedServer& server) {
+  is_querying_ = false;
+  const Result<Buffer>& bytes = members_query_->outcomes().front().response;
+  const std::optional<group::MembersReply> response = group::members_reply_in(bytes);
+  if (response && response->join_status == JoinStatus::no_data && changing_ == 0 && !members_.is_linked(member)) {
+    change({.kind = MemberChange::Kind::replace, .urls = server.urls, .replaced = member},
+           server.name +
+               (host_.has_known_incarnation(member) || members_.published_name(member) ? " has lost its data" : " has not started") +
+               ", and is replaced by a new member");
+  }
+}
+
+void AutoJoin::change(MemberChange wanted, std::string what) {
+  changed_ = std::move(what);
+  changing_ =
+      members_.change(std::move(wanted), after(kTimeToChange), service::ResponseCallback::to<&AutoJoin::on_changed>(this));
+}
+
+/// The empty server asks again after a failure. Members that have just started count only after some seconds.
+void AutoJoin::on_changed(std::uint64_t, const service::Response& response) {
+  changing_ = 0;
+  if (response.outcome == service::Outcome::ok) {
+    std::erase_if(replaceable_at_,
+                  [now = members_.status().membership](const auto& one) { return !now.contains(one.first.first); });
+    context_.notify({.message = "members changed, as zoo.cfg says", .fields = {{"change", changed_}}});
+  } else if (std::exchange(refused_, changed_) != changed_) {
+    context_.notify({.severity = Severity::warning,
+                    .message = "the members cannot change yet, as zoo.cfg says",
+                    .fields = {{"change", changed_},
+                               {"next",
+                                "it is tried again, and needs a majority of each service; if a server is gone "
+                                "for good, remove it first: " +
+                                    config_.member_command + " remove NAME"}}});
+  }
+}
+
+// ---- addresses ----------------------------------------------------------------------------------------------
+
+void AutoJoin::on_tick(std::uint64_t) {
+  tick_timer_.arm(after(kTimeBetweenTicks));
+  if (!has_compared_ && !members_.status().leader.is_none() && changing_ == 0) {
+    has_compared_ = compare();
+  }
+}
+
+/// A single server needs no valid address. Before others join, its member gets the address from its own list entry.
+bool AutoJoin::corrects_own_address() {
+  const std::vector<MemberUrls> members = members_.urls();
+  if (members.size() != 1 || members.front().node != context_.self || is_wildcard(config_.own_urls) ||
+      has_common_url(members.front().urls, config_.own_urls)) {
+    return false;
+  }
+  change({.kind = MemberChange::Kind::update, .node = context_.self, .urls = config_.own_urls},
+         "this server has the address in zoo.cfg now");
+  return true;
+}
+
+/// A server's own entry says where it listens. Only the entries in the others' lists say how to reach it.
+bool AutoJoin::corrects_other_address(const ServerList& list) {
+  const std::vector<MemberUrls> members = members_.urls();
+  bool must_wait = false;
+  for (const MemberUrls& member : members) {
+    const ListedServer* const server = entry_of(member, list);
+    if (member.node == context_.self || server == nullptr || has_common_url(server->urls, member.urls)) {
+      continue;
+    }
+    // Two servers may swap their addresses. Then one of them first gets a placeholder address.
+    const bool is_taken =
+        std::ranges::any_of(members, [server](const auto& one) { return has_common_url(one.urls, server->urls); });
+    const ListedServer next{server->name, is_taken ? "http://" + server->name + ".invalid:1" : server->urls};
+    if (next.urls != member.urls) {
+      correct_address(member.node, next);
+      return true;
+    }
+    must_wait = true;
+  }
+  return must_wait;
+}
+
+void AutoJoin::correct_address(NodeId member, const ListedServer& server) {
+  change({.kind = MemberChange::Kind::update, .node = member, .urls = server.urls},
+         server.name + " has the address " + server.urls + " now");
+}
+
+bool AutoJoin::compare() {
+  const ServerList list = config_.read_list();
+  if (corrects_own_address() || (config_.list_decides_addresses && corrects_other_address(list)) ||
+      context_.clock.now() < compare_at_) {
+    return false;
+  }
+  std::set<std::string> present;
+  for (const MemberUrls& member : members_.urls()) {
+    if (const ListedServer* const server = entry_of(member, list)) {
+      present.insert(server->name);
+      continue;
+    }
+    context_.notify({.severity = Severity::warning,
+                    .message = "a server of the cluster is not in zoo.cfg, and remains a member",
+                    .fields = {{"server", member.urls},
+                               {"next", "add its line, or remove it: " + config_.member_command + " remove " +
+                                            hex(member.node.value())}}});
+  }
+  std::string missing;
+  for (const ListedServer& server : list) {
+    missing += present.contains(server.name) ? "" : (missing.empty() ? "" : ", ") + server.name;
+  }
+  if (!missing.empty()) {
+    context_.notify(
+        {.severity = Severity::warning,
+         .message = "servers of zoo.cfg are not in the cluster yet",
+         .fields = {
+             {"servers", missing},
+             {"next", "start each of them with the same lines server.N, its myid and an empty dataDir: it joins"}}});
+  }
+  return true;
+}
+
+// ---- a wrong beginning --------------------------------------------------------------------------------------
+
+/// A server that found no others at its first start has founded a cluster. The others may refuse it because they have
+/// data or another cluster id. If its log stays empty, it begins its first start again.
+void AutoJoin::on_peer_rejected() {
+  if (!rejection_timer_.is_armed() && members_.status().last.is_none()) {
+    rejection_timer_.arm(after(kTimeToConnect));
+  }
+}
+
+void AutoJoin::on_rejected_for_long(std::uint64_t) {
+  if (members_.status().last.is_none()) {
+    config_.restart_bootstrap();
+  }
+}
+
+}  // namespace quorate::node

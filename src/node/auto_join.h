@@ -1,0 +1,105 @@
+#pragma once
+// Lets empty servers join this cluster if they are in this server's list, as ZooKeeper does. The empty servers ask to
+// be added (bootstrap.h). This class also updates the members' addresses when the list changes them.
+//
+// The leader adds a new server, with a vote unless it is an observer. A server that has lost its data has lost its
+// votes too: one change removes its member and adds a new one. That is safe, because a majority decides about it.
+//
+// An empty server does not take an id that an earlier disk may have used, and keeps asking instead. So the learner with
+// that id is replaced too.
+//
+// Invariants:
+//   1. Only a server at an address of this server's list is added.
+//   2. A member is replaced only if it has no link, and the server at the listed address says that it has no data.
+// The list is read again for each question. So no server needs a restart when others are added.
+// Owned by `server` or `sim`, on the node's loop.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "env/timer.h"
+#include "env/transport.h"
+#include "group/host/host.h"
+#include "net/peer/members_query.h"
+#include "node/member_sync.h"
+#include "node/server_list.h"
+#include "node/node_context.h"
+#include "service/cluster_members.h"
+
+namespace quorate::node {
+
+struct AutoJoinConfig {
+  std::string own_urls;                   ///< this server's URLs in its own configuration
+  std::function<ServerList()> read_list;  ///< reads the current list from the file
+  /// If true, members get their addresses from the list. False if clients change the members: the file may then be old.
+  bool list_decides_addresses = true;
+  std::string member_command;  ///< for notices: the command that changes members, without its last words
+  /// Called on the loop if this server has no data and the others refuse it. It must then repeat its first start.
+  std::function<void()> restart_bootstrap;
+};
+
+class AutoJoin {
+ public:
+  /// `transport` leads to members. All references must outlive this object.
+  AutoJoin(NodeContext context, AutoJoinConfig config, const MemberSync& member_sync, group::Host& host,
+            env::Transport& transport);
+  ~AutoJoin();
+  AutoJoin(const AutoJoin&) = delete;
+  AutoJoin& operator=(const AutoJoin&) = delete;
+
+  /// The answer to an empty server; see is_name(). Begins what is necessary to add it.
+  [[nodiscard]] group::JoinResponse consider(std::string_view question);
+  /// Another server has refused the link of this one, or the reverse.
+  void on_peer_rejected();
+  /// The servers of the list, each with its member if it has one.
+  [[nodiscard]] std::vector<peer::MemberNames> listed_names() const;
+
+ private:
+  [[nodiscard]] group::JoinStatus join_status_of(std::string_view urls);
+  /// The member that `server` replaces although their addresses differ. None if there is no such member.
+  [[nodiscard]] NodeId predecessor_of(const ListedServer& server, const ServerList& list) const;
+  /// The entry of a member: by its name if it has published one, otherwise by its URLs.
+  [[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const ServerList& list) const;
+  /// `timeout`: how many election timeouts to wait after a server first asked to replace `member`.
+  void consider_replacing(NodeId member, const ListedServer& server, int timeout);
+  void on_server_reported(NodeId member, const ListedServer& server);
+  /// True if this server is the only member, and has begun to change its own address.
+  bool corrects_own_address();
+  /// True while the address of another member differs from the list. Begins one change.
+  bool corrects_other_address(const ServerList& list);
+  void correct_address(NodeId member, const ListedServer& server);
+  void change(service::MemberChange wanted, std::string what);
+  void on_changed(std::uint64_t, const service::Response& response);
+  void on_tick(std::uint64_t);
+  /// Compares the list with the members, once after the start. False if it is too early.
+  bool compare();
+  void on_rejected_for_long(std::uint64_t);
+  [[nodiscard]] Instant after(int election_timeouts) const;
+
+  const NodeContext context_;
+  const AutoJoinConfig config_;
+  const MemberSync& member_sync_;
+  service::ClusterMembers& members_;
+  group::Host& host_;
+  env::Transport& transport_;
+  /// When each member without a link may be replaced by an empty server. The key is the member and the timeout.
+  std::map<std::pair<NodeId, int>, Instant> replaceable_at_;
+  Instant compare_at_;
+  bool has_compared_ = false;
+  Ticket changing_ = 0;
+  std::string changed_;                     ///< describes `changing_`, for notices
+  std::string refused_;                     ///< the last change that was refused
+  std::unique_ptr<peer::MembersQuery> members_query_;  ///< asks the server that seems to have no data
+  bool is_querying_ = false;                       ///< `members_query_` is not answered yet
+  env::Timer tick_timer_{context_.loop, Callback<>::to<&AutoJoin::on_tick>(this)};
+  env::Timer rejection_timer_{context_.loop, Callback<>::to<&AutoJoin::on_rejected_for_long>(this)};
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,225 @@
+#include "node/health/cluster_summary.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/name_list.h"
+#include "base/text.h"
+#include "consensus/quorum/weights.h"
+
+namespace quorate::health {
+namespace {
+
+/// Higher for a member that knows more about the service. A deposed leader has a lower term than those who replaced it.
+auto knowledge(const NodeReport& node, const ServiceReport& service) {
+  const bool has_leader = !service.leader.is_none();
+  const auto links = std::ranges::count_if(node.peers, &PeerReport::is_linked);
+  return std::tuple(service.is_hosted, has_leader, service.term, service.leader == node.self, service.commit, links);
+}
+
+const RefusalCause* refusal_on(const PeerReport& peer) {
+  return peer.is_linked ? nullptr : find_refusal_cause(peer.link_error);
+}
+
+/// Applies only to a member without data. If it has data, the others may be the ones that were set up again.
+bool is_new_and_refused_by_majority(const NodeReport& node) {
+  const auto refusals = std::ranges::count_if(node.peers, [](const auto& peer) { return refusal_on(peer) != nullptr; });
+  return node.services.front().commit.is_none() && std::cmp_greater(2 * refusals, node.peers.size() + 1);
+}
+
+bool is_quorum(const ServiceReport& service, const std::vector<NodeId>& nodes) {
+  const auto is_among = [&nodes](NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); };
+  const auto is_quorum_of = [&](const std::vector<NodeId>& voters) {
+    if (service.membership.weights.empty()) {
+      return std::cmp_greater_equal(std::ranges::count_if(voters, is_among),
+                                    service.quorum_sizes.larger_of(voters.size()));
+    }
+    const auto vote_of = [&](NodeId node) { return is_among(node) ? quorum::Vote::granted : quorum::Vote::none; };
+    return quorum::outcome_by_weight(voters, service.membership.weights, vote_of) == quorum::Outcome::won;
+  };
+  return is_quorum_of(service.membership.voters) &&
+         (!service.membership.is_joint() || is_quorum_of(service.membership.outgoing_voters));
+}
+
+}  // namespace
+
+std::string reachable_text(std::size_t reachable, std::size_t members, std::size_t needed) {
+  return std::to_string(reachable) + " of " + std::to_string(members) + " members reachable, " +
+         std::to_string(needed) + " needed";
+}
+
+std::string ServiceSummary::count_text() const {
+  const consensus::Membership& members = report->membership;
+  const std::size_t voters = members.all_nodes().size() - members.learners.size();
+  const std::string counted = std::to_string(working.size()) + " of " + std::to_string(voters) + " members ";
+  const std::string verb = working.size() + down.size() == voters ? "reachable" : "run it";
+  if (!members.weights.empty() || members.is_joint()) {
+    return counted + verb + (members.is_joint() ? ", in a change of the voters" : ", with weights");
+  }
+  return counted + verb + ", " + std::to_string(report->quorum_sizes.larger_of(voters)) + " needed";
+}
+
+ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::move(reports)) {
+  QUORATE_ASSERT(!reports_.empty(), "a survey has a report");
+  std::ranges::stable_sort(reports_, std::ranges::greater(),
+                           [](const NodeReport& node) { return knowledge(node, node.services.front()); });
+  find_refusals();
+  // Members that have lost their data may have elected a leader among themselves. That one does not count.
+  std::ranges::stable_partition(reports_, [this](const NodeReport& node) { return !refusals_.contains(node.self); });
+  find_services();
+  for (ServiceSummary& service : services_) {
+    count_members(service);
+    std::ranges::copy(service.report->membership.all_nodes(), std::back_inserter(members_));
+  }
+  std::ranges::sort(members_, {}, [this](NodeId member) { return std::pair(name_of(member), member); });
+  members_.erase(std::unique(members_.begin(), members_.end()), members_.end());
+}
+
+/// Both sides of a link have the same error. If the error names no node, the side that knows more is taken to be right.
+void ClusterSummary::find_refusals() {
+  for (const NodeReport& node : reports_) {
+    if (refusals_.contains(node.self)) {
+      continue;
+    }
+    const bool is_outsider = is_new_and_refused_by_majority(node);
+    for (const PeerReport& peer : node.peers) {
+      const RefusalCause* cause = refusal_on(peer);
+      if (cause != nullptr && cause->names_member) {
+        refusals_.emplace(first_node_in(peer.link_error), cause);
+      } else if (cause != nullptr && (is_outsider || peer.node != reports_.front().self)) {
+        refusals_.emplace(is_outsider ? node.self : peer.node, cause);
+      }
+    }
+  }
+}
+
+void ClusterSummary::find_services() {
+  for (const bool is_hosted : {true, false}) {
+    for (const NodeReport& node : reports_) {
+      for (const ServiceReport& service : node.services) {
+        const auto is_same = [&](const ServiceSummary& known) { return node.find_service(*known.report) == &service; };
+        if (service.is_hosted != is_hosted || std::ranges::any_of(services_, is_same)) {
+          continue;
+        }
+        const NodeReport* best = &node;
+        for (const NodeReport& other : reports_) {
+          const ServiceReport* its = other.find_service(service);
+          if (its != nullptr && !refusals_.contains(other.self) &&
+              knowledge(other, *its) > knowledge(*best, *best->find_service(service))) {
+            best = &other;
+          }
+        }
+        services_.push_back({.report = best->find_service(service)});
+      }
+    }
+  }
+}
+
+void ClusterSummary::count_members(ServiceSummary& service) const {
+  const ServiceReport& best = *service.report;
+  const auto runs_it = [&](const NodeReport* node) {
+    if (node == nullptr || !node->names_all_services) {
+      return true;
+    }
+    const ServiceReport* its = node->find_service(best);
+    return its != nullptr && its->is_hosted && its->first_group == best.first_group;
+  };
+  for (const NodeId member : best.membership.all_nodes()) {
+    if (is_up(member) && !runs_it(report_of(member))) {
+      service.idle.push_back(member);
+    } else if (best.membership.is_voter(member)) {
+      (is_up(member) ? service.working : service.down).push_back(member);
+    }
+  }
+  service.has_quorum = is_quorum(best, service.working);
+  service.survives_failure = service.has_quorum && std::ranges::all_of(service.working, [&](NodeId next) {
+                               std::vector<NodeId> rest = service.working;
+                               std::erase(rest, next);
+                               return is_quorum(best, rest);
+                             });
+}
+
+const NodeReport* ClusterSummary::report_of(NodeId member) const {
+  const auto found = std::ranges::find(reports_, member, &NodeReport::self);
+  return found == reports_.end() ? nullptr : &*found;
+}
+
+const PeerReport* ClusterSummary::peer_of(NodeId member) const {
+  for (const NodeReport& node : reports_) {
+    if (const PeerReport* peer = node.find_peer(member)) {
+      return peer;
+    }
+  }
+  return nullptr;
+}
+
+const RefusalCause* ClusterSummary::refusal_of(NodeId member) const {
+  const auto found = refusals_.find(member);
+  return found == refusals_.end() ? nullptr : found->second;
+}
+
+bool ClusterSummary::is_up(NodeId member) const {
+  return !refusals_.contains(member) && std::ranges::any_of(reports_, [&](const NodeReport& node) {
+    const PeerReport* peer = node.find_peer(member);
+    return node.self == member || (peer != nullptr && (peer->is_linked || refusal_on(*peer) != nullptr));
+  });
+}
+
+std::string ClusterSummary::name_of(NodeId member) const {
+  if (const NodeReport* node = report_of(member)) {
+    return node->name;
+  }
+  if (const PeerReport* peer = peer_of(member)) {
+    return peer->name;
+  }
+  return hex(member.value());
+}
+
+std::string ClusterSummary::names_of(const std::vector<NodeId>& members) const {
+  std::vector<std::string> names;
+  for (const NodeId member : members) {
+    names.push_back(name_of(member));
+  }
+  return list_of_members(std::move(names));
+}
+
+std::string ClusterSummary::scope() const {
+  std::vector<std::string> services;
+  for (const ServiceSummary& service : services_) {
+    services.push_back(service.report->name);
+  }
+  std::vector<NodeId> whole;
+  std::vector<NodeId> older;
+  for (const NodeReport& node : reports_) {
+    (node.names_all_services || services.size() == 1 ? whole : older).push_back(node.self);
+  }
+  return list_of_names(services) + " on " + names_of(whole) +
+         (older.empty() ? "" : ", and " + services.front() + " on " + names_of(older));
+}
+
+std::vector<std::string> ClusterSummary::gaps() const {
+  std::vector<NodeId> unqueried;
+  std::vector<NodeId> older;
+  for (const NodeId member : members_) {
+    const NodeReport* node = report_of(member);
+    if (node == nullptr && is_up(member)) {
+      unqueried.push_back(member);
+    } else if (node != nullptr && !node->names_all_services && node->not_ready.empty()) {
+      older.push_back(member);
+    }
+  }
+  std::vector<std::string> lines;
+  if (!unqueried.empty()) {
+    lines.push_back("the disks and limits of " + names_of(unqueried) + ": only other members have said that " +
+                    (unqueried.size() == 1 ? "it is" : "they are") + " connected");
+  }
+  if (!older.empty()) {
+    lines.push_back("other services than " + services_.front().report->name + " on " + names_of(older) +
+                    ": an older version does not report them");
+  }
+  return lines;
+}
+
+}  // namespace quorate::health

@@ -1,0 +1,76 @@
+#pragma once
+// The reports of one or more members of a cluster, put together: which members work, and which count for each service.
+//
+// Invariants:
+//   1. A member is up if it has reported or is linked to one that has, and the others do not refuse it.
+//   2. A member that is up counts for a service, unless its own report says that it does not run it.
+// A pure value. It points into its own reports, so it can be moved but not copied.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/health/refusals.h"
+#include "node/health/report.h"
+
+namespace quorate::health {
+
+/// "1 of 3 members reachable, 2 needed"
+[[nodiscard]] std::string reachable_text(std::size_t reachable, std::size_t members, std::size_t needed);
+
+/// One service in the whole cluster.
+struct ServiceSummary {
+  const ServiceReport* report = nullptr;  ///< from the member that knows most about the service
+  std::vector<NodeId> working{};          ///< the voters that count
+  std::vector<NodeId> down{};             ///< the voters that are not up
+  std::vector<NodeId> idle{};  ///< members that are up, but do not run the service or run it with another setup
+  bool has_quorum = false;
+  bool survives_failure = false;  ///< the service keeps a quorum whichever voter fails next
+
+  [[nodiscard]] bool is_available() const {
+    return report->is_hosted && (report->needs_leader ? !report->leader.is_none() : has_quorum);
+  }
+  /// reachable_text() for this service.
+  [[nodiscard]] std::string count_text() const;
+};
+
+class ClusterSummary {
+ public:
+  /// `reports`: at least one, each of another member and with at least one service.
+  explicit ClusterSummary(std::vector<NodeReport> reports);
+  ClusterSummary(ClusterSummary&&) = default;
+
+  /// The first one knows most about the cluster's members.
+  [[nodiscard]] const std::vector<NodeReport>& reports() const { return reports_; }
+  [[nodiscard]] const std::vector<ServiceSummary>& services() const { return services_; }
+  /// The members of any service, ordered by name.
+  [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }
+
+  /// Null if the member has not reported.
+  [[nodiscard]] const NodeReport* report_of(NodeId member) const;
+  /// The member's entry in the best-informed report that lists it, or null.
+  [[nodiscard]] const PeerReport* peer_of(NodeId member) const;
+  /// Null if the other members do not refuse it.
+  [[nodiscard]] const RefusalCause* refusal_of(NodeId member) const;
+  [[nodiscard]] bool is_up(NodeId member) const;
+  [[nodiscard]] std::string name_of(NodeId member) const;
+  /// "n1 and n2"
+  [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;
+
+  /// The services and members that were looked at: "one and two on n1, n2 and n3".
+  [[nodiscard]] std::string scope() const;
+  /// The parts that were not looked at, one line each.
+  [[nodiscard]] std::vector<std::string> gaps() const;
+
+ private:
+  void find_refusals();
+  void find_services();
+  void count_members(ServiceSummary& service) const;
+
+  std::vector<NodeReport> reports_;
+  std::vector<ServiceSummary> services_;
+  std::vector<NodeId> members_;
+  std::map<NodeId, const RefusalCause*> refusals_;
+};
+
+}  // namespace quorate::health

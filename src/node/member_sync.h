@@ -1,0 +1,80 @@
+#pragma once
+// The members of all groups of a node. One group decides about them (service/cluster_members.h), and the others follow.
+//
+// A script that replaces servers moves to the next one as soon as the new server reports that it is ready. So a member
+// must not report that before it has its votes. Otherwise a group could lose its majority forever with the next disk.
+//
+// Invariants:
+//   1. A new member lacks votes until every group has committed its vote and no longer depends on a former member that
+//      is gone. A learner that will not be promoted never lacks votes.
+//   2. A member that starts with its votes never lacks them. So a restart waits for no change of members.
+// Owned by the node, on its loop. It outlives the services; call close() before they end.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "env/timer.h"
+#include "node/member_follower.h"
+#include "node/node_context.h"
+#include "service/cluster_members.h"
+#include "service/node_groups.h"
+
+namespace quorate::node {
+
+class MemberSync final : public service::NodeGroups {
+ public:
+  explicit MemberSync(NodeContext context) : context_(std::move(context)) {}
+  ~MemberSync() override { close(); }
+  MemberSync(const MemberSync&) = delete;
+  MemberSync& operator=(const MemberSync&) = delete;
+
+  /// Not called if the members are fixed.
+  void set_members(service::ClusterMembers& members) { members_ = &members; }
+  using Needs = std::function<std::optional<std::string>(NodeId member)>;
+  /// `needs` answers for all services of the node.
+  void set_needs(Needs needs) { needs_ = std::move(needs); }
+  /// After set_members(). From now on the service's group follows the cluster's members.
+  void add(FollowingService service);
+  /// Does nothing if the group does not follow.
+  void remove(GroupId group);
+  /// Call it when all groups are added. `joined` is called once, when is_joining() is false; at once for an old member.
+  void start(std::function<void()> joined);
+  /// Ends all use of the services and their replicas.
+  void close();
+
+  /// After set_members().
+  [[nodiscard]] service::ClusterMembers& members() const { return *members_; }
+  /// Empty if the members are fixed.
+  [[nodiscard]] service::PublishedMembers published() const;
+
+  // service::NodeGroups
+  [[nodiscard]] std::vector<service::FollowingGroup> following() const override;
+  [[nodiscard]] bool lacks_votes() const override { return lacks_votes_; }
+  [[nodiscard]] bool is_joining() const override { return lacks_votes_ && is_new_; }
+  [[nodiscard]] std::optional<std::string> needs(NodeId member) const override {
+    return needs_ ? needs_(member) : std::nullopt;
+  }
+
+ private:
+  [[nodiscard]] bool is_observer() const;
+  [[nodiscard]] bool had_votes_at_start() const;
+  /// Why this member still lacks votes; nothing if it has all.
+  [[nodiscard]] std::optional<std::string> missing_vote() const;
+  void on_tick(std::uint64_t);
+
+  const NodeContext context_;
+  service::ClusterMembers* members_ = nullptr;
+  std::vector<std::unique_ptr<MemberFollower>> followers_;
+  Needs needs_;
+  std::function<void()> joined_;  ///< empty after it was called
+  bool lacks_votes_ = false;
+  bool is_new_ = false;
+  Instant next_notice_;
+  env::Timer timer_{context_.loop, Callback<>::to<&MemberSync::on_tick>(this)};
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,39 @@
+#pragma once
+// The environment of a node's pure parts. The server and the simulator each provide one.
+
+#include <cstdint>
+#include <functional>
+#include <source_location>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "env/clock.h"
+#include "env/loop.h"
+
+namespace quorate::node {
+
+enum class Severity : std::uint8_t { info, warning, error };
+
+/// A line for the operator.
+struct Notice {
+  Severity severity = Severity::info;
+  std::string_view message;
+  std::vector<std::pair<std::string_view, std::string>> fields{};  ///< "next" says what the operator should do
+  std::source_location where = std::source_location::current();
+};
+
+using Notify = std::function<void(const Notice&)>;
+
+/// Clock and loop outlive the parts that get a copy of this.
+struct NodeContext {
+  NodeId self;
+  Duration election_timeout;  ///< all other times are multiples of it
+  const env::Clock& clock;
+  env::Loop& loop;
+  Notify notify;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,183 @@
+#include "ranges/placement/leader_balance.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "ranges/placement/exchange.h"
+
+namespace quorate::ranges::placement {
+namespace {
+
+/// Two nodes may differ by this part of the mean number of leaders.
+constexpr std::int64_t kLeaderTolerancePercent = 3;
+/// A hot node gives load only to a node that has at most this part of its own.
+constexpr std::int64_t kColderPercent = 75;
+/// An exchange must shift at least this part of PlacementOptions::hot_load.
+constexpr std::int64_t kMinShiftPercent = 1;
+
+class LeaderBalance {
+ public:
+  explicit LeaderBalance(Layout& layout)
+      : layout_(layout),
+        nodes_(layout.usable().begin(), layout.usable().end()),
+        transferable_(layout.nodes().size() * layout.nodes().size()) {
+    for (Range& range : layout.ranges()) {
+      for (const Node* voter : range.is_idle() ? range.voters : Nodes()) {
+        if (voter != range.leader) {
+          between(*range.leader, *voter).push_back(&range);
+        }
+      }
+    }
+  }
+
+  void run() {
+    std::int64_t leaders = 0;
+    for (const Node* node : nodes_) {
+      leaders += node->leaders;
+    }
+    const std::int64_t tolerance =
+        std::max<std::int64_t>(1, leaders * kLeaderTolerancePercent / 100 / std::ssize(nodes_));
+    while (layout_.may_transfer() && shift_count(tolerance)) {
+    }
+    while (layout_.may_transfer() && shift_load()) {
+    }
+  }
+
+ private:
+  /// The ranges that `from` leads, and in which `to` votes. Some may have got a step since.
+  [[nodiscard]] std::vector<Range*>& between(const Node& from, const Node& to) {
+    return transferable_[from.index * layout_.nodes().size() + to.index];
+  }
+  [[nodiscard]] bool can_give(const Node& from, const Node& to) {
+    std::vector<Range*>& ranges = between(from, to);
+    while (!ranges.empty() && !ranges.back()->is_free) {
+      ranges.pop_back();
+    }
+    return !ranges.empty();
+  }
+
+  /// The shortest chain of nodes from `from` to the one with the fewest leaders that it can reach, in reverse. Two
+  /// nodes may have no range in common. Then each node on the chain gives one leader to the next.
+  [[nodiscard]] std::vector<Node*> chain_from(Node& from) {
+    std::vector<Node*> giver_of(layout_.nodes().size());
+    std::vector<Node*> reached{&from};
+    for (std::size_t next = 0; next < reached.size() && reached.size() < nodes_.size(); ++next) {
+      for (Node* const node : nodes_) {
+        if (node != &from && giver_of[node->index] == nullptr && can_give(*reached[next], *node)) {
+          giver_of[node->index] = reached[next];
+          reached.push_back(node);
+        }
+      }
+    }
+    std::vector<Node*> chain;
+    for (Node* node = std::ranges::min(reached, {}, &Node::leaders); node != nullptr; node = giver_of[node->index]) {
+      chain.push_back(node);
+    }
+    return chain;
+  }
+
+  bool shift_count(std::int64_t tolerance) {
+    std::ranges::sort(nodes_, {}, [](const Node* node) { return std::pair(-node->leaders, node->index); });
+    for (Node* const from : nodes_) {
+      if (from->leaders - nodes_.back()->leaders <= tolerance) {
+        break;
+      }
+      const std::vector<Node*> chain = chain_from(*from);
+      const Node& to = *chain.front();
+      if (from->leaders - to.leaders > tolerance) {
+        const std::string reason = from->name() + " leads " + std::to_string(from->leaders) + " ranges, and " + to.name() +
+                                " leads " + std::to_string(to.leaders);
+        const std::int64_t ideal_load = (from->load - to.load) / (from->leaders - to.leaders);
+        for (std::size_t i = 1; i < chain.size(); ++i) {
+          layout_.lead(range_with_load(between(*chain[i], *chain[i - 1]), ideal_load), *chain[i - 1], reason);
+        }
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// A free range whose load is near `ideal_load`. With it the load gets even together with the counts.
+  static Range& range_with_load(const std::vector<Range*>& ranges, std::int64_t ideal_load) {
+    const auto cost = [ideal_load](const Range& range) {
+      return std::pair(std::abs(range.view->load - ideal_load), range.tie_breaker());
+    };
+    Range* best = ranges.back();
+    auto best_cost = cost(*best);
+    for (std::size_t i = 0; i < ranges.size(); i += sample_stride(ranges.size())) {
+      if (Range* const range = ranges[i]; range->is_free && cost(*range) < best_cost) {
+        best = range;
+        best_cost = cost(*range);
+      }
+    }
+    return *best;
+  }
+
+  bool shift_load() {
+    std::ranges::sort(nodes_, {}, [](const Node* node) { return std::pair(-node->load, node->index); });
+    for (Node* const from : nodes_) {
+      for (auto to = nodes_.rbegin(); *to != from && from->load >= layout_.options().hot_load; ++to) {
+        if (100 * (*to)->load <= kColderPercent * from->load && exchange_for_load(*from, **to)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  [[nodiscard]] std::vector<Offer> offers(const Node& from, const Node& to) {
+    std::vector<Offer> found;
+    for (Range* const range : between(from, to)) {
+      if (range->is_free) {
+        found.push_back({range, range->view->load});
+      }
+    }
+    return found;
+  }
+
+  bool exchange_for_load(const Node& from, const Node& to) {
+    const Exchange exchange =
+        choose_exchange(offers(from, to), offers(to, from), from.leaders <= to.leaders, from.load - to.load,
+                        layout_.options().hot_load * kMinShiftPercent / 100 + 1);
+    if (exchange.given == nullptr) {
+      return false;
+    }
+    const std::string reason = from.name() + " serves " + std::to_string(from.load) + " requests a second, and " +
+                            to.name() + " serves " + std::to_string(to.load);
+    layout_.lead(*exchange.given, to, reason);
+    if (exchange.taken != nullptr) {
+      layout_.lead(*exchange.taken, from, "in exchange for a hotter range: " + reason);
+    }
+    return true;
+  }
+
+  Layout& layout_;
+  std::vector<Node*> nodes_;  ///< the usable ones
+  std::vector<std::vector<Range*>> transferable_;
+};
+
+}  // namespace
+
+void drain_leaders(Layout& layout) {
+  for (Range& range : layout.ranges()) {
+    if (!range.is_idle() || !range.leader->view->is_draining || !layout.may_transfer()) {
+      continue;
+    }
+    const Node* const next = std::ranges::min(
+        range.voters, {}, [](const Node* node) { return std::pair(!node->is_usable(), node->leaders); });
+    if (next->is_usable()) {
+      layout.lead(range, *next, range.leader->name() + " is draining");
+    }
+  }
+}
+
+void balance_leaders(Layout& layout) {
+  if (layout.usable().size() > 1 && layout.knows_leaders()) {
+    LeaderBalance(layout).run();
+  }
+}
+
+}  // namespace quorate::ranges::placement

@@ -1,0 +1,217 @@
+#include "ranges/placement/replica_balance.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "ranges/placement/exchange.h"
+
+namespace quorate::ranges::placement {
+namespace {
+
+// Two nodes may differ by these parts of the mean. Otherwise nearly every split and every write would cause a move.
+constexpr std::int64_t kReplicaTolerancePercent = 2;
+constexpr std::int64_t kSizeTolerancePercent = 10;
+/// Sizes that differ by less than this part of a full range count as equal.
+constexpr std::uint64_t kSizeStepsPerRange = 8;
+
+/// The closeness of all pairs of these nodes.
+int crowding_of(Nodes nodes) {
+  int twice = 0;
+  for (const Node* node : nodes) {
+    twice += locality_overlap(*node, nodes);
+  }
+  return twice / 2;
+}
+
+class ReplicaBalance {
+ public:
+  explicit ReplicaBalance(Layout& layout)
+      : layout_(layout),
+        movable_(layout.nodes().size()),
+        size_step_(static_cast<std::int64_t>(layout.options().range_max_bytes / kSizeStepsPerRange) + 1) {}
+
+  void run() {
+    const int min = min_crowding();
+    for (Range& range : layout_.ranges()) {
+      if (is_movable(range) && crowding_of(range.voters) > min && layout_.may_move()) {
+        spread(range);
+      }
+      if (is_movable(range)) {
+        for (const Node* voter : range.voters) {
+          movable_[voter->index].push_back(&range);
+        }
+      }
+    }
+    const std::int64_t count_tolerance =
+        std::max<std::int64_t>(1, mean(&Node::replicas) * kReplicaTolerancePercent / 100);
+    even_out(&Node::replicas, count_tolerance, &ReplicaBalance::move_for_count);
+    if (layout_.knows_leaders()) {
+      const auto one_range = static_cast<std::int64_t>(layout_.options().range_max_bytes);
+      even_out(&Node::size_bytes, std::max(one_range, mean(&Node::size_bytes) / 100 * kSizeTolerancePercent),
+               &ReplicaBalance::exchange_for_size);
+    }
+  }
+
+ private:
+  using Sum = std::int64_t Node::*;
+
+  /// A move is a small risk, so a range with a voter that is down does not take it.
+  [[nodiscard]] bool is_movable(const Range& range) const {
+    return range.is_idle() && range.descriptor().voters.size() == range.voters.size() &&
+           std::ranges::all_of(range.voters, &Node::is_usable);
+  }
+
+  [[nodiscard]] std::int64_t mean(Sum sum) const {
+    std::int64_t all = 0;
+    for (const Node* node : layout_.usable()) {
+      all += node->*sum;
+    }
+    return all / std::ssize(layout_.usable());
+  }
+
+  /// The best that the usable nodes allow. A host is in one zone, so taking the farthest node each time finds it.
+  [[nodiscard]] int min_crowding() const {
+    std::vector<Node*> others(layout_.usable().begin(), layout_.usable().end());
+    std::vector<Node*> chosen;
+    while (chosen.size() < layout_.options().replicas && !others.empty()) {
+      chosen.push_back(std::ranges::min(others, {}, [&](const Node* node) { return locality_overlap(*node, chosen); }));
+      std::erase(others, chosen.back());
+    }
+    return crowding_of(chosen);
+  }
+
+  /// How the range's crowding changes if `to` replaces `from`.
+  static int change_of_crowding(const Range& range, const Node& from, const Node& to) {
+    return locality_overlap(to, range.voters, &from) - locality_overlap(from, range.voters);
+  }
+  static bool may_go(const Range& range, const Node& from, const Node& to) {
+    return range.is_free && !range.has_voter(to) && change_of_crowding(range, from, to) <= 0;
+  }
+
+  /// False if zones alone keep all ranges of `from` out of `zone`. That saves a search for each node there.
+  bool may_enter_zone(const Node& from, std::size_t zone) {
+    const auto [known, is_new] = may_enter_zone_.try_emplace({from.index, zone}, true);
+    if (is_new && zone != from.zone) {
+      known->second = std::ranges::any_of(movable_[from.index], [&](const Range* range) {
+        return std::ranges::count(range->voters, zone, &Node::zone) <
+               std::ranges::count(range->voters, from.zone, &Node::zone);
+      });
+    }
+    return known->second;
+  }
+
+  void spread(Range& range) {
+    std::pair<int, std::int64_t> best{0, 0};
+    const Node* best_from = nullptr;
+    Node* best_to = nullptr;
+    for (Node* const to : layout_.usable()) {
+      if (!layout_.may_receive(*to) || range.has_voter(*to)) {
+        continue;
+      }
+      for (const Node* from : range.voters) {
+        const std::pair cost(change_of_crowding(range, *from, *to), to->replicas - from->replicas);
+        if (cost.first < 0 && cost < best) {
+          std::tie(best, best_from, best_to) = std::tuple(cost, from, to);
+        }
+      }
+    }
+    if (best_to != nullptr) {
+      const bool shares_host = std::ranges::count(range.voters, best_from->host, &Node::host) > 1;
+      layout_.move(range, *best_from, *best_to,
+                   best_from->name() + " and another replica are " +
+                       (shares_host ? "on host " + best_from->view->host : "in zone " + best_from->view->zone));
+    }
+  }
+
+  /// Calls `shift` for the pairs of nodes that differ by more than `tolerance`, the most different first.
+  void even_out(Sum sum, std::int64_t tolerance, bool (ReplicaBalance::*shift)(Node& from, Node& to)) {
+    std::vector<Node*> nodes(layout_.usable().begin(), layout_.usable().end());
+    const std::size_t all = layout_.nodes().size();
+    std::vector<bool> has_failed(all * all);  // a search is dear, and ranges only get fewer
+    const auto shift_once = [&] {
+      std::ranges::sort(nodes, {}, [sum](const Node* node) { return std::pair(node->*sum, node->index); });
+      for (Node* const to : nodes) {
+        for (auto from = nodes.rbegin(); layout_.may_receive(*to) && (*from)->*sum - to->*sum > tolerance; ++from) {
+          const std::size_t pair = (*from)->index * all + to->index;
+          if (!has_failed[pair] && may_enter_zone(**from, to->zone) && (this->*shift)(**from, *to)) {
+            return true;
+          }
+          has_failed[pair] = true;
+        }
+      }
+      return false;
+    };
+    while (layout_.may_move() && shift_once()) {
+    }
+  }
+
+  /// Takes a range whose size lets the sizes get even together with the counts. A follower moves without a transfer.
+  bool move_for_count(Node& from, Node& to) {
+    const std::int64_t ideal_bytes = (from.size_bytes - to.size_bytes) / (from.replicas - to.replicas);
+    const auto cost = [&](const Range& range) {
+      return std::tuple(std::abs(range.size_bytes() - ideal_bytes) / size_step_, range.leader == &from, range.tie_breaker());
+    };
+    Range* best = nullptr;
+    const std::vector<Range*>& ranges = movable_[from.index];
+    for (std::size_t i = 0; i < ranges.size(); i += best == nullptr ? 1 : sample_stride(ranges.size())) {
+      if ((best == nullptr || cost(*ranges[i]) < cost(*best)) && may_go(*ranges[i], from, to)) {
+        best = ranges[i];
+      }
+    }
+    if (best != nullptr) {
+      layout_.move(*best, from, to,
+                   from.name() + " has " + std::to_string(from.replicas) + " replicas, and " + to.name() + " has " +
+                       std::to_string(to.replicas));
+    }
+    return best != nullptr;
+  }
+
+  [[nodiscard]] std::vector<Offer> offers(const Node& from, const Node& to) const {
+    std::vector<Offer> found;
+    for (Range* const range : movable_[from.index]) {
+      if (may_go(*range, from, to)) {
+        found.push_back({range, range->size_bytes()});
+      }
+    }
+    return found;
+  }
+
+  bool exchange_for_size(Node& from, Node& to) {
+    const bool must_take = from.replicas <= to.replicas;
+    if (must_take && !layout_.may_receive(from)) {
+      return false;
+    }
+    const Exchange exchange =
+        choose_exchange(offers(from, to), offers(to, from), must_take, from.size_bytes - to.size_bytes, size_step_);
+    if (exchange.given == nullptr) {
+      return false;
+    }
+    const std::string reason =
+        from.name() + " has " + size_text(from.size_bytes) + ", and " + to.name() + " has " + size_text(to.size_bytes);
+    layout_.move(*exchange.given, from, to, reason);
+    if (exchange.taken != nullptr) {
+      layout_.move(*exchange.taken, to, from, "in exchange for a larger range: " + reason);
+    }
+    return true;
+  }
+
+  Layout& layout_;
+  std::vector<std::vector<Range*>> movable_;                            ///< by the index of a voter
+  std::map<std::pair<std::size_t, std::size_t>, bool> may_enter_zone_;  ///< by node and zone
+  const std::int64_t size_step_;
+};
+
+}  // namespace
+
+void balance_replicas(Layout& layout) {
+  if (layout.usable().size() > layout.options().replicas) {
+    ReplicaBalance(layout).run();
+  }
+}
+
+}  // namespace quorate::ranges::placement

@@ -1,0 +1,27 @@
+#pragma once
+// Chooses which members of the cluster vote in the groups that all nodes have: that of the members, and the directory.
+//
+// Three nodes vote, or five if there are five usable ones. Invariants:
+//   1. Only a node that is up and not draining gets a vote.
+//   2. The number of voters never falls. A voter loses its vote only to a learner.
+// Pure.
+
+#include <optional>
+#include <span>
+#include <string>
+
+#include "ranges/placement/placement.h"
+
+namespace quorate::ranges {
+
+struct VoteChange {
+  NodeId to{};    ///< the learner that gets a vote
+  NodeId from{};  ///< the voter that loses its vote in the same step; may be none
+  std::string reason{};
+  friend bool operator==(const VoteChange&, const VoteChange&) = default;
+};
+
+/// The next change. `nodes` and `voters` ascend by id. A voter that is not among `nodes` has not started, and stays.
+[[nodiscard]] std::optional<VoteChange> plan_vote(std::span<const NodeView> nodes, std::span<const NodeId> voters);
+
+}  // namespace quorate::ranges

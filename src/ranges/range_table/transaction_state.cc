@@ -1,0 +1,140 @@
+#include "ranges/range_table/transaction_state.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "base/match.h"
+#include "codec/field_list.h"
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+
+namespace quorate::ranges {
+namespace {
+
+/// The position in TransactionCommand, from 1.
+enum TransactionCommandKind : std::uint8_t { kReserveWindow = 1, kSetServiceSafePoint, kRequestSafePoint, kRaiseTxnSafePoint, kRaiseSafePoint };
+
+void reserve_window(const ReserveWindow& take, Window& window) {
+  if (take.time_ms < window.time_ms) {
+    return;
+  }
+  const bool is_holder = window.holder == take.node &&
+                         (window.incarnation == take.incarnation || QUORATE_INJECTED_BUG(window_survives_restart));
+  if (!is_holder) {
+    window.begin_ms = QUORATE_INJECTED_BUG(window_begins_at_own_time) ? take.time_ms : window.end_ms;
+  }
+  window.holder = take.node;
+  window.incarnation = take.incarnation;
+  window.time_ms = std::max(take.time_ms, window.begin_ms);
+  window.end_ms = std::max(window.end_ms, window.time_ms + take.length_ms);
+}
+
+void remove_expired(std::vector<ServiceSafePoint>& service_safe_points, std::uint64_t time_ms) {
+  std::erase_if(service_safe_points, [time_ms](const ServiceSafePoint& service_safe_point) { return service_safe_point.expires_ms <= time_ms; });
+}
+
+void set_service_safe_point(const SetServiceSafePoint& set, TransactionState& state) {
+  std::vector<ServiceSafePoint>& service_safe_points = state.service_safe_points;
+  remove_expired(service_safe_points, set.time_ms);
+  const bool is_release = set.service_safe_point.expires_ms <= set.time_ms;
+  if (!is_release && set.service_safe_point.at < state.txn_safe_point && !QUORATE_INJECTED_BUG(service_safe_point_granted_too_low)) {
+    return;
+  }
+  std::erase_if(service_safe_points, [&set](const ServiceSafePoint& service_safe_point) { return service_safe_point.name == set.service_safe_point.name; });
+  if (!is_release && service_safe_points.size() < kMaxServiceSafePoints) {
+    service_safe_points.insert(std::ranges::upper_bound(service_safe_points, set.service_safe_point.at, {}, &ServiceSafePoint::at), set.service_safe_point);
+  }
+}
+
+void raise_txn_safe_point(const RaiseTxnSafePoint& raise, TransactionState& state) {
+  remove_expired(state.service_safe_points, raise.time_ms);
+  const bool is_held = !state.service_safe_points.empty() && !QUORATE_INJECTED_BUG(gc_ignores_service_safe_point);
+  state.txn_safe_point = std::max(state.txn_safe_point, is_held ? std::min(raise.to, state.service_safe_points.front().at) : raise.to);
+}
+
+constexpr auto kServiceSafePointFields = [](auto& field, auto& service_safe_point) { field.in_order(service_safe_point.name, service_safe_point.at, service_safe_point.expires_ms); };
+constexpr auto kTransactionStateFields = [](auto& field, auto& state) {
+  field.if_set(1, state.window.holder);
+  field.if_set(2, state.window.incarnation);
+  field.if_set(3, state.window.begin_ms);
+  field.if_set(4, state.window.end_ms);
+  field.if_set(5, state.window.time_ms);
+  field.if_set(6, state.txn_safe_point);
+  field.if_set(7, state.safe_point);
+  field.if_set(8, state.wanted);
+  field.if_set(9, state.wanted_ms);
+  field(10, state.service_safe_points, kServiceSafePointFields);
+};
+
+}  // namespace
+
+void TransactionState::apply(const TransactionCommand& command) {
+  std::visit(
+      Match{[&](const ReserveWindow& one) { reserve_window(one, window); }, [&](const SetServiceSafePoint& one) { set_service_safe_point(one, *this); },
+            [&](const RequestSafePoint& one) {
+              if (one.at > wanted) {
+                wanted = one.at;
+                wanted_ms = one.time_ms;
+              }
+            },
+            [&](const RaiseTxnSafePoint& one) { raise_txn_safe_point(one, *this); },
+            [&](const RaiseSafePoint& one) { safe_point = std::max(safe_point, std::min(one.to, txn_safe_point)); }},
+      command);
+}
+
+const ServiceSafePoint* TransactionState::min_service_safe_point(std::uint64_t time_ms) const {
+  const auto found = std::ranges::find_if(service_safe_points, [time_ms](const ServiceSafePoint& service_safe_point) { return service_safe_point.expires_ms > time_ms; });
+  return found == service_safe_points.end() ? nullptr : &*found;
+}
+
+// ---- formats ------------------------------------------------------------------------------------------------
+
+std::string encode_transaction_command(const TransactionCommand& command) {
+  codec::FieldWriter out;
+  out.number(1, command.index() + 1);
+  std::visit(Match{[&](const ReserveWindow& one) {
+                     out.number(2, one.time_ms).number(4, one.length_ms);
+                     out.number(5, one.node.value()).number(6, one.incarnation.value());
+                   },
+                   [&](const SetServiceSafePoint& one) {
+                     out.number(2, one.time_ms).number(3, one.service_safe_point.at);
+                     out.number(4, one.service_safe_point.expires_ms).bytes(7, one.service_safe_point.name);
+                   },
+                   [&](const RequestSafePoint& one) { out.number(2, one.time_ms).number(3, one.at); },
+                   [&](const RaiseTxnSafePoint& one) { out.number(2, one.time_ms).number(3, one.to); },
+                   [&](const RaiseSafePoint& one) { out.number(3, one.to); }},
+             command);
+  return out.take();
+}
+
+std::optional<TransactionCommand> decode_transaction_command(ByteView bytes) {
+  std::uint64_t kind = 0;
+  std::uint64_t time_ms = 0;
+  mvcc::Timestamp ts = 0;
+  std::uint64_t more_ms = 0;
+  std::uint64_t node = 0;
+  std::uint64_t incarnation = 0;
+  std::string name;
+  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7>(bytes, kind, time_ms, ts, more_ms, node, incarnation, name)) {
+    return std::nullopt;
+  }
+  switch (kind) {
+    case kReserveWindow: return ReserveWindow{NodeId(node), Incarnation(incarnation), time_ms, more_ms};
+    case kSetServiceSafePoint: return SetServiceSafePoint{{std::move(name), ts, more_ms}, time_ms};
+    case kRequestSafePoint: return RequestSafePoint{ts, time_ms};
+    case kRaiseTxnSafePoint: return RaiseTxnSafePoint{ts, time_ms};
+    case kRaiseSafePoint: return RaiseSafePoint{ts};
+    default: return std::nullopt;
+  }
+}
+
+std::string encode_transaction_state(const TransactionState& state) {
+  return codec::encode_message(state, kTransactionStateFields);
+}
+
+std::optional<TransactionState> decode_transaction_state(ByteView bytes) {
+  return codec::decode_message<TransactionState>(bytes, kTransactionStateFields);
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,53 @@
+#include "ranges/range_table/transaction_state.h"
+
+#include <string>
+
+#include <gtest/gtest.h>
+
+namespace quorate::ranges {
+namespace {
+
+/// The command and the state go through their formats.
+void run(TransactionState& state, const TransactionCommand& command) {
+  state.apply(decode_transaction_command(encode_transaction_command(command)).value());
+  state = decode_transaction_state(encode_transaction_state(state)).value();
+}
+
+TEST(TransactionState, ANewHolderBeginsAfterTheLastWindow) {
+  TransactionState state;
+  run(state, ReserveWindow{NodeId(1), Incarnation(1), 5000, 1000});
+  run(state, ReserveWindow{NodeId(1), Incarnation(1), 5500, 1000});
+  EXPECT_EQ(state.window, (Window{NodeId(1), Incarnation(1), 0, 6500, 5500}));
+  run(state, ReserveWindow{NodeId(1), Incarnation(2), 5600, 1000});
+  EXPECT_EQ(state.window, (Window{NodeId(1), Incarnation(2), 6500, 7500, 6500}));
+  run(state, ReserveWindow{NodeId(2), Incarnation(1), 6000, 1000});
+  EXPECT_EQ(state.window.holder, NodeId(1)) << "a late command of an earlier leader";
+}
+
+TEST(TransactionState, TheTxnSafePointAndServiceSafePointsBoundEachOther) {
+  TransactionState state;
+  run(state, SetServiceSafePoint{{"late", 70, 300}, 100});
+  run(state, SetServiceSafePoint{{"early", 50, 200}, 100});
+  run(state, RaiseTxnSafePoint{90, 199});
+  run(state, RaiseSafePoint{90});
+  EXPECT_EQ(state.txn_safe_point, 50U);
+  EXPECT_EQ(state.safe_point, 50U);
+
+  run(state, SetServiceSafePoint{{"late", 49, 900}, 199});
+  run(state, RaiseTxnSafePoint{90, 200});
+  EXPECT_EQ(state.txn_safe_point, 70U) << "one hold has expired, and the other was not moved below the fence";
+  run(state, SetServiceSafePoint{{"late", 0, 0}, 200});
+  run(state, RaiseTxnSafePoint{90, 200});
+  run(state, RaiseTxnSafePoint{80, 200});
+  EXPECT_EQ(state.txn_safe_point, 90U);
+
+  for (std::size_t count = 0; count <= kMaxServiceSafePoints; ++count) {
+    run(state, SetServiceSafePoint{{std::to_string(count), 90, 900}, 200});
+  }
+  run(state, SetServiceSafePoint{{"0", 95, 950}, 200});
+  EXPECT_EQ(state.service_safe_points.size(), kMaxServiceSafePoints);
+  EXPECT_EQ(state.service_safe_points.back().at, 95U) << "a full table still renews";
+}
+
+}  // namespace
+}  // namespace quorate::ranges

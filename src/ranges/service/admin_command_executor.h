@@ -1,0 +1,54 @@
+#pragma once
+// Carries out operators' orders, on the node that was asked. It repeats each one until this node's view shows its
+// result.
+//
+// Owned by the key space, on the loop.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/assert.h"
+#include "ranges/service/splitter.h"
+
+namespace quorate::ranges {
+
+class AdminCommandExecutor {
+ public:
+  AdminCommandExecutor(Context& context, RangeTableService& range_table, const ClusterView& cluster, Splitter& splitter);
+
+  /// See KeySpace::run_admin_command(). A RecoverCommand is for recovery/unsafe_recovery.h.
+  Ticket add(AdminCommand command, Instant deadline, Callback<const Status&> to);
+
+ private:
+  struct Running {
+    AdminCommand command;
+    Instant repeat_at{};
+    bool is_writing = false;  ///< a command to the directory has no answer yet
+    bool has_written = false;
+    std::vector<NodeId> first_voters{};  ///< of a range that moves
+    std::string waits_for = "the order is not done yet";
+  };
+  using Table = service::PendingCalls<Running, Status>;
+  /// Nothing: the order goes on.
+  using End = std::optional<Status>;
+
+  void on_sweep(std::uint64_t, Table::Call& running, CallStatus status);
+  [[nodiscard]] End advance(Table::Call& running, SplitCommand& command);
+  [[nodiscard]] End advance(Table::Call& running, StepCommand& command);
+  [[nodiscard]] End advance(Table::Call& running, DrainCommand& command);
+  [[nodiscard]] static End advance(Table::Call&, RecoverCommand&) { QUORATE_UNREACHABLE("see add()"); }
+  [[nodiscard]] Status check(const Step& step) const;
+  [[nodiscard]] Status check_is_up(NodeId node) const;
+  void write(Table::Call& running, const RangeTableCommand& command);
+  void on_written(std::uint64_t ticket, const service::Response& response);
+
+  Context& context_;
+  RangeTableService& range_table_;
+  const ClusterView& cluster_;
+  Splitter& splitter_;
+  Table commands_;
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,92 @@
+#pragma once
+// This node's replica of the directory, on the request engine. Every node is a member of its group, so the group also
+// carries the messages between key spaces (messages.h).
+//
+// Owned by the key space, on the loop. It outlives its replica.
+
+#include <cstdint>
+#include <optional>
+
+#include "ranges/range_table/range_table_state_machine.h"
+#include "ranges/service/context.h"
+#include "ranges/service/messages.h"
+#include "service/replicated_service.h"
+#include "service/request_engine.h"
+
+namespace quorate::ranges {
+
+class RangeTableEvents {
+ public:
+  virtual ~RangeTableEvents() = default;
+  /// See RangeTableObserver. None: a snapshot may have changed all entries.
+  virtual void on_entry_changed(RangeId range) = 0;
+  /// See Extension::on_range_table_changed().
+  virtual void on_range_table_changed() = 0;
+  virtual void on_message(NodeId from, Message message) = 0;
+};
+
+class RangeTableService final : public service::ReplicatedService,
+                               private service::ServiceState,
+                               private group::GroupEvents,
+                               private RangeTableObserver {
+ public:
+  RangeTableService(Context& context, const service::GroupContext& group, RangeTableEvents& events);
+
+  [[nodiscard]] const RangeTable& table() const { return state_machine_.table(); }
+  [[nodiscard]] const RangeTableStateMachine& state() const { return state_machine_; }
+  [[nodiscard]] bool is_leader() const { return engine_context_.leadership.is_leader(); }
+  /// None if it is not known.
+  [[nodiscard]] NodeId leader() const { return engine_context_.leadership.leader(); }
+  [[nodiscard]] bool is_linked(NodeId node) const { return engine_context_.replica->linked_since(node).has_value(); }
+  /// On any node. After success this node has executed the command; result_of() gives its result.
+  Ticket propose(const RangeTableCommand& command, service::ResponseCallback to);
+  [[nodiscard]] static RangeId result_of(const service::Response& response);
+  /// False if it was certainly not sent. A message to this node itself is handled inside the call.
+  bool send(NodeId to, const Message& message);
+
+  Ticket propose(Buffer command, Instant deadline, service::ResponseCallback to);
+  Ticket read(Buffer query, Instant deadline, service::ResponseCallback to);
+
+  // service::ReplicatedService
+  [[nodiscard]] group::StateMachine& state_machine() override { return state_machine_; }
+  [[nodiscard]] group::GroupEvents& events() override { return *this; }
+  void attach(group::Replica& replica) override { engine_.attach(replica); }
+  Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) override;
+  void abandon(Ticket ticket) override { engine_.abandon(ticket); }
+  [[nodiscard]] std::size_t pending() const override { return engine_.pending(); }
+  void shut_down() override { engine_.shut_down(); }
+
+ private:
+  // service::ServiceState
+  [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
+  void on_group_changed() override;
+
+  // RangeTableObserver
+  void on_command_applied(const group::RequestOrigin& origin, RangeId result) override;
+  void on_entry_changed(RangeId range) override;
+  void on_nodes_changed() override { ++context_.changes; }
+  void on_transactions_changed() override { events_.on_range_table_changed(); }
+  void on_replaced() override;
+
+  // group::GroupEvents: the engine gets all but the key space's messages
+  void on_service_message(NodeId from, Buffer message) override;
+  void on_role_changed(const consensus::RoleChanged& change) override { engine_.on_role_changed(change); }
+  void on_dropped(RequestId id, consensus::Dropped::Outcome outcome) override { engine_.on_dropped(id, outcome); }
+  void on_term_applied(Term term) override { engine_.on_term_applied(term); }
+  void on_read_ready(RequestId id) override { engine_.on_read_ready(id); }
+  void on_peer_down(NodeId node) override { engine_.on_peer_down(node); }
+  void on_configuration_changed(const consensus::ConfigurationChanged& change) override {
+    engine_.on_configuration_changed(change);
+  }
+  void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal reason) override {
+    engine_.on_reconfiguration_refused(id, reason);
+  }
+
+  Context& context_;
+  RangeTableEvents& events_;
+  service::EngineContext engine_context_;
+  service::RequestEngine engine_{engine_context_};
+  RangeTableStateMachine state_machine_;
+};
+
+}  // namespace quorate::ranges

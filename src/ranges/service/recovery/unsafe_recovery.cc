@@ -1,0 +1,272 @@
+#include "ranges/service/recovery/unsafe_recovery.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace quorate::ranges {
+namespace {
+
+constexpr int kQueriesPerElectionTimeout = 10;
+/// For a range that may still elect a leader, and for a child: a follower reports it after two, once it is flushed.
+constexpr int kElectionTimeoutsOfAWatch = 10;
+
+std::string subject_text(const Descriptor& subject) {
+  return subject.id.is_none() ? "a range that was never reported" : "range " + std::to_string(subject.id.value());
+}
+
+/// True if `range` may have no majority without the members for which `is_out` holds.
+bool lacks_majority(const Descriptor& range, const auto& is_out) {
+  const auto voters = static_cast<std::size_t>(std::ranges::count_if(range.voters, is_out));
+  const auto learners = static_cast<std::size_t>(std::ranges::count_if(range.learners, is_out));
+  // A joint membership needs a majority of each of its two sets, and each has one voter less than both together.
+  // It is in force before it is committed, so the directory may still list its new voters as learners.
+  return 2 * voters >= range.voters.size() ||
+         (!range.is_steady() && 2 * (voters + learners) + 1 >= range.voters.size() + range.learners.size());
+}
+
+/// `range` after the merges that only its logs have. Their sources are sealed, so they serve nothing any more.
+Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies) {
+  for (const Copy& copy : copies) {
+    if (copy.range == range.id && copy.version > range.version) {
+      range.end = range.end.empty() || !copy.overlaps(range.end, "") ? range.end : copy.end;
+      range.version = copy.version;
+    }
+  }
+  return range;
+}
+
+/// One for each run of copies on the same node, but for the first.
+std::vector<Replacement> further_replacements(const std::vector<Copy>& copies) {
+  std::vector<Replacement> replacements;
+  for (std::size_t i = 1; i < copies.size(); ++i) {
+    if (copies[i].node != copies[i - 1].node) {
+      replacements.push_back({copies[i].start, copies[i].node});
+    }
+  }
+  return replacements;
+}
+
+}  // namespace
+
+UnsafeRecovery::UnsafeRecovery(Context& context, RangeTableService& range_table, const ClusterView& cluster)
+    : context_(context),
+      range_table_(range_table),
+      cluster_(cluster),
+      running_(context.admin_command_options(), Table::OnSweep::to<&UnsafeRecovery::on_sweep>(this)) {}
+
+Ticket UnsafeRecovery::add_command(RecoverCommand command, Instant deadline, Callback<const Status&> to) {
+  return add({std::move(command)}, deadline,
+             [to](const Result<RecoveryPlan>& end) { to(end ? Status() : std::unexpected(end.error())); });
+}
+
+Ticket UnsafeRecovery::add_plan(RecoverCommand command, Instant deadline, Callback<const Result<RecoveryPlan>&> to) {
+  return add({.command = std::move(command), .is_plan = true}, deadline, to);
+}
+
+Ticket UnsafeRecovery::add(Running running, Instant deadline, ResponseCallback to) {
+  const Ticket ticket = running_.add(std::move(running), deadline, std::move(to)).ticket;
+  running_.sweep_at(context_.now());
+  return ticket;
+}
+
+void UnsafeRecovery::on_sweep(std::uint64_t, Table::Call& running, CallStatus status) {
+  if (status != CallStatus::pending) {
+    running_.finish(running,
+                    fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops" : running.waits_for));
+  } else if (End end = running.is_writing ? End() : advance(running)) {
+    running_.finish(running, std::move(*end));
+  }
+}
+
+UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
+  const RecoverCommand& command = running.command;
+  const RangeTable& range_table = range_table_.table();
+  const RangeEntry* entry = range_table.find(command.range);
+  if (entry == nullptr && !range_table.gone.contains(command.range)) {
+    return fail(ErrorCode::not_found, "there is no range " + std::to_string(command.range.value()));
+  }
+  const bool has_leader = !cluster_.leader_of(command.range).is_none();
+  if (entry != nullptr && has_leader && entry->descriptor.is_steady() &&
+      lacks_majority(entry->descriptor, [&](NodeId node) { return is_lost(command, node); })) {
+    running.waits_for = subject_text(entry->descriptor) + " still has a leader; are the lost nodes stopped?";
+    return std::nullopt;
+  }
+  if (entry == nullptr || (has_leader && !range_table.has_gap_after(entry->descriptor))) {
+    return RecoveryPlan();
+  }
+  const Descriptor& listed = entry->descriptor;
+  const Descriptor subject = has_leader ? Descriptor{.start = listed.end} : listed;
+  if (const Status valid = check_silent_nodes(command, &subject); !valid) {
+    return std::unexpected(valid.error());
+  }
+  if (!running.is_plan && !has_leader && !is_left_settled(running, listed)) {
+    running.query = {};
+    return std::nullopt;
+  }
+  const std::optional<std::vector<Copy>> copies = query_nodes(running, subject);
+  if (!copies) {
+    return std::nullopt;
+  }
+  const auto is_gone = [&](NodeId node) { return is_lost(command, node); };
+  const auto is_out = [&](NodeId node) {
+    return std::ranges::none_of(
+        *copies, [&](const Copy& copy) { return copy.node == node && copy.range == listed.id && !copy.is_damaged; });
+  };
+  if (!has_leader && !lacks_majority(listed, is_out)) {
+    running.waits_for = subject_text(subject) + " has no leader, but a majority of its voters is up and has its data";
+    return std::nullopt;
+  }
+  const Descriptor merged = with_logged_merges(subject, *copies);
+  RecoveryPlan plan = plan_of(merged, *copies);
+  const auto is_from_voter = [&](const Copy& copy) { return copy.range == listed.id && listed.has_voter(copy.node); };
+  if (const Status valid =
+          std::ranges::all_of(plan.copies, is_from_voter) ? Status() : check_silent_nodes(command, nullptr);
+      !valid) {
+    return std::unexpected(valid.error());
+  }
+  if (running.is_plan) {
+    return plan;
+  }
+  if ((has_leader || !lacks_majority(listed, is_gone)) && !has_watched(running)) {
+    return std::nullopt;
+  }
+  const NodeId first = plan.copies.front().node;
+  write(running, has_leader          ? RangeTableCommand(FillGap{listed, first, further_replacements(plan.copies)})
+                 : merged != subject ? RangeTableCommand(ReportDescriptors{{merged}})
+                                     : RangeTableCommand(ReplaceRange{listed, first, further_replacements(plan.copies)}));
+  return std::nullopt;
+}
+
+/// The first key of the next entry that `range` has not absorbed.
+std::string UnsafeRecovery::end_of(const Descriptor& range) const {
+  const auto& entries = range_table_.table().ranges;
+  auto next = entries.upper_bound(range.start);
+  while (next != entries.end() && range.contains(next->first) && next->second.descriptor.version < range.version) {
+    ++next;
+  }
+  return next == entries.end() ? std::string() : next->first;
+}
+
+/// Keys without a copy go to the node of a neighbouring copy, so that they need no range of their own.
+RecoveryPlan UnsafeRecovery::plan_of(const Descriptor& subject, const std::vector<Copy>& copies) const {
+  RecoveryPlan plan{.range = subject.id, .copies = newest_copies(copies, subject.start, end_of(subject))};
+  const auto first = std::ranges::find_if(plan.copies, [](const Copy& copy) { return !copy.range.is_none(); });
+  NodeId node = first == plan.copies.end() ? context_.self : first->node;
+  for (Copy& copy : plan.copies) {
+    node = copy.node = copy.range.is_none() ? node : copy.node;
+  }
+  return plan;
+}
+
+// ---- the nodes ----------------------------------------------------------------------------------------------
+
+bool UnsafeRecovery::is_lost(const RecoverCommand& command, NodeId node) const {
+  return std::ranges::count(command.lost, node) > 0 ||
+         !context_.node.member_sync().members().status().membership.contains(node);
+}
+
+/// A silent node may come back, and may have a newer copy. `voters_of`: null to check all nodes.
+Status UnsafeRecovery::check_silent_nodes(const RecoverCommand& command, const Descriptor* voters_of) const {
+  for (const NodeView& node : cluster_.nodes()) {
+    const bool is_linked = node.id == context_.self || range_table_.is_linked(node.id);
+    if (is_lost(command, node.id)) {
+      QUORATE_TRY(is_linked ? fail(ErrorCode::invalid, node.name + " is not lost: it runs") : Status());
+    } else if (node.health != NodeView::Health::up && (voters_of == nullptr || voters_of->has_voter(node.id))) {
+      return fail(is_linked ? ErrorCode::busy : ErrorCode::invalid,
+                  "range " + std::to_string(command.range.value()) +
+                      (voters_of == nullptr ? " may have a better copy on " : " also has a voter on ") + node.name +
+                      ", which is silent. Start it, or add it to --lost");
+    }
+  }
+  return {};
+}
+
+/// Nothing until every node that is up has answered. The next call then begins a new survey.
+std::optional<std::vector<Copy>> UnsafeRecovery::query_nodes(Running& running, const Descriptor& subject) {
+  CopiesQuery& query = running.query;
+  if (query.number == 0 || query.subject != subject) {
+    query = {.subject = subject, .number = context_.new_ticket(), .query_at = query.query_at};
+  }
+  const bool asks = context_.now() >= query.query_at;
+  if (asks) {
+    query.query_at = context_.now() + context_.election_timeout / kQueriesPerElectionTimeout;
+  }
+  bool has_all = cluster_.health_of(context_.self) == NodeView::Health::up;
+  for (const NodeView& node : cluster_.nodes()) {
+    if (node.health != NodeView::Health::up || query.responses.contains(node.id)) {
+      continue;
+    }
+    has_all = false;
+    running.waits_for = node.name + " has not listed its copies of " + subject_text(subject) +
+                        ": it applies its log, or it runs an older program";
+    if (asks) {
+      range_table_.send(node.id, CopiesRequest{context_.incarnation, query.number, subject.start, end_of(subject)});
+    }
+  }
+  if (!has_all) {
+    return std::nullopt;
+  }
+  std::vector<Copy> copies;
+  for (auto& [node, own] : query.responses) {
+    std::ranges::move(own, std::back_inserter(copies));
+  }
+  query.number = 0;
+  return copies;
+}
+
+void UnsafeRecovery::on_copies(NodeId from, CopiesResponse reported) {
+  running_.for_each([&](Running& running) {
+    if (reported.incarnation == context_.incarnation && reported.number == running.query.number) {
+      running.query.responses[from] = std::exchange(reported.copies, {});
+    }
+  });
+}
+
+// ---- the change ---------------------------------------------------------------------------------------------
+
+/// The log of the left neighbour may have the last page of a merge. If that were committed after the recovery, two
+/// ranges would have these keys. A leader commits or drops it soon, and no new page can come from a range without a
+/// majority.
+bool UnsafeRecovery::is_left_settled(Running& running, const Descriptor& range) const {
+  const auto& entries = range_table_.table().ranges;
+  const auto own = entries.find(range.start);
+  if (own == entries.begin()) {
+    return true;
+  }
+  const RangeView left = cluster_.view_of(std::prev(own)->second.descriptor);
+  if (left.leader.is_none()) {
+    running.left_leads_since.reset();
+    running.waits_for =
+        subject_text(*left.descriptor) + " on its left has no leader; start its nodes, or recover it first";
+    return false;
+  }
+  running.left_leads_since = running.left_leads_since.value_or(context_.now());
+  return !left.is_merging || context_.now() >= *running.left_leads_since + 2 * context_.election_timeout;
+}
+
+bool UnsafeRecovery::has_watched(Running& running) {
+  running.waits_for = subject_text(running.query.subject) + " may still come back by itself";
+  const Instant now = context_.now();
+  std::erase_if(watches_, [&](const auto& one) { return now > one.second.seen_at + 2 * context_.election_timeout; });
+  if (range_table_.leader().is_none()) {
+    return false;
+  }
+  Watch& watch = watches_.try_emplace(running.query.subject.start, Watch{.since = now}).first->second;
+  watch.seen_at = now;
+  return now >= watch.since + kElectionTimeoutsOfAWatch * context_.election_timeout;
+}
+
+void UnsafeRecovery::write(Table::Call& running, const RangeTableCommand& command) {
+  running.is_writing = true;
+  running.waits_for = "the directory has no leader, or no majority";
+  range_table_.propose(command, service::ResponseCallback::to<&UnsafeRecovery::on_written>(this, running.ticket));
+}
+
+void UnsafeRecovery::on_written(std::uint64_t ticket, const service::Response& /*response*/) {
+  if (Running* running = running_.find(ticket); running != nullptr) {
+    running->is_writing = false;
+  }
+}
+
+}  // namespace quorate::ranges

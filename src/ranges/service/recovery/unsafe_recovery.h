@@ -1,0 +1,74 @@
+#pragma once
+// Plans and carries out a RecoverCommand, on the node that was asked (docs/internals/decisions/ranges.md).
+//
+// It asks all nodes that are up for their copies of the keys, and chooses the newest one for each key. The directory
+// then founds an heir on each node that has such a copy.
+// Owned by the key space, on the loop.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ranges/service/cluster_view.h"
+
+namespace quorate::ranges {
+
+class UnsafeRecovery {
+ public:
+  UnsafeRecovery(Context& context, RangeTableService& range_table, const ClusterView& cluster);
+
+  // See KeySpace::run_admin_command() and plan_recovery().
+  Ticket add_command(RecoverCommand command, Instant deadline, Callback<const Status&> to);
+  Ticket add_plan(RecoverCommand command, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
+  void on_copies(NodeId from, CopiesResponse reported);
+
+ private:
+  /// The nodes' copies of the keys of `subject`.
+  struct CopiesQuery {
+    Descriptor subject{};  ///< of a gap: only its keys
+    std::uint64_t number = 0;
+    Instant query_at{};
+    std::map<NodeId, std::vector<Copy>> responses{};
+  };
+  struct Running {
+    RecoverCommand command;
+    bool is_plan = false;  ///< it changes nothing
+    CopiesQuery query{};
+    bool is_writing = false;  ///< a command to the directory has no answer yet
+    std::optional<Instant> left_leads_since{};
+    std::string waits_for = "the recovery is not done yet";
+  };
+  /// Orders have seen these keys without a leader all the time. One order may end too early for that.
+  struct Watch {
+    Instant since{};
+    Instant seen_at{};
+  };
+  using ResponseCallback = std::function<void(const Result<RecoveryPlan>&)>;
+  using Table = service::PendingCalls<Running, Result<RecoveryPlan>, ResponseCallback>;
+  /// Nothing: the order goes on.
+  using End = std::optional<Result<RecoveryPlan>>;
+
+  Ticket add(Running running, Instant deadline, ResponseCallback to);
+  void on_sweep(std::uint64_t, Table::Call& running, CallStatus status);
+  [[nodiscard]] End advance(Table::Call& running);
+  [[nodiscard]] std::string end_of(const Descriptor& range) const;
+  [[nodiscard]] Status check_silent_nodes(const RecoverCommand& command, const Descriptor* voters_of) const;
+  [[nodiscard]] bool is_lost(const RecoverCommand& command, NodeId node) const;
+  [[nodiscard]] std::optional<std::vector<Copy>> query_nodes(Running& running, const Descriptor& subject);
+  [[nodiscard]] RecoveryPlan plan_of(const Descriptor& subject, const std::vector<Copy>& copies) const;
+  [[nodiscard]] bool is_left_settled(Running& running, const Descriptor& range) const;
+  [[nodiscard]] bool has_watched(Running& running);
+  void write(Table::Call& running, const RangeTableCommand& command);
+  void on_written(std::uint64_t ticket, const service::Response& response);
+
+  Context& context_;
+  RangeTableService& range_table_;
+  const ClusterView& cluster_;
+  Table running_;
+  std::map<std::string, Watch> watches_;  ///< by their first keys
+};
+
+}  // namespace quorate::ranges

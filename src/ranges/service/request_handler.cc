@@ -1,0 +1,223 @@
+#include "ranges/service/request_handler.h"
+
+#include <string>
+#include <utility>
+
+#include "base/injected_bug.h"
+
+namespace quorate::ranges {
+namespace {
+
+/// A small request can have a reply of megabytes, and replies wait for the end of the loop iteration.
+constexpr std::size_t kMaxUndeliveredBytes = 32U << 20;
+
+Reply too_many_replies() { return {.code = ReplyCode::busy, .reason = "too many large replies wait on this node"}; }
+
+}  // namespace
+
+RequestHandler::RequestHandler(Context& context, const RangeTable& range_table, const LocalRanges& ranges, const ClusterView& cluster,
+                   RangeReader& reader)
+    : context_(context),
+      range_table_(range_table),
+      ranges_(ranges),
+      cluster_(cluster),
+      reader_(reader),
+      waiting_(context.client_call_options(SIZE_MAX, context.node.options().service.request_budget),
+               Table::OnSweep::to<&RequestHandler::on_sweep>(this)) {}
+
+Ticket RequestHandler::submit(Request request, Instant deadline, ReplyCallback to, Term term) {
+  if (const Status valid = validate(request); !valid) {
+    return waiting_.refuse(to, {.code = ReplyCode::invalid, .reason = valid.error().text});
+  }
+  const std::size_t bytes = request.size_bytes() + sizeof(Waiting);
+  const auto [ticket, waiting] = waiting_.add({std::move(request), term}, deadline, to, bytes);
+  if (waiting != nullptr) {
+    place(*waiting);
+  }
+  return ticket;
+}
+
+RequestHandler::Waiting* RequestHandler::find(Ticket ticket, Stage stage) {
+  Waiting* waiting = waiting_.find(ticket);
+  return waiting != nullptr && waiting->stage == stage ? waiting : nullptr;
+}
+
+// ---- to a replica -------------------------------------------------------------------------------------------
+
+void RequestHandler::place(Waiting& waiting) {
+  const Request& request = waiting.request;
+  // The replicas of a replaced range stay for a while. No heir would get what they accept.
+  LocalRange* range = range_table_.replaced.contains(request.range) ? nullptr : ranges_.find(request.range);
+  if (range == nullptr || !range->is_leader) {
+    place_without_leading(waiting, range);
+  } else if (request.version < range->descriptor().version && !QUORATE_INJECTED_BUG(version_checked_only_at_proposal)) {
+    finish(waiting, {.code = ReplyCode::version_mismatch, .ranges = {range->descriptor()}});
+  } else if (!waiting.term.is_none() && waiting.term != range->term) {
+    finish(waiting, {.code = ReplyCode::not_leader, .leader = context_.self});
+  } else if (!request.is_read()) {
+    propose(waiting, *range);
+  } else {
+    waiting.stage = Stage::reading;
+    if (QUORATE_INJECTED_BUG(range_read_without_round)) {
+      on_read_ready(*range, waiting.ticket);
+    } else {
+      range->replica->read(RequestId(waiting.ticket));
+    }
+  }
+}
+
+void RequestHandler::place_without_leading(Waiting& waiting, LocalRange* range) {
+  const RangeId id = waiting.request.range;
+  if (range == nullptr) {
+    const bool may_await_split = !range_table_.gone.contains(id) && range_table_.find(id) == nullptr &&
+                               context_.now() - waiting.began < context_.sweep_interval();
+    if (may_await_split) {
+      hold(awaiting_split_, waiting.ticket);
+    } else {
+      finish(waiting, {.code = ReplyCode::no_replica, .leader = cluster_.leader_of(id)});
+    }
+    return;
+  }
+  if (range->replica->status().is_quiesced) {
+    range->replica->read(RequestId(context_.new_ticket()));  // it wakes, and so checks that its leader is one
+  }
+  if (const NodeId leader = cluster_.leader_of(id); !leader.is_none() && leader != context_.self) {
+    finish(waiting, {.code = ReplyCode::not_leader, .leader = leader});
+  } else if (!std::exchange(waiting.is_in_range_list, true)) {
+    hold(range->held, waiting.ticket);
+  }
+}
+
+/// Removes the requests that have ended before the list grows.
+void RequestHandler::hold(std::vector<Ticket>& list, Ticket ticket) {
+  if (list.size() == list.capacity()) {
+    std::erase_if(list, [this](Ticket other) { return waiting_.find(other) == nullptr; });
+  }
+  list.push_back(ticket);
+}
+
+void RequestHandler::propose(Waiting& waiting, LocalRange& range) {
+  const group::CommandHeader header{.kind = kRequestCommand,
+                                    .request = {context_.self, context_.incarnation, waiting.ticket},
+                                    .time = context_.clock.wall()};
+  const Buffer request = encode_request(waiting.request);
+  if (range.replica->propose(RequestId(waiting.ticket), group::encode_command(header, request.view()), NodeId())) {
+    waiting.stage = Stage::proposed;
+  }
+}
+
+void RequestHandler::on_leader_changed(LocalRange& range) {
+  std::vector<Ticket> tickets = std::exchange(range.held, {});
+  tickets.insert(tickets.end(), awaiting_split_.begin(), awaiting_split_.end());
+  awaiting_split_.clear();
+  for (const Ticket ticket : tickets) {
+    if (Waiting* waiting = waiting_.find(ticket); waiting != nullptr) {
+      waiting->is_in_range_list = false;
+      if (waiting->stage == Stage::held) {
+        place(*waiting);
+      }
+    }
+  }
+}
+
+// ---- from a replica -----------------------------------------------------------------------------------------
+
+void RequestHandler::on_command_applied(const group::RequestOrigin& origin, Reply reply) {
+  if (origin.origin != context_.self || origin.incarnation != context_.incarnation) {
+    return;
+  }
+  if (Waiting* waiting = find(origin.number, Stage::proposed); waiting != nullptr) {
+    ++context_.counts.writes;
+    finish(*waiting, std::move(reply));
+  }
+}
+
+/// The replica would drop it again at once, for example while it transfers its leadership. So it waits for a new
+/// leader, or for the sweep.
+void RequestHandler::on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) {
+  const bool is_never =
+      outcome == consensus::Dropped::Outcome::never || QUORATE_INJECTED_BUG(range_write_proposed_twice);
+  Waiting* waiting = is_never ? find(ticket, Stage::proposed) : nullptr;
+  waiting = waiting != nullptr ? waiting : find(ticket, Stage::reading);
+  if (waiting == nullptr) {
+    return;
+  }
+  waiting->stage = Stage::held;
+  LocalRange* range = ranges_.find(waiting->request.range);
+  if (range == nullptr || !range->is_leader) {
+    place(*waiting);
+  } else if (!std::exchange(waiting->is_in_range_list, true)) {
+    range->held.push_back(ticket);
+  }
+}
+
+void RequestHandler::on_read_ready(LocalRange& range, Ticket ticket) {
+  Waiting* waiting = find(ticket, Stage::reading);
+  if (waiting == nullptr) {
+    return;
+  }
+  if (range.replica == nullptr) {
+    finish(*waiting, {.code = ReplyCode::no_replica});
+    return;
+  }
+  if (undelivered_bytes() > kMaxUndeliveredBytes) {
+    finish(*waiting, too_many_replies());
+    return;
+  }
+  waiting->stage = Stage::fetching;
+  ++context_.counts.reads;
+  Request request{waiting->request.range, waiting->request.version, std::move(waiting->request.operation)};
+  reader_.read(range.state_machine, std::move(request), Callback<Reply&&>::to<&RequestHandler::on_read>(this, ticket));
+}
+
+void RequestHandler::on_read(std::uint64_t ticket, Reply&& reply) {
+  if (Waiting* waiting = find(ticket, Stage::fetching); waiting != nullptr) {
+    finish(*waiting, std::move(reply));
+  }
+}
+
+// ---- answers ------------------------------------------------------------------------------------------------
+
+void RequestHandler::finish(Waiting& waiting, Reply reply) {
+  if (reply.code == ReplyCode::version_mismatch && reply.ranges.size() == 1 && !reply.ranges.front().end.empty()) {
+    if (const std::optional<RangeView> right = cluster_.locate(reply.ranges.front().end);
+        right && right->descriptor->start == reply.ranges.front().end) {
+      reply.ranges.push_back(*right->descriptor);
+    }
+  }
+  // A write that returns values has changed nothing, or has taken pessimistic locks, which it may take again.
+  const bool has_values = (reply.code == ReplyCode::mismatch && !reply.pairs.empty()) ||
+                          (waiting.stage == Stage::proposed && !reply.transactional().rows.empty());
+  if (has_values && undelivered_bytes() > kMaxUndeliveredBytes) {
+    reply = too_many_replies();
+  }
+  reply_bytes_ = undelivered_bytes() + reply.size_bytes();
+  waiting_.finish(waiting, std::move(reply));
+}
+
+void RequestHandler::end_early(Waiting& waiting, std::string_view when) {
+  const bool is_unknown = waiting.stage == Stage::proposed && !QUORATE_INJECTED_BUG(unknown_write_refused);
+  const std::string range = "range " + std::to_string(waiting.request.range.value());
+  finish(waiting, {.code = is_unknown ? ReplyCode::unknown : ReplyCode::unavailable,
+                   .reason = std::string(when) + (is_unknown ? ": the write to " + range + " may still take effect"
+                                                          : ": " + range + " has not served the request")});
+}
+
+void RequestHandler::on_sweep(std::uint64_t, Waiting& waiting, CallStatus status) {
+  if (status == CallStatus::stopped) {
+    end_early(waiting, "this node stops");
+  } else if (status == CallStatus::rejected) {
+    finish(waiting, {.code = ReplyCode::busy, .reason = "too many requests wait on this node"});
+  } else if (status == CallStatus::timed_out) {
+    const LocalRange* range = ranges_.find(waiting.request.range);
+    if (range == nullptr || !range->is_leader) {
+      end_early(waiting, "time-out without a leader, a majority of replicas may be down");
+    } else if (waiting.stage != Stage::proposed || waiting.term != range->term) {
+      end_early(waiting, "time-out, the leader is overloaded or has no majority");
+    }
+  } else if (waiting.stage == Stage::held) {
+    place(waiting);
+  }
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,70 @@
+#pragma once
+// The requests to the ranges that this node leads: one table and one timer for all ranges.
+//
+//   held --> proposed --> answered        held --> reading --> fetching --> answered
+//     ^---------+ certainly not appended    ^---------+ the round was dropped
+//
+// Invariants:
+//   1. A request is answered once, at the end of a loop iteration.
+//   2. A write that may have been appended is never proposed again, and never answered with a refusal.
+//   3. A read is answered from a state that has everything that was committed before it came.
+//   4. The number of requests and their bytes are bounded; further ones are `busy`.
+// Owned by the key space, on the loop.
+
+#include <cstdint>
+#include <vector>
+
+#include "ranges/service/cluster_view.h"
+#include "ranges/store/range_reader.h"
+
+namespace quorate::ranges {
+
+class RequestHandler {
+ public:
+  RequestHandler(Context& context, const RangeTable& range_table, const LocalRanges& ranges, const ClusterView& cluster,
+           RangeReader& reader);
+
+  /// See KeySpace.
+  Ticket submit(Request request, Instant deadline, ReplyCallback to, Term term = {});
+
+  // ---- see RangeEvents
+  void on_command_applied(const group::RequestOrigin& origin, Reply reply);
+  void on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome);
+  void on_read_ready(LocalRange& range, Ticket ticket);
+  void on_leader_changed(LocalRange& range);
+
+ private:
+  enum class Stage : std::uint8_t { held, proposed, reading, fetching };
+  struct State {
+    Request request{};
+    Term term{};  ///< see KeySpace::submit()
+    Stage stage = Stage::held;
+    bool is_in_range_list = false;  ///< see LocalRange::held
+  };
+  using Table = service::PendingCalls<State, Reply>;
+  using Waiting = Table::Call;
+
+  /// Null unless the request is in this stage.
+  [[nodiscard]] Waiting* find(Ticket ticket, Stage stage);
+  void place(Waiting& waiting);
+  void place_without_leading(Waiting& waiting, LocalRange* range);
+  void hold(std::vector<Ticket>& list, Ticket ticket);
+  void propose(Waiting& waiting, LocalRange& range);
+  void on_read(std::uint64_t ticket, Reply&& reply);
+  void finish(Waiting& waiting, Reply reply);
+  void end_early(Waiting& waiting, std::string_view when);
+  void on_sweep(std::uint64_t, Waiting& waiting, CallStatus status);
+  /// The keys and values of the replies that wait for the end of the loop iteration.
+  [[nodiscard]] std::size_t undelivered_bytes() const { return waiting_.has_undelivered_responses() ? reply_bytes_ : 0; }
+
+  Context& context_;
+  const RangeTable& range_table_;
+  const LocalRanges& ranges_;
+  const ClusterView& cluster_;
+  RangeReader& reader_;
+  Table waiting_;
+  std::size_t reply_bytes_ = 0;  ///< see undelivered_bytes()
+  std::vector<Ticket> awaiting_split_;   ///< requests for ranges that a split is about to make; some may have ended
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,99 @@
+#include "ranges/service/request_router.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "ranges/service/extension.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr int kCallsPerElectionTimeout = 50;  // at most, for one request
+constexpr int kElectionTimeoutsPerCall = 2;
+
+}  // namespace
+
+RequestRouter::RequestRouter(Context& context, RangeTableService& range_table, const ClusterView& cluster, RequestHandler& requests)
+    : context_(context),
+      range_table_(range_table),
+      cluster_(cluster),
+      requests_(requests),
+      outgoing_({.clock = context.clock,
+                 .loop = context.loop,
+                 .timeout = context.request_timeout,
+                 .registry = &context.pending_calls},
+                Table::OnSweep::to<&RequestRouter::on_sweep>(this)) {}
+
+Ticket RequestRouter::route(const Request& request, Instant deadline, ReplyCallback to) {
+  Outgoing call{.range = request.range, .request = encode_request(request), .is_write = !request.is_read()};
+  const Ticket ticket = outgoing_.add(std::move(call), deadline, to).ticket;
+  outgoing_.sweep_at(context_.now());
+  return ticket;
+}
+
+void RequestRouter::on_sweep(std::uint64_t, Table::Call& call, CallStatus status) {
+  const bool is_gone = range_table_.table().gone.contains(call.range);
+  if (is_gone || status != CallStatus::pending) {
+    const bool is_unknown = call.is_write && (call.may_be_applied || !call.sent_to.is_none());
+    const std::string reason = is_gone ? " no longer exists" : " has not answered; a majority of its replicas may be down";
+    const ReplyCode code = is_gone ? ReplyCode::no_replica : ReplyCode::unavailable;
+    outgoing_.finish(call, {.code = is_unknown ? ReplyCode::unknown : code,
+                            .reason = "range " + std::to_string(call.range.value()) + reason});
+    return;
+  }
+  if (context_.now() >= call.send_at) {
+    send(call);
+  }
+  outgoing_.sweep_at(std::min(call.send_at, call.deadline));
+}
+
+void RequestRouter::send(Table::Call& call) {
+  call.may_be_applied |= !call.sent_to.is_none();
+  const NodeId leader = call.hint.is_none() ? cluster_.leader_of(call.range) : std::exchange(call.hint, NodeId());
+  const bool is_sent = range_table_.send(leader, RoutedRequest{context_.incarnation, call.ticket, call.request});
+  call.sent_to = is_sent ? leader : NodeId();
+  call.send_at = context_.now() + (is_sent ? kElectionTimeoutsPerCall * context_.election_timeout
+                                           : context_.election_timeout / kCallsPerElectionTimeout);
+}
+
+void RequestRouter::on_reply(const RoutedReply& response) {
+  Outgoing* const found = outgoing_.find(response.number);
+  const std::optional<Reply> reply = decode_reply(response.reply);
+  if (response.incarnation != context_.incarnation || found == nullptr || !reply) {
+    return;
+  }
+  Outgoing& call = *found;
+  switch (reply->code) {
+    case ReplyCode::unknown: call.may_be_applied = true; [[fallthrough]];
+    case ReplyCode::not_leader:
+    case ReplyCode::no_replica:
+    case ReplyCode::unavailable:
+      call.sent_to = NodeId();
+      call.hint = reply->leader;
+      call.send_at = context_.now() + context_.election_timeout / kCallsPerElectionTimeout;
+      outgoing_.sweep_at(call.send_at);
+      break;
+    default: outgoing_.pass(response.number, *reply);
+  }
+}
+
+void RequestRouter::on_routed_request(NodeId from, const RoutedRequest& call) {
+  if (std::optional<Request> request = decode_request(call.request)) {
+    const std::uint64_t key = context_.new_ticket();
+    incoming_[key] = {from, call.incarnation, call.number};
+    const ReplyCallback to = ReplyCallback::to<&RequestRouter::on_served>(this, key);
+    if (context_.extension != nullptr) {
+      context_.extension->submit(std::move(*request), Instant::max(), to);
+    } else {
+      requests_.submit(std::move(*request), Instant::max(), to);
+    }
+  }
+}
+
+void RequestRouter::on_served(std::uint64_t key, const Reply& reply) {
+  const Incoming call = incoming_.extract(key).mapped();
+  range_table_.send(call.from, RoutedReply{call.incarnation, call.number, encode_reply(reply)});
+}
+
+}  // namespace quorate::ranges

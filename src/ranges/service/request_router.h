@@ -1,0 +1,54 @@
+#pragma once
+// Requests to ranges that any node may lead: for merges, splits by hand and backups. Clients do not use this; they find
+// the leader themselves.
+//
+// A call is sent again until a leader answers it, so it may be executed twice.
+// Owned by the key space, on the loop.
+
+#include <cstdint>
+#include <map>
+
+#include "ranges/service/request_handler.h"
+
+namespace quorate::ranges {
+
+class RequestRouter {
+ public:
+  RequestRouter(Context& context, RangeTableService& range_table, const ClusterView& cluster, RequestHandler& requests);
+
+  /// See KeySpace::route().
+  Ticket route(const Request& request, Instant deadline, ReplyCallback to);
+
+  void on_routed_request(NodeId from, const RoutedRequest& call);
+  void on_reply(const RoutedReply& reply);
+
+ private:
+  struct Outgoing {
+    RangeId range;
+    Buffer request;
+    Instant send_at{};
+    NodeId sent_to{};  ///< none: no answer is expected
+    NodeId hint{};   ///< the leader that the last answer named
+    bool is_write = false;
+    bool may_be_applied = false;
+  };
+  struct Incoming {
+    NodeId from;
+    Incarnation incarnation;
+    std::uint64_t number = 0;
+  };
+  using Table = service::PendingCalls<Outgoing, Reply>;
+
+  void on_sweep(std::uint64_t, Table::Call& call, CallStatus status);
+  void send(Table::Call& call);
+  void on_served(std::uint64_t key, const Reply& reply);
+
+  Context& context_;
+  RangeTableService& range_table_;
+  const ClusterView& cluster_;
+  RequestHandler& requests_;
+  Table outgoing_;
+  std::map<std::uint64_t, Incoming> incoming_;
+};
+
+}  // namespace quorate::ranges

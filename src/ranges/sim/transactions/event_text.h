@@ -1,0 +1,17 @@
+#pragma once
+// Short texts for the operations of transactions. Pure functions.
+
+#include <string>
+
+#include "ranges/mvcc/reply.h"
+
+namespace quorate::ranges::simulated {
+
+/// "@1250.3": the last five digits of its milliseconds, and its counter.
+[[nodiscard]] std::string time_text(mvcc::Timestamp ts);
+[[nodiscard]] std::string gc_state_text(const mvcc::GcState& gc_state);
+[[nodiscard]] std::string operation_text(const mvcc::Operation& operation);
+/// Empty, or it begins with a space.
+[[nodiscard]] std::string reply_text(const mvcc::Reply& reply);
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,50 @@
+#pragma once
+// Tells the checker what each reply says, also one that no client waits for any more. It counts the events of
+// transactions (`sim.` trace points), and fails the run at a violation.
+//
+// Owned by the clients.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "ranges/sim/cluster.h"
+#include "ranges/sim/transactions/checker.h"
+
+namespace quorate::ranges::simulated {
+
+using Keys = std::vector<std::string>;
+
+/// The keys that transactions use, ascending.
+[[nodiscard]] const Keys& transaction_keys();
+
+class HistoryRecorder {
+ public:
+  using Before = TransactionChecker::Before;
+
+  HistoryRecorder(Cluster& cluster, TransactionChecker& checker) : cluster_(cluster), checker_(checker) {}
+
+  /// The first replica has executed this write. It may come from a client or from a server.
+  void on_command_applied(const mvcc::Operation& operation, const Reply& reply);
+  /// A server answers a request that was made for `range`.
+  void on_completed(const Before& before, const Descriptor& range, const mvcc::Operation& operation, const Reply& reply);
+  /// Takes the safe point from the directories of all servers.
+  void poll_range_tables();
+
+ private:
+  void take_errors(const Before& before, const mvcc::Operation& operation, const mvcc::Reply& reply);
+  /// Only for a write that has succeeded.
+  void take_outcomes(const Before& before, const mvcc::Operation& operation, const mvcc::Reply& reply);
+  void take_scan(const Before& before, const Descriptor& range, const mvcc::Scan& scan, const mvcc::Reply& reply);
+  /// The read has covered `keys`, in this order.
+  void take_rows(const Before& before, const mvcc::Snapshot& snapshot, const Keys& keys, bool has_values,
+                 const mvcc::Reply& reply);
+  void take_commit(Timestamp start_ts, Timestamp commit_ts, std::string_view trace_point);
+  void take_safe_point(Timestamp safe_point);
+
+  Cluster& cluster_;
+  TransactionChecker& checker_;
+  Timestamp blocked_txn_safe_point_ = 0;  ///< the last fence that a hold has stopped
+};
+
+}  // namespace quorate::ranges::simulated

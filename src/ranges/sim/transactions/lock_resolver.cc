@@ -1,0 +1,98 @@
+#include "ranges/sim/transactions/lock_resolver.h"
+
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "ranges/mvcc/keys.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+class ClientLockResolver {
+ public:
+  ClientLockResolver(Session& session, const LockConflict& conflict, const Action& again)
+      : session_(session), conflict_(conflict), again_(again) {}
+
+  void check_primary(bool rolls_back_if_missing) const {
+    const Timestamp now = conflict_.is_forced ? mvcc::kLatest : session_.side().checker.latest();
+    mvcc::Operation question = mvcc::CheckTxnStatus{.primary = lock().primary,
+                                                 .start_ts = lock().start_ts,
+                                                 .caller_start_ts = conflict_.caller_ts,
+                                                 .current_ts = now,
+                                                 .rolls_back_if_missing = rolls_back_if_missing,
+                                                 .is_for_pessimistic_lock = is_pessimistic(),
+                                                 .verifies_primary = true};
+    if (!is_pessimistic() && has_expired() && session_.chance(1, 8)) {  // as older clients do
+      question = mvcc::Cleanup{lock().primary, lock().start_ts, conflict_.is_forced ? 0 : now};
+    }
+    session_.send_to(mvcc::encode_key(lock().primary.view()), question, false,
+                     [*this](const Descriptor&, const mvcc::Reply& reply) { on_status(reply); });
+  }
+
+ private:
+  [[nodiscard]] const mvcc::Lock& lock() const { return conflict_.lock; }
+  [[nodiscard]] bool is_pessimistic() const { return lock().kind == mvcc::Lock::Kind::pessimistic; }
+  [[nodiscard]] bool has_expired() const {
+    return mvcc::physical_ms_of(lock().start_ts) + lock().ttl_ms <=
+           mvcc::physical_ms_of(session_.side().checker.latest());
+  }
+
+  void on_status(const mvcc::Reply& reply) const {
+    const mvcc::KeyError* const error = reply.errors.empty() ? nullptr : &reply.errors.front();
+    const bool is_alive = error != nullptr || reply.ttl_ms != 0;
+    mvcc::Snapshot* const snapshot = conflict_.snapshot;
+    if (std::get_if<mvcc::TxnNotFound>(error) != nullptr && has_expired()) {
+      check_primary(true);
+    } else if (is_pessimistic() && (!is_alive || std::get_if<mvcc::PrimaryMismatch>(error) != nullptr)) {
+      send(mvcc::PessimisticRollback{keys(), lock().start_ts, lock().for_update_ts}, again_);
+    } else if (snapshot != nullptr && reply.action == mvcc::Action::min_commit_ts_pushed) {
+      snapshot->resolved.push_back(lock().start_ts);
+      again_();
+    } else if (is_alive) {
+      session_.back_off([*this] { session_.timestamp([*this](Timestamp) { again_(); }); });
+    } else if (const mvcc::ResolveLock resolve{keys(), {{lock().start_ts, reply.commit_ts}}}; snapshot == nullptr) {
+      session_.chance(1, 4) ? resolve_everywhere(resolve) : send(resolve, again_);
+    } else {
+      const bool is_visible = reply.commit_ts != 0 && reply.commit_ts <= snapshot->ts;
+      (is_visible ? snapshot->committed : snapshot->resolved).push_back(lock().start_ts);
+      send(resolve, [] {});
+      again_();
+    }
+  }
+
+  /// None means: all of the range.
+  [[nodiscard]] std::vector<Buffer> keys() const {
+    return session_.chance(1, 3) ? std::vector<Buffer>() : std::vector{lock().key};
+  }
+
+  /// It also names the keys that other transactions have locked.
+  void resolve_everywhere(const mvcc::ResolveLock& resolve) const {
+    const auto make = [resolve](const Keys& batch) { return mvcc::ResolveLock{buffers_of(batch), resolve.outcomes}; };
+    session_.send(transaction_keys(), {.make = make, .then = again_});
+  }
+
+  void send(const mvcc::Operation& operation, const Action& then) const {
+    session_.send_to(mvcc::encode_key(lock().key.view()), operation, false,
+                     [then](const Descriptor&, const mvcc::Reply&) { then(); });
+  }
+
+  Session& session_;
+  const LockConflict conflict_;
+  const Action again_;
+};
+
+}  // namespace
+
+const mvcc::Lock* lock_in(const mvcc::Reply& reply) {
+  const auto* locked = reply.errors.empty() ? nullptr : std::get_if<mvcc::Locked>(&reply.errors.front());
+  return locked == nullptr ? nullptr : &locked->lock;
+}
+
+void resolve_lock(Session& session, const LockConflict& conflict, const Action& again) {
+  session.enter(Session::Stage::resolve, [resolver = ClientLockResolver(session, conflict, again), conflict] {
+    resolver.check_primary(conflict.is_forced);
+  });
+}
+
+}  // namespace quorate::ranges::simulated

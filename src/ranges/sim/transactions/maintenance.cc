@@ -1,0 +1,96 @@
+#include "ranges/sim/transactions/maintenance.h"
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "ranges/mvcc/keys.h"
+#include "ranges/sim/transactions/lock_resolver.h"
+
+namespace quorate::ranges::simulated {
+
+// ---- backups --------------------------------------------------------------------------------------------
+
+ClientBackup::ClientBackup(ClientContext& side, Instant end, ClientFaults faults)
+    : Session(side, end, faults),
+      name_((faults == ClientFaults::stalls_and_crashes ? "brief" : "lasting") + std::to_string(++side.numbers)) {
+  timestamp([=, this](Timestamp ts) {
+    ts_ = faults == ClientFaults::none ? ts : before(ts, 60);  // an old one races with the fence
+    set_service_safe_point();
+  });
+}
+
+void ClientBackup::set_service_safe_point() {
+  const Duration ttl = is_lasting(name_) ? std::chrono::hours(1) : tenths(5, 50);
+  side().channel.set_service_safe_point(name_, ts_, ttl, [this](std::optional<Timestamp> granted) {
+    if (!granted) {
+      back_off([this] { set_service_safe_point(); });
+    } else if (has_ended() || *granted != ts_) {
+      end();
+    } else {
+      side().cluster.check(is_lasting(name_) ? side().checker.on_service_safe_point(name_, ts_) : "");
+      read_page({});
+    }
+  });
+}
+
+void ClientBackup::read_page(const std::string& from) {
+  const mvcc::Scan scan{.from = Buffer::copy_of(from), .snapshot = {ts_}, .limit = UINT32_MAX, .is_paged = true};
+  const auto on_page = [=, this](const Descriptor& range, const mvcc::Reply& reply) {
+    std::vector<mvcc::Lock> locks;
+    for (const mvcc::KeyError& error : reply.errors) {
+      if (!std::holds_alternative<mvcc::Locked>(error)) {
+        end();  // its hold has expired
+        return;
+      }
+      locks.push_back(std::get<mvcc::Locked>(error).lock);
+    }
+    if (!locks.empty()) {
+      side().channel.resolve(std::move(locks), [=, this] { back_off([=, this] { read_page(from); }); });
+    } else if (!reply.next.empty() || !range.end.empty()) {
+      const std::string next = reply.next.empty() ? mvcc::decode_bound(range.end) : std::string(reply.next.view());
+      enter(Stage::backup, [=, this] { read_page(next); });
+    } else {
+      is_complete_ = true;
+      side().cluster.trace({"sim.backup"});
+      release();
+    }
+  };
+  send_to(mvcc::encode_bound(from), scan, true, on_page);
+}
+
+void ClientBackup::release() {
+  side().checker.on_release(name_);
+  side().channel.set_service_safe_point(name_, ts_, Duration(),
+                      [this](std::optional<Timestamp> response) { response ? end() : back_off([this] { release(); }); });
+}
+
+// ---- the safe point -------------------------------------------------------------------------------------
+
+ClientGc::ClientGc(ClientContext& side, Instant end, bool is_last)
+    : Session(side, end, is_last ? ClientFaults::none : ClientFaults::stalls_and_crashes) {
+  timestamp([=, this](Timestamp ts) {
+    safe_point_ = is_last ? ts : before(ts, 40);
+    is_last || chance(1, 2) ? raise() : resolve_from({});
+  });
+}
+
+void ClientGc::resolve_from(const std::string& from) {
+  const mvcc::ScanLocks scan{.from = Buffer::copy_of(from), .max_ts = safe_point_, .limit = 2};
+  send_to(mvcc::encode_bound(from), scan, false, [=, this](const Descriptor& range, const mvcc::Reply& reply) {
+    if (!reply.locks.empty()) {
+      resolve_lock(*this, {.lock = reply.locks.front(), .is_forced = true}, [=, this] { resolve_from(from); });
+    } else {
+      range.end.empty() ? raise() : resolve_from(mvcc::decode_bound(range.end));
+    }
+  });
+}
+
+void ClientGc::raise() {
+  side().channel.raise_safe_point(
+      safe_point_, [this](std::optional<Timestamp> response) { response ? end() : back_off([this] { raise(); }); });
+}
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,145 @@
+#pragma once
+// The state machine of one range. Its keys are in the record store; memory has only the changes that the store does not
+// have yet. So recover() reads two records.
+//
+// Invariants:
+//   1. A command has an effect only on the version for which it was made, and none on a sealed range.
+//   2. A split copies nothing. One batch moves the records to the child, and writes the child's state at index 1.
+//   3. Generation 1 of a range comes only from its birth. A replica without records is blank, and waits for a snapshot.
+// Owned by the node's key space, on the loop.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/fifo.h"
+#include "env/record_store.h"
+#include "group/state_machine/command.h"
+#include "group/state_machine/state_machine.h"
+#include "ranges/store/range_records.h"
+#include "ranges/store/range_state.h"
+#include "ranges/store/request.h"
+
+namespace quorate::ranges {
+
+/// The kind of each command; its bytes are an encoded Request.
+inline constexpr std::uint8_t kRequestCommand = 1;
+
+/// Called inside the functions of a machine, so it must not call that machine's mutating functions.
+class RangeObserver {
+ public:
+  virtual ~RangeObserver() = default;
+  /// A command was executed, whatever its verdict.
+  virtual void on_command_applied(const group::RequestOrigin& origin, Reply reply) = 0;
+  /// The descriptor or the merge has changed, or a snapshot has replaced the state.
+  virtual void on_changed() = 0;
+  /// Called by collect() for each child of the split at `index`. True: the batch gives birth to it. False: this node
+  /// has a replica of it already, so the batch erases its keys.
+  [[nodiscard]] virtual bool on_split_child(const Descriptor& child, LogIndex index) = 0;
+  /// Called before a split is executed. False: the node cannot take the children yet, and calls `ready` later.
+  [[nodiscard]] virtual bool may_split(const Split& /*split*/, Callback<> /*ready*/) { return true; }
+  /// Called before a snapshot of `later` replaces the state and the log. False: they are still needed.
+  [[nodiscard]] virtual bool may_install_snapshot(const Descriptor& /*later*/) { return true; }
+};
+
+class RangeStateMachine;
+
+/// Sees each state of a machine, for the simulator's checks. Called before the observer.
+class RangeWatcher {
+ public:
+  virtual ~RangeWatcher() = default;
+  /// `time` is that of the command.
+  virtual void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request, const Reply& reply) = 0;
+  virtual void on_configured(const RangeStateMachine& state_machine) = 0;
+  /// The state has come from records: at a start, a birth or a snapshot. It may be blank.
+  virtual void on_recovered(const RangeStateMachine& state_machine) = 0;
+};
+
+class RangeStateMachine final : public group::StateMachine {
+ public:
+  RangeStateMachine(RangeId range, env::RecordStore& records, RangeObserver& observer);
+  ~RangeStateMachine() override;
+
+  /// `watcher` outlives the machine.
+  void watch(RangeWatcher& watcher) { watcher_ = &watcher; }
+
+  [[nodiscard]] RangeId range() const { return range_; }
+  [[nodiscard]] const RangeState& state() const { return state_; }
+  /// The pairs as they are after the last executed command.
+  [[nodiscard]] const RangeRecords& records() const { return records_; }
+  /// True if the record store has got everything that is executed.
+  [[nodiscard]] bool is_collected() const { return collected_.index == applied_; }
+  /// True if the record store durably has the range's birth or a snapshot, and the present descriptor.
+  [[nodiscard]] bool is_descriptor_saved() const { return !state_.is_uninitialized() && saved_ >= descriptor_index_; }
+  /// True if an executed split that collect() has not reached yet has a child with this key.
+  [[nodiscard]] bool has_pending_child_for(ByteView key) const;
+
+  /// The pairs with which a recovered range begins.
+  struct Inheritance {
+    Buffer space;  ///< the prefix of their records
+    RangeEstimates estimates;
+  };
+  /// Adds the birth of `range` to `batch`, without a split. It takes those of `pairs` that are in its interval; null
+  /// for the first range.
+  static void bootstrap(const Descriptor& range, const Inheritance* pairs, env::RecordBatch& batch);
+
+  // group::StateMachine
+  [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
+  [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
+                                       Callback<> ready) override;
+  void look_ahead(const Buffer& command) override;
+  [[nodiscard]] bool is_applying() const override { return reading_ != nullptr; }
+  [[nodiscard]] std::uint64_t additional_writes() const override { return additional_writes_; }
+  void skip(LogIndex index) override;
+  void configure(LogIndex index, const group::Members& members) override;
+  [[nodiscard]] LogIndex applied() const override { return applied_; }
+  [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
+  void on_saved(LogIndex index) override;
+  void begin_restore(Generation generation) override;
+  [[nodiscard]] Status restore(ByteView key, ByteView value) override;
+  [[nodiscard]] Result<LogIndex> finish_restore() override;
+  [[nodiscard]] bool may_adopt_restored() override;
+  void adopt_restored() override;
+  void abandon_restore() override;
+  /// Reads all pairs, and may block.
+  void hash_into(Hasher& hasher) const override;
+
+ private:
+  /// An executed entry that has changed something, and is not collected yet.
+  struct Uncollected {
+    records::Applied after{};
+    std::uint64_t mark = 0;  ///< RangeRecords::changes() after it
+    std::vector<RangeState> children{};
+  };
+  struct Reading;
+  struct Loaded;
+
+  [[nodiscard]] group::WorkStatus continue_reading(LogIndex index, group::Work& work, Callback<> ready);
+  [[nodiscard]] group::WorkStatus continue_loading(LogIndex index, group::Work& work, Callback<> ready);
+  /// `read` is null if the request depends on no record.
+  void apply_request(LogIndex index, const group::CommandHeader& header, const Request& request, Reading* read,
+               group::Work& work);
+  /// Notes the entry at `applied_` for collect().
+  void note_entry(bool has_changed_descriptor, std::vector<RangeState> children);
+  [[nodiscard]] Status load(Loaded& into, records::Kind kind, ByteView value) const;
+  void adopt(Loaded loaded);
+
+  const RangeId range_;
+  env::RecordStore& store_;
+  RangeObserver& observer_;
+  RangeWatcher* watcher_ = nullptr;
+  RangeState state_;
+  RangeRecords records_;
+  Fifo<Uncollected> uncollected_;
+  LogIndex applied_;
+  records::Applied collected_;  ///< what the record store has got
+  LogIndex saved_;              ///< the record store has this index durably
+  LogIndex descriptor_index_;   ///< the descriptor and the merge have not changed after this index
+  std::uint64_t additional_writes_ = 0;
+  std::unique_ptr<Reading> reading_;  ///< the command that waits for records; it has changed nothing yet
+  std::unique_ptr<Loaded> restored_;  ///< the snapshot that is arriving
+};
+
+}  // namespace quorate::ranges

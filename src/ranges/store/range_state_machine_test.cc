@@ -1,0 +1,216 @@
+// Cases that the model test does not reach: refusals, members, limits, dumps, checksums and the keys for a split.
+
+#include "ranges/store/range_state_machine.h"
+
+#include <array>
+#include <deque>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "ranges/store/world_for_test.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr RangeId kLeft(1);
+constexpr RangeId kRight(2);
+
+Put put_of(ByteView key, ByteView value, std::uint64_t ttl_s = 0) {
+  return {{{bytes_of(key), bytes_of(value), ttl_s}}};
+}
+
+std::size_t stored_pairs(RangeWorld& world, RangeId range) {
+  std::size_t count = 0;
+  for (const auto at = world.state_machine(range).records().scan({}, {}, {}); at->valid(); at->next()) {
+    ++count;
+  }
+  return count;
+}
+
+/// Keys from "m" on are in the right range.
+Merge split_in_two(RangeWorld& world) {
+  world.apply(kLeft, Split{{bytes_of("m")}, kRight});
+  world.collect(kLeft);
+  return {kLeft, 2, kRight, 2, "m", ""};
+}
+
+TEST(RangeRequest, HasTheDocumentedBytesAndSkipsUnknownFields) {
+  const std::string bytes("\x08\x07\x10\x03\x6a\x0a\x0a\x08\x0a\x01k\x12\x01v\x18\x09");
+  EXPECT_EQ(encode_request({RangeId(7), 3, put_of("k", "v", 9)}).view(), bytes);
+  EXPECT_EQ(encode_request(decode_request(bytes_of(bytes + "\x18\x01")).value()).view(), bytes);
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_FALSE(decode_request(bytes_of(bytes.substr(0, size))).has_value()) << size;
+  }
+}
+
+TEST(RangeStateMachine, ARefusedCommandChangesNothing) {
+  RangeWorld world(1);
+  const Merge merge = split_in_two(world);
+  const std::uint64_t before = world.replicas.at(kLeft).hashes.rbegin()->second;
+  EXPECT_EQ(world.apply_bytes(kLeft, "\xff\xff").code, ReplyCode::invalid);
+  EXPECT_EQ(world.apply(kLeft, put_of(std::string(kMaxKeyBytes + 1, 'a'), "v")).code, ReplyCode::invalid);
+  EXPECT_EQ(world.apply(kLeft, put_of("a", std::string(kMaxWriteBytes, 'v'))).code, ReplyCode::invalid);
+  EXPECT_EQ(world.apply(kLeft, Get{{bytes_of("a")}}).code, ReplyCode::invalid);
+  EXPECT_EQ(world.apply(kLeft, Put{{{bytes_of("a")}, {bytes_of("m")}}}).next.view(), "m");
+  EXPECT_EQ(world.apply(kLeft, EraseRange{bytes_of("a"), bytes_of("n")}).code, ReplyCode::key_not_in_range);
+  EXPECT_EQ(world.apply(kLeft, Reserve{{kLeft, 2, kRight, 2, "n", ""}}).code, ReplyCode::mismatch);
+  EXPECT_EQ(world.apply(kLeft, Absorb{merge, bytes_of("m")}).code, ReplyCode::mismatch);
+  EXPECT_EQ(world.read(kRight, Export{bytes_of("m")}).code, ReplyCode::mismatch);
+  EXPECT_EQ(world.replicas.at(kLeft).hashes.rbegin()->second, before);
+}
+
+TEST(RangeStateMachine, SplitsOnlyWithSteadyMembersAndPassesThemOn) {
+  RangeWorld world(1);
+  const std::array members = {NodeId(1), NodeId(2)};
+  const auto configure = [&](std::size_t voters) {
+    world.replicas.at(kLeft).log.emplace_back();
+    world.state_machine(kLeft).configure(
+        world.state_machine(kLeft).applied().next(),
+        {members, std::span(members).first(voters), std::span(members).subspan(voters), false, {}});
+  };
+  const Split split{{bytes_of("m"), bytes_of("t")}, kRight, true};
+  configure(1);
+  EXPECT_EQ(world.apply(kLeft, split).code, ReplyCode::busy);
+  configure(2);
+  const Reply reply = world.apply(kLeft, split);
+  EXPECT_TRUE(world.state_machine(kLeft).has_pending_child_for("x"));
+  world.collect(kLeft);
+  EXPECT_FALSE(world.state_machine(kLeft).has_pending_child_for("x"));
+
+  const Descriptor child{kRight, "m", "t", 3, {NodeId(1), NodeId(2)}, {}, false, LogIndex(1), true};
+  EXPECT_EQ(reply.ranges.at(1), child);
+  EXPECT_EQ(world.state_machine(kRight).state().descriptor, child);
+  EXPECT_EQ(world.state_machine(kLeft).state().descriptor.members_index, LogIndex(4));
+  EXPECT_FALSE(world.state_machine(kRight).is_descriptor_saved());
+  world.state_machine(kRight).on_saved(LogIndex(1));
+  EXPECT_TRUE(world.state_machine(kRight).is_descriptor_saved());
+}
+
+TEST(RangeStateMachine, ErasesThePairsOfAChildThatExistsAlready) {
+  RangeWorld world(1);
+  world.apply(kLeft, Put{{{bytes_of("a")}, {bytes_of("x")}}});
+  world.has_children_already = true;
+  split_in_two(world);
+  EXPECT_EQ(stored_pairs(world, kLeft), 1U);
+  EXPECT_EQ(world.store->groups(), std::vector{group_of(kLeft)});
+}
+
+TEST(RangeStateMachine, AReleaseErasesWhatWasAbsorbed) {
+  RangeWorld world(1, 1);
+  world.apply(kLeft, Put{{{bytes_of("a")}, {bytes_of("x")}, {bytes_of("y")}}});
+  const Merge merge = split_in_two(world);
+  world.apply(kLeft, Reserve{merge});
+  world.apply(kRight, Seal{merge, 100});
+  const Reply page = world.read(kRight, Export{bytes_of("m")});
+  EXPECT_EQ(world.apply(kLeft, Absorb{merge, bytes_of("m"), page.records, bytes_of("x")}).code, ReplyCode::invalid);
+  world.apply(kLeft, Absorb{merge, bytes_of("m"), page.records, page.next});
+  world.collect(kLeft);
+  EXPECT_EQ(stored_pairs(world, kLeft), 2U);
+  world.apply(kLeft, Release{merge});
+  EXPECT_EQ(stored_pairs(world, kLeft), 1U);
+}
+
+TEST(RangeStateMachine, AReplacementGetsThePairsOfItsIntervalButNoSeal) {
+  RangeWorld world(1);
+  world.apply(kLeft, Put{{{bytes_of("a")}, {bytes_of("x")}, {bytes_of("y")}}});
+  world.apply(kRight, Seal{split_in_two(world), 100});
+  world.collect(kRight);
+  env::RecordBatch batch;
+  const RangeStateMachine::Inheritance pairs{world.state_machine(kRight).records().space(), world.state_machine(kRight).state()};
+  RangeStateMachine::bootstrap({.id = RangeId(3), .start = "y", .version = 9}, &pairs, batch);
+  world.write(std::move(batch));
+  world.open(RangeId(3));
+  EXPECT_EQ(stored_pairs(world, RangeId(3)), 1U);
+  EXPECT_FALSE(world.state_machine(RangeId(3)).state().is_sealed());
+}
+
+TEST(RangeStateMachine, CollectsManyEntriesInSeveralCalls) {
+  RangeWorld world(1);
+  for (const ByteView key : {"a", "a", "a"}) {
+    world.apply(kLeft, put_of(key, std::string(2U << 20, 'v')));
+  }
+  env::RecordBatch batch;
+  EXPECT_EQ(world.state_machine(kLeft).collect(LogIndex(4), batch), LogIndex(3));
+  EXPECT_EQ(world.state_machine(kLeft).collect(LogIndex(4), batch), LogIndex(4));
+  EXPECT_LT(sizeof(RangeStateMachine), 1024U) << "a node has thousands of idle ones";
+}
+
+TEST(RangeReader, RefusesKeysThatTheRangeHasGivenAway) {
+  RangeWorld world(1);
+  split_in_two(world);
+  EXPECT_EQ(world.read(kLeft, Get{{bytes_of("x")}}).code, ReplyCode::key_not_in_range);
+  EXPECT_EQ(world.read(kLeft, Scan{.to = bytes_of("x"), .limit = 1, .is_backward = true}).code, ReplyCode::key_not_in_range);
+  EXPECT_EQ(world.read(kLeft, Scan{.to = bytes_of("m"), .limit = 1, .is_backward = true}).code, ReplyCode::done);
+  EXPECT_EQ(world.state_machine(kLeft).state().refusal_of({kLeft, 1, Scan{}}).value().code, ReplyCode::version_mismatch);
+}
+
+TEST(RangeReader, ADumpShowsOneMomentAndGivesNoPageTwice) {
+  RangeWorld world(1, 1);
+  world.apply(kLeft, Put{{{bytes_of("a")}, {bytes_of("x"), bytes_of("old")}, {bytes_of("y")}}});
+  const Reply first = world.read(kLeft, Dump{});
+  world.apply(kLeft, put_of("x", "new"));
+  split_in_two(world);
+  const Reply second = world.read(kLeft, Dump{.view = first.view});
+  EXPECT_EQ(second.pairs.at(0).value.view(), "old");
+  EXPECT_EQ(second.ranges.at(0).version, 1U);
+  EXPECT_EQ(world.read(kLeft, Dump{.view = first.view}).code, ReplyCode::mismatch);
+  world.loop.pass(std::chrono::seconds(31));
+  EXPECT_EQ(world.read(kLeft, Dump{.view = second.view}).code, ReplyCode::mismatch);
+}
+
+TEST(RangeReader, ComputesChecksumsAndLimitsReplies) {
+  RangeWorld world(1);
+  world.apply(kLeft, put_of("1234", "56789"));
+  EXPECT_EQ(world.read(kLeft, Checksum{}).checksum.crc, 0x995DC9BBDF1939FAULL);  // the check value of CRC-64/XZ
+  world.apply(kLeft, put_of("big", std::string(1U << 20, 'v')));
+  EXPECT_EQ(world.read(kLeft, Get{std::vector(63, bytes_of("big"))}).pairs.size(), 63U);
+  EXPECT_EQ(world.read(kLeft, Get{std::vector(65, bytes_of("big"))}).code, ReplyCode::invalid);
+}
+
+TEST(RangeReader, TheLoopReadsABoundedAmountInOneIteration) {
+  RangeWorld world(1);
+  world.apply(kLeft, put_of("key", std::string(50'000, 'v')));
+  std::deque<std::optional<Reply>> replies;
+  const auto count_inline = [&] {
+    std::size_t count = 0;
+    for (int i = 0; i < 400; ++i) {
+      world.reader->read(world.state_machine(kLeft), world.request(kLeft, Get{{bytes_of("key")}}),
+                         world.store_in<Reply&&>(replies.emplace_back()));
+      count += replies.back().has_value() ? 1U : 0U;
+    }
+    for (std::optional<Reply>& reply : replies) {
+      EXPECT_EQ(world.wait_for(reply).pairs.size(), 1U);
+    }
+    replies.clear();
+    return count;
+  };
+  for (int iteration = 0; iteration < 2; ++iteration) {
+    const std::size_t count = count_inline();
+    EXPECT_GT(count, 10U);
+    EXPECT_LT(count, 100U);
+  }
+}
+
+TEST(RangeReader, MeasuresEvenPartsAndABoundedNumberOfExpiredKeys) {
+  RangeWorld world(1);
+  Put put;
+  for (int key = 10'000; key < 20'000; ++key) {
+    put.pairs.push_back({bytes_of(std::to_string(key)), bytes_of("12345"), 5});
+  }
+  world.apply(kLeft, put);
+  EXPECT_TRUE(world.measure(kLeft, 100'000).split_keys.empty());
+  const std::vector<Buffer> keys = world.measure(kLeft, 30'000).split_keys;
+  ASSERT_EQ(keys.size(), 3U);
+  EXPECT_NEAR(std::stoi(std::string(keys[1].view())), 15'000, 100);
+
+  world.unix_ms += 5'000;
+  world.collect(kLeft);
+  Measured measured = world.measure(kLeft, 1).measured;
+  EXPECT_EQ(measured.size_bytes, 0U);
+  EXPECT_LT(measured.expired.size(), put.pairs.size());
+  EXPECT_EQ(measured.next_expiry_s, world.unix_ms / 1000);
+}
+
+}  // namespace
+}  // namespace quorate::ranges

@@ -1,0 +1,280 @@
+#include "ranges/tikv/command_dispatcher.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/name_list.h"
+#include "base/text.h"
+#include "ranges/tikv/raw_messages.h"
+#include "ranges/tikv/txn_requests.h"
+#include "ranges/tikv/txn_responses.h"
+
+namespace quorate::ranges::tikv {
+namespace {
+
+
+// The pauses double from the first to the longest.
+constexpr Duration kFirstPause = std::chrono::milliseconds(2);
+constexpr Duration kLongestPause = std::chrono::milliseconds(128);
+constexpr int kMaxPauses = 20;
+
+constexpr std::size_t kMaxFreeSlots = 4096;
+
+// A busy node reads the clock only for one of so many commands. A prime, because clients repeat short patterns.
+constexpr std::uint32_t kCommandsOfSample = 31;
+constexpr std::size_t kFewCommands = 4;
+
+}  // namespace
+
+void CommandDispatcher::start(const Command& command, Buffer message, rpc::Call& call, Stream* stream, std::uint64_t id) {
+  ++counts_.commands[index_of(command)];
+  if (free_.empty()) {
+    free_.emplace_front(*this);
+    free_.front().self = free_.begin();
+  }
+  Slot& slot = free_.front();
+  std::list<Slot>& list = stream == nullptr ? unary_ : stream->slots_;
+  list.splice(list.end(), free_, slot.self);
+  ++pending_;
+  slot.call = &call;
+  slot.stream = stream;
+  slot.id = id;
+  slot.command = &command;
+  slot.message = std::move(message);
+  slot.pauses = 0;
+  slot.timed_for = pending_ <= kFewCommands               ? 1
+                   : ++since_sample_ == kCommandsOfSample ? std::exchange(since_sample_, 0U)
+                                                          : 0;
+  if (slot.timed_for != 0) {
+    slot.began = context_.clock.now();
+  }
+  slot.can_commit = false;
+  if (stream == nullptr) {
+    call.owner = &slot;
+  }
+  submit(slot);
+}
+
+Result<DecodedCommand> CommandDispatcher::decode(const Slot& slot) const {
+  if (slot.command->key_space() != context_.kind) {
+    return quorate::fail(ErrorCode::invalid, std::string(wrong_port_text(context_.kind)));
+  }
+  if (const RawCommand* const raw = std::get_if<RawCommand>(&slot.command->kind)) {
+    return decode_command(*raw, slot.message);
+  }
+  const bool is_unary = slot.stream == nullptr;
+  return decode_command(
+      std::get<TxnCommand>(slot.command->kind), slot.message,
+      {.is_unary = is_unary, .is_client_go = !is_unary || slot.call->metadata("user-agent").contains("grpc-go")});
+}
+
+void CommandDispatcher::submit(Slot& slot) {
+  Result<DecodedCommand> decoded = decode(slot);
+  if (!decoded) {
+    fail(slot, rpc::Code::invalid_argument, decoded.error().text);
+    return;
+  }
+  slot.range = decoded->request.range;
+  slot.is_read = decoded->request.is_read();
+  slot.can_commit = decoded->can_commit;
+  const std::size_t weight = 1 + decoded->keys / kKeysLikeCommand;
+  weight_ += weight - std::exchange(slot.weight, weight);
+  if (decoded->does_nothing) {
+    respond(slot, {});
+  } else if (!decoded->store.is_none() && decoded->store != context_.self) {
+    redirect(slot, store_not_match(decoded->store, context_.self));
+  } else if (weight_ > kMaxCommands || context_.requests.bytes() > kMaxRequestBytes) {
+    redirect(slot, not_ready(slot.range, "quorate: this node has too many requests in progress"));
+  } else if (!unavailable_.contains(slot.range) || !refuse_without_majority(slot)) {
+    slot.ticket = context_.ranges.submit(std::move(decoded->request), slot.call->deadline(),
+                                         ReplyCallback::to<&Slot::on_reply>(&slot), decoded->lock_wait);
+  }
+}
+
+void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
+  slot.ticket = 0;
+  switch (reply.code) {
+    case ReplyCode::done:
+    case ReplyCode::mismatch: handle_result(slot, reply); break;
+    case ReplyCode::version_mismatch:
+      redirect(slot, reply.ranges.empty() ? region_not_found(slot.range) : epoch_not_match(reply.ranges));
+      break;
+    case ReplyCode::key_not_in_range:
+      redirect(slot, reply.ranges.empty() ? region_not_found(slot.range)
+                                          : key_not_in_region(reply.ranges.front(), reply.next.view()));
+      break;
+    case ReplyCode::not_leader: redirect(slot, not_leader(slot.range, reply.leader, {})); break;
+    case ReplyCode::no_replica: redirect(slot, region_not_found(slot.range)); break;
+    case ReplyCode::sealed: pause(slot, merging(slot.range)); break;
+    case ReplyCode::busy: pause(slot, not_ready(slot.range, "quorate: the range is busy")); break;
+    case ReplyCode::invalid: fail(slot, rpc::Code::invalid_argument, "quorate: " + reply.reason); break;
+    case ReplyCode::unavailable:
+      if (context_.is_stopping || !refuse_without_majority(slot)) {
+        redirect(slot, not_leader(slot.range, NodeId(), "quorate: " + reply.reason));
+      }
+      break;
+    case ReplyCode::unknown: handle_unknown(slot); break;
+  }
+}
+
+/// A result that has changed nothing can be dropped, and made again later. So can the values of pessimistic locks. A
+/// successful compare-and-swap returns only a value that the client has sent.
+void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
+  const TxnCommand* const txn = std::get_if<TxnCommand>(&slot.command->kind);
+  const bool can_repeat =
+      slot.is_read || reply.code == ReplyCode::mismatch || (txn != nullptr && *txn == TxnCommand::lock_keys);
+  if (can_repeat && reply.size_bytes() >= UnreadResponses::kLargeBytes && context_.responses.is_full(*slot.call)) {
+    pause(slot, not_ready(slot.range, kNotRead));
+  } else if (txn != nullptr) {
+    respond(slot, encode_result(*txn, reply.transactional(), slot.can_commit));
+  } else {
+    respond(slot, encode_result(std::get<RawCommand>(slot.command->kind), reply));
+  }
+}
+
+/// Each write of a transaction can be repeated. But if the repetitions of a commit fail too, the client must know that
+/// the first one may have succeeded. client-go remembers that only after a gRPC error; so the whole stream has to end.
+void CommandDispatcher::handle_unknown(Slot& slot) {
+  unavailable_.insert(slot.range);
+  const std::string text = "quorate: range " + std::to_string(slot.range.value()) +
+                           " has not confirmed the write in time; it may still take effect";
+  if (context_.kind == KeySpaceKind::raw) {
+    fail(slot, rpc::Code::unknown, text);
+  } else if (slot.can_commit) {
+    ++counts_.failures;
+    end_call(slot, rpc::Code::unavailable, text);
+  } else {
+    redirect(slot, stale_command(text));
+  }
+}
+
+void CommandDispatcher::pause(Slot& slot, const RegionError& otherwise) {
+  if (slot.pauses == kMaxPauses || context_.is_stopping) {
+    redirect(slot, otherwise);
+    return;
+  }
+  const Duration time = std::min<Duration>(kFirstPause * (1 << slot.pauses++), kLongestPause);
+  slot.timer.arm(context_.clock.now() + time);
+}
+
+void CommandDispatcher::resume(Slot& slot) {
+  if (context_.responses.is_full(*slot.call)) {
+    pause(slot, not_ready(slot.range, kNotRead));
+  } else {
+    submit(slot);
+  }
+}
+
+/// A node that reaches most others knows that the range is down, and tells the caller. A node that does not may itself
+/// be cut off. It sends the client to the other replicas; after any other error the client would come back here.
+bool CommandDispatcher::refuse_without_majority(Slot& slot) {
+  const RangeEntry* const entry = context_.ranges.range_table().find(slot.range);
+  if (entry == nullptr) {
+    unavailable_.erase(slot.range);
+    return false;
+  }
+  const std::vector<NodeId>& voters = context_.ranges.view_of(*entry).descriptor->voters;
+  const std::vector<NodeView> nodes = context_.ranges.nodes();
+  constexpr auto kUp = NodeView::Health::up;
+  std::vector<std::string> missing;
+  for (const NodeId voter : voters) {
+    const auto node = std::ranges::find(nodes, voter, &NodeView::id);
+    if (node == nodes.end() || node->health != kUp) {
+      missing.push_back(node == nodes.end() ? hex(voter.value()) : node->name);
+    }
+  }
+  if (2 * missing.size() < voters.size()) {
+    unavailable_.erase(slot.range);
+    return false;
+  }
+  unavailable_.insert(slot.range);
+  const std::string text = "quorate: range " + std::to_string(slot.range.value()) +
+                           " has no majority: this node cannot reach " + list_of_names(missing);
+  if (2 * static_cast<std::size_t>(std::ranges::count(nodes, kUp, &NodeView::health)) > nodes.size()) {
+    fail(slot, rpc::Code::unavailable, text);
+  } else {
+    redirect(slot, not_leader(slot.range, NodeId(), text));
+  }
+  return true;
+}
+
+// ---- the end of a command
+
+void CommandDispatcher::respond(Slot& slot, std::string response) {
+  rpc::Call& call = *slot.call;
+  Stream* const stream = slot.stream;
+  const std::uint64_t id = slot.id;
+  const Command& command = *slot.command;
+  release(slot);
+  if (stream == nullptr) {
+    context_.responses.finish(call, std::move(response));
+  } else {
+    stream->on_response(id, command, std::move(response));
+  }
+}
+
+void CommandDispatcher::redirect(Slot& slot, const RegionError& error) {
+  ++counts_.region_errors[error.name];
+  respond(slot, encode_region_error(error));
+}
+
+void CommandDispatcher::fail(Slot& slot, rpc::Code code, std::string_view text) {
+  ++counts_.failures;
+  std::optional<std::string> response;
+  if (const RawCommand* const raw = std::get_if<RawCommand>(&slot.command->kind)) {
+    response = encode_failure(*raw, text);
+  } else if (!slot.can_commit || code == rpc::Code::invalid_argument) {  // else an earlier copy may have committed
+    response = encode_failure(std::get<TxnCommand>(slot.command->kind), text);
+  }
+  if (response) {
+    respond(slot, std::move(*response));
+  } else if (slot.stream != nullptr) {
+    respond(slot, encode_region_error(fatal_error(text)));
+  } else {
+    end_call(slot, code, text);
+  }
+}
+
+void CommandDispatcher::end_call(Slot& slot, rpc::Code code, std::string_view text) {
+  rpc::Call& call = *slot.call;
+  Stream* const stream = slot.stream;
+  release(slot);
+  if (stream == nullptr) {
+    call.finish(code, text);
+  } else {
+    stream->on_broken(code, text);
+  }
+}
+
+void CommandDispatcher::abandon(Slot& slot) {
+  if (slot.ticket != 0) {
+    context_.ranges.abandon(std::exchange(slot.ticket, 0));
+  }
+  slot.timer.cancel();
+  release(slot);
+}
+
+void CommandDispatcher::abandon(std::list<Slot>& slots) {
+  while (!slots.empty()) {
+    abandon(slots.front());
+  }
+}
+
+void CommandDispatcher::release(Slot& slot) {
+  if (slot.timed_for != 0) {
+    counts_.times.add(context_.clock.now() - slot.began, slot.timed_for);
+  }
+  --pending_;
+  weight_ -= std::exchange(slot.weight, 0);
+  slot.message = {};
+  free_.splice(free_.begin(), slot.stream == nullptr ? unary_ : slot.stream->slots_, slot.self);
+  if (free_.size() > kMaxFreeSlots) {
+    free_.pop_back();
+  }
+}
+
+}  // namespace quorate::ranges::tikv

@@ -1,0 +1,133 @@
+#pragma once
+// The commands in progress on a node, whether unary or from a stream.
+//
+// Invariants:
+//   1. A region error means that the command had no effect, because clients send it again. A raw write with an unknown
+//      outcome gets an error in its own response. A gRPC error would not do: client-go repeats the write after it.
+//      For a command that can commit a transaction it is the reverse: see handle_unknown().
+//   2. A command that meets a merge or a full queue is tried again here, for about two seconds.
+//   3. The memory of requests is bounded for the node, and that of unread answers for each connection.
+//   4. Waiting allocates nothing, because the slots are reused.
+// Owned by the Api, on the loop.
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "base/histogram.h"
+#include "env/timer.h"
+#include "net/rpc/server.h"
+#include "ranges/tikv/command.h"
+#include "ranges/tikv/context.h"
+#include "ranges/tikv/regions.h"
+
+namespace quorate::ranges::tikv {
+
+struct CommandCounts {
+  std::array<std::uint64_t, kCommandCount> commands{};
+  std::map<std::string_view, std::uint64_t> region_errors{{"epoch_not_match", 0}, {"not_leader", 0}};
+  std::uint64_t failures = 0;
+  Histogram times{kFineLatencyBounds};  ///< sampled while many commands are in progress
+};
+
+class CommandDispatcher {
+  struct Slot;
+
+ public:
+  /// Further commands get a region error at once. A command counts once more for each kKeysLikeCommand keys.
+  static constexpr std::size_t kMaxCommands = 65'536;
+  static constexpr std::size_t kKeysLikeCommand = 32;
+  static constexpr std::size_t kMaxRequestBytes = 256U << 20;
+
+  /// Gets the answers to the commands of one stream.
+  class Stream {
+   public:
+    virtual ~Stream() = default;
+    /// May be called inside start().
+    virtual void on_response(std::uint64_t id, const Command& command, std::string response) = 0;
+    /// A command gets no answer. The stream must end with this error in this loop iteration.
+    virtual void on_broken(rpc::Code code, std::string_view text) = 0;
+    [[nodiscard]] std::size_t pending() const { return slots_.size(); }
+
+   private:
+    friend class CommandDispatcher;
+    std::list<Slot> slots_;
+  };
+
+  explicit CommandDispatcher(Context& context) : context_(context) {}
+  ~CommandDispatcher() { abandon(unary_); }
+  CommandDispatcher(const CommandDispatcher&) = delete;
+  CommandDispatcher& operator=(const CommandDispatcher&) = delete;
+
+  /// `stream` is null for a unary call, which is then ended with the answer.
+  void start(const Command& command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0);
+  /// The stream gets no more answers.
+  void abandon(Stream& stream) { abandon(stream.slots_); }
+
+  [[nodiscard]] std::size_t pending() const { return pending_; }
+  [[nodiscard]] const CommandCounts& counts() const { return counts_; }
+
+ private:
+  struct Slot final : rpc::CallOwner {
+    explicit Slot(CommandDispatcher& all)
+        : commands(&all), timer(all.context_.loop, Callback<>::to<&Slot::on_pause_over>(this)) {}
+    void on_reply(std::uint64_t, const Reply& reply) { commands->handle_reply(*this, reply); }
+    void on_pause_over(std::uint64_t) { commands->resume(*this); }
+    void on_call_gone(rpc::Call& /*call*/) override { commands->abandon(*this); }
+
+    CommandDispatcher* const commands;
+    std::list<Slot>::iterator self;
+    rpc::Call* call = nullptr;
+    Stream* stream = nullptr;
+    std::uint64_t id = 0;
+    const Command* command = nullptr;
+    Buffer message;  ///< kept for another attempt
+    RangeId range;
+    bool is_read = false;
+    bool can_commit = false;
+    std::size_t weight = 0;
+    int pauses = 0;
+    std::uint32_t timed_for = 0;  ///< the number of commands for which its time counts; 0: `began` is not set
+    Instant began;
+    Ticket ticket = 0;  ///< 0 while the timer is armed
+    env::Timer timer;
+  };
+
+  [[nodiscard]] Result<DecodedCommand> decode(const Slot& slot) const;
+  void submit(Slot& slot);
+  void handle_reply(Slot& slot, const Reply& reply);
+  void handle_result(Slot& slot, const Reply& reply);
+  void handle_unknown(Slot& slot);
+  /// Tries again after a pause. After the last pause the client gets `otherwise`.
+  void pause(Slot& slot, const RegionError& otherwise);
+  void resume(Slot& slot);
+  /// Answers the command, if this node cannot reach a majority of its range.
+  [[nodiscard]] bool refuse_without_majority(Slot& slot);
+
+  // Each of these ends the command.
+  void respond(Slot& slot, std::string response);
+  void redirect(Slot& slot, const RegionError& error);
+  void fail(Slot& slot, rpc::Code code, std::string_view text);
+  void end_call(Slot& slot, rpc::Code code, std::string_view text);
+  void abandon(Slot& slot);
+  void release(Slot& slot);
+
+  void abandon(std::list<Slot>& slots);
+
+  Context& context_;
+  std::list<Slot> unary_;
+  std::list<Slot> free_;
+  std::size_t pending_ = 0;
+  std::size_t weight_ = 0;  ///< of the pending commands
+  /// Ranges for which a command has waited in vain. While they lack a majority, further commands do not wait.
+  std::set<RangeId> unavailable_;
+  std::uint32_t since_sample_ = 0;
+  CommandCounts counts_;
+};
+
+}  // namespace quorate::ranges::tikv

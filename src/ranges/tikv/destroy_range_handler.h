@@ -1,0 +1,58 @@
+#pragma once
+// Tikv.UnsafeDestroyRange: erases all versions and locks of an interval, one range after the other.
+//
+// The call names no range, and a client sends it to each node. Each node erases the whole interval through the ranges'
+// leaders, because leaders may change meanwhile. The caller promises not to use these keys during the call.
+// Owned by the Api, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <string>
+#include <string_view>
+
+#include "env/timer.h"
+#include "net/rpc/server.h"
+#include "ranges/tikv/context.h"
+
+namespace quorate::ranges::tikv {
+
+class DestroyRangeHandler {
+ public:
+  static constexpr std::size_t kMaxCalls = 16;
+
+  explicit DestroyRangeHandler(Context& context) : context_(context) {}
+  ~DestroyRangeHandler();
+  DestroyRangeHandler(const DestroyRangeHandler&) = delete;
+  DestroyRangeHandler& operator=(const DestroyRangeHandler&) = delete;
+
+  /// Ends the call, now or later.
+  void serve(rpc::Call& call, ByteView message);
+
+ private:
+  struct Walk final : rpc::CallOwner {
+    explicit Walk(DestroyRangeHandler& all) : handler(&all), timer(all.context_.loop, Callback<>::to<&Walk::step>(this)) {}
+    void step(std::uint64_t);
+    void on_reply(std::uint64_t, const Reply& reply);
+    void on_call_gone(rpc::Call& call) override;
+    void try_again();
+    // These two destroy this object.
+    void finish(std::string_view error);
+    void forget();
+
+    DestroyRangeHandler* const handler;
+    std::list<Walk>::iterator self;
+    rpc::Call* call = nullptr;
+    std::string from;  ///< the plain keys that are left
+    std::string to;
+    std::string step_to;  ///< the end of the step under way
+    Instant until;        ///< for the present range
+    env::Timer timer;
+    Ticket ticket = 0;
+  };
+
+  Context& context_;
+  std::list<Walk> walks_;
+};
+
+}  // namespace quorate::ranges::tikv

@@ -1,0 +1,67 @@
+#pragma once
+// This node's wall clock, unless it is far ahead of most others. Timestamps never go back, so one wrong clock must not
+// carry them forward.
+//
+// The links measure the offsets of the other clocks. After a jump of this node's clock those are wrong for a moment. So
+// the last comparison goes on by the monotonic clock, until every link has measured again. A value.
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/time.h"
+
+namespace quorate::ranges {
+
+class ClockSkewGuard {
+ public:
+  static constexpr std::int64_t kToleranceMs = 10'000;
+
+  /// `measured_within`: a link that is up has measured its offset within this time.
+  ClockSkewGuard(Instant now, WallTime wall, Duration measured_within)
+      : measured_within_(measured_within), own_ms_(wall.unix_ms - ms_of(now)), compare_at_(now) {}
+
+  /// Call it before each use. True if compare() is due.
+  [[nodiscard]] bool observe(Instant now, WallTime wall) {
+    const std::int64_t own_ms = wall.unix_ms - ms_of(now);
+    if (own_ms > own_ms_ + kToleranceMs || own_ms < own_ms_ - kToleranceMs) {
+      compare_at_ = now + measured_within_;
+    }
+    own_ms_ = own_ms;
+    return now >= compare_at_;
+  }
+  /// `offsets_ms`: the other clocks minus this node's.
+  void compare(Instant now, std::vector<std::int64_t> offsets_ms) {
+    offsets_ms.push_back(0);
+    std::ranges::sort(offsets_ms);
+    medians_ = {own_ms_ + offsets_ms[(offsets_ms.size() - 1) / 2], own_ms_ + offsets_ms[offsets_ms.size() / 2]};
+    compare_at_ = now + measured_within_ / 16;
+  }
+
+  [[nodiscard]] bool is_compared() const { return medians_.has_value(); }
+  /// Never after `wall`. Of two clocks the earlier one counts.
+  [[nodiscard]] WallTime time(Instant now, WallTime wall) const {
+    return medians_ && own_ms_ > medians_->lower_ms + kToleranceMs ? WallTime{ms_of(now) + medians_->lower_ms} : wall;
+  }
+  /// How far `unix_ms` is ahead of most clocks; 0 if it is not, or they are unknown.
+  [[nodiscard]] std::int64_t lead_ms(Instant now, std::int64_t unix_ms) const {
+    return medians_ ? std::max<std::int64_t>(unix_ms - ms_of(now) - medians_->upper_ms, 0) : 0;
+  }
+
+ private:
+  /// Like `own_ms_`: a wall clock minus the monotonic clock.
+  struct Medians {
+    std::int64_t lower_ms = 0;
+    std::int64_t upper_ms = 0;
+  };
+  [[nodiscard]] static std::int64_t ms_of(Instant now) { return (now - Instant()) / std::chrono::milliseconds(1); }
+
+  Duration measured_within_;
+  std::int64_t own_ms_;
+  Instant compare_at_;
+  std::optional<Medians> medians_;
+};
+
+}  // namespace quorate::ranges

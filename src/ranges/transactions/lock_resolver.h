@@ -1,0 +1,54 @@
+#pragma once
+// Ends other transactions' locks for the server itself: it asks each lock's primary, and commits or rolls back the lock
+// (Peng and Dabek, "Large-scale Incremental Processing", 2.2). It runs on any node.
+//
+// Invariant: a prewritten lock ends only as its primary has ended.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ranges/transactions/timestamp_oracle.h"
+
+namespace quorate::ranges {
+
+class LockResolver {
+ public:
+  using To = Callback<const Result<bool>&>;
+  enum class Ends : std::uint8_t {
+    expired,  ///< a live transaction keeps its locks
+    all,      ///< for locks below the fence
+  };
+
+  LockResolver(TransactionContext& shared, TimestampOracle& oracle) : shared_(shared), oracle_(oracle) {}
+
+  /// See Transactions::resolve().
+  Ticket resolve(std::vector<mvcc::Lock> locks, Ends ends, Instant deadline, To to);
+
+ private:
+  struct Resolving {
+    std::vector<mvcc::Lock> locks{};             ///< those that are left; the last one is next
+    mvcc::Timestamp now = 0;                     ///< by which TTLs are judged; 0: not known yet
+    std::optional<mvcc::Timestamp> commit_ts{};  ///< of the last lock's transaction; 0: it is rolled back
+    std::size_t sent = 0;                        ///< so many of the last locks are in the write under way
+    bool is_paused = false;
+    bool has_left_some = false;
+    std::string reason = "no timestamp came, or too many calls wait";
+  };
+  using Calls = service::PendingCalls<Resolving, Result<bool>>;
+
+  void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
+  void proceed(Calls::Call& call);
+  [[nodiscard]] mvcc::Operation write_for(Resolving& call, const Descriptor& range) const;
+  void on_status(std::uint64_t ticket, const Reply& reply);
+  void on_written(std::uint64_t ticket, const Reply& reply);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
+
+  TransactionContext& shared_;
+  TimestampOracle& oracle_;
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&LockResolver::on_sweep>(this)};
+};
+
+}  // namespace quorate::ranges

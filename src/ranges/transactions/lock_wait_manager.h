@@ -1,0 +1,84 @@
+#pragma once
+// Lets requests for pessimistic locks wait at the range's leader, and tells the directory's leader who waits for whom.
+// The writes that end locks pass through it, and wake them.
+//
+//   submitted --> waiting --> delayed      A release wakes the oldest transaction that waits for the key. The others
+//       ^------------+-----------+         are delayed: they stay in the queue until the next release, or a short time.
+//
+// A woken request is submitted again. After a commit it ends with a WriteConflict, as in TiKV: the client takes a new
+// `for_update_ts` and comes back.
+// Invariants:
+//   1. Nothing here is needed for safety. A missed release only makes a request wait for its time.
+//   2. The end of a wait is sent before any client hears of it. So an edge that is over hardly ever closes a cycle.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "ranges/transactions/one_phase_committer.h"
+#include "ranges/transactions/wait_for_graph.h"
+
+namespace quorate::ranges {
+
+class LockWaitManager {
+ public:
+  LockWaitManager(TransactionContext& shared, const TimestampOracle& oracle, OnePhaseCommitter& one_phase)
+      : shared_(shared), context_(shared.context), oracle_(oracle), one_phase_(one_phase) {}
+
+  /// See Transactions::submit(). The request has an mvcc::Operation.
+  Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait = {});
+
+  void on_begin(NodeId from, BeginWait begin);
+  void on_end(NodeId from, const EndWait& end) { graph_.remove({from, end.call}); }
+  void on_deadlock(DeadlockDetected deadlock);
+  // ---- see Extension
+  void on_range_changed(const LocalRange& range);
+  void on_range_table_changed();
+
+ private:
+  enum class Stage : std::uint8_t { fresh, submitted, waiting, delayed };
+  struct Watched {
+    Request request{};               ///< its operation is kept only if it may wait
+    std::vector<Buffer> released{};  ///< see released_keys_of()
+    std::optional<Instant> until{};  ///< it may wait until then
+    Stage stage = Stage::fresh;
+    mvcc::Lock lock{};  ///< this and the next only in a queue
+    Instant due{};
+    [[nodiscard]] bool is_queued() const { return stage == Stage::waiting || stage == Stage::delayed; }
+  };
+  using Calls = service::PendingCalls<Watched, Reply>;
+  /// Range, key, start timestamp. The key points into Watched::lock.
+  using Place = std::tuple<RangeId, ByteView, mvcc::Timestamp, Ticket>;
+
+  [[nodiscard]] static Place place_of(const Calls::Call& call);
+  /// The oldest transaction first.
+  [[nodiscard]] std::vector<Ticket> queue_of(RangeId range, ByteView key) const;
+  void on_reply(std::uint64_t ticket, const Reply& reply);
+  void enqueue(Calls::Call& call, const mvcc::Lock& lock);
+  void end_wait(Calls::Call& call);
+  void dequeue(Calls::Call& call);
+  void wake(Calls::Call& call);
+  void on_released(RangeId range, ByteView key);
+  void set_due(Calls::Call& call, Instant due);
+  void on_timer(std::uint64_t);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
+  void on_abandon(std::uint64_t, Calls::Call& call);
+  void give_up(Calls::Call& call, mvcc::KeyError error);
+
+  TransactionContext& shared_;
+  Context& context_;
+  const TimestampOracle& oracle_;
+  OnePhaseCommitter& one_phase_;
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&LockWaitManager::on_sweep>(this),
+               Calls::OnAbandon::to<&LockWaitManager::on_abandon>(this)};
+  std::set<Place> queues_;
+  std::set<std::pair<Instant, Ticket>> due_;
+  WaitForGraph graph_;  ///< empty unless this node leads the directory
+  env::Timer timer_{context_.loop, Callback<>::to<&LockWaitManager::on_timer>(this)};
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,46 @@
+#pragma once
+// Finds old locks in the ranges that this node leads, for operators. A range's History only says that there may be one,
+// so a scan must confirm it.
+//
+// Invariant: it scans one range at a time, and wakes none whose locks it knows already.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "ranges/transactions/timestamp_oracle.h"
+
+namespace quorate::ranges {
+
+class OldLockMonitor {
+ public:
+  OldLockMonitor(TransactionContext& shared, const TimestampOracle& oracle) : shared_(shared), oracle_(oracle) {}
+
+  /// The range may have locks from now on.
+  void watch(RangeId range);
+  /// See Transactions.
+  [[nodiscard]] std::vector<OldLock> old_locks() const;
+
+ private:
+  struct Watched {
+    mvcc::GcState scanned{};     ///< when the last scan began
+    mvcc::Timestamp max_ts = 0;  ///< of that scan
+    std::optional<mvcc::Lock> lock{};
+    bool is_lock_requested = false;  ///< since the last look; that lock may not be there yet
+  };
+
+  void tick(std::uint64_t);
+  void scan_after(RangeId last);
+  void on_scanned(std::uint64_t range, const Reply& reply);
+  void schedule_tick();
+
+  TransactionContext& shared_;
+  const TimestampOracle& oracle_;
+  std::map<RangeId, Watched> watched_;
+  bool is_scanning_ = false;
+  env::Timer timer_{shared_.context.loop, Callback<>::to<&OldLockMonitor::tick>(this)};
+};
+
+}  // namespace quorate::ranges

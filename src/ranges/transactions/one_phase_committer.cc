@@ -1,0 +1,176 @@
+#include "ranges/transactions/one_phase_committer.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/injected_bug.h"
+
+namespace quorate::ranges {
+namespace {
+
+mvcc::Operation& operation_of(Request& request) { return std::get<mvcc::Operation>(request.operation); }
+
+/// One without mutations is invalid, and the key space says so.
+bool commits_in_one_phase(const Request& request) {
+  const auto* prewrite = request.transactional<mvcc::Prewrite>();
+  return prewrite != nullptr && prewrite->commit_ts != 0 && !prewrite->mutations.empty();
+}
+
+}  // namespace
+
+// ---- all requests -------------------------------------------------------------------------------------------
+
+Ticket OnePhaseCommitter::submit(Request request, Instant deadline, ReplyCallback to) {
+  const ReadSet read = read_set_of(operation_of(request));
+  note(request.range, read);
+  const bool is_blocked = read.ts != 0 && latches_.blocker_of(request.range, read, latches_.last()) != 0 &&
+                          !QUORATE_INJECTED_BUG(read_overtakes_one_phase);
+  if (!is_blocked && !commits_in_one_phase(request)) {
+    return shared_.key_space.submit(std::move(request), deadline, to);
+  }
+  const std::size_t bytes = request.size_bytes();
+  const auto [ticket, call] = calls_.add({std::move(request), latches_.last()}, deadline, to, bytes);
+  if (call != nullptr) {
+    proceed(*call);
+  }
+  return ticket;
+}
+
+/// A scan of a range without an entry needs no note: the next commit there takes a new timestamp.
+void OnePhaseCommitter::note(RangeId range, const ReadSet& read) {
+  if (!read.interval) {
+    latches_.note(read);
+  } else if (const auto led = led_.find(range); led != led_.end()) {
+    led->second.scan_ts = std::max(led->second.scan_ts, read.ts);
+  }
+}
+
+void OnePhaseCommitter::proceed(Calls::Call& call) {
+  call.blocker = latches_.blocker_of(call.request.range, read_set_of(operation_of(call.request)), call.last);
+  if (call.blocker != 0) {
+    context_.trace("transactions.read_waits_for_commit", call.request.range);
+    blocked_.emplace(call.blocker, call.ticket);
+  } else if (commits_in_one_phase(call.request)) {
+    begin_commit(call);
+  } else {
+    call.is_submitted = true;
+    Request request{call.request.range, call.request.version, std::move(call.request.operation)};
+    shared_.key_space.submit(std::move(request), call.deadline, ReplyCallback::to<&OnePhaseCommitter::on_reply>(this, call.ticket));
+  }
+}
+
+void OnePhaseCommitter::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
+  if (status == CallStatus::pending) {
+    return;
+  }
+  const bool is_unknown = call.is_submitted && !call.request.is_read();
+  const std::string range = "range " + std::to_string(call.request.range.value());
+  blocked_.erase({call.blocker, call.ticket});
+  calls_.finish(call, {.code = is_unknown ? ReplyCode::unknown : ReplyCode::unavailable,
+                       .reason = is_unknown ? "time-out: the write to " + range + " may still take effect"
+                                         : range + " has not served the request: it or the directory has no "
+                                                   "majority, or too many requests wait"});
+}
+
+void OnePhaseCommitter::on_abandon(std::uint64_t, Calls::Call& call) {
+  blocked_.erase({call.blocker, call.ticket});
+  calls_.erase(call.ticket);
+}
+
+void OnePhaseCommitter::on_range_changed(const LocalRange& range) {
+  if (shared_.led(range.id) == nullptr && !QUORATE_INJECTED_BUG(one_phase_forgets_other_leaders)) {
+    led_.erase(range.id);
+  }
+}
+
+// ---- commits ------------------------------------------------------------------------------------------------
+
+void OnePhaseCommitter::begin_commit(Calls::Call& call) {
+  const Request& request = call.request;
+  const mvcc::Prewrite& prewrite = *request.transactional<mvcc::Prewrite>();
+  const LocalRange* range = shared_.led(request.range);
+  if (range == nullptr || range->descriptor().version != request.version) {
+    // A read waits for a leader and for its state, or brings the right refusal.
+    const mvcc::Get probe{.keys = {prewrite.mutations.front().key}, .snapshot = {.ts = mvcc::kLatest}};
+    shared_.key_space.submit({request.range, request.version, mvcc::Operation(probe)}, call.deadline,
+                             ReplyCallback::to<&OnePhaseCommitter::on_probed>(this, call.ticket));
+    return;
+  }
+  LedRange& led = led_[range->id];
+  if ((led.term != range->term && !QUORATE_INJECTED_BUG(one_phase_forgets_other_leaders)) || led.term.is_none() ||
+      led.version != request.version) {
+    led = {.term = range->term, .version = request.version};
+  }
+  std::vector<Buffer> keys;
+  keys.reserve(prewrite.mutations.size());
+  mvcc::Timestamp read_ts = led.scan_ts;
+  for (const mvcc::Mutation& mutation : prewrite.mutations) {
+    keys.push_back(mutation.key);
+    read_ts = std::max(read_ts, latches_.read_ts(mutation.key.view()));
+  }
+  const Latches::Id latch = latches_.take(range->id, std::move(keys));
+  committing_[latch] = {call.ticket, range->id, range->term, request.version};
+  const mvcc::Timestamp known = std::max(oracle_.highest(), highest_timestamp_of(operation_of(call.request)));
+  if (led.knows_all_reads && (read_ts <= known || QUORATE_INJECTED_BUG(one_phase_ignores_reads))) {
+    propose(latch, call);
+  } else {
+    ++shared_.counts.one_phase_rounds;
+    oracle_.request_timestamps(1, 0, call.deadline, TimestampTo::to<&OnePhaseCommitter::on_timestamp>(this, latch));
+  }
+}
+
+void OnePhaseCommitter::on_probed(std::uint64_t ticket, const Reply& reply) {
+  if (reply.code != ReplyCode::done) {
+    calls_.pass(ticket, reply);
+  } else if (Calls::Call* call = calls_.find(ticket); call != nullptr) {
+    begin_commit(*call);
+  }
+}
+
+void OnePhaseCommitter::on_timestamp(std::uint64_t latch, const Result<mvcc::Timestamp>& ts) {
+  const Committing commit = committing_.at(latch);
+  Calls::Call* call = calls_.find(commit.ticket);
+  if (const auto led = led_.find(commit.range);
+      ts && led != led_.end() && led->second.term == commit.term && led->second.version == commit.version) {
+    led->second.knows_all_reads = true;
+  }
+  if (ts && call != nullptr) {
+    propose(latch, *call);
+    return;
+  }
+  release(latch);
+  if (!ts) {
+    calls_.pass(commit.ticket, {.code = ReplyCode::unavailable, .reason = ts.error().text});
+  }
+}
+
+void OnePhaseCommitter::propose(Latches::Id latch, Calls::Call& call) {
+  mvcc::Operation& operation = operation_of(call.request);
+  const mvcc::Timestamp commit_ts = std::max(oracle_.highest(), highest_timestamp_of(operation)) + 1;
+  std::get<mvcc::Prewrite>(operation).commit_ts = commit_ts;
+  latches_.set_commit_ts(latch, commit_ts);
+  call.is_submitted = true;
+  shared_.key_space.submit({call.request.range, call.request.version, std::move(call.request.operation)}, call.deadline,
+                           ReplyCallback::to<&OnePhaseCommitter::on_committed>(this, latch), committing_.at(latch).term);
+}
+
+void OnePhaseCommitter::on_committed(std::uint64_t latch, const Reply& reply) {
+  const Ticket ticket = committing_.at(latch).ticket;
+  if (reply.code == ReplyCode::done) {
+    ++(reply.transactional().commit_ts != 0 ? shared_.counts.one_phase_commits : shared_.counts.one_phase_fallbacks);
+  }
+  release(latch);
+  calls_.pass(ticket, reply);
+}
+
+void OnePhaseCommitter::release(Latches::Id latch) {
+  committing_.erase(latch);
+  latches_.release(latch);
+  for (auto one = blocked_.lower_bound({latch, 0}); one != blocked_.end() && one->first == latch;
+       one = blocked_.lower_bound({latch, 0})) {
+    proceed(calls_.at(blocked_.extract(one).value().second));
+  }
+}
+
+}  // namespace quorate::ranges

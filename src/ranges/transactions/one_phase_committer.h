@@ -1,0 +1,79 @@
+#pragma once
+// Chooses the timestamps of one-phase commits, and keeps reads from overtaking them. All requests pass through it.
+//
+// Invariants:
+//   1. A commit's timestamp is above every read of its keys that any leader has begun. For reads of earlier leaders,
+//   and
+//      of a merged range, the first commit in each term and version of a range takes a new timestamp.
+//   2. It is at most one above a timestamp that was handed out, or that the committing client has named. A read's
+//      timestamp is never used, so a reader cannot push a commit into the future.
+//   3. A commit is proposed only in the term for which its timestamp was chosen.
+//   4. A later read at or above it waits until it is executed, or that term is over.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "ranges/transactions/latches.h"
+#include "ranges/transactions/timestamp_oracle.h"
+
+namespace quorate::ranges {
+
+class OnePhaseCommitter {
+ public:
+  OnePhaseCommitter(TransactionContext& shared, TimestampOracle& oracle) : shared_(shared), context_(shared.context), oracle_(oracle) {}
+
+  /// Like KeySpace::submit(). The request has an mvcc::Operation.
+  Ticket submit(Request request, Instant deadline, ReplyCallback to);
+  /// See Extension.
+  void on_range_changed(const LocalRange& range);
+
+ private:
+  struct Held {
+    Request request{};
+    Latches::Id last = 0;     ///< the last latch when its read was noted
+    Latches::Id blocker = 0;  ///< the latch that it waits for
+    bool is_submitted = false;
+  };
+  using Calls = service::PendingCalls<Held, Reply>;
+  /// A range that has had a one-phase commit while this node leads it.
+  struct LedRange {
+    Term term{};
+    std::uint64_t version = 0;
+    bool knows_all_reads = false;  ///< it has got a timestamp in this term and version
+    mvcc::Timestamp scan_ts = 0;   ///< the highest of its scans
+  };
+  /// The commit that has a latch. It outlasts its call.
+  struct Committing {
+    Ticket ticket = 0;
+    RangeId range{};
+    Term term{};
+    std::uint64_t version = 0;
+  };
+
+  void note(RangeId range, const ReadSet& read);
+  void proceed(Calls::Call& call);
+  void begin_commit(Calls::Call& call);
+  void on_probed(std::uint64_t ticket, const Reply& reply);
+  void on_timestamp(std::uint64_t latch, const Result<mvcc::Timestamp>& ts);
+  void propose(Latches::Id latch, Calls::Call& call);
+  void on_committed(std::uint64_t latch, const Reply& reply);
+  void release(Latches::Id latch);
+  void on_reply(std::uint64_t ticket, const Reply& reply) { calls_.pass(ticket, reply); }
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
+  void on_abandon(std::uint64_t, Calls::Call& call);
+
+  TransactionContext& shared_;
+  Context& context_;
+  TimestampOracle& oracle_;
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&OnePhaseCommitter::on_sweep>(this),
+               Calls::OnAbandon::to<&OnePhaseCommitter::on_abandon>(this)};
+  Latches latches_;
+  std::map<Latches::Id, Committing> committing_;
+  std::set<std::pair<Latches::Id, Ticket>> blocked_;
+  std::map<RangeId, LedRange> led_;
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,62 @@
+#pragma once
+// Moves the safe point. Any node takes the wishes and holds of clients to the directory. The directory's leader raises
+// the fence, brings it to all ranges, and then raises the safe point to it.
+//
+// Invariant: nothing here is stored. A new leader sees a fence above the safe point, and begins that round again.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "ranges/transactions/resolve_locks_round.h"
+
+namespace quorate::ranges {
+
+class SafePointManager {
+ public:
+  SafePointManager(TransactionContext& shared, TimestampOracle& oracle, LockResolver& resolver)
+      : shared_(shared), context_(shared.context), oracle_(oracle), resolver_(resolver) {}
+
+  // ---- see Transactions
+  Ticket raise(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to);
+  Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
+  [[nodiscard]] SafePointStatus status() const;
+  /// See Extension.
+  void on_range_table_changed();
+
+ private:
+  struct Update {
+    mvcc::Timestamp at = 0;
+    std::optional<std::string> service_safe_point{};  ///< its name; nothing: a safe point
+    Duration ttl{};
+    bool is_paused = false;
+  };
+  using Calls = service::PendingCalls<Update, Result<mvcc::Timestamp>>;
+
+  void begin(Calls::Call& call);
+  void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
+  void on_update_written(std::uint64_t ticket, const service::Response& response);
+  [[nodiscard]] Result<mvcc::Timestamp> result_of(const Update& update) const;
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
+
+  void tick(std::uint64_t);
+  void tick_soon(std::uint64_t) { timer_.arm_no_later_than(context_.now()); }
+  void write(const TransactionCommand& command);
+  void on_written(std::uint64_t, const service::Response& response);
+
+  TransactionContext& shared_;
+  Context& context_;
+  TimestampOracle& oracle_;
+  LockResolver& resolver_;
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&SafePointManager::on_sweep>(this)};
+  std::unique_ptr<ResolveLocksRound> round_;
+  bool is_writing_ = false;
+  mvcc::Timestamp seen_txn_safe_point_ = 0;
+  Instant txn_safe_point_seen_at_;
+  env::Timer timer_{context_.loop, Callback<>::to<&SafePointManager::tick>(this)};
+};
+
+}  // namespace quorate::ranges

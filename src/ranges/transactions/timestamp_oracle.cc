@@ -1,0 +1,267 @@
+#include "ranges/transactions/timestamp_oracle.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/injected_bug.h"
+
+namespace quorate::ranges {
+namespace {
+
+/// After the last call, the window is extended for so many of its lengths. client-go asks every 2 s.
+constexpr int kWindowsKeptReady = 5;
+/// If no window was taken for so many lengths, no client is in a transaction. Then the time may jump.
+constexpr int kWindowsUntilIdle = 60;
+constexpr int kOracleRequestsPerElectionTimeout = 4;
+
+}  // namespace
+
+// ---- calls --------------------------------------------------------------------------------------------------
+
+Ticket TimestampOracle::request_timestamps(std::uint32_t count, mvcc::Timestamp floor, Instant deadline, TimestampTo to) {
+  if (count == 0 || count > kMaxTimestamps) {
+    return calls_.refuse(to, fail(ErrorCode::invalid, "count is " + std::to_string(count) + "; it must be 1 to " +
+                                                          std::to_string(kMaxTimestamps)));
+  }
+  if (mvcc::physical_ms_of(floor) >= kLastTimeMs) {
+    return calls_.refuse(to,
+                         fail(ErrorCode::invalid, "timestamp " + std::to_string(floor) + " is after the year 2200"));
+  }
+  const auto [ticket, call] = calls_.add({.count = count, .floor = floor}, deadline, to);
+  if (call != nullptr) {
+    place(*call);
+  }
+  return ticket;
+}
+
+void TimestampOracle::on_request(NodeId from, const TimestampRequest& message) {
+  if (!shared_.range_table.is_leader() || message.count == 0 || message.count > kMaxTimestamps) {
+    return;
+  }
+  const PendingRequest requested{.count = message.count, .floor = message.floor, .from = from, .call = message.call};
+  if (Calls::Call* call = calls_.add(requested, Instant::max(), {}).call; call != nullptr) {
+    place(*call);
+  }
+}
+
+void TimestampOracle::on_response(const TimestampResponse& give) {
+  if (give.call.incarnation == context_.incarnation) {
+    highest_ = std::max(highest_, give.last);
+    if (Calls::Call* call = calls_.find(give.call.ticket); call != nullptr) {
+      calls_.finish(*call, give.last);
+    }
+  }
+}
+
+void TimestampOracle::place(Calls::Call& requested) {
+  const NodeId leader = shared_.range_table.leader();
+  if (shared_.range_table.is_leader()) {
+    requested.is_served_here = true;
+    if (next_round_.empty()) {
+      context_.loop.defer(Callback<>::to<&TimestampOracle::begin_round>(this));
+    }
+    next_round_.push_back(requested.ticket);
+  } else if (!requested.from.is_none()) {
+    calls_.erase(requested.ticket);  // its node asks the next leader
+  } else if (leader != requested.sent_to ||
+             context_.now() >= requested.sent_at + context_.election_timeout / kOracleRequestsPerElectionTimeout) {
+    const TimestampRequest message{{context_.incarnation, requested.ticket}, requested.count, requested.floor};
+    requested.sent_to = leader != context_.self && shared_.send(leader, message) ? leader : NodeId();
+    requested.sent_at = context_.now();
+  }
+}
+
+void TimestampOracle::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
+  if (status != CallStatus::pending) {
+    calls_.finish(
+        call, fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops"
+                                                                  : "no timestamp: the directory has no leader or no "
+                                                                    "majority, or too many calls wait"));
+  } else if (!call.is_served_here) {
+    place(call);
+  }
+}
+
+// ---- rounds -------------------------------------------------------------------------------------------------
+
+void TimestampOracle::begin_round(std::uint64_t) {
+  const std::uint64_t round = ++shared_.counts.timestamp_rounds;
+  rounds_[round] = std::exchange(next_round_, {});
+  if (QUORATE_INJECTED_BUG(timestamp_without_round) && holds_window()) {
+    on_round(round, {});
+    return;
+  }
+  shared_.range_table.read({}, Instant::max(), service::ResponseCallback::to<&TimestampOracle::on_round>(this, round));
+}
+
+void TimestampOracle::on_round(std::uint64_t round, const service::Response& response) {
+  const auto tickets = rounds_.extract(round);
+  for (const Ticket ticket : tickets.mapped()) {
+    if (response.outcome == service::Outcome::ok) {
+      confirmed_.push_back(ticket);
+    } else {
+      give_back(ticket);
+    }
+  }
+  serve(/*has_waited_for_window=*/false);
+}
+
+/// The next sweep places it again.
+void TimestampOracle::give_back(Ticket ticket) {
+  if (PendingRequest* requested = calls_.find(ticket); requested != nullptr) {
+    requested->is_served_here = false;
+  }
+}
+
+void TimestampOracle::serve(bool has_waited_for_window) {
+  for (; !confirmed_.empty(); confirmed_.pop_front()) {
+    const Ticket ticket = confirmed_.front();
+    Calls::Call* requested = calls_.find(ticket);
+    if (requested == nullptr) {
+      continue;
+    }
+    needed_until_ = context_.now() + kWindowsKeptReady * shared_.options.window;
+    if (const std::optional<mvcc::Timestamp> last = take(*requested, has_waited_for_window)) {
+      if (!requested->from.is_none()) {
+        shared_.send(requested->from, TimestampResponse{requested->call, *last});
+      }
+      calls_.finish(*requested, *last);
+    } else if (shared_.range_table.is_leader()) {
+      timer_.arm_no_later_than(context_.now() + std::chrono::milliseconds(1) +
+                               (is_reserving_window_ ? shared_.options.window / 16 : Duration()));
+      break;
+    } else {
+      give_back(ticket);
+    }
+  }
+  keep_window();
+}
+
+std::optional<mvcc::Timestamp> TimestampOracle::take(const PendingRequest& requested, bool has_waited_for_window) {
+  const Window& window = shared_.state().window;
+  if (requested.floor != 0 && knows_other_clocks() && time_ms() <= mvcc::physical_ms_of(requested.floor)) {
+    set_time(duration_of_ms(mvcc::physical_ms_of(requested.floor) + 1));
+  }
+  if (!holds_window() || !knows_other_clocks()) {
+    return std::nullopt;
+  }
+  // If a write takes longer than a window, each window is over when it comes. It still serves those that have waited.
+  const std::uint64_t now_ms = has_waited_for_window ? std::min(time_ms(), window.end_ms - 1) : time_ms();
+  mvcc::Timestamp first = std::max(
+      {highest_ + 1, requested.floor + 1, shared_.state().txn_safe_point, mvcc::timestamp_at(std::max(now_ms, window.begin_ms))});
+  if (mvcc::physical_ms_of(first + requested.count - 1) != mvcc::physical_ms_of(first)) {
+    first = mvcc::timestamp_at(mvcc::physical_ms_of(first) + 1);
+  }
+  const std::uint64_t first_ms = mvcc::physical_ms_of(first);
+  const bool is_beyond = first_ms >= window.end_ms && !QUORATE_INJECTED_BUG(timestamp_beyond_window);
+  const bool outruns_time = first_ms > time_ms() + whole_ms(shared_.options.window / 4);
+  if (is_beyond || outruns_time) {
+    return std::nullopt;
+  }
+  shared_.counts.timestamps += requested.count;
+  highest_ = first + requested.count - 1;
+  return highest_;
+}
+
+// ---- the window ---------------------------------------------------------------------------------------------
+
+bool TimestampOracle::holds_window() const {
+  const Window& window = shared_.state().window;
+  return window.holder == context_.self && window.incarnation == context_.incarnation;
+}
+
+void TimestampOracle::on_timer(std::uint64_t) {
+  if (std::exchange(leader_, shared_.range_table.leader()) != shared_.range_table.leader()) {
+    calls_.sweep();
+  }
+  serve(/*has_waited_for_window=*/false);
+}
+
+void TimestampOracle::keep_window() {
+  if (is_reserving_window_ || context_.pending_calls.is_stopped() || !shared_.range_table.is_leader() ||
+      context_.now() >= needed_until_ || (confirmed_.empty() && !holds_window()) || !knows_other_clocks()) {
+    return;
+  }
+  const Duration now = time();
+  const Duration left = duration_of_ms(shared_.state().window.end_ms) - now - shared_.options.window / 2;
+  if (holds_window() && left > Duration()) {
+    timer_.arm_no_later_than(context_.now() + std::max<Duration>(left, std::chrono::milliseconds(1)));
+    return;
+  }
+  is_reserving_window_ = true;
+  ++shared_.counts.windows;
+  set_time(now);
+  const ReserveWindow take{context_.self, context_.incarnation, std::max(time_ms(), shared_.state().window.time_ms),
+                        std::max<std::uint64_t>(whole_ms(shared_.options.window), 2)};
+  shared_.range_table.propose(TransactionCommand(take), service::ResponseCallback::to<&TimestampOracle::on_window>(this));
+}
+
+void TimestampOracle::on_window(std::uint64_t, const service::Response& response) {
+  is_reserving_window_ = false;
+  if (response.outcome == service::Outcome::ok) {
+    serve(/*has_waited_for_window=*/true);
+  } else {
+    timer_.arm_no_later_than(context_.now() + context_.election_timeout / 20);
+  }
+}
+
+// ---- the time -----------------------------------------------------------------------------------------------
+
+std::uint64_t TimestampOracle::time_ms() const { return static_cast<std::uint64_t>(time() / std::chrono::milliseconds(1)); }
+
+WallTime TimestampOracle::wall() const {
+  const Instant now = context_.now();
+  const WallTime own = context_.clock.wall();
+  if (skew_guard_.observe(now, own)) {
+    std::vector<std::int64_t> offsets_ms;
+    for (const peer::LinkStatus& link : context_.node.host().links()) {
+      if (link.up && link.clock_offset) {
+        offsets_ms.push_back(*link.clock_offset / std::chrono::milliseconds(1));
+      }
+    }
+    const GroupId range_table = range_table_group(context_.options.kind);
+    if (!offsets_ms.empty() ||
+        (context_.node.host().has_group(range_table) &&
+         context_.node.host().status(range_table).membership.voters == std::vector{context_.self})) {
+      skew_guard_.compare(now, std::move(offsets_ms));
+    }
+  }
+  return QUORATE_INJECTED_BUG(timestamps_follow_one_clock) ? own : skew_guard_.time(now, own);
+}
+
+bool TimestampOracle::knows_other_clocks() const {
+  static_cast<void>(wall());
+  return skew_guard_.is_compared();
+}
+
+Duration TimestampOracle::lead() const {
+  const auto end_ms = static_cast<std::int64_t>(std::min(shared_.state().window.end_ms, kLastTimeMs));
+  return knows_other_clocks() ? duration_of_ms(static_cast<std::uint64_t>(skew_guard_.lead_ms(context_.now(), end_ms)))
+                              : Duration();
+}
+
+/// Until the node is registered, it may replay windows of any age.
+void TimestampOracle::set_time(Duration time) {
+  clock_.set(time, context_.now(), is_registered_ ? kWindowsUntilIdle * shared_.options.window : Duration());
+}
+
+void TimestampOracle::on_range_table_changed() {
+  const Window& window = shared_.state().window;
+  if (window != seen_) {
+    if (holds_window() && seen_.begin_ms != window.begin_ms) {
+      context_.trace("transactions.window_taken_over", RangeId(), window.begin_ms);
+    }
+    seen_ = window;
+    const Duration reported = duration_of_ms(window.time_ms);
+    if (!holds_window() || reported > time()) {
+      set_time(reported);
+    }
+  }
+  if (leader_ != shared_.range_table.leader()) {
+    timer_.arm_no_later_than(context_.now());
+  }
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,88 @@
+#pragma once
+// Hands out timestamps (Peng and Dabek, "Large-scale Incremental Processing", 2.3). Other nodes ask the directory's
+// leader. It takes a window by a command, and extends it ahead of time while it is in use.
+//
+// Invariants:
+//   1. A call is served only after a read round of the directory that began after the call came.
+//   2. It is then served only from a window that this incarnation holds in that state, or in a later one.
+// So no other node has handed out a higher timestamp before the call came, whatever the clocks say.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "ranges/transactions/clock_skew_guard.h"
+#include "ranges/transactions/cluster_clock.h"
+#include "ranges/transactions/transaction_context.h"
+
+namespace quorate::ranges {
+
+class TimestampOracle {
+ public:
+  explicit TimestampOracle(TransactionContext& shared) : shared_(shared), context_(shared.context) {}
+
+  /// See Transactions::timestamps() and timestamp_above().
+  Ticket request_timestamps(std::uint32_t count, mvcc::Timestamp floor, Instant deadline, TimestampTo to);
+
+  /// The cluster's time, estimated without a message.
+  [[nodiscard]] std::uint64_t time_ms() const;
+  /// How far timestamps have been carried ahead of most nodes' wall clocks.
+  [[nodiscard]] Duration lead() const;
+  /// The highest timestamp that has passed through this node. All later ones are above it.
+  [[nodiscard]] mvcc::Timestamp highest() const { return highest_; }
+
+  void on_request(NodeId from, const TimestampRequest& request_timestamps);
+  void on_response(const TimestampResponse& give);
+  // ---- see Extension
+  void on_registered() { is_registered_ = true; }
+  void on_range_table_changed();
+
+ private:
+  struct PendingRequest {
+    std::uint32_t count = 0;
+    mvcc::Timestamp floor = 0;
+    NodeId from{};  ///< none: a call on this node
+    CallId call{};
+    bool is_served_here = false;  ///< it waits for a round or for a window
+    NodeId sent_to{};
+    Instant sent_at{};
+  };
+  using Calls = service::PendingCalls<PendingRequest, Result<mvcc::Timestamp>>;
+
+  void place(Calls::Call& requested);
+  void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
+  void begin_round(std::uint64_t);
+  void on_round(std::uint64_t round, const service::Response& response);
+  void give_back(Ticket ticket);
+  void serve(bool has_waited_for_window);
+  [[nodiscard]] std::optional<mvcc::Timestamp> take(const PendingRequest& requested, bool has_waited_for_window);
+  void on_timer(std::uint64_t);
+  void keep_window();
+  void on_window(std::uint64_t, const service::Response& response);
+  [[nodiscard]] bool holds_window() const;
+  [[nodiscard]] Duration time() const { return clock_.time(context_.now(), wall()); }
+  [[nodiscard]] WallTime wall() const;
+  [[nodiscard]] bool knows_other_clocks() const;
+  void set_time(Duration time);
+
+  TransactionContext& shared_;
+  Context& context_;
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&TimestampOracle::on_sweep>(this)};
+  std::vector<Ticket> next_round_;
+  std::map<std::uint64_t, std::vector<Ticket>> rounds_;
+  std::deque<Ticket> confirmed_;  ///< their round is done; some may have ended
+  ClusterClock clock_;
+  mutable ClockSkewGuard skew_guard_{context_.now(), context_.clock.wall(), 2 * context_.election_timeout};
+  Window seen_;    ///< the directory's window, when the clock last followed it
+  NodeId leader_;  ///< the directory's, when the calls were last placed
+  mvcc::Timestamp highest_ = 0;
+  Instant needed_until_;  ///< the window is extended until then
+  bool is_reserving_window_ = false;
+  bool is_registered_ = false;
+  env::Timer timer_{context_.loop, Callback<>::to<&TimestampOracle::on_timer>(this)};
+};
+
+}  // namespace quorate::ranges

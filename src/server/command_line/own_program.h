@@ -1,9 +1,0 @@
-#pragma once
-#include <string>
-
-namespace quorate {
-
-/// The path of this program. Where a launcher started it (packaging/launcher.cc), the launcher's path.
-[[nodiscard]] std::string own_program();
-
-}  // namespace quorate

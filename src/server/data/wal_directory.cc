@@ -1,0 +1,221 @@
+#include "server/data/wal_directory.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "env/posix/system_error.h"
+#include "server/data/unused_directory.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kOwnerBegins = "quorate-log 1\nbirth ";
+
+std::string owner_text(std::uint64_t data_dir_id) { return std::string(kOwnerBegins) + hex(data_dir_id) + "\n"; }
+
+std::string read_owner(const fs::path& directory) {
+  std::ifstream file(directory / "owner", std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+}
+
+std::unexpected<Error> refused(const std::string& what) {
+  return std::unexpected(posix::system_error(what, errno));
+}
+
+/// Writes `owner` atomically.
+Status write_owner(const fs::path& directory, std::uint64_t data_dir_id) {
+  const std::string text = owner_text(data_dir_id);
+  const fs::path unfinished = directory / "owner.new";
+  const posix::Descriptor file(
+      ::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
+  errno = 0;
+  if (!file.is_open() || ::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
+      ::fsync(file.get()) != 0 || ::rename(unfinished.c_str(), (directory / "owner").c_str()) != 0) {
+    errno = errno == 0 ? ENOSPC : errno;  // a short write sets no errno
+    return refused("write '" + (directory / "owner").string() + "'");
+  }
+  return sync_directory(directory);
+}
+
+/// An absolute path without a slash at the end.
+fs::path absolute_path(const std::string& path) {
+  const fs::path whole = fs::absolute(path).lexically_normal();
+  return whole.has_filename() ? whole : whole.parent_path();
+}
+
+/// The data directory of one node, and its log.
+class WalDirectory {
+ public:
+  WalDirectory(const std::string& data_dir, std::uint64_t data_dir_id)
+      : data_(absolute_path(data_dir)), link_(data_ / "log"), data_dir_id_(data_dir_id) {}
+
+  Result<posix::Descriptor> settle(const std::string& wal_dir) {
+    std::error_code error;
+    const bool is_link = fs::is_symlink(link_, error);
+    const fs::path present = is_link ? data_ / fs::read_symlink(link_, error) : link_;
+    const fs::path wanted = wal_dir.empty() ? present : absolute_path(wal_dir);
+    if (!is_link && wanted == link_) {
+      return keep_inside();
+    }
+    if (is_link) {
+      if (wanted != present && !fs::equivalent(wanted, present, error)) {
+        QUORATE_TRY(move_to(wanted, present));
+      }
+    } else {
+      if (fs::exists(link_, error)) {
+        QUORATE_TRY(leave_inside(wanted));
+      }
+      QUORATE_TRY(begin_at(wanted));
+    }
+    return lock(wanted);
+  }
+
+  [[nodiscard]] bool has_own_wal() const {
+    std::error_code error;
+    return !fs::is_symlink(link_, error) || owns(link_);
+  }
+
+ private:
+  /// Later versions may add lines to the file.
+  [[nodiscard]] bool owns(const fs::path& directory) const {
+    return read_owner(directory).starts_with(owner_text(data_dir_id_));
+  }
+
+  [[nodiscard]] std::unexpected<Error> missing() const {
+    return fail(ErrorCode::invalid, "the log of data directory '" + data_.string() +
+                                        "' is missing; if it was moved, name its directory with --wal-dir");
+  }
+
+  Result<posix::Descriptor> keep_inside() {
+    if (::mkdir(link_.c_str(), 0700) == 0) {
+      if (has_run(data_)) {
+        ::rmdir(link_.c_str());
+        return missing();
+      }
+      QUORATE_TRY(sync_directory(data_));
+    } else if (errno != EEXIST) {
+      return refused("make directory '" + link_.string() + "'");
+    }
+    return posix::Descriptor();
+  }
+
+  /// The log is in the data directory, but --wal-dir names another place. An unused log is deleted. Otherwise the error
+  /// says how to move the log.
+  Status leave_inside(const fs::path& wanted) {
+    std::error_code error;
+    if (is_unused(data_)) {
+      fs::remove_all(link_, error);
+      return error ? Status(std::unexpected(posix::system_error("remove '" + link_.string() + "'", error.value())))
+                   : Status();
+    }
+    QUORATE_TRY(write_owner(link_, data_dir_id_));  // so that the log is recognised after the move
+    const fs::path free = fs::exists(wanted, error) ? wanted / "log" : wanted;
+    return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' has its log in itself, not in --wal-dir=" +
+                                        wanted.string() + "; to move it, run: mv '" + link_.string() + "' '" +
+                                        free.string() + "', and start the node with --wal-dir='" + free.string() + "'");
+  }
+
+  /// There is no log in the data directory.
+  Status begin_at(const fs::path& wanted) {
+    if (!owns(wanted)) {
+      if (has_run(data_)) {
+        return missing();
+      }
+      QUORATE_TRY(make_empty(wanted));
+      QUORATE_TRY(write_owner(wanted, data_dir_id_));
+    }
+    return link_to(wanted);
+  }
+
+  Status make_empty(const fs::path& wanted) {
+    if (::mkdir(wanted.c_str(), 0700) == 0) {
+      return sync_directory(wanted.parent_path());
+    }
+    if (errno != EEXIST) {
+      return refused("make the directory of --wal-dir, '" + wanted.string() + "'");
+    }
+    std::error_code error;
+    for (fs::directory_iterator at(wanted, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+      const std::string name = at->path().filename().string();
+      if (name != "lost+found" && name != "owner.new" && !name.starts_with(kRemovedPrefix)) {
+        return fail(ErrorCode::foreign, "--wal-dir=" + wanted.string() +
+                                            " is not empty, and does not contain the log of data directory '" +
+                                            data_.string() + "'; name a new or an empty directory");
+      }
+    }
+    return error ? Status(std::unexpected(posix::system_error("list '" + wanted.string() + "'", error.value())))
+                 : Status();
+  }
+
+  Status link_to(const fs::path& target) {
+    const fs::path unfinished = data_ / "log.new";
+    ::unlink(unfinished.c_str());
+    if (::symlink(target.c_str(), unfinished.c_str()) != 0 || ::rename(unfinished.c_str(), link_.c_str()) != 0) {
+      return refused("link '" + link_.string() + "' to '" + target.string() + "'");
+    }
+    return sync_directory(data_);
+  }
+
+  /// --wal-dir names another directory than before. The log must be in the new one, and no longer in the old one.
+  Status move_to(const fs::path& wanted, const fs::path& present) {
+    if (owns(present) || !owns(wanted)) {
+      return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' has its log in '" + present.string() +
+                                          "', not in --wal-dir=" + wanted.string() +
+                                          "; start the node with --wal-dir='" + present.string() +
+                                          "', or move that directory first");
+    }
+    return link_to(wanted);
+  }
+
+  Result<posix::Descriptor> lock(const fs::path& place) const {
+    if (!owns(place)) {
+      return fail(ErrorCode::invalid,
+                  "data directory '" + data_.string() + "' has its log in '" + place.string() +
+                      "', but that directory does not have it; is its disk mounted? If the log is lost, replace the "
+                      "member: docs/operating/membership.md#lost-disk");
+    }
+    posix::Descriptor file(::open((place / "owner").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    if (!file.is_open()) {
+      return refused("open '" + (place / "owner").string() + "'");
+    }
+    if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
+      return fail(ErrorCode::busy, "the log in '" + place.string() +
+                                       "' is in use by another process; was data directory '" + data_.string() +
+                                       "' copied? Each member needs a log of its own");
+    }
+    return file;
+  }
+
+  const fs::path data_;
+  const fs::path link_;  ///< `log` in the data directory: a directory, or a link to the log's directory
+  const std::uint64_t data_dir_id_;
+};
+
+}  // namespace
+
+Result<posix::Descriptor> prepare_wal_directory(const std::string& data_dir, const std::string& wal_dir,
+                                                  std::uint64_t data_dir_id) {
+  return WalDirectory(data_dir, data_dir_id).settle(wal_dir);
+}
+
+Status sync_directory(const std::string& directory) {
+  const posix::Descriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return opened.is_open() && ::fsync(opened.get()) == 0 ? Status() : refused("sync '" + directory + "'");
+}
+
+bool has_own_wal(const std::string& data_dir, std::uint64_t data_dir_id) {
+  return WalDirectory(data_dir, data_dir_id).has_own_wal();
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,104 @@
+#include "server/faults/partitionable_transport.h"
+
+#include <utility>
+
+namespace quorate::server {
+
+class PartitionableTransport::Stream final : public env::Stream, public env::StreamEvents {
+ public:
+  explicit Stream(PartitionableTransport& owner) : owner_(owner) {}
+  ~Stream() override { owner_.damaged_.erase(this); }
+  Stream(const Stream&) = delete;
+  Stream& operator=(const Stream&) = delete;
+
+  void send(std::span<const Buffer> chunks) override {
+    if (passes()) {
+      below->send(chunks);
+    }
+  }
+  [[nodiscard]] std::size_t unsent_bytes() const override { return below->unsent_bytes(); }
+  /// Keepalives pass even a cut. They are whole frames, and are sent only during a long loop iteration.
+  void set_keepalive(const env::Keepalive& keepalive) override { below->set_keepalive(keepalive); }
+  void set_reading(bool reads) override { below->set_reading(reads); }
+  [[nodiscard]] std::string_view peer_common_name() const override { return below->peer_common_name(); }
+  [[nodiscard]] const env::MemberCertificate* member_certificate() const override {
+    return below->member_certificate();
+  }
+  [[nodiscard]] bool is_encrypted() const override { return below->is_encrypted(); }
+  [[nodiscard]] bool limits_opening() const override { return below->limits_opening(); }
+
+  void on_opened() override {
+    if (above != nullptr) {
+      above->on_opened();
+    }
+  }
+  void on_bytes(Buffer bytes) override {
+    if (passes()) {
+      above->on_bytes(std::move(bytes));
+    }
+  }
+  void on_drained() override {
+    if (above != nullptr) {
+      above->on_drained();
+    }
+  }
+  void on_closed(env::CloseReason reason, std::string_view detail) override {
+    owner_.damaged_.erase(this);
+    is_closed_ = true;
+    if (above != nullptr) {
+      std::exchange(above, nullptr)->on_closed(reason, detail);
+    }
+  }
+
+  std::unique_ptr<env::Stream> below;
+  env::StreamEvents* above = nullptr;  ///< null after on_closed()
+
+ private:
+  /// False if the bytes at hand are lost.
+  [[nodiscard]] bool passes() {
+    if (owner_.is_partitioned_ && !is_closed_) {
+      owner_.damaged_.insert(this);
+    }
+    return !owner_.is_partitioned_ && !is_closed_;
+  }
+
+  PartitionableTransport& owner_;
+  bool is_closed_ = false;
+};
+
+class PartitionableTransport::Listener final : public env::AcceptEvents {
+ public:
+  Listener(PartitionableTransport& owner, env::AcceptEvents& above) : owner_(owner), above_(above) {}
+
+  env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> below, std::string_view remote) override {
+    auto owned = std::make_unique<Stream>(owner_);
+    Stream& stream = *owned;
+    stream.below = std::move(below);
+    stream.above = &above_.on_accepted(std::move(owned), remote);
+    return stream;
+  }
+
+ private:
+  PartitionableTransport& owner_;
+  env::AcceptEvents& above_;
+};
+
+std::unique_ptr<env::Stream> PartitionableTransport::connect(std::string_view address, env::StreamEvents& events) {
+  auto stream = std::make_unique<Stream>(*this);
+  stream->above = &events;
+  stream->below = below_.connect(address, *stream);
+  return stream;
+}
+
+Status PartitionableTransport::listen(std::string_view address, env::AcceptEvents& events) {
+  return below_.listen(address, *listeners_.emplace_back(std::make_unique<Listener>(*this, events)));
+}
+
+void PartitionableTransport::set_partitioned(bool is_partitioned) {
+  while (!is_partitioned && !damaged_.empty()) {
+    (*damaged_.begin())->on_closed(env::CloseReason::unreachable, "the link was cut");
+  }
+  is_partitioned_ = is_partitioned;
+}
+
+}  // namespace quorate::server

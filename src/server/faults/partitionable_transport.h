@@ -1,0 +1,36 @@
+#pragma once
+// A transport that can lose all bytes in both directions, like a pulled cable.
+//
+// Invariant: a stream that has lost bytes never carries others, but for keepalives. It ends when the cut ends, if not
+// earlier. Owned by the FaultFile, on the loop. It outlives its streams.
+
+#include <memory>
+#include <set>
+#include <string_view>
+#include <vector>
+
+#include "env/transport.h"
+
+namespace quorate::server {
+
+class PartitionableTransport final : public env::Transport {
+ public:
+  explicit PartitionableTransport(env::Transport& below) : below_(below) {}
+
+  [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
+  /// `events` must not destroy a stream inside on_accepted().
+  [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override;
+
+  void set_partitioned(bool is_partitioned);
+
+ private:
+  class Stream;
+  class Listener;
+
+  env::Transport& below_;
+  std::vector<std::unique_ptr<env::AcceptEvents>> listeners_;
+  std::set<Stream*> damaged_;  ///< open streams that have lost bytes
+  bool is_partitioned_ = false;
+};
+
+}  // namespace quorate::server

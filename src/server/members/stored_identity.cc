@@ -1,0 +1,111 @@
+#include "server/members/stored_identity.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/text.h"
+
+namespace quorate::server {
+namespace {
+
+const MemberIdentity* find_member(const ClusterIdentity& identity, std::string_view name) {
+  const auto found = std::ranges::find(identity.members, name, &MemberIdentity::name);
+  return found == identity.members.end() ? nullptr : &*found;
+}
+
+/// Detects that two members' data directories were swapped, which would make both unreachable. The directory's URLs and
+/// the URLs of --name then belong to different members of this cluster.
+Status check_owner(const MemberOptions& options, const ClusterIdentity& stored) {
+  const MemberIdentity* const owner = stored.find(stored.self);
+  const MemberIdentity* const wanted = find_member(stored, options.name);
+  if (owner == nullptr || owner->name.empty() || wanted == nullptr || wanted == owner) {
+    return {};
+  }
+  return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to member " + owner->name +
+                                      " at " + join(owner->peer_urls, ",") + ", and --name=" + options.name +
+                                      " is another member of the same cluster; correct --data-dir or --name, or, if "
+                                      "members have exchanged their addresses, start with "
+                                      "--initial-cluster-state=existing");
+}
+
+/// The weights of the members that both lists have.
+std::vector<quorum::VoterWeight> common_weights(const ClusterIdentity& of, const ClusterIdentity& other) {
+  std::vector<quorum::VoterWeight> weights = of.weights;
+  std::erase_if(weights, [&other](const quorum::VoterWeight& one) { return other.find(one.node) == nullptr; });
+  return weights;
+}
+
+Status check_weights(const MemberOptions& options, const ClusterIdentity& stored) {
+  const Result<ClusterIdentity> configured = identify(options);
+  if (!stored.bootstrapped || !configured || common_weights(stored, *configured) == common_weights(*configured, stored)) {
+    return {};
+  }
+  return fail(ErrorCode::foreign, "data directory '" + options.data_dir +
+                                      "' belongs to a cluster that keeps the groups and weights with which it began (" +
+                                      weights_text(stored) + "); this node is configured with others (" +
+                                      weights_text(*configured) + "): correct group.N and weight.N in zoo.cfg");
+}
+
+/// True if --initial-cluster says nothing about the other members, as with kubeadm.
+bool names_only_itself(const MemberOptions& options) {
+  return std::ranges::all_of(options.initial_cluster, [&](const auto& one) { return one.name == options.name; });
+}
+
+/// Detects that the data directories of two clusters were swapped. Skipped with a zoo.cfg: there a server is identified
+/// by the number stored with its data, and all host names may change.
+Status check_common_members(const MemberOptions& options, const ClusterIdentity& stored) {
+  const bool has_common = std::ranges::any_of(stored.members, [](const auto& member) { return !member.name.empty(); });
+  if (has_common || names_only_itself(options) || options.server_file) {
+    return {};
+  }
+  std::string members;
+  for (const MemberIdentity& member : stored.members) {
+    members += (members.empty() ? "" : ", ") + join(member.peer_urls, ",");
+  }
+  return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to a cluster with the members " +
+                                      members +
+                                      ", and --initial-cluster has none of them; correct --data-dir, or, if all "
+                                      "members have moved, start with --initial-cluster-state=existing");
+}
+
+/// "with n4=http://d:2380, without http://c:2380"; empty if --initial-cluster names only this member.
+std::string differences(const MemberOptions& options, const ClusterIdentity& stored) {
+  if (names_only_itself(options)) {
+    return {};
+  }
+  std::string text;
+  for (const InitialMember& initial : options.initial_cluster) {
+    if (find_member(stored, initial.name) == nullptr) {
+      text += (text.empty() ? "with " : ", with ") + initial.name + "=" + urls_text(initial.peer_urls);
+    }
+  }
+  for (const MemberIdentity& member : stored.members) {
+    if (member.name.empty()) {
+      text += (text.empty() ? "without " : ", without ") + join(member.peer_urls, ",");
+    }
+  }
+  return text;
+}
+
+}  // namespace
+
+Status check_stored_identity(const MemberOptions& options, const ClusterIdentity& stored, EventLog& log) {
+  QUORATE_TRY(check_common_members(options, stored));
+  QUORATE_TRY(check_owner(options, stored));
+  QUORATE_TRY(check_weights(options, stored));
+  if (options.server_file) {
+    return {};  // node::Admission compares zoo.cfg with the present members
+  }
+  if (const std::string text = differences(options, stored); !text.empty()) {
+    log.warn("--initial-cluster is ignored, since this member has data",
+             {{"differs", text},
+              {"next",
+               "nothing, if members were added or removed, or moved with 'quorate member update' "
+               "(--initial-cluster-state=existing hides this); a new address that is only in this flag has no effect; "
+               "if this is the wrong directory, correct --data-dir"}});
+  }
+  return {};
+}
+
+}  // namespace quorate::server

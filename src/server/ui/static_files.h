@@ -1,0 +1,18 @@
+#pragma once
+// The files of a web page that are compiled into the program (cmake/quorate_embed.cmake). Their names must be unique
+// even without their extensions.
+//
+// A pure function.
+
+#include <span>
+#include <string_view>
+
+#include "base/embedded_text.h"
+#include "net/rpc/server.h"
+
+namespace quorate::ui {
+
+/// `name`: with or without its extension; empty: "index". 404 if there is no such file.
+[[nodiscard]] rpc::HttpResponse file_response(std::span<const EmbeddedText> files, std::string_view name);
+
+}  // namespace quorate::ui

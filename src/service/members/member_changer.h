@@ -1,0 +1,102 @@
+#pragma once
+// Changes of the group's membership. The leader plans and appends them, one after the other. The node that the client
+// asked answers.
+//
+//             forwarded                leads: planned         appended       committed, not joint
+//   waiting ------------> forwarded    waiting --------> proposed ------> proposed ------> answered (another node's)
+//      ^ refused, not sent |               ^ refused for now |                          \-> barrier -> answered
+//      +-------------------+               +-----------------+
+//
+// Invariants:
+//   1. A change is sent to another node, or given to the core, a second time only if the first try was certainly not
+//      appended.
+//   2. Success means: the change is committed, the joint configuration is left, and the answering node has executed it.
+//      If voters have left, no group that follows this one needs them any more.
+//   3. At most one change of this node is in the core.
+//   4. An added voter gets its vote when it has caught up, under any leader. The membership's URLs record that it is to
+//      be promoted.
+//   5. The leader checks a client's rights each time it plans the change, on a state with everything committed.
+// Owned by the group's service, on the loop.
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "service/forwarder.h"
+#include "service/members/change.h"
+#include "service/members/plan.h"
+#include "service/engine_context.h"
+#include "service/reads.h"
+
+namespace quorate::service {
+
+class MemberChanger {
+ public:
+  MemberChanger(EngineContext& context, Forwarder& forwarder, Reads& reads) : context_(context), forwarder_(forwarder), reads_(reads) {}
+
+  Ticket submit(MemberChange change, Instant deadline, ResponseCallback to);
+  /// The barrier read after a change succeeded.
+  void on_confirmed(Request& request);
+  void on_deadline(Request& request);
+
+  // Events of the replica.
+  void on_role_changed();
+  void on_configuration_changed(const consensus::ConfigurationChanged& change);
+  void on_refused_by_core(RequestId request_id, consensus::ReconfigureRefusal reason);
+  /// False if `request_id` is not that of a membership change.
+  bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
+  void retry();
+  [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || !joining_.empty() || !done_.empty(); }
+
+  // Messages between the services of the group's nodes.
+  void on_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
+  void on_response(Request& request, const Item& item);
+  void on_refused(Request& request, const Item& item);
+
+ private:
+  /// The change that is in the core.
+  struct Active {
+    Ticket ticket = 0;     ///< 0: no request waits for it
+    RequestId request_id;  ///< none: no change is in the core
+    consensus::Membership target;
+    LogIndex appended;  ///< the log index of the change; none: not appended yet
+    Term term;          ///< the leader's term when the change was proposed
+  };
+
+  void route(Request& request);
+  void plan(Request& request);
+  [[nodiscard]] MemberView current_view() const;
+  void transfer_to(NodeId successor);
+  void propose(MemberPlan next, Ticket ticket);
+  void note_joining();
+  /// Promotes a learner that was added as a voter and has caught up.
+  void promote_joining();
+  void wait(Request& request);
+  /// Answers forwarded changes whose leader was deposed and cannot answer. The committed membership tells whether they
+  /// happened.
+  void settle_forwarded();
+  /// This node was removed, so no barrier read can succeed any more: answers the changes that wait for one.
+  void settle_confirming();
+  [[nodiscard]] bool has_left(const consensus::Membership& members) const;
+  /// Answers the changes that the other groups have followed.
+  void respond_to_finished();
+  [[nodiscard]] bool have_groups_followed(Instant since) const;
+  [[nodiscard]] std::vector<FollowingGroup> following() const;
+  /// The change has happened: answers the request.
+  void succeed(Request& request);
+  void fail(Request& request, Outcome reason, std::string_view text = {});
+  void refuse_no_leader(Request& request);
+  [[nodiscard]] Request* end_active();
+
+  EngineContext& context_;
+  Forwarder& forwarder_;
+  Reads& reads_;
+  Active active_;
+  std::vector<Ticket> waiting_;
+  std::vector<Ticket> done_;                        ///< changes that have happened here, and wait for the other groups
+  std::optional<consensus::Membership> committed_;  ///< none: nothing was committed since the start
+  std::optional<Instant> transferred_;              ///< when this node last tried to transfer leadership
+  std::vector<NodeId> joining_;                     ///< on the leader: learners that will become voters
+};
+
+}  // namespace quorate::service

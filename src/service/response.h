@@ -1,0 +1,90 @@
+#pragma once
+// The answer of a service to a front end.
+
+#include <cstdint>
+#include <memory>
+#include <type_traits>
+
+#include "base/bytes.h"
+#include "base/callback.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "group/state_machine/streamed_reply.h"
+
+namespace quorate::service {
+
+/// Why a service could not answer. A front end maps it to the codes and texts of its own protocol. Nodes send the
+/// numbers to each other, so they never change.
+enum class Outcome : std::uint8_t {
+  ok = 0,
+  failed = 1,                 ///< refused by the state machine or by validation; see Response::failure
+  no_leader = 2,              ///< nothing was proposed
+  leader_changed = 3,         ///< the leader changed during a read
+  timed_out = 4,              ///< a write may or may not take effect
+  timed_out_leader_lost = 5,  ///< like timed_out; the request began just before this leader was elected
+  timed_out_connection = 6,   ///< like timed_out; no connection to the leader
+  too_many_requests = 7,
+  request_too_large = 8,
+  no_space = 9,             ///< the service's quota is used up
+  corrupt = 10,             ///< a member's state differs from the others', so the service is read-only
+  not_leader = 11,          ///< only the leader can transfer leadership
+  bad_transferee = 12,      ///< the transfer's target has no vote
+  timed_out_transfer = 13,  ///< the transfer may still happen
+  stopped = 14,
+  bad_member_change = 15,  ///< the change cannot be decoded
+  member_not_found = 16,
+  peer_url_exists = 17,     ///< another member uses it
+  too_many_members = 18,    ///< consensus::kMaxMembers
+  too_many_learners = 19,   ///< more than the request allowed
+  not_enough_started = 20,  ///< too few started members would remain, or would be needed
+  unhealthy_cluster = 21,   ///< too many members are unreachable: the change might stop the group
+  not_a_learner = 22,
+  learner_not_ready = 23,   ///< the learner has not caught up
+  quorums_do_not_fit = 24,  ///< ServiceConfig::quorum_sizes do not fit this number of voters
+  waits_for_leader = 25,    ///< this member has not caught up since its start (catch_up.h), and there is no leader
+  catching_up = 26,         ///< this member has a leader, but still fetches or applies committed entries
+  member_is_needed = 27,    ///< a service cannot do without that member now; Response::body says why
+};
+inline constexpr Outcome kLastOutcome = Outcome::member_is_needed;
+
+/// The reason for Outcome::failed: a value of an enumeration of the service's own, in which 0 means none.
+class FailureCode {
+ public:
+  constexpr FailureCode() = default;
+  template <class Enum>
+    requires std::is_enum_v<Enum>
+  constexpr FailureCode(Enum failure) : value_(static_cast<std::uint8_t>(failure)) {}  // NOLINT(*-explicit-*)
+
+  template <class Enum>
+  [[nodiscard]] constexpr Enum as() const {
+    return static_cast<Enum>(value_);
+  }
+  template <class Enum>
+    requires std::is_enum_v<Enum>
+  friend constexpr bool operator==(FailureCode code, Enum failure) {
+    return code.as<Enum>() == failure;
+  }
+
+ private:
+  std::uint8_t value_ = 0;
+};
+
+struct Response {
+  Outcome outcome = Outcome::ok;
+  FailureCode failure;
+  std::int64_t revision = 0;  ///< the revision of the state that answered, if the service has revisions
+  Term term;                  ///< for the response header
+  Buffer body;                ///< the encoded response, without its header
+  Duration took{};            ///< time since the request came; the clock is read once per loop iteration
+  bool is_read = false;       ///< nothing went through the log
+  /// Only for a write. False: its command is in no log and never will be, so a failed write may be sent again.
+  /// True for a write that timed out or was stopped: its outcome is unknown.
+  bool may_be_appended = false;
+  /// Only for a large response: it makes the response piece by piece, and `body` is empty
+  std::shared_ptr<group::StreamedReply> streamed_reply;
+};
+
+/// Completion callback.
+using ResponseCallback = Callback<const Response&>;
+
+}  // namespace quorate::service

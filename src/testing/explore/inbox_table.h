@@ -1,0 +1,52 @@
+#pragma once
+// Sets of packets to one node: everything that was sent to it and can still have an effect. Each set is stored once and
+// has a number. A packet may arrive at any later moment, any number of times, or never.
+//
+// Invariants: 1. a set never changes. When a node is sent a new packet, it gets another set.
+// 2. if the search is reduced, no set has a packet that the node will always ignore (Protocol::ignores), because
+// nothing can depend on it.
+// Owned by a search.
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <vector>
+
+#include "testing/explore/step_table.h"
+
+namespace quorate::explore {
+
+class InboxTable {
+ public:
+  explicit InboxTable(StepTable& steps) : steps_(steps) { (void)intern({}); }
+
+  /// The number of the set with these packets, which must be sorted. The empty set is 0.
+  [[nodiscard]] std::uint32_t intern(std::vector<std::uint32_t> packets);
+  /// The packets that the step of `row` sends to the node with that index.
+  [[nodiscard]] std::uint32_t sent(std::uint32_t row, std::size_t node);
+  /// `set` together with the packets of `added` that can still have an effect on `receiver`.
+  [[nodiscard]] std::uint32_t with(std::uint32_t set, std::uint32_t added, std::uint32_t receiver);
+  /// `set` without the packets that `receiver` will always ignore from now on.
+  [[nodiscard]] std::uint32_t heard_by(std::uint32_t receiver, std::uint32_t set);
+  /// Sorted.
+  [[nodiscard]] const std::vector<std::uint32_t>& all(std::uint32_t set) const { return sets_[set].packets; }
+  [[nodiscard]] bool is_subset(std::uint32_t small, std::uint32_t large) const;
+  [[nodiscard]] std::size_t size() const { return sets_.size(); }
+
+ private:
+  struct Set {
+    std::vector<std::uint32_t> packets;
+    /// Each packet sets one bit. This shows quickly that a set is not a subset of another.
+    std::uint64_t marks = 0;
+  };
+
+  StepTable& steps_;
+  std::deque<Set> sets_;
+  NumberMap by_hash_;
+  NumberMap by_addition_;  ///< by both sets
+  NumberMap by_receiver_;  ///< by set and receiver
+  static constexpr std::uint32_t kUnknown = NumberMap::kNone;
+  std::vector<std::array<std::uint32_t, kMaxNodes>> sent_by_row_;  ///< the first number is kUnknown until it is needed
+};
+
+}  // namespace quorate::explore

@@ -1,0 +1,59 @@
+#pragma once
+// The worlds that a search has found, and how it reached them. Covered worlds are not stored.
+//
+// If two worlds differ only in that one has more messages, it covers the other. It can do all that the other can,
+// because messages need not arrive.
+//
+// Invariants: 1. no stored world covers another stored one. If a shortest history is wanted, a world covers only those
+// with at least as many events.
+// 2. worlds are compared by 64-bit hashes of replicas, budget and history. Messages are compared exactly.
+// Owned by a search.
+
+#include <cstdint>
+#include <vector>
+
+#include "testing/explore/block_array.h"
+#include "testing/explore/inbox_table.h"
+#include "testing/explore/number_map.h"
+#include "testing/explore/state.h"
+
+namespace quorate::explore {
+
+class VisitedSet {
+ public:
+  /// How the search first reached a world.
+  struct Origin {
+    std::uint32_t parent = 0;
+    std::uint16_t step = 0;    ///< number of the combined step in the parent world
+    std::uint16_t events = 0;  ///< the number of events since the beginning
+  };
+  struct Options {
+    std::size_t nodes = 0;
+    bool keeps_all = false;  ///< a world covers only itself
+    bool shortest = false;   ///< a world does not cover those with fewer events
+  };
+
+  VisitedSet(const InboxTable& inbox, Options options) : inbox_(inbox), options_(options), links_(options.nodes + 2) {}
+
+  /// Returns the world's number, or none if a stored world covers it. Removes the worlds that it covers.
+  [[nodiscard]] std::uint32_t insert(const State& state, const Origin& origin);
+  [[nodiscard]] bool is_kept(std::uint32_t number) const { return !is_evicted_[number]; }
+  [[nodiscard]] const Origin& origin(std::uint32_t number) const { return *origins_[number]; }
+  /// The number of worlds that were ever stored.
+  [[nodiscard]] std::uint64_t size() const { return origins_.size(); }
+
+ private:
+  /// Worlds that differ only in their messages form a linked list. A link has the message set of each node, the world's
+  /// number, and the next link.
+  [[nodiscard]] bool covers(const std::uint32_t* link, const State& state, std::size_t events) const;
+  [[nodiscard]] bool is_covered_by(const std::uint32_t* link, const State& state, std::size_t events) const;
+
+  const InboxTable& inbox_;
+  Options options_;
+  NumberMap first_link_;
+  BlockArray<std::uint32_t> links_;
+  BlockArray<Origin> origins_;  ///< by number
+  std::vector<bool> is_evicted_;
+};
+
+}  // namespace quorate::explore

@@ -1,0 +1,111 @@
+#include "testing/runs/search_stats.h"
+
+#include <algorithm>
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::uint64_t kRunsForCoverage = 2000;
+/// Trace points that every search must reach, with any protocol.
+constexpr std::string_view kTracePointsOfEveryNode[] = {"peer.refused_other_data_dir", "peer.refused_older_incarnation"};
+
+std::string one_decimal(double value) {
+  const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
+}
+
+}  // namespace
+
+void SearchStats::add(const RunResult& result) {
+  ++runs_;
+  acknowledged_ += result.acknowledged;
+  unknown_ += result.unknown;
+  watch_events_ += result.watch_events;
+  leader_changes_ += result.leader_changes;
+  crashes_ += result.crashes;
+  power_losses_ += result.power_losses;
+  events_ += result.events;
+  restored_ += result.was_restored ? 1 : 0;
+  for (std::size_t i = 0; i < kFaultCount; ++i) {
+    faults_[i] += result.faults[i];
+  }
+  for (const auto& [name, count] : result.trace_points) {
+    trace_points_[std::string(name)] += count;
+  }
+}
+
+std::uint64_t SearchStats::count_of(std::string_view trace_point) const {
+  const auto found = trace_points_.find(trace_point);
+  return found == trace_points_.end() ? 0 : found->second;
+}
+
+double SearchStats::per_run(std::uint64_t total) const {
+  return runs_ == 0 ? 0 : static_cast<double>(total) / static_cast<double>(runs_);
+}
+
+std::string SearchStats::summary() const {
+  return "per run: " + one_decimal(per_run(acknowledged_)) + " acknowledged, " + one_decimal(per_run(unknown_)) +
+         " unknown, " + one_decimal(per_run(watch_events_)) + " watch events, " +
+         one_decimal(per_run(leader_changes_)) + " leader changes, " + one_decimal(per_run(crashes_)) + " crashes, " +
+         one_decimal(per_run(power_losses_)) + " power losses, " + one_decimal(per_run(events_)) + " events";
+}
+
+std::string SearchStats::report() const {
+  std::string text = "restored clusters: " + std::to_string(restored_) + "\nfaults:";
+  for (std::size_t i = 0; i < kFaultCount; ++i) {
+    text += " " + std::string(fault_name(static_cast<Fault>(i))) + "=" + std::to_string(faults_[i]);
+  }
+  text += "\ntrace points:";
+  for (const auto& [name, count] : trace_points_) {
+    text += " " + name + "=" + std::to_string(count);
+  }
+  return text + "\n";
+}
+
+std::vector<std::string> SearchStats::coverage_gaps(std::span<const std::string_view> trace_points, bool keeps_log,
+                                           Services services) const {
+  const bool restores_backups = services == Services::etcd;
+  std::vector<std::string> missing;
+  const auto require = [&](std::uint64_t total, double min, std::string_view what) {
+    if (per_run(total) < min) {
+      missing.push_back(one_decimal(per_run(total)) + " " + std::string(what) + " per run, at least " +
+                        one_decimal(min) + " are needed");
+    }
+  };
+  const bool has_fleet =
+      services == Services::ranges || services == Services::transactions || services == Services::library;
+  const bool has_both = services == Services::both;
+  require(acknowledged_, has_both || has_fleet ? 200 : 500, "acknowledged operations");
+  require(leader_changes_, keeps_log && !has_both ? 2 : 0, "leader changes");
+  require(crashes_, services == Services::transactions ? 2 : 3, "crashes");
+  require(power_losses_, 1, "power losses");
+  if (has_both) {
+    require(count_of("sim.operator_step"), 4, "steps of the operator");
+    require(count_of("sim.intruder_locked_out"), 1, "intruders that were locked out");
+  }
+  if (runs_ < kRunsForCoverage || has_both || has_fleet) {
+    return missing;
+  }
+  for (std::size_t i = 0; i < kFaultCount; ++i) {
+    const auto fault = static_cast<Fault>(i);
+    const bool can_happen = (keeps_log || !needs_log(fault)) && (restores_backups || fault != Fault::take_backup);
+    if (faults_[i] == 0 && can_happen) {
+      missing.push_back("the fault " + std::string(fault_name(fault)) + " never happened");
+    }
+  }
+  if (keeps_log && restores_backups && restored_ == 0) {
+    missing.push_back("no cluster was ever restored from a backup");
+  }
+  const auto require_trace_point = [&](std::string_view point) {
+    // Without backups there is only one group, and nobody leaves it.
+    const bool can_happen = restores_backups || !point.ends_with(".member_left");
+    if (can_happen && !trace_points_.contains(point)) {
+      missing.push_back("the trace point " + std::string(point) + " was never reached");
+    }
+  };
+  std::ranges::for_each(trace_points, require_trace_point);
+  std::ranges::for_each(kTracePointsOfEveryNode, require_trace_point);
+  return missing;
+}
+
+}  // namespace quorate::sim

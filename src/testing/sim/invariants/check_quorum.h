@@ -1,0 +1,78 @@
+#pragma once
+// I-17 A leader that does not hear from a quorum steps down (thesis 6.2). So its clients learn that it is cut off, and
+// it stops refusing votes to others. For every protocol whose leaders check their quorum.
+//
+// The limit is two election timeouts. It starts when the node begins to lead these voters, or when it continues after a
+// pause or a rest. A resting leader hears nothing, so it needs links to a quorum instead.
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "testing/sim/cluster.h"
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/invariants/phase_2_quorum.h"
+
+namespace quorate::sim {
+
+class CheckQuorum : public Invariant {
+ public:
+  CheckQuorum(Cluster& cluster, const consensus::CoreConfig& config)
+      : cluster_(cluster), bound_(2 * config.election_timeout), sizes_(config.quorum_sizes) {}
+  [[nodiscard]] std::string_view id() const override { return "I-17"; }
+
+  void on_receive(const ReplicaId& replica, NodeId from) override { heard_[replica][from] = cluster_.now(); }
+
+  [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
+                                      LogIndex /*applied*/) override {
+    const ReplicaId replica{node, group};
+    const Instant now = cluster_.now();
+    if (status.role != consensus::Role::leader) {
+      leads_.erase(replica);
+      return {};
+    }
+    Lead& lead = leads_[replica];
+    if (lead.membership != status.membership) {
+      lead = {.membership = status.membership, .since = now};
+    }
+    if (status.is_quiesced) {
+      lead.since = has_linked_quorum(node, status.membership) ? now : lead.since;
+    }
+    if (now - bound_ < std::max(lead.since, cluster_.wakes_at(node))) {
+      return {};
+    }
+    const auto hears = [&](NodeId other) { return other == NodeId(node) || now - heard_[replica][other] < bound_; };
+    if (is_phase_2_quorum(status.membership, sizes_, hears)) {
+      return {};
+    }
+    return "node " + std::to_string(node) + " leads group " + std::to_string(group.value()) +
+           " and has not reached a quorum for two election timeouts";
+  }
+
+  void on_process_ended(std::uint32_t node) override {
+    std::erase_if(leads_, [node](const auto& one) { return one.first.node == node; });
+    std::erase_if(heard_, [node](const auto& one) { return one.first.node == node; });
+  }
+
+ private:
+  struct Lead {
+    consensus::Membership membership;
+    Instant since;  ///< when the leader was first seen with this membership
+  };
+
+  [[nodiscard]] bool has_linked_quorum(std::uint32_t node, const consensus::Membership& membership) const {
+    const std::vector<peer::LinkStatus> links = cluster_.node(node).host().links();
+    return is_phase_2_quorum(membership, sizes_, [&](NodeId other) {
+      return other == NodeId(node) ||
+             std::ranges::any_of(links, [other](const auto& link) { return link.node == other && link.up; });
+    });
+  }
+
+  Cluster& cluster_;
+  const Duration bound_;
+  const quorum::PhaseSizes sizes_;
+  std::map<ReplicaId, Lead> leads_;
+  std::map<ReplicaId, std::map<NodeId, Instant>> heard_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,35 @@
+#pragma once
+// I-02 A message leaves only when everything that it reveals is durable at its sender. So no Send may leave before the
+// small state (term and vote, promised ballot) in which it was made is durable. (R-02, R-03; Ongaro and Ousterhout
+// 2014, figure 2 "before responding"; Lamport 2001, 2.5.) For every protocol.
+
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/log_tracker.h"
+
+namespace quorate::sim {
+
+class DurableBeforeSend : public Invariant {
+ public:
+  explicit DurableBeforeSend(const LogTracker& logs) : logs_(logs) {}
+  [[nodiscard]] std::string_view id() const override { return "I-02"; }
+
+  [[nodiscard]] std::string on_effect(const ReplicaId& replica, const consensus::Effect& effect,
+                                      const consensus::Core& /*core*/) override {
+    const auto* send = std::get_if<consensus::Send>(&effect);
+    if (send == nullptr) {
+      return {};
+    }
+    const WriteSeq state = logs_.unsynced_state(replica);
+    if (state <= send->after) {
+      return {};
+    }
+    return "node " + std::to_string(replica.node) + " of group " + std::to_string(replica.group.value()) +
+           " sends to node " + std::to_string(send->to.value()) + " before the state of write " +
+           std::to_string(state.value()) + " is durable";
+  }
+
+ private:
+  const LogTracker& logs_;
+};
+
+}  // namespace quorate::sim

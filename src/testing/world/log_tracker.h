@@ -1,0 +1,71 @@
+#pragma once
+// The content of every replica's log, as its core wrote it, and how much of it is durable. Invariants that compare
+// nodes use it.
+//
+// It also remembers every value that any replica ever wrote, by index and term.
+//
+// Invariants: 1. a slot is durable if the last write to it is durable.
+// 2. a dead replica keeps what it had; its next incarnation begins with what recovery found.
+// 3. everything at or below `base` is durable in the replica's records.
+// Owned by a run.
+
+#include <deque>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "testing/world/observed_core.h"
+
+namespace quorate::sim {
+
+class LogTracker {
+ public:
+  void start(const ReplicaId& replica, const consensus::PersistedState& state);
+  void write(const ReplicaId& replica, const consensus::Persist& persist);
+  void confirm(const ReplicaId& replica, WriteSeq write_seq) { logs_[replica].durable = write_seq; }
+
+  /// The term of the entry at `index` in the replica's log. None if there is no entry, or if the log begins after it.
+  [[nodiscard]] Term term_at(const ReplicaId& replica, LogIndex index) const;
+  /// The last entry of the replica's log, durable or not.
+  [[nodiscard]] EntryId last_of(const ReplicaId& replica) const;
+  /// The index before the first entry of the log.
+  [[nodiscard]] LogIndex base_of(const ReplicaId& replica) const;
+  /// A hash of the value that `id` names in the group's logs; 0 if no replica has written it.
+  [[nodiscard]] std::uint64_t value_of(GroupId group, EntryId id) const;
+  /// The hash that value_of() returns for this entry once it is written.
+  [[nodiscard]] static std::uint64_t value_of(const consensus::Entry& entry);
+  /// True if a crash now could not remove the entry `id` from the replica.
+  [[nodiscard]] bool has_durably(const ReplicaId& replica, EntryId id) const;
+  /// True if the entry was durable until the disk was damaged. The replica may have acknowledged it before.
+  [[nodiscard]] bool has_lost(const ReplicaId& replica, EntryId id) const {
+    const auto discarded = lost_discarded_.find(replica);
+    return lost_.contains({replica, id.index, id.term}) ||
+           (discarded != lost_discarded_.end() && id.index <= discarded->second);
+  }
+  /// The last write of the replica's small state, if it is not durable yet; else none.
+  [[nodiscard]] WriteSeq unsynced_state(const ReplicaId& replica) const;
+
+ private:
+  struct Slot {
+    Term term;           ///< none: a hole
+    WriteSeq write_seq;  ///< the write that put it there; none: recovery found it
+  };
+  struct Log {
+    EntryId base;
+    std::deque<Slot> slots;  ///< the first is the one after `base`
+    WriteSeq state;
+    WriteSeq durable;
+  };
+
+  [[nodiscard]] const Slot* find(const ReplicaId& replica, LogIndex index) const;
+
+  void record_lost_entries(const ReplicaId& replica, const Log& before);
+
+  std::map<ReplicaId, Log> logs_;
+  std::set<std::tuple<ReplicaId, LogIndex, Term>> lost_;
+  /// For a replica that lost its log: the index up to which that log had been discarded. These entries were committed.
+  std::map<ReplicaId, LogIndex> lost_discarded_;
+  std::map<std::tuple<GroupId, LogIndex, Term>, std::uint64_t> values_;
+};
+
+}  // namespace quorate::sim

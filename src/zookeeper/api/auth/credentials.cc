@@ -1,0 +1,51 @@
+#include "zookeeper/api/auth/credentials.h"
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+
+#include "base/text.h"
+
+namespace quorate::zookeeper {
+namespace {
+
+/// The form in which ZooKeeper stores a password: the SHA-1 sum of "user:password" as base64.
+std::string digest_of(ByteView credentials) {
+  std::array<unsigned char, SHA_DIGEST_LENGTH> sum{};
+  SHA1(reinterpret_cast<const unsigned char*>(credentials.data()), credentials.size(), sum.data());
+  std::array<unsigned char, (SHA_DIGEST_LENGTH + 2) / 3 * 4 + 1> text{};
+  const int size = EVP_EncodeBlock(text.data(), sum.data(), SHA_DIGEST_LENGTH);
+  return {text.begin(), text.begin() + size};
+}
+
+}  // namespace
+
+tree::Identity identity_of_address(std::string_view remote) {
+  std::string_view host = remote.substr(0, remote.rfind(':'));
+  if (host.starts_with('[') && host.ends_with(']')) {
+    host = host.substr(1, host.size() - 2);
+  }
+  return {.scheme = "ip", .id = std::string(host)};
+}
+
+std::optional<tree::Identity> identity_of(std::string_view scheme, ByteView credentials, std::string_view remote) {
+  if (scheme == "digest") {
+    const std::string_view user = credentials.substr(0, credentials.find(':'));
+    return tree::Identity{.scheme = "digest", .id = std::string(user) + ":" + digest_of(credentials)};
+  }
+  if (scheme == "ip") {
+    return identity_of_address(remote);
+  }
+  return std::nullopt;
+}
+
+bool is_multiple_of_key(ByteView credentials, ByteView key) {
+  const std::optional<std::int64_t> multiple = parse_number<std::int32_t>(credentials);
+  const std::optional<std::int64_t> divisor = parse_number<std::int32_t>(key);
+  return multiple && divisor && (*divisor == 0 || *multiple % *divisor == 0);
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,58 @@
+#pragma once
+// The answers of one connection that are sent in slices (zookeeper/tree/long_response.h), with the output between them.
+//
+// Invariants:
+//   1. Frames are sent whole and in order: later answers and events wait for the last slice.
+//   2. A slice is made only if the socket has taken the one before, or most of it.
+//   3. The connections of a port wait in one queue, and each slice gets its own loop iteration. So a ping waits for at
+//      most one slice.
+// Owned by a connection, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "net/rpc/server.h"
+#include "zookeeper/api/queue_slot.h"
+#include "zookeeper/service/client.h"
+
+namespace quorate::zookeeper {
+
+class LongResponses {
+ public:
+  /// `queue`: the connections of the port that wait to make a slice.
+  LongResponses(rpc::Output& output, QueueSlot::Queue& queue) : output_(output), slot_(output, queue) {}
+
+  [[nodiscard]] bool empty() const { return responses_.empty(); }
+  /// The size of the other output that waits between the long answers.
+  [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
+  /// True if the next answer can never be completed.
+  [[nodiscard]] bool is_lost() const;
+
+  /// `before`: all output that is not written yet.
+  void add(std::vector<Buffer> before, const ZnodeResponse& response);
+  /// Makes a slice, if may_make_slice(). Returns the size of the frame if this was its last slice.
+  [[nodiscard]] std::optional<std::size_t> make_slice();
+  /// Call it at the end of each flush. Another flush follows when the next slice may be made.
+  void request_slice();
+  [[nodiscard]] bool may_make_slice() const { return slot_.is_first(); }
+
+ private:
+  struct Response {
+    std::vector<Buffer> before;
+    ZnodeResponse response;
+  };
+
+  void write_before_first();
+
+  rpc::Output& output_;
+  QueueSlot slot_;
+  std::list<Response> responses_;
+  std::size_t waiting_bytes_ = 0;
+};
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,67 @@
+#include "zookeeper/config/setting_parsers.h"
+
+#include <algorithm>
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+#include "base/text.h"
+
+namespace quorate::zookeeper {
+
+Result<std::string> read_zookeeper_file(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::string text{std::istreambuf_iterator<char>(file), {}};
+  return file ? Result<std::string>(std::move(text)) : fail(ErrorCode::invalid, "cannot read '" + path + "'");
+}
+
+std::unexpected<Error> bad_setting(std::string_view key, std::string_view value, std::string_view reason) {
+  return fail(ErrorCode::invalid, std::string(key) + "=" + std::string(value) + ": " + std::string(reason));
+}
+
+std::optional<std::string> take(Properties& settings, std::string_view key) {
+  const auto found = settings.find(key);
+  if (found == settings.end()) {
+    return std::nullopt;
+  }
+  std::string value = std::move(found->second);
+  settings.erase(found);
+  return value.empty() ? std::nullopt : std::optional(std::move(value));
+}
+
+Status take_switch(Properties& settings, std::string_view key, bool& to) {
+  const std::optional<std::string> value = take(settings, key);
+  if (value && !equals_ignore_case(*value, "true") && !equals_ignore_case(*value, "false")) {
+    return bad_setting(key, *value, "must be true or false");
+  }
+  to = value ? equals_ignore_case(*value, "true") : to;
+  return {};
+}
+
+void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t min,
+                   std::int64_t max) {
+  const auto found = settings.find(key);
+  const std::optional<std::int64_t> number = found == settings.end() ? std::nullopt : java_integer(found->second);
+  if (number && *number >= min && *number <= max) {
+    to = *number;
+    settings.erase(found);
+  }
+}
+
+void take_property(Properties& settings, std::string_view key, bool& to) {
+  const auto found = settings.find(key);
+  if (found != settings.end()) {
+    to = equals_ignore_case(found->second, "true");
+    if (to || equals_ignore_case(found->second, "false")) {
+      settings.erase(found);
+    }
+  }
+}
+
+Status refuse_property(Properties& settings, std::string_view key, std::string_view reason) {
+  bool is_true = false;
+  take_property(settings, key, is_true);
+  return is_true ? bad_setting(key, "true", reason) : Status();
+}
+
+}  // namespace quorate::zookeeper

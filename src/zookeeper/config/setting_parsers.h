@@ -1,0 +1,58 @@
+#pragma once
+// Takes settings out of a zoo.cfg, one after the other. The rest has no effect here, and a warning names it.
+//
+// Blocking functions; only at start.
+
+#include <charconv>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "zookeeper/config/java_properties.h"
+
+namespace quorate::zookeeper {
+
+// System properties that do not begin with "zookeeper.". The first two name Java's logins and krb5.conf.
+inline constexpr std::string_view kJaasFile = "java.security.auth.login.config";
+inline constexpr std::string_view kKerberosFile = "java.security.krb5.conf";
+inline constexpr std::string_view kReadOnlyMode = "readonlymode.enabled";
+inline constexpr std::string_view kContainerPrefix = "znode.container.";
+
+[[nodiscard]] Result<std::string> read_zookeeper_file(const std::string& path);
+
+[[nodiscard]] std::unexpected<Error> bad_setting(std::string_view key, std::string_view value, std::string_view reason);
+
+/// None if not set, or set to nothing.
+[[nodiscard]] std::optional<std::string> take(Properties& settings, std::string_view key);
+
+/// Takes a setting that must be `true` or `false`, as in ZooKeeper.
+[[nodiscard]] Status take_switch(Properties& settings, std::string_view key, bool& to);
+
+/// For system properties: ZooKeeper reads every word except `true` as `false`. Any word other than these two stays in
+/// `settings`, so that the warning names it.
+void take_property(Properties& settings, std::string_view key, bool& to);
+/// Like the function above, for an integer in Java's syntax, from `min` to `max`.
+void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t min,
+                   std::int64_t max = INT32_MAX);
+/// Fails if the property is `true`.
+[[nodiscard]] Status refuse_property(Properties& settings, std::string_view key, std::string_view reason);
+
+template <class Number>
+[[nodiscard]] Status take_number(Properties& settings, std::string_view key, Number& to) {
+  const std::optional<std::string> value = take(settings, key);
+  if (!value) {
+    return {};
+  }
+  Number number{};
+  const char* const end = value->data() + value->size();
+  const auto parsed = std::from_chars(value->data() + (value->starts_with('+') ? 1 : 0), end, number);
+  if (parsed.ec != std::errc() || parsed.ptr != end) {
+    return bad_setting(key, *value, "must be a number");
+  }
+  to = number;
+  return {};
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,145 @@
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <sstream>
+#include <thread>
+#include <utility>
+
+#include "zookeeper/migration/ensemble_client.h"
+#include "zookeeper/migration/migrator.h"
+
+namespace quorate::zookeeper::migration {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+constexpr auto kTimeout = std::chrono::seconds(15);
+constexpr auto kPollInterval = std::chrono::milliseconds(5);
+constexpr int kCounts = 5;  // connections come and go while they are counted
+// Time for the connections that carried the members' answers to end.
+constexpr auto kConnectionsEnd = std::chrono::seconds(2);
+
+/// The command's side of the agreement in migrator.h.
+class Takeover {
+ public:
+  Takeover(EnsembleClient& link, const std::vector<std::string>& servers)
+      : link_(link),
+        servers_(servers),
+        number_(std::to_string(std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1))) {}
+
+  /// Tells the members, and waits until all of them have answered with `response`.
+  Status order(std::string_view word, std::string_view response) {
+    QUORATE_TRY(link_.put(kRoot, std::string(word) + " " + number_));
+    const Clock::time_point begin = Clock::now();
+    std::string silent;
+    while (Clock::now() - begin < kTimeout) {
+      const Result<std::vector<std::string>> names = link_.children(kRoot);
+      QUORATE_TRY(names);
+      silent.clear();
+      counts_.clear();
+      std::size_t members = 0;
+      for (const std::string& name : *names) {
+        const Result<std::optional<std::string>> text = link_.get(std::string(kRoot) + "/" + name);
+        QUORATE_TRY(text);
+        std::istringstream in(text->value_or(""));
+        std::string said;
+        std::string number;
+        in >> said >> number >> members;
+        if (said != response || number != number_) {
+          silent += (silent.empty() ? "" : ", ") + name;
+        }
+        for (std::string entry; in >> entry;) {
+          const std::size_t equals = entry.rfind('=');
+          counts_[entry.substr(0, equals)] += static_cast<std::size_t>(std::stoul(entry.substr(equals + 1)));
+        }
+      }
+      if (silent.empty() && names->size() != members) {
+        return fail(ErrorCode::invalid, std::to_string(names->size()) + " of " + std::to_string(members) +
+                                            " members follow this ensemble: start the others first");
+      }
+      if (silent.empty()) {
+        return {};
+      }
+      std::this_thread::sleep_for(kPollInterval);
+    }
+    return fail(ErrorCode::io, "no answer from " + silent +
+                                   ". A member that does not exist any more has a node below " + std::string(kRoot) +
+                                   ": delete it");
+  }
+
+  /// ErrorCode::busy: an old server has clients that did not come through the members.
+  Status check_clients() {
+    const Clock::time_point begin = Clock::now();
+    Status alone = look_for_clients();
+    while (!alone && Clock::now() - begin < kConnectionsEnd) {
+      std::this_thread::sleep_for(kPollInterval);
+      alone = look_for_clients();
+    }
+    return alone;
+  }
+
+  /// Gives the final order, unless a member has given up since `stop`.
+  [[nodiscard]] Status take() { return link_.replace(kRoot, "stop " + number_, "take " + number_); }
+  /// Opens a new link, because the server that this command used may be gone.
+  [[nodiscard]] Status resume(std::vector<std::string> servers) const {
+    Result<EnsembleClient> link = EnsembleClient::open(servers);
+    return link ? link->put(kRoot, "go " + number_) : std::unexpected(link.error());
+  }
+
+ private:
+  Status look_for_clients() {
+    for (const std::string& server : servers_) {
+      const std::size_t known = counts_[server] + (server == link_.server() ? 1 : 0);
+      const Result<std::size_t> all = connections_of(server);
+      QUORATE_TRY(all);
+      if (*all > known) {
+        return fail(ErrorCode::busy, std::to_string(*all - known) + " clients are still connected to " + server +
+                                         " itself: change their connect strings first");
+      }
+    }
+    return {};
+  }
+
+  EnsembleClient& link_;
+  const std::vector<std::string>& servers_;
+  const std::string number_;
+  std::map<std::string, std::size_t> counts_;  ///< the members' connections to each server
+};
+
+}  // namespace
+
+Result<std::string> take_over(std::vector<std::string> servers) {
+  Result<EnsembleClient> link = EnsembleClient::open(servers);
+  QUORATE_TRY(link);
+  const Result<std::vector<std::string>> members = link->children(kRoot);
+  QUORATE_TRY(members);
+  if (members->empty()) {
+    return fail(ErrorCode::not_found,
+                "no member follows this ensemble: start `quorate import zookeeper --from` on each "
+                "of them first");
+  }
+  Takeover takeover(*link, servers);
+  Status alone = fail(ErrorCode::busy, "");
+  for (int i = 0; i < kCounts && !alone && alone.error().code == ErrorCode::busy; ++i) {
+    QUORATE_TRY(takeover.order("count", "counted"));
+    alone = takeover.check_clients();
+  }
+  QUORATE_TRY(alone);
+  const Clock::time_point begin = Clock::now();
+  Status stopped = takeover.order("stop", "stopped");
+  if (stopped) {
+    stopped = takeover.check_clients();  // only this command may still be connected
+  }
+  if (!stopped) {
+    QUORATE_TRY(takeover.resume(servers));
+    return fail(stopped.error().code, stopped.error().text + ". Clients go on with the old ensemble");
+  }
+  if (const Status taken = takeover.take(); !taken) {
+    return fail(taken.error().code,
+                taken.error().text + ": the members may have given up. See what they print before you try again");
+  }
+  return "every member has the last transaction, " +
+         std::to_string((Clock::now() - begin) / std::chrono::milliseconds(1)) +
+         " ms after clients began to wait. Start the members with `quorate serve` now, and stop the old servers";
+}
+
+}  // namespace quorate::zookeeper::migration

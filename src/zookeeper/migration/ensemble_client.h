@@ -1,0 +1,57 @@
+#pragma once
+// A client of the old ensemble, which reads and writes a few nodes there. Each call waits for its answer.
+//
+// Owned by its user; one thread.
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "net/client/tcp_connect.h"
+
+namespace quorate::zookeeper::migration {
+
+class EnsembleClient {
+ public:
+  /// Opens a session with the first of the servers ("HOST:PORT") that answers, and moves that one to the front.
+  [[nodiscard]] static Result<EnsembleClient> open(std::vector<std::string>& servers);
+  /// Ends the session.
+  ~EnsembleClient();
+  EnsembleClient(EnsembleClient&&) = default;
+
+  /// Nothing if there is no such node.
+  [[nodiscard]] Result<std::optional<std::string>> get(std::string_view path);
+  [[nodiscard]] Result<std::vector<std::string>> children(std::string_view path);
+  /// Creates the node, or replaces its data.
+  [[nodiscard]] Status put(std::string_view path, std::string_view data);
+  /// Replaces the data if it still is `before`. ErrorCode::busy: it is not.
+  [[nodiscard]] Status replace(std::string_view path, std::string_view before, std::string_view data);
+  [[nodiscard]] const std::string& server() const { return server_; }
+
+ private:
+  struct Response {
+    std::int32_t error = 0;
+    std::string body;
+  };
+  EnsembleClient(client::Socket socket, std::string server) : socket_(std::move(socket)), server_(std::move(server)) {}
+  [[nodiscard]] Result<Response> send_request(std::int32_t operation, std::string_view body);
+  [[nodiscard]] Result<std::string> receive();
+  [[nodiscard]] Status send(std::string_view frame);
+
+  client::Socket socket_;
+  std::string server_;
+  std::int32_t last_xid_ = 0;
+};
+
+/// The number of connections that a server reports (`srvr`), without the one that asks; 0 if it does not serve. Fails
+/// if the server cannot be reached.
+[[nodiscard]] Result<std::size_t> connections_of(const std::string& server);
+
+/// Where the ensemble's servers listen for each other, "HOST:PORT", from /zookeeper/config. Empty for a server alone.
+[[nodiscard]] std::vector<std::string> quorum_addresses(std::string_view config);
+
+}  // namespace quorate::zookeeper::migration

@@ -1,0 +1,220 @@
+#include "zookeeper/migration/migrator.h"
+
+#include <charconv>
+#include <chrono>
+#include <utility>
+
+#include "zookeeper/migration/ensemble_client.h"
+#include "zookeeper/tree/path.h"
+
+namespace quorate::zookeeper::migration {
+namespace {
+
+constexpr Duration kBetweenLeaders = std::chrono::milliseconds(300);
+constexpr Duration kResponseTimeout = std::chrono::seconds(2);   // for requests already sent to an old server
+constexpr Duration kOrderTimeout = std::chrono::seconds(10);   // for the order that follows "stop"
+constexpr Duration kLeaderTimeout = std::chrono::seconds(20);  // the leader sends a ping twice in each tick
+constexpr Duration kLookInterval = std::chrono::milliseconds(5);
+
+std::string data_of(const tree::Tree& tree, std::string_view path) {
+  const tree::NodeIndex node = tree.nodes().find(path);
+  return node == tree::kNoNode ? "" : std::string(tree.nodes().data(node).value_or(ByteView()));
+}
+
+/// An id that no server of an ensemble has, because their ids are at most 255.
+std::int64_t observer_id(std::string_view name) {
+  return 1000 + static_cast<std::int64_t>(std::hash<std::string_view>()(name) % 1'000'000'000);
+}
+
+/// Refuses now what the import would refuse after the takeover.
+Status check_movable(const files::ServerState& state) {
+  if (data_of(state.tree, kRoot).starts_with("take ")) {
+    return fail(ErrorCode::invalid, "the takeover of this ensemble has happened already. If it has not, delete " +
+                                        std::string(kRoot) + " and all below it");
+  }
+  if (data_of(state.tree, tree::kConfigPath).contains("server.255=")) {
+    return fail(ErrorCode::invalid, "the sessions of server.255 cannot be taken over: give it another number first");
+  }
+  return state.check_sessions();
+}
+
+/// Removes the takeover's own nodes and session from the state.
+void forget_takeover(files::ServerState& state, std::int64_t session) {
+  state.sessions.erase(session);
+  std::vector<tree::NodeIndex> nodes{state.tree.nodes().find(kRoot)};
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    for (tree::NodeIndex child = state.tree.nodes().extra(nodes[i]).first_child; child != tree::kNoNode;
+         child = state.tree.nodes().at(child).next) {
+      nodes.push_back(child);
+    }
+  }
+  for (; !nodes.empty(); nodes.pop_back()) {
+    state.tree.erase(nodes.back(), {state.zxid, 0});
+  }
+  state.tree.finish();
+}
+
+}  // namespace
+
+Migrator::Migrator(posix::EventLoop& loop, env::Transport& transport, MigratorOptions options)
+    : loop_(loop),
+      options_(std::move(options)),
+      transport_(transport),
+      relay_(transport, options_.servers),
+      learner_(transport, observer_id(options_.name), *this),
+      servers_(options_.servers) {}
+
+Result<CutoverResult> Migrator::run() {
+  connect(0);
+  watch_leader(0);
+  loop_.run();
+  QUORATE_TRY(outcome_);
+  return CutoverResult{std::make_unique<files::ServerState>(std::move(learner_.state())), stopped_};
+}
+
+void Migrator::end(Status outcome) {
+  outcome_ = std::move(outcome);
+  loop_.stop();
+}
+
+void Migrator::connect(std::uint64_t) {
+  if (leaders_.empty()) {
+    Result<EnsembleClient> link = EnsembleClient::open(servers_);
+    const Result<std::optional<std::string>> config =
+        link ? link->get(tree::kConfigPath) : std::unexpected(link.error());
+    if (config) {
+      leaders_ = quorum_addresses(config->value_or(""));
+      if (leaders_.empty()) {
+        end(fail(ErrorCode::invalid, link->server() + " is a server alone, which nobody can follow: stop it, and name "
+                                                      "its dataDir"));
+        return;
+      }
+    } else if (std::exchange(reason_, config.error().text) != config.error().text) {
+      options_.say(reason_ + "; trying again");
+    }
+  }
+  if (leaders_.empty()) {
+    static_cast<void>(loop_.arm(loop_.now() + kBetweenLeaders, Callback<>::to<&Migrator::connect>(this)));
+    return;
+  }
+  const std::string leader = std::move(leaders_.back());
+  leaders_.pop_back();
+  learner_.connect(leader);
+}
+
+/// Only the leader listens at its quorum port. So most connection attempts end at once.
+void Migrator::on_ended(const std::string& reason) {
+  if (is_stopped_ && command_.starts_with("stop ")) {
+    options_.say("lost the old ensemble: " + reason);
+  }
+  static_cast<void>(loop_.arm(loop_.now() + kBetweenLeaders, Callback<>::to<&Migrator::connect>(this)));
+}
+
+void Migrator::on_synced() {
+  const files::ServerState& state = learner_.state();
+  options_.say("following the ensemble: " + std::to_string(state.tree.nodes().size()) + " nodes, " +
+               std::to_string(state.sessions.size()) + " sessions");
+  if (is_stopped_ && data_of(state.tree, kRoot).starts_with("take ")) {
+    end(fail(ErrorCode::io,
+             "the connection to the old ensemble was lost at the moment of the takeover. If the other "
+             "members have their data, start them, and add this one with `quorate member add`"));
+    return;
+  }
+  leaders_.clear();
+  if (!is_listening_) {
+    if (Status movable = check_movable(state); !movable) {
+      end(std::move(movable));
+      return;
+    }
+    if (Status ready = respond("following"); !ready) {
+      end(std::move(ready));
+      return;
+    }
+    if (Status listens = options_.listen.empty() ? Status() : transport_.listen(options_.listen, relay_); !listens) {
+      end(std::move(listens));
+      return;
+    }
+    is_listening_ = true;
+  }
+  poll_command();
+}
+
+void Migrator::on_transaction(const tree::Transaction& transaction) {
+  poll_command();
+  if (is_stopped_ && command_.starts_with("take ")) {
+    learner_.leave();  // later transactions may differ between the members
+    forget_takeover(learner_.state(), transaction.session);
+    end({});
+  }
+}
+
+void Migrator::poll_command() {
+  std::string order = data_of(learner_.state().tree, kRoot);
+  if (order == command_) {
+    return;
+  }
+  command_ = std::move(order);
+  if (command_.starts_with("stop ")) {
+    stopped_ = loop_.now();
+    relay_.stop();
+    static_cast<void>(loop_.arm(loop_.now(), Callback<>::to<&Migrator::wait_for_responses>(this)));
+  } else if (!command_.starts_with("take ")) {
+    is_stopped_ = false;
+    relay_.resume();
+    if (command_.starts_with("count ")) {
+      static_cast<void>(respond("counted"));
+    }
+  }
+}
+
+void Migrator::wait_for_responses(std::uint64_t) {
+  if (!command_.starts_with("stop ")) {
+    return;
+  }
+  if (!relay_.is_quiet() && loop_.now() - stopped_ < kResponseTimeout) {
+    static_cast<void>(loop_.arm(loop_.now() + kLookInterval, Callback<>::to<&Migrator::wait_for_responses>(this)));
+    return;
+  }
+  relay_.leave_servers();
+  is_stopped_ = true;
+  static_cast<void>(respond("stopped"));
+  static_cast<void>(loop_.arm(stopped_ + kOrderTimeout, Callback<>::to<&Migrator::give_up>(this)));
+}
+
+void Migrator::give_up(std::uint64_t) {
+  if (!command_.starts_with("stop ") || loop_.now() - stopped_ < kOrderTimeout) {
+    return;
+  }
+  const std::string go = "go " + command_.substr(command_.find(' ') + 1);
+  Result<EnsembleClient> link = EnsembleClient::open(servers_);
+  const Status said = link ? link->replace(kRoot, command_, go) : std::unexpected(link.error());
+  if (!said && said.error().code != ErrorCode::busy) {  // `busy` means that another order is coming
+    static_cast<void>(loop_.arm(loop_.now() + kBetweenLeaders, Callback<>::to<&Migrator::give_up>(this)));
+  }
+}
+
+void Migrator::watch_leader(std::uint64_t) {
+  if (learner_.is_connected() && std::exchange(heard_, learner_.received()) == learner_.received()) {
+    learner_.leave();
+    on_ended("the leader is silent");
+  }
+  static_cast<void>(loop_.arm(loop_.now() + kLeaderTimeout, Callback<>::to<&Migrator::watch_leader>(this)));
+}
+
+/// "WORD N MEMBERS SERVER=CONNECTIONS ..."
+Status Migrator::respond(std::string_view word) {
+  const std::size_t space = command_.find(' ');
+  std::string text = std::string(word) + " " + (space == std::string::npos ? "0" : command_.substr(space + 1)) + " " +
+                     std::to_string(options_.members);
+  for (const auto& [server, count] : relay_.connections()) {
+    text += " " + server + "=" + std::to_string(count);
+  }
+  Result<EnsembleClient> link = EnsembleClient::open(servers_);
+  QUORATE_TRY(link);
+  if (const Result<std::optional<std::string>> root = link->get(kRoot); root && !*root) {
+    QUORATE_TRY(link->put(kRoot, "go 0"));
+  }
+  return link->put(std::string(kRoot) + "/" + options_.name, text);
+}
+
+}  // namespace quorate::zookeeper::migration

@@ -1,0 +1,112 @@
+#pragma once
+// Access control lists, with ZooKeeper's rules. Many nodes have the same list, so each list is stored once.
+//
+// Invariants of AclTable:
+//   1. Equal lists have one id.
+//   2. An id stays valid until sweep(), even if no node uses it any more: events of deleted nodes still need it.
+// Owned by the tree.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/keyed_hash.h"
+#include "zookeeper/tree/protocol.h"
+
+namespace quorate::zookeeper::tree {
+
+class JuteReader;
+
+enum class Permission : std::uint32_t { read = 1, write = 2, create = 4, erase = 8, admin = 16, all = 31 };
+
+struct AclEntry {
+  std::uint32_t permissions = 0;
+  Identity grantee;
+  friend bool operator==(const AclEntry&, const AclEntry&) = default;
+};
+using Acl = std::vector<AclEntry>;
+
+using AclId = std::uint32_t;
+inline constexpr AclId kOpenAcl = 0;      ///< everybody may do everything
+inline constexpr AclId kReadOnlyAcl = 1;  ///< everybody may read
+
+class AclTable {
+ public:
+  explicit AclTable(HashKey hash_key = {});
+  /// Each use() needs a release().
+  [[nodiscard]] AclId use(const Acl& list);
+  void use_again(AclId id) { ++lists_[id].users; }
+  void release(AclId id);
+  /// Forgets lists without users.
+  void sweep();
+  [[nodiscard]] const Acl& list(AclId id) const { return lists_[id].list; }
+  /// The size of the encoded list.
+  [[nodiscard]] std::size_t bytes(AclId id) const { return lists_[id].bytes; }
+
+ private:
+  struct Shared {
+    Acl list;
+    std::size_t bytes = 0;
+    std::uint64_t users = 0;
+  };
+  std::vector<Shared> lists_;
+  std::unordered_map<std::string, AclId, KeyedHash> ids_;  ///< by encode_acl()
+  std::vector<AclId> unused_;  ///< lists whose last user left; they may have been used again since
+  std::vector<AclId> free_;
+};
+
+/// The client that a request comes from. Its identities are decoded only when an access list needs them.
+class Caller {
+ public:
+  /// `identities`: see encode(). It must live as long as the caller.
+  explicit Caller(ByteView identities, bool skips_checks = false) : encoded_(identities), skips_checks_(skips_checks) {}
+  /// A jute vector of Id records.
+  [[nodiscard]] static std::string encode(const std::vector<Identity>& identities);
+
+  [[nodiscard]] const std::vector<Identity>& identities() const;
+  [[nodiscard]] bool may(Permission permission, const Acl& list) const;
+  /// Checks a list in `table`. Caches the answer, because one request may ask thousands of times. So this Caller
+  /// must not be used after the table's next sweep().
+  [[nodiscard]] bool may(Permission permission, AclId list, const AclTable& table) const;
+  [[nodiscard]] ByteView encoded() const { return encoded_; }
+  [[nodiscard]] bool skips_checks() const { return skips_checks_; }
+
+ private:
+  using SchemeAndId = std::pair<ByteView, ByteView>;
+
+  /// The identities, sorted for binary search: a client may have a hundred, and a list a thousand entries.
+  [[nodiscard]] const std::vector<SchemeAndId>& sorted() const;
+  [[nodiscard]] bool matches(const Identity& wanted) const;
+
+  ByteView encoded_;
+  bool skips_checks_;
+  mutable std::optional<std::vector<Identity>> decoded_;
+  mutable std::vector<SchemeAndId> sorted_;
+  mutable std::map<std::pair<AclId, Permission>, bool> responses_;
+};
+
+/// A jute vector of ACL records from the front of `in`. The caller checks in.ok().
+[[nodiscard]] Acl take_acl(JuteReader& in);
+/// Decodes a jute vector of ACL records. Returns nothing if it is malformed.
+[[nodiscard]] std::optional<Acl> decode_acl(ByteView bytes);
+[[nodiscard]] std::string encode_acl(const Acl& list);
+
+/// The list that is stored if the caller asks for `list`: without duplicates, with the caller's identities in place of
+/// "auth". An empty result means ErrorCode::invalid_acl.
+[[nodiscard]] std::optional<Acl> resolve_acl(const Acl& list, const Caller& caller);
+/// The size of the resolved list, with duplicates. Stops counting above `max`. `list`: see encode_acl().
+[[nodiscard]] std::size_t resolved_bytes(ByteView list, const Caller& caller, std::size_t max);
+/// True if the list has a malformed Kerberos principal or certificate subject. resolve_acl() accepts such names,
+/// because existing logs have them. `list`: see encode_acl().
+[[nodiscard]] bool has_malformed_name(ByteView list);
+
+/// The list as a caller without `admin` may see it: without password hashes.
+[[nodiscard]] Acl hide_passwords(Acl list);
+
+}  // namespace quorate::zookeeper::tree

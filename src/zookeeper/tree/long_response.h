@@ -1,0 +1,74 @@
+#pragma once
+// The answer to a read that is too long for one step. It is made in slices, as fast as the client reads.
+//
+// A read writes the short fields at once, and leaves gaps for lists and large data. The size of an answer comes before
+// its first byte, so the gaps are walked twice: to measure them, and to fill them.
+//
+// Invariants:
+//   1. All slices together are the answer in the state in which the read was executed (frozen_nodes.h).
+//   2. One call looks at some thousand nodes, or copies about kSliceBytes and the data of one node.
+// Owned by the sender of the answer, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "zookeeper/tree/frozen_nodes.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/read.h"
+
+namespace quorate::zookeeper::tree {
+
+class LongResponse {
+ public:
+  static constexpr std::size_t kSliceBytes = 512U << 10;
+
+  /// `gaps` are places in `bytes`, in order. Call freeze() before the tree changes.
+  LongResponse(const Tree& tree, const Caller& caller, std::string bytes, std::vector<Gap> gaps);
+  void freeze();
+
+  /// See FrozenNodes::is_lost(). Nothing else may be called then.
+  [[nodiscard]] bool is_lost() const { return nodes_.is_lost(); }
+  /// Works for one slice. Call it until is_measured().
+  void measure();
+  [[nodiscard]] bool is_measured() const { return is_measured_; }
+  /// Valid once is_measured(). no_auth: see Gap::Kind::check. bad_arguments: the answer is too large for a frame, or a
+  /// multiRead walks too many nodes.
+  [[nodiscard]] ErrorCode error() const { return error_; }
+  /// Valid once is_measured(); 0 if there is an error.
+  [[nodiscard]] std::size_t size_bytes() const { return size_bytes_; }
+  /// The next slice, which may be empty. Call it until is_read().
+  [[nodiscard]] std::string read();
+  [[nodiscard]] bool is_read() const { return is_measured_ && read_bytes_ == size_bytes_; }
+  /// All that is left, at once.
+  [[nodiscard]] std::string read_all();
+  /// Nodes that were looked at so far.
+  [[nodiscard]] std::uint64_t visited() const { return visited_; }
+
+ private:
+  /// Writes the next slice. True at the end of the answer.
+  [[nodiscard]] bool walk(JuteWriter& out);
+  void begin_gap(JuteWriter& out);
+  /// Writes next_ if it belongs to the list, and goes to its successor. Returns the bytes that were looked at.
+  [[nodiscard]] std::size_t visit(Gap& gap, const Caller& caller, JuteWriter& out);
+  void end_gap(JuteWriter& out);
+
+  FrozenNodes nodes_;
+  const std::string bytes_;
+  std::vector<Gap> gaps_;
+  const std::uint64_t max_visited_;  ///< the limit on nodes visited while measuring
+  // The place of the walk.
+  std::size_t offset_ = 0;  ///< position in bytes_
+  std::size_t gap_ = 0;
+  std::optional<NodeIndex> next_;  ///< the next node in that gap; none before the gap begins
+
+  bool is_measured_ = false;
+  ErrorCode error_ = ErrorCode::ok;
+  std::size_t size_bytes_ = 0;
+  std::size_t read_bytes_ = 0;
+  std::uint64_t visited_ = 0;
+};
+
+}  // namespace quorate::zookeeper::tree
