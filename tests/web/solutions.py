@@ -5,30 +5,30 @@ ring shows that text. Anything else is the beginning of a button's label, in whi
 After the last press the run goes on until the task has ended.
 """
 
-ATTACK = ["n1", "Crash process", "n2", "Crash process", "n4", "Start again", "n5", "Start again"]
+ATTACK = ["n1", "Crash process", "n2", "Crash process", "n4", "Restart", "n5", "Restart"]
 
 SOLUTIONS = {
     "majority": [["Write to the leader"], ["n4", "Crash process", "n5", "Crash process", "n1", "Write"],
-                 ["n3", "Crash process", "n1", "Write"], ["n4", "Start again"]],
-    "copies": [["n1", "Cut off", "Write"], ["Crash process"], ["n1", "Cut off", "Write", "step", "Crash process"]],
+                 ["n3", "Crash process", "n1", "Write"], ["n4", "Restart"]],
+    "copies": [["n1", "Isolate", "Write"], ["Crash process"], ["n1", "Isolate", "Write", "step", "Crash process"]],
     "paxos": [["Write k=a to n1"], []],
-    "take-over": [["Write k=b to n5"], [], ["n2", "Cut off", "n5", "Write k=b"]],
+    "take-over": [["Write k=b to n5"], [], ["n2", "Isolate", "n5", "Write k=b"]],
     "duel": [["Write k=a to n1", "Write k=b to n3"], ["Start the adversary"], ["Stop the adversary"]],
     "multi-paxos": [[], ["Write to the leader"], ["Crash the leader"]],
     "election": [["n5", "Expire timer"], ["n5", "Crash process"], ["a follower", "Expire timer", "Expire timer"]],
-    "repair": [["n3", "Connect again"], []],
-    "figure-8": [ATTACK, ["n1", "Connect again"], ATTACK],
-    "power": [["n1", "Write", "Cut power"], ["Start again", "until leader", "Write", "until OK", "Cut power"],
+    "repair": [["n3", "Reconnect"], []],
+    "figure-8": [ATTACK, ["n1", "Reconnect"], ATTACK],
+    "power": [["n1", "Write", "Cut power"], ["Restart", "until leader", "Write", "until OK", "Cut power"],
               ["n1", "Write", "Crash process"]],
-    "zab": [["Write to the leader", "Write to the leader"], ["n3", "Start again"], []],
+    "zab": [["Write to the leader", "Write to the leader"], ["n3", "Restart"], []],
     "cut-off": [["Make the partition", "Write to the leader"], ["Let n3"], ["the leader", "Write"], ["Heal the partition"]],
     "stuck": [["Let all three"], ["Start the adversary"], ["Stop the adversary", "Write to the leader"]],
-    "lock": [["A locks", "B locks"], ["the leader", "Crash process"], ["Kill HOLDER"]],
+    "lock": [["Lock as A", "Lock as B"], ["the leader", "Crash process"], ["Kill HOLDER"]],
     "ranges": [["Put 7 keys"], ["Put all keys"], ["n1", "Crash process"]],
-    "members": [["Add n4"], ["Add n5"], ["Add n4 and n5"], ["n2", "Crash process", "n3", "Crash process"], ["n2", "Start again"]],
+    "members": [["Add n4"], ["Add n5"], ["Add n4 and n5"], ["n2", "Crash process", "n3", "Crash process"], ["n2", "Restart"]],
     "latency": [["Write to the leader"], ["Write four"], ["Write four"], ["Write four"]],
     "size": [["Write to the leader"], ["n2", "Crash process", "n1", "Write"], ["n3", "Crash process", "n1", "Write"]],
-    "snapshots": [["Snapshot"], ["n3", "Start again"], ["Write"]],
+    "snapshots": [["Snapshot"], ["n3", "Restart"], ["Write"]],
 }
 
 # Presses everything in the browser, which is much quicker than a call for each button.

@@ -23,7 +23,7 @@ OUT_OF_SIGHT = """
 
 # The texts of some tasks claim an answer. The clients must show it when the task is solved.
 ANSWERS = {
-    ("multi-paxos", 2): ["OK in 2.0 ms", "OK in 4.0 ms"], ("take-over", 2): ["no answer", "k is a"], ("copies", 2): ["OK, but lost"],
+    ("multi-paxos", 2): ["OK in 2.0 ms", "OK in 4.0 ms"], ("take-over", 2): ["no response", "k is a"], ("copies", 2): ["OK, but lost"],
     ("latency", 1): ["OK in 3.0 ms"], ("latency", 2): ["OK in 8.0 ms"], ("latency", 3): ["OK in 3.0 ms"], ("latency", 4): ["OK in 2.0 ms"],
 }
 

@@ -75,10 +75,10 @@ def test_an_operator_sees_how_a_killed_leader_is_replaced(running, page):
     first = running.leader()
     other = next(node for node in running.nodes if node is not first)
     page.open(f"http://{other.endpoint}/ui")
-    page.waits_for("verdict", "leads, and all members answer")
+    page.waits_for("verdict", "is the leader, and all members are reachable")
     first.kill()
-    verdict = page.waits_for("verdict", rf"(n\d) leads, but {first.name} does not answer: 2 of 3 voting members are up")
-    page.waits_for("reason", "Reason for the election: the connection to the leader ended")
+    verdict = page.waits_for("verdict", rf"(n\d) is the leader, but {first.name} is unreachable: 2 of 3 voters are up")
+    page.waits_for("reason", "Election reason: the connection to the leader ended")
     page.waits_for("event-list", rf"{verdict[1]}\s+leads in term \d+: the connection to the leader ended")
     page.waits_for("member-rows", rf"{first.name}\s+down")
     page.waits_for("findings", f"member {first.name} does not answer")
@@ -86,15 +86,15 @@ def test_an_operator_sees_how_a_killed_leader_is_replaced(running, page):
     page.waits_for("event-list", f"member {first.name} does not answer")
     first.start()
     running.wait_healthy().wait_linked()
-    page.waits_for("verdict", "and all members answer")
+    page.waits_for("verdict", "and all members are reachable")
     wait_for(lambda: "answers again" in "".join(page.tab.locator("#event-list .recovery").all_text_contents()), TIMEOUT, "a recovery")
 
 
 def test_the_bar_of_a_leader_ends_when_the_members_lose_it(running, page):
     def ends(leader_now, *members):
         listed = [{"id": name, "events": events} for name, events in zip("abc", members)]
-        return page.tab.evaluate("""([members, leader]) => import('./events.js').then(({ reigns }) =>
-            reigns(members, leader).map((reign) => String(reign.end)))""", [listed, leader_now])
+        return page.tab.evaluate("""([members, leader]) => import('./events.js').then(({ leaderships }) =>
+            leaderships(members, leader).map((one) => String(one.end)))""", [listed, leader_now])
 
     def follows(at, leader, term):
         return {"at": at, "kind": "election", "leader": leader, "term": term}
@@ -116,23 +116,23 @@ def test_a_tree_without_a_majority_is_not_green_and_a_dead_node_shows_no_leader(
             node.start()
         wait_for(first.healthy, TIMEOUT, "etcd's API works")
         page.open(f"http://{first.endpoint}/ui")
-        page.waits_for("verdict", "leads, but zookeeper has no majority")
+        page.waits_for("verdict", "is the leader, but zookeeper has no majority")
         assert page.tab.locator("#state").get_attribute("class") == "bad"
-        page.waits_for("services", r"zookeeper\s+not served, 1 of 3 voters")
+        page.waits_for("services", r"zookeeper\s+unavailable, 1 of 3 voters")
         page.waits_for("findings", "start n2 and n3 with --zookeeper-listen")
         cluster.nodes[2].kill()
         cluster.nodes[1].kill()
         page.waits_for("findings", "run quorate snapshot save")
         assert "`" not in page.text("findings")
         first.kill()
-        page.waits_for("verdict", "This node does not answer")
+        page.waits_for("verdict", "This node is not responding")
         assert page.tab.locator("#members .leads, .light.good, #ring .node.leader").count() == 0
 
 
 def test_the_messages_between_the_members_travel(running, page):
     leader = running.leader()
     page.open(f"http://{running.nodes[1].endpoint}/ui")
-    page.waits_for("traffic", r"^[1-9]\d* messages? a second")
+    page.waits_for("traffic", r"^[1-9]\d* messages/s")
     titles = page.tab.locator("#ring .message title")
     wait_for(lambda: re.search(rf"{leader.name} → n\d: heartbeat", " ".join(titles.all_text_contents())), TIMEOUT, "a heartbeat")
     drawn = page.tab.locator("#ring .node.leader").get_attribute("aria-label")
@@ -160,7 +160,7 @@ def test_rates_add_up_over_members_and_survive_a_restart(running, page):
         answers.forEach((members, at) => load.take(members, at));
         return [load.ofService('s'), load.ofMember('a'), load.missing];
     })""", answers)
-    assert [service[name] for name in ("requests", "errors", "mean", "tail")] == [50, 5, 1000, 8000]
+    assert [service[name] for name in ("requests", "errors", "mean", "p99")] == [50, 5, 1000, 8000]
     assert service["figures"] == {"watches": 6, "sessions": 3}
     assert (first["cpu"], first["requests"], missing) == (0.25, 40, ["old"])
 
@@ -179,7 +179,7 @@ def test_keys_have_folders_links_and_differences(tmp_path, page):
         for name in ("/app/", "a&b é/", "look"):
             page.press(name, "key-list")
         wait_for(lambda: changes() == ['- "colour":"green",', '+ "colour":"blue",'], TIMEOUT, "the last change")
-        page.tab.get_by_label("Difference from revision").select_option("2")
+        page.tab.get_by_label("Diff from revision").select_option("2")
         page.tab.reload()
         wait_for(lambda: changes() == ['- "colour":"red",', '+ "colour":"blue",'], TIMEOUT, "the link has both revisions")
         assert findings_of_axe(page.tab) == []
@@ -218,7 +218,7 @@ def test_one_screen_says_how_busy_each_service_is(tmp_path, page):
                 zookeeper.set("/secret", b"v")
             raw.put(b"k", b"v")
             txn.put(b"k", b"v")
-            return are_above_zero(services, "Requests/s", "Latency", "99% below") and are_above_zero(services[:2], "Errors/s")
+            return are_above_zero(services, "Requests/s", "Mean latency", "p99") and are_above_zero(services[:2], "Errors/s")
         wait_for(shows_work, TIMEOUT, "requests of each service, and errors")
         page.waits_for("services", r"(?s)etcd.*Multi-Paxos.*zookeeper.*ZAB.*1 session.*ranges.*Raft.*transactions.*Raft")
         wait_for(lambda: are_above_zero(("n1", "n2", "n3"), "Memory", "Uptime") and "%" in figure("n2", "CPU"), TIMEOUT, "the processes")
@@ -255,7 +255,7 @@ def test_everybody_can_use_it(running, page, width, scheme):
     page.waits_for("key-count", "2 keys")
     page.tab.locator("#key-list a").nth(1).press("Enter")
     page.waits_for("key-history", "hello")
-    page.tab.get_by_role("link", name="Play").click()
+    page.tab.get_by_role("link", name="Simulator").click()
     assert "quorate sim --serve" in page.tab.locator(":target").inner_text()
     assert page.tab.evaluate("document.documentElement.scrollWidth") <= width
     assert findings_of_axe(page.tab) == []
@@ -339,14 +339,14 @@ def test_an_operator_changes_keys_and_moves_the_leader(changeable, page):
     page.press("colour")
     page.waits_for("key-history", "version 2")
     page.press("Delete")
-    page.press("Delete it really")
+    page.press("Confirm delete")
     page.waits_for("key-count", "^0 keys")
     assert value_of(client, b"colour") is None
 
     before = changeable.leader()
-    page.press("Move it there", "members")
+    page.press("Transfer leadership", "members")
     wait_for(lambda: changeable.leader() not in (None, before), TIMEOUT, "another leader")
-    page.waits_for("moved", "Done")
+    page.waits_for("moved", "Leadership transferred")
 
 
 def test_other_sites_change_nothing(changeable):
@@ -386,15 +386,15 @@ def test_the_tree_shows_what_everybody_may_read(changeable, page):
         page.tab.reload()
         page.waits_for("znode-about", re.escape(HTML))
         zookeeper.set("/app/config", b"new")
-        page.waits_for("znode-about", rf"Difference from version 0\s+- {re.escape(HTML)}\s+\+ new")
+        page.waits_for("znode-about", rf"Diff from version 0\s+- {re.escape(HTML)}\s+\+ new")
         assert findings_of_axe(page.tab) == []
         assert page.tab.locator("img").count() == 0
         page.press("app", "znode-path")
         page.press("live", "znode-list")
-        page.waits_for("znode-about", "Ephemeral: it goes with session 0x")
+        page.waits_for("znode-about", "Ephemeral, owned by session 0x")
         page.press("app", "znode-path")
         page.press("secret", "znode-list")
-        page.waits_for("znode-about", "does not let everybody read it")
+        page.waits_for("znode-about", "is not world-readable")
         assert "sesame" not in page.tab.content()
     finally:
         zookeeper.stop()
@@ -425,7 +425,7 @@ def test_each_user_sees_and_changes_what_he_may(tmp_path, page):
         page.waits_for("login-why", "authentication failed")
         assert findings_of_axe(page.tab) == []
         page.log_in("ann")
-        page.waits_for("verdict", "n1 leads")
+        page.waits_for("verdict", "n1 is the leader")
         page.waits_for("key-count", "permission denied")
         page.type("prefix", "app/").press("Enter")
         page.waits_for("key-list", "colour")
@@ -467,7 +467,7 @@ def test_the_map_shows_ranges_over_nodes(tmp_path, page):
         page.waits_for("range-map", r"n3\s+200 replicas")
         page.tab.locator("#range-column").press("End")
         page.press("Zoom in", within="ranges")
-        page.waits_for("range-about", r"Range \d+, from the key <img.*: ok; on n1, n2, n3, led by n\d")
+        page.waits_for("range-about", r"Range \d+, starting at key <img.*: ok; replicas n1, n2, n3; leader n\d")
         page.tab.locator("#range-space").select_option("raw")
         page.waits_for("range-count", "1 range on 3 nodes")
         cluster.nodes[2].kill()

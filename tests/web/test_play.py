@@ -19,11 +19,11 @@ def test_a_crash_of_the_leader_is_followed_by_an_election(page):
     page.go_until(page.leaders, "a first leader")
     first = page.leaders()
     page.press("Crash the leader")
-    wait_for(lambda: "You end the process" in page.text("why"), 20, "the page says what was done")
+    wait_for(lambda: "You crash" in page.text("why"), 20, "the page says what was done")
     page.go_until(lambda: page.leaders() not in ([], first), "another leader")
 
 
-def test_another_action_in_the_past_makes_another_future(page):
+def test_another_action_in_the_past_makes_another_branch(page):
     page.open("raft/1")
     page.go_until(page.leaders, "a leader")
     page.press("Write to the leader")
@@ -31,10 +31,10 @@ def test_another_action_in_the_past_makes_another_future(page):
     written = page.seen()
     page.key("ArrowLeft")
     page.press("Crash the leader")
-    wait_for(lambda: "You end the process" in page.text("why"), 20, "the crash is a step")
-    futures = page.tab.locator("#futures button")
-    assert futures.count() == 2
-    futures.first.click()
+    wait_for(lambda: "You crash" in page.text("why"), 20, "the crash is a step")
+    branches = page.tab.locator("#branches button")
+    assert branches.count() == 2
+    branches.first.click()
     page.key("ArrowRight")
     assert page.seen() == written
 
@@ -68,7 +68,7 @@ def test_a_short_pull_slows_a_link_and_a_long_one_cuts_it(page):
         mouse.move(x, y)
         mouse.down()
         mouse.move(x + way, y)
-        assert page.tab.locator("#cluster .offer").text_content() == f"Let go to {offer}"
+        assert page.tab.locator("#cluster .offer").text_content() == f"Release to {offer}"
         mouse.up()
         wait_for(lambda done=done: done in page.text("why"), 60, "the page says what was done")
     page.press("Repair link")
@@ -95,10 +95,10 @@ def test_a_run_of_the_simulator_is_stepped_and_told_as_text(page):
     assert "clean: no rule was broken" in page.text("verdict")
     printed = subprocess.run([BINARY, "sim", "--seed", "7", "--protocol", "raft", "--scenario"], check=True,
                              capture_output=True, text=True).stdout
-    assert page.tab.locator("#told-lines").text_content() == printed.strip()
-    page.tab.locator("#told-text summary").click()
-    page.tab.locator("#told-part").select_option("changes")
-    shown = page.tab.locator("#told-lines").text_content().splitlines()
+    assert page.tab.locator("#transcript-lines").text_content() == printed.strip()
+    page.tab.locator("#transcript-text summary").click()
+    page.tab.locator("#transcript-part").select_option("changes")
+    shown = page.tab.locator("#transcript-lines").text_content().splitlines()
     assert 20 < len(shown) < len(printed.splitlines()) / 4
     # The last step has the roles and logs with which the run ended.
     page.open(f"raft/simulator-7@{page.tab.locator('#slider').get_attribute('max')}")
@@ -112,10 +112,10 @@ def test_a_run_of_the_simulator_is_stepped_and_told_as_text(page):
 def test_a_failing_run_opens_at_its_end(page):
     page.open("async_copy/simulator-14")
     assert "VIOLATION" in page.text("verdict")
-    assert "the run ends here" in page.text("where")
+    assert "end of the run" in page.text("where")
     assert page.tab.locator("#actions button").count() == 0
     # It shows the group in which the rule is broken. Another one has other logs at the same time.
-    assert "group 3" in page.text("verdict") and "A rule is broken: node 2 of group 3" in page.text("why")
+    assert "group 3" in page.text("verdict") and "Invariant violated: node 2 of group 3" in page.text("why")
     logs = page.logs()
     page.tab.locator("#group").select_option("1")
     wait_for(lambda: page.logs() != logs, 60, "the logs of group 1")
@@ -148,7 +148,7 @@ def test_the_present_states_light_up(page, link, lit):
 
 @pytest.mark.parametrize(("link", "words"), [
     ("raft/1-3/1:expire.n1", ["RequestVote", "AppendEntries", "term 1"]),
-    ("zab/1-3/1:expire.n1", ["NEWEPOCH(1)", "ACKEPOCH", "discovery", "synchronisation", "zxid 1:1"]),
+    ("zab/1-3/1:expire.n1", ["NEWEPOCH(1)", "ACKEPOCH", "discovery", "synchronization", "zxid 1:1"]),
     ("paxos/1-3/1:write.n1.k=a", ["Prepare(1.n1)", "Promise(1.n1)", "Accept(1.n1, a)", "Accepted(1.n1)"])])
 def test_each_protocol_is_shown_in_its_own_words(page, link, words):
     page.open(link)
@@ -195,7 +195,7 @@ def test_every_command_of_a_scenario_has_a_sentence(page):
     page.open()
     told = page.tab.evaluate("""(steps) => import('./words/why.js').then(({ why }) =>
         steps.map((cause) => why({ number: 1, cause, nodeEvents: [], nodes: {} })))""", steps)
-    assert [one for one in told if re.search("Step of|undefined", one)] == []
+    assert [one for one in told if re.search("Scenario command|undefined", one)] == []
 
 
 def test_the_files_of_the_page_have_different_names():

@@ -31,7 +31,7 @@ def test_a_lesson_and_an_action_need_no_server(plain):
     plain.open("raft/1")
     plain.go_until(plain.leaders, "a first leader")
     plain.press("Crash the leader")
-    wait_for(lambda: "You end the process" in plain.text("why"), 20, "the page says what was done")
+    wait_for(lambda: "You crash" in plain.text("why"), 20, "the page says what was done")
 
 
 def test_it_is_small(plain):

@@ -1,4 +1,4 @@
-// Makes elements, and changes only what differs: the browser lays out and paints every changed element again.
+// DOM helpers. They update only what differs, because the browser lays out and repaints every element that changes.
 
 const fill = (element, attributes, children) => {
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
@@ -14,7 +14,7 @@ export function change(element, attributes, text) {
   if (text !== undefined && element.textContent !== `${text}`) element.textContent = text;
 }
 
-/// Makes `items` the children of `place`. Items that are there already stay, if their order is the same.
+/// Sets the children of `place` to `items`. Existing children are kept if their order is unchanged.
 export function arrange(place, items) {
   const stay = new Set(items);
   for (const child of [...place.childNodes]) if (!stay.has(child)) child.remove();

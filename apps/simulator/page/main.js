@@ -1,4 +1,4 @@
-// Puts the page together: it opens the run of a link, and draws the views whenever the player moves.
+// Entry point: opens the run that the URL names, and redraws the views whenever the player moves.
 
 import { Learn } from "./lessons/learn.js";
 import { addressOf, isRecorded, parseLink } from "./runs/link.js";
@@ -11,14 +11,14 @@ import { Actions } from "./views/actions.js";
 import { Choice } from "./views/choice.js";
 import { ClusterView } from "./views/cluster.js";
 import { $ } from "./views/controls.js";
-import { drawFailure, drawFutures, drawHistory, drawWords } from "./views/narration.js";
+import { drawFailure, drawBranches, drawHistory, drawWords } from "./views/narration.js";
 import { Pull } from "./views/pull.js";
 import { drawStates } from "./views/states.js";
 import { forgetColors } from "./views/table.js";
 import { connectTime, drawTime } from "./views/time.js";
-import { offerGroups, tell } from "./views/told.js";
+import { loadTranscript, offerGroups } from "./views/transcript.js";
 
-const LONGEST_FRAME_MS = 100;
+const MAX_FRAME_MS = 100;
 
 const player = new Player({ onMove, onFailure: drawFailure, stopsAt: (number) => learn.hasNewsUntil(number) });
 const learn = new Learn(player, open);
@@ -27,7 +27,7 @@ const cluster = new ClusterView($("cluster"), choose);
 const beside = new ClusterView($("beside"), (what) => what?.message || choose(what));
 let choice = null;
 let chosen = null; // { node }, { link: [a, b] } or { message }
-let opened = null; // the link that was opened last
+let opened = null; // the most recently opened link
 
 // ---- drawing ----------------------------------------------------------------------------------------------
 
@@ -53,7 +53,7 @@ function draw() {
   $("clusters").classList.toggle("two", Boolean(player.beside));
   drawStages();
   for (const drawPanel of PANELS) drawPanel();
-  drawFutures(player);
+  drawBranches(player);
   learn.draw();
 }
 
@@ -71,12 +71,12 @@ function choose(what) {
   draw();
 }
 
-/// While the page runs, each frame draws only one panel. So no frame takes long, and each panel is a few frames late at most.
+/// During playback each frame redraws only one panel. This keeps frames short, and a panel lags by a few frames at most.
 function animate(before, count) {
   requestAnimationFrame((now) => {
     animate(now, count + 1);
     if (!player.isRunning || !player.step) return;
-    player.advance(Math.min(now - before, LONGEST_FRAME_MS), Number($("speed").value));
+    player.advance(Math.min(now - before, MAX_FRAME_MS), Number($("speed").value));
     drawStages();
     PANELS[count % PANELS.length]();
   });
@@ -85,7 +85,7 @@ function animate(before, count) {
 // ---- opening a run ----------------------------------------------------------------------------------------
 
 function showPart(isLesson) {
-  document.title = `${isLesson ? "Learn" : "Play"} consensus · Quorate`;
+  document.title = `${isLesson ? "Learn consensus" : "Playground"} · Quorate`;
   $("lesson").hidden = $("definition").hidden = !isLesson;
   $("choice").hidden = isLesson;
   $("to-learn").ariaCurrent = isLesson ? "page" : null;
@@ -98,14 +98,14 @@ async function open(wanted) {
   forgetColors();
   showPart(learn.isOpen);
   choice.show(link);
-  $("told").hidden = !isRecorded(link);
+  $("transcript").hidden = !isRecorded(link);
   if (SERVICES.has(link.begin)) return player.open(new ServiceRun(link), null, link.at);
   if (!isRecorded(link)) return player.open(new Run(link), link.beside && new Run(link.beside), link.at || 1);
-  const told = await tell(link.protocol, link.begin.split("-")[1]);
+  const transcript = await loadTranscript(link.protocol, link.begin.split("-")[1]);
   if (opened !== link) return;
-  const run = new RecordedRun(link, told.text, choice.find(link.protocol)?.log);
+  const run = new RecordedRun(link, transcript.text, choice.find(link.protocol)?.log);
   offerGroups(run);
-  return player.open(run, null, link.at || (told.isBroken ? run.last : 1));
+  return player.open(run, null, link.at || (transcript.isBroken ? run.last : 1));
 }
 
 function openGroup() {
@@ -116,13 +116,13 @@ function openGroup() {
 async function share() {
   remember();
   const isCopied = await navigator.clipboard?.writeText(location.href).then(() => true, () => false);
-  $("share").textContent = isCopied ? "Copied" : "It is in the address bar";
+  $("share").textContent = isCopied ? "Copied" : "Copy it from the address bar";
   setTimeout(() => ($("share").textContent = "Copy link"), 2000);
 }
 
 function connect(view) {
   new Pull(view.stage, (link, isLong) => actions.offerPull(link, isLong), (link, action) => {
-    chosen = { link }; // so the button that repairs it is there
+    chosen = { link }; // select the link, so that its repair button appears
     player.act(action);
   });
   const observer = new ResizeObserver(() => requestAnimationFrame(() => {

@@ -1,4 +1,4 @@
-// The nodes in a circle, the links between them, and the messages that travel. One unit of the drawing is one pixel.
+// Draws the nodes in a circle, with their links and the messages in flight. One SVG unit is one pixel.
 
 import { change, draw as make } from "./elements.js";
 
@@ -21,13 +21,13 @@ export class Ring {
     this.nodes = make("g");
     this.groups = [];
     this.names = [];
-    this.scale = 1; // of the nodes
-    this.drawn = new Map(); // the elements of the messages
+    this.scale = 1; // scale factor of the nodes
+    this.drawn = new Map(); // the SVG element of each message
     svg.append(this.links, this.nodes, this.messages, this.losses);
     this.resize();
   }
 
-  /// Called when the width of the drawing has changed.
+  /// Call this when the width of the container changes.
   resize() {
     this.width = Math.max(300, this.svg.parentElement.clientWidth - 28);
     this.layout(this.groups.length);
@@ -43,7 +43,7 @@ export class Ring {
     this.svg.setAttribute("viewBox", `0 0 ${width} ${height}`);
     const across = Math.min(width / 2 - RADIUS - 8, 250);
     const angles = Array.from({ length: count }, (_, i) => (2 * Math.PI * i) / count - Math.PI / 2);
-    const lowest = Math.max(0, ...angles.map(Math.sin)); // the highest is at -1
+    const lowest = Math.max(0, ...angles.map(Math.sin)); // the top of the circle is at -1
     const edge = RADIUS + 24;
     const down = (height - 2 * edge) / (1 + lowest);
     this.places = angles.map((angle) => [width / 2 + across * Math.cos(angle), edge + down * (1 + Math.sin(angle))]);
@@ -52,7 +52,7 @@ export class Ring {
     this.shownLinks = "";
   }
 
-  /// Elements that a person presses stay the same from step to step, or a click would get lost.
+  /// Clickable elements are reused between steps. Replacing one in the middle of a click would lose the click.
   draw(step, chosen, timerPart) {
     if (step.count !== this.groups.length) {
       this.groups = Array.from({ length: step.count }, (_, i) => this.makeNode(i + 1));
@@ -60,7 +60,7 @@ export class Ring {
       this.layout(step.count);
     }
     this.drawLinks(step, chosen);
-    for (const [id, node] of Object.entries(step.nodes)) this.names[id] = node.name; // only members of a real cluster have one
+    for (const [id, node] of Object.entries(step.nodes)) this.names[id] = node.name; // only members of a real cluster have names
     for (const [id, node] of Object.entries(step.nodes)) this.drawNode(Number(id), node, chosen, timerPart);
   }
 
@@ -88,7 +88,7 @@ export class Ring {
     const text = (kind) => make("text", { class: kind });
     const timer = make("circle", { r: RADIUS - 6, class: "timer", transform: "rotate(-90)" });
     const parts = { disc: make("circle", { r: RADIUS }), timer, name: text("name"), role: text("role"), term: text("role term"), below: text("small") };
-    const inside = make("g", { class: "inside" }, ...Object.values(parts).flatMap((one) => [one, " "])); // words apart, as in the label
+    const inside = make("g", { class: "inside" }, ...Object.values(parts).flatMap((one) => [one, " "])); // spaces make the text match the aria-label
     const group = make("g", { tabindex: 0, role: "button", "data-node": id }, make("circle", { r: RADIUS + 7, class: "halo" }), inside);
     group.parts = parts;
     const choose = () => this.onChoose({ node: id });
@@ -112,13 +112,13 @@ export class Ring {
     change(group.parts.timer, { "stroke-dasharray": `${(length * left).toFixed(1)} ${length.toFixed(1)}` });
   }
 
-  /// The texts in and beside a node, and the key of its colour.
+  /// Returns a node's labels and its color key.
   wordsOf(node) {
     if (!node.up) return { role: "down", below: node.absence };
     return node.term === "0" ? { role: node.role } : { role: node.role, term: `term ${node.term}`, color: node.term };
   }
 
-  /// Draws the texts of a node if the node has changed.
+  /// Redraws a node's labels.
   drawWords(id, group) {
     const { node, place: [x, y], isChosen, parts } = group;
     const { role = "", term = "", below = "", color } = this.wordsOf(node);
@@ -136,8 +136,8 @@ export class Ring {
     change(parts.below, { y: y < this.middle ? -RADIUS - 10 : RADIUS + 19 }, below);
   }
 
-  /// `flights`: [{id, from, to, text, term, part}], where `part` of the way is done; `lost` ones end in a cross.
-  /// The element of a message stays while it travels: hundreds of new ones in each frame would take too long.
+  /// `flights`: [{id, from, to, text, term, part}], where `part` is the fraction traveled. `lost` messages are drawn as crosses.
+  /// Message elements are reused, because creating hundreds of them in every frame is too slow.
   drawMessages(flights, lost, chosen) {
     const before = this.drawn;
     this.drawn = new Map();
@@ -165,7 +165,7 @@ export class Ring {
     const length = Math.hypot(x2 - x1, y2 - y1) || 1;
     const [dx, dy] = [(x2 - x1) / length, (y2 - y1) / length];
     const way = RADIUS + part * (length - 2 * RADIUS);
-    return [x1 + dx * way - dy * 8, y1 + dy * way + dx * 8]; // both directions have their side of the link
+    return [x1 + dx * way - dy * 8, y1 + dy * way + dx * 8]; // each direction uses its own side of the link
   }
 
   makeMessage(flight, colorClass) {

@@ -1,4 +1,4 @@
-// The runs come from `quorate sim --serve`. A page without a server (`./dev web`) has another file in place of this one,
+// Fetches runs from `quorate sim --serve`. The standalone build (`./dev web`) replaces this file with
 // apps/simulator/wasm/server.js.
 
 export const ask = (question) => fetch(question);

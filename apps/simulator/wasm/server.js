@@ -1,4 +1,4 @@
-// Replaces apps/simulator/page/server.js: the page contains the simulator, compressed, and needs no server.
+// Replaces apps/simulator/page/server.js in the standalone build, which embeds the compressed simulator in the page.
 
 import { Simulator } from "./simulator.mjs";
 
@@ -10,8 +10,8 @@ async function load() {
 
 const simulator = load();
 
-/// The same answers as those of a server.
+/// Returns the same responses as the server.
 export async function ask(question) {
   const answer = (await simulator).ask(question);
-  return new Response(answer ?? "There is no such run.", { status: answer === null ? 404 : 200 });
+  return new Response(answer ?? "Run not found.", { status: answer === null ? 404 : 200 });
 }

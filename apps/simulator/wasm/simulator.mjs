@@ -1,4 +1,4 @@
-// The simulator as WebAssembly (simulator.cc), for a page without a server and for Node.
+// Runs the WebAssembly build of the simulator (simulator.cc), in the standalone page and in Node.js.
 
 const WROTE = 0;
 const IS_NOT_SUPPORTED = 58; // WASI's ENOTSUP
@@ -11,7 +11,7 @@ export class Simulator {
   }
 
   start() {
-    // The simulator needs nothing from outside. It only says why an assertion failed.
+    // The simulator makes no system calls, except to print a failed assertion.
     const imports = {};
     for (const { module, name } of WebAssembly.Module.imports(this.module)) (imports[module] ??= {})[name] = () => IS_NOT_SUPPORTED;
     imports.wasi_snapshot_preview1.fd_write = (_, pieces, count, written) => this.write(pieces, count, written);
@@ -32,7 +32,7 @@ export class Simulator {
     return WROTE;
   }
 
-  /// The answer as text, or null if there is no such run.
+  /// Returns the response as text, or null if the run does not exist.
   ask(question) {
     if (!this.exports) this.start();
     const { exports } = this;
@@ -43,8 +43,8 @@ export class Simulator {
     try {
       if (!exports.respond()) return null;
     } catch {
-      this.exports = null; // a failed assertion has ended this instance
-      return `VIOLATION ${this.told.trim() || "the simulator ended"}\n`;
+      this.exports = null; // a failed assertion has aborted this instance
+      return `VIOLATION ${this.told.trim() || "the simulator aborted"}\n`;
     }
     return new TextDecoder().decode(new Uint8Array(exports.memory.buffer, exports.response_begin(), exports.response_size()));
   }

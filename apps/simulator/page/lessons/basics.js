@@ -15,7 +15,7 @@ const majority = {
     },
     {
       text: "Can two nodes fail? Click n4 and press *Crash process*. Do the same with n5. Then click n1, *Write*, and *Run*.",
-      hint: "Exactly two nodes must be down when you write. *Start again* brings a node back.",
+      hint: "Exactly two nodes must be down when you write. *Restart* brings a node back.",
       done: ({ steps, writes }) => writes.some((one) => one.isDone && downCount(steps[one.step]) === 2),
       learned: "Committed: three nodes are still a majority. This is how etcd confirms each change of Kubernetes.",
     },
@@ -27,7 +27,7 @@ const majority = {
       learned: "Two of five are no majority, so the client waits. The cluster prefers no answer to one that may turn out wrong.",
     },
     {
-      text: "Click a node that is down, press *Start again*, and *Run*. What becomes of the write that waits?",
+      text: "Click a node that is down, press *Restart*, and *Run*. What becomes of the write that waits?",
       hint: "Three nodes must be up, and the leader among them.",
       done: ({ step, first }) => first.requests.some((one) => !one.answer && isCommitted(step, one.command)),
       learned: "Three nodes are a majority again, so it is committed. Any two majorities share a node. That is why the cluster cannot decide two different things, and all the following protocols build on it.",
@@ -42,7 +42,7 @@ const copies = {
   tasks: [
     {
       start: "async_copy/1-3/1:expire.n1@12",
-      text: "No consensus here. The primary n1 confirms a write when its own disk has it, and copies it later, as MySQL does by default. Click n1, press *Cut off*, then *Write* and *Run*.",
+      text: "No consensus here. The primary n1 confirms a write when its own disk has it, and copies it later, as MySQL does by default. Click n1, press *Isolate*, then *Write* and *Run*.",
       hint: "The order matters: cut n1 off first, so that no copy can travel.",
       done: ({ step, steps, writes }) => writes.some((one) => one.isDone && one.node === 1 && steps[one.step].cut.length >= 4 && !has(step.nodes[2].memory, one.command)),
       missed: ({ step }) => leader(step) && leader(step).id !== 1 && "n1 is no longer the primary.",
@@ -57,7 +57,7 @@ const copies = {
     },
     {
       start: "raft/1-3/1:expire.n1@22",
-      text: "The same accident with consensus. Click n1: *Cut off*, *Write*, and *Run* a little. Then *Crash process*, and run until another node leads. Is a confirmed write lost this time?",
+      text: "The same accident with consensus. Click n1: *Isolate*, *Write*, and *Run* a little. Then *Crash process*, and run until another node leads. Is a confirmed write lost this time?",
       hint: "Watch the client. Does it ever get an OK?",
       done: ({ step, writes }) => !isUp(step, 1) && leader(step) && writes.some((one) => !one.isDone && has(step.nodes[1].disk, one.command) && !has(leader(step).memory, one.command)),
       missed: ({ step, writes }) => leader(step)?.id !== 1 && writes.every((one) => one.isDone) && "n1 no longer leads, and it has no unconfirmed write.",

@@ -47,7 +47,7 @@ const takeOver = {
     {
       start: `${TWO_CUT_OFF},3:write.n1.k=a,12:cut.n1.n3,15:crash.n1@16`,
       text: "This time only n1 and n2 have accepted “a”, so it is not chosen. Make “b” win. You need a majority that has never heard of “a”.",
-      hint: "Click n2 and press *Cut off*. Then click n5, *Write k=b*, and *Run*.",
+      hint: "Click n2 and press *Isolate*. Then click n5, *Write k=b*, and *Run*.",
       done: ({ step }) => chosenIn(step) && chosenIn(step) !== "a",
       missed: ({ step }) => chosenIn(step) === "a" && "The proposer has heard of “a”, and had to take it over.",
       learned: "n3, n4 and n5 reported nothing, so the proposer was free. That does no harm: no majority had accepted “a”, so no client was told of it.",

@@ -39,7 +39,7 @@ const repair = {
   tasks: [
     {
       start: "raft/divergent_log/7:cut.n1.n3,8:cut.n2.n3@15",
-      text: "n3 was cut off. At index 3 it has z←9 of term 1, which was never committed. The leader has x←3 of term 2 there. Click n3, press *Connect again*, and *Run*. Does n3 take new entries?",
+      text: "n3 was cut off. At index 3 it has z←9 of term 1, which was never committed. The leader has x←3 of term 2 there. Click n3, press *Reconnect*, and *Run*. Does n3 take new entries?",
       hint: "The leader notices n3 at its next heartbeat, and then sends AppendEntries.",
       done: ({ step }) => step.nodeEvents.some((one) => one.node === 3 && one.text.startsWith("raft.append_rejected")),
       learned: "n3 takes no entries yet. Each AppendEntries names the index and term of the entry before its own. n3 lacks that entry, so it rejects the message.",
@@ -67,7 +67,7 @@ const figure8 = {
     },
     {
       start: FIGURE_8,
-      text: "The same moment again. This time protect b. The link between n1 and n3 is cut. Click n1, press *Connect again*, and *Run*.",
+      text: "The same moment again. This time protect b. The link between n1 and n3 is cut. Click n1, press *Reconnect*, and *Run*.",
       hint: "Watch n3. It still lacks the no-op with which n1 has begun term 4.",
       done: ({ step }) => isCommitted(step, "b"),
       missed: ({ step }) => isCommitted(step, "c") && "c has replaced b.",
@@ -98,7 +98,7 @@ const power = {
       learned: "The entry is gone. But the client got no OK, so nobody believes that it is saved.",
     },
     {
-      text: "Press *Start again*, and *Run* until n1 leads. *Write*, and this time wait for the OK. Then *Cut power*.",
+      text: "Press *Restart*, and *Run* until n1 leads. *Write*, and this time wait for the OK. Then *Cut power*.",
       hint: "You can act while the cluster runs.",
       done: ({ step, writes }) => step.cause === "power n1" && writes.some((one) => one.isDone && has(step.nodes[1].disk, one.command)),
       learned: "The entry is still there. Every node answers only after its disk: a vote, a promise or an entry must survive a power cut.",

@@ -19,7 +19,7 @@ const recovery = {
     },
     {
       start: `zab/${WITHOUT_LEADER}&raft/${WITHOUT_LEADER}@35`,
-      text: "The same accident in ZAB and in Raft: n3 has missed x=1, and then the leader n1 has crashed. Click n3, press *Start again*, and *Run*. ZAB's nodes show their phase.",
+      text: "The same accident in ZAB and in Raft: n3 has missed x=1, and then the leader n1 has crashed. Click n3, press *Restart*, and *Run*. ZAB's nodes show their phase.",
       hint: "Your actions reach both clusters. Two nodes must be up.",
       done: ({ step }) => leader(step),
       learned: "Election found the node with the newest zxid. In discovery a majority promised it a new epoch. Raft does both with RequestVote.",
@@ -28,7 +28,7 @@ const recovery = {
       text: "n3 still lacks x=1 in ZAB. *Run* on, until both clusters have recovered.",
       hint: "ACKEPOCH has told ZAB's leader where the history of n3 ends. Raft's leader must find that out by trying.",
       done: ({ step, other }) => hasRecovered(step) && hasRecovered(other),
-      learned: "ZAB has a phase for this, synchronisation: nothing new is committed until a majority has the leader's history. Raft repairs logs with ordinary AppendEntries. The result is the same. (ZooKeeper begins the counter again in each epoch. Here it runs on.)",
+      learned: "ZAB has a phase for this, synchronization: nothing new is committed until a majority has the leader's history. Raft repairs logs with ordinary AppendEntries. The result is the same. (ZooKeeper begins the counter again in each epoch. Here it runs on.)",
     },
   ],
 };

@@ -46,7 +46,7 @@ const members = {
     },
     {
       text: "Start n2 again, and *Run*.",
-      hint: "Click n2 and press *Start again*.",
+      hint: "Click n2 and press *Restart*.",
       done: ({ step }) => leader(step) && commits(leader(step), "{n1 n2 n3 n4 n5}"),
       learned: "Both majorities have agreed. A last entry, {12345}, has ended the joint state. At no moment could two sides decide alone.",
     },
@@ -131,7 +131,7 @@ const snapshots = {
       learned: "The entries are gone, and the values are the same. This is log compaction. Each node does it on its own.",
     },
     {
-      text: "n3 was down, and needs entries that no log has any more. Click it, press *Start again*, and *Run*.",
+      text: "n3 was down, and needs entries that no log has any more. Click it, press *Restart*, and *Run*.",
       hint: "The leader first tries AppendEntries, and finds that n3 is too far behind.",
       done: ({ step }) => step.nodes[3].memory?.base > 0,
       learned: "The leader has sent its snapshot. n3 has the right values, although it never saw those commands.",

@@ -13,7 +13,7 @@ const lock = {
   tasks: [
     {
       start: "zab/lock",
-      text: "ZooKeeper keeps a tree of small znodes: here a setting, and the address of each running client. A lock is a znode that only one client can create. Press *A locks*, *B locks*, and *Run*.",
+      text: "ZooKeeper keeps a tree of small znodes: here a setting, and the address of each running client. A lock is a znode that only one client can create. Press *Lock as A*, *Lock as B*, and *Run*.",
       hint: "Two clients must ask for the lock.",
       done: ({ step }) => clientThat("holds", step) && clientThat("waits", step),
       missed: ({ step }) => step.scene.clients.filter((one) => one.state !== "dead").length < 2 && "Two clients must be alive.",

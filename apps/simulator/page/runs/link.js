@@ -1,5 +1,5 @@
-// The link of a run: #PROTOCOL/BEGIN/ACTIONS@STEP. The server reads all of it but the step. In a lesson, learn/NAME.TASK/
-// stands before it, or alone: then the run is that of the lesson. A second run beside the first follows after "&".
+// A run's URL fragment is #PROTOCOL/BEGIN/ACTIONS@STEP. The server receives everything except the step. In a lesson, the
+// prefix learn/NAME.TASK/ is added; on its own, it opens that task's initial run. A second run for comparison follows "&".
 
 export function parseLink(hash) {
   const [both, at] = decodeURIComponent(hash.replace(/^#/, "")).split("@");
@@ -26,11 +26,11 @@ export function pathOf(link) {
   return `${link.protocol}/${link.begin}${actions ? "/" + actions : ""}`;
 }
 
-/// The whole link, for the address bar.
+/// The complete fragment, for the address bar.
 export const addressOf = (link, at, beside) =>
   `#${link.lesson ? `learn/${link.lesson}/` : ""}${pathOf(link)}${beside ? `&${pathOf(beside)}` : ""}${at ? `@${at}` : ""}`;
 
-/// True for a run of the simulator with random faults. A person can only look at it.
+/// True for a recorded simulator run with random faults. Such a run is read-only.
 export const isRecorded = (link) => link.begin.startsWith("simulator-");
 
 /// The same run without the actions after `step`.

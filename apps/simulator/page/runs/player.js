@@ -1,16 +1,16 @@
-// Moves through the steps of a run, and turns a person's actions into another run. It draws nothing.
+// Steps through a run, and forks it when the user acts. Does no drawing.
 //
-// A second run may go beside the first. It gets the same actions at the same virtual time.
+// An optional second run plays side by side. It receives the same actions at the same virtual time.
 
 import { isHeartbeat } from "./facts.js";
 
-const QUIET_MS = 300; // a pause without messages takes no longer than this on the screen
-const HEARTBEAT_HASTE = 6;
-const STEADY_SLOWNESS = 6; // steady messages are much quicker than random ones
-const LONGEST_JUMP_MS = 3000;
+const QUIET_MS = 300; // maximum real time spent on a period without messages
+const HEARTBEAT_SPEEDUP = 6;
+const STEADY_SLOWDOWN = 6; // messages are much faster with steady timing than with random timing
+const MAX_JUMP_MS = 3000;
 
-/// The step of the second run that belongs to `step` of the first: its last one until `time`, but before any later action.
-/// Both runs end with the same actions, apart from waits.
+/// The second run's step that corresponds to `step`: its last step at or before `time` that precedes any later action.
+/// Both runs end with the same actions, except for waits.
 export function stepBeside({ run, beside }, step, time = step.at) {
   if (!beside) return undefined;
   const later = run.link.actions.filter((one) => one.step >= step.number).length;
@@ -20,7 +20,7 @@ export function stepBeside({ run, beside }, step, time = step.at) {
 }
 
 export class Player {
-  /// `listener` has onMove(), onFailure(error), and stopsAt(number), which is asked for each step that is passed.
+  /// `listener` has onMove(), onFailure(error) and stopsAt(number). The player calls stopsAt() for every step that it passes.
   constructor(listener) {
     this.listener = listener;
     this.isRunning = false;
@@ -43,8 +43,8 @@ export class Player {
     this.isRunning = false;
     return this.move(async () => {
       await run.load(number + 1);
-      this.future = { run, beside, at: 0, label: "" };
-      this.futures = [this.future]; // every run that a person has made from this one
+      this.branch = { run, beside, at: 0, label: "" };
+      this.branches = [this.branch]; // every fork of this run
       await this.arrive(run, beside, number);
     });
   }
@@ -54,16 +54,16 @@ export class Player {
     return this.move(() => this.arrive(this.run, this.beside, number));
   }
 
-  goToFuture(future) {
+  goToBranch(branch) {
     this.isRunning = false;
     return this.move(() => {
-      this.future.at = this.at;
-      this.future = future;
-      return this.arrive(future.run, future.beside, future.at);
+      this.branch.at = this.at;
+      this.branch = branch;
+      return this.arrive(branch.run, branch.beside, branch.at);
     });
   }
 
-  /// Goes to the next change of a role, a log or a commit.
+  /// Skips to the next role change or commit.
   jump() {
     this.isRunning = false;
     return this.move(async () => {
@@ -73,12 +73,12 @@ export class Player {
         if (i >= run.last) return this.arrive(run, beside, i);
         const step = run.steps[i];
         await loadUntil(beside, step.at);
-        if (this.listener.stopsAt(i) || step.isChange || step.at > this.time + LONGEST_JUMP_MS) return this.arrive(run, beside, i);
+        if (this.listener.stopsAt(i) || step.isChange || step.at > this.time + MAX_JUMP_MS) return this.arrive(run, beside, i);
       }
     });
   }
 
-  /// The same run until now, then these actions. If the person has seen later steps, their run stays as another future.
+  /// Forks the run at the current step and applies the actions. If the user has seen later steps, the old run is kept as a branch.
   act(...actions) {
     return this.move(() => {
       const { at, step } = this;
@@ -86,10 +86,10 @@ export class Player {
       const wait = other?.at < step.at ? [`wait ${Math.round(1000 * step.at)}`] : [];
       const runs = { run: this.run.fork(at, ...actions), beside: this.beside?.fork(other.number, ...wait, ...actions) };
       if (this.furthest > at || this.run.link.actions.some((one) => one.step >= at)) {
-        this.future.at = at;
-        this.futures.push((this.future = {}));
+        this.branch.at = at;
+        this.branches.push((this.branch = {}));
       }
-      Object.assign(this.future, runs).label ||= `${actions[0]}, step ${at}`;
+      Object.assign(this.branch, runs).label ||= `${actions[0]}, step ${at}`;
       return this.arrive(runs.run, runs.beside, at + actions.length);
     });
   }
@@ -99,7 +99,7 @@ export class Player {
     this.listener.onMove();
   }
 
-  /// Lets `passed` milliseconds of the screen go by. `speed`: virtual time for each of them.
+  /// Advances by `passed` milliseconds of real time. `speed` is the ratio of virtual time to real time.
   advance(passed, speed) {
     if (this.isMoving) return;
     const { run } = this;
@@ -108,27 +108,27 @@ export class Player {
     }
     if (this.at === run.last) return run.ended ? this.setRunning(false) : undefined;
     const next = Math.min(run.steps[this.at + 1].at, this.beside?.steps[this.besideStep.number + 1]?.at ?? Infinity);
-    const hasty = Math.min(this.time + passed * this.hastened(speed), next); // haste ends at the next step
+    const fastForwarded = Math.min(this.time + passed * this.fastForwardSpeed(speed), next); // fast-forwarding stops at the next step
     const isSteady = run.link.actions.some((one) => one.words === "steady");
-    this.time = this.step.scene ? hasty : Math.max(hasty, this.time + (passed * speed) / (isSteady ? STEADY_SLOWNESS : 1));
+    this.time = this.step.scene ? fastForwarded : Math.max(fastForwarded, this.time + (passed * speed) / (isSteady ? STEADY_SLOWDOWN : 1));
     while (run.steps[this.at + 1]?.at <= this.time) {
       this.furthest = Math.max(this.furthest, ++this.at);
       if (this.listener.stopsAt(this.at)) return this.goTo(this.at);
     }
   }
 
-  /// The speed while there is little to see, otherwise 0.
-  hastened(speed) {
+  /// The fast-forward speed while little is happening, otherwise 0.
+  fastForwardSpeed(speed) {
     const pause = this.run.steps[this.at + 1].at - this.step.at;
-    if (this.step.scene) return (pause * speed) / (pause > 1000 ? 10 : 1); // these steps take equally long, except for long waits
-    // A message that the adversary holds back is overdue, and does not move.
+    if (this.step.scene) return (pause * speed) / (pause > 1000 ? 10 : 1); // equal time per step, except for long waits
+    // A message that the adversary delays is overdue and does not move.
     const moving = (run, step) => [...(step?.flights ?? [])].map((id) => run.flights.get(id)).filter((one) => !step.free || one.due >= this.time);
     const flights = [...moving(this.run, this.step), ...moving(this.beside, this.besideStep)];
     if (flights.length === 0) return pause / QUIET_MS;
-    return flights.every((one) => isHeartbeat(one.text)) ? speed * HEARTBEAT_HASTE : 0;
+    return flights.every((one) => isHeartbeat(one.text)) ? speed * HEARTBEAT_SPEEDUP : 0;
   }
 
-  /// Moves wait for their steps. They happen one after the other, so that quick clicks are not lost.
+  /// A move may have to load steps. Moves are queued so that rapid clicks are not lost.
   move(carryOut) {
     this.moves = this.moves.then(async () => {
       this.isMoving = true;

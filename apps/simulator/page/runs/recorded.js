@@ -1,7 +1,7 @@
-// A run of the simulator, from its text: the same steps as those of a playground, which a person can only look at.
+// Parses a simulator transcript into read-only steps with the same format as the playground's.
 //
-// The text has one line for each event (src/testing/runs/timeline.h). Here the events of one group become steps: one cause, such as a
-// message that arrives, with all that it leads to at its node. Logs are put together from what the nodes write.
+// The transcript has one line per event (src/testing/runs/timeline.h). A step is one cause, such as a message delivery, together
+// with its effects on that node. Only one group is shown. Logs are reconstructed from the nodes' writes.
 
 import { isChange, isRoutine } from "./run.js";
 
@@ -19,11 +19,11 @@ const KINDS = [
   [/^n(\d+) (.*)$/, "said"],
 ];
 
-/// Values of the simulator are long, and a ballot is one number: 3.n1 is 3 * 2^32 + 1.
+/// The simulator's values are long, and it encodes a ballot as one number: 3.n1 is 3 * 2^32 + 1.
 const shorten = (text) => text.replace(/x{6,}/g, "…");
 const termOf = (text) => (Number(text) > 2 ** 32 ? `${Math.floor(text / 2 ** 32)}.n${text % 2 ** 32}` : text);
 
-/// One event, or nothing if it is of another group.
+/// Returns null if the event belongs to another group.
 function parseEvent(words, shown) {
   const group = /\[g(\d+)\] |^group (\d+): /.exec(words);
   if (group && Number(group[1] || group[2]) !== shown) return null;
@@ -39,7 +39,7 @@ function parseEvent(words, shown) {
   return { kind: "said", text };
 }
 
-/// "7..9@2" or "7@2" as entries.
+/// Expands "7..9@2" or "7@2" into entries.
 function entriesOf(range, text) {
   const [, from, to, term] = /^(\d+)(?:\.\.(\d+))?@(\S+)$/.exec(range) || [];
   const entries = [];
@@ -47,7 +47,7 @@ function entriesOf(range, text) {
   return entries;
 }
 
-/// The content of memory or disk after a write: "writes (3): 7@2 no-op, term 2 vote n1".
+/// The in-memory or on-disk state after a write such as "writes (3): 7@2 no-op, term 2 vote n1".
 function withWrite(side, text, keepsLog) {
   const words = text.replace(/^writes \(\d+\): /, "");
   if (!keepsLog) {
@@ -72,7 +72,7 @@ function withWrite(side, text, keepsLog) {
   return { ...side, state, base, log };
 }
 
-/// "starts; its disk holds term 2 vote n1, log [..7@2] 8..9@2".
+/// Parses "starts; its disk holds term 2 vote n1, log [..7@2] 8..9@2".
 function diskOf(text) {
   const [state, log = ""] = text.replace(/^.*(holds|keeps at least|keeps) /, "").split(/, (?:log|cells) ?/);
   const ranges = log.split(" ").filter(Boolean);
@@ -80,11 +80,11 @@ function diskOf(text) {
   return { state, base, log: ranges.flatMap((range) => entriesOf(range, "write")) };
 }
 
-/// The node after one event.
+/// Returns the node's state after one event.
 function after(node, event, keepsLog) {
   const { kind, text } = event;
   if (kind === "began") {
-    const disk = keepsLog ? diskOf(text) : { state: "", cells: node?.disk.cells || [] }; // the text leaves cells out
+    const disk = keepsLog ? diskOf(text) : { state: "", cells: node?.disk.cells || [] }; // the transcript omits cells
     return { ...node, up: true, role: "follower", term: "0", leader: 0, commit: disk.base ?? 0, memory: disk, disk, pending: [] };
   }
   if (kind === "ended") return { ...node, up: false, memory: undefined, pending: [] };
@@ -108,13 +108,13 @@ function after(node, event, keepsLog) {
 const causeOf = (event) =>
   ({ arrived: `deliver n${event.other}->n${event.node}`, durable: `persist n${event.node}`, began: `restart n${event.node}`, ended: `crash n${event.node}` })[event.kind] || "";
 
-/// Events that belong to no node: a fault, an answer to a client, a phase of the run.
-const told = (text) =>
-  text.startsWith("VIOLATION") ? `A rule is broken: ${text.replace(/^VIOLATION (\S+: )?/, "")}.` :
+/// Describes an event that belongs to no node: a fault, a response to a client, or a new phase of the run.
+const describeEvent = (text) =>
+  text.startsWith("VIOLATION") ? `Invariant violated: ${text.replace(/^VIOLATION (\S+: )?/, "")}.` :
   /FAULT/.test(text) ? `The simulator injects a fault${text.startsWith("n") ? ` at ${text.split(" ")[0]}` : ""}: ${text.replace(/^.*FAULT /, "").replaceAll("_", " ")}.` : `${text[0].toUpperCase()}${text.slice(1)}.`;
 
 export class RecordedRun {
-  /// The link may name a group: simulator-SEED-GROUP. Else it is the one that breaks a rule, or the first.
+  /// The link may name a group: simulator-SEED-GROUP. The default is the group that violates an invariant, or else the first.
   constructor(link, text, keepsLog) {
     this.link = link;
     this.text = text;
@@ -128,7 +128,7 @@ export class RecordedRun {
     this.ended = "recorded";
     this.flights = new Map();
     this.steps = [{ number: 0, at: 0, cause: "", nodeEvents: [], nodes: {}, count: 0, free: false, cut: [], slow: [], flights: new Set(), lost: [], requests: [], isRecorded: true }];
-    this.waiting = new Map(); // messages under way, by "from to text"
+    this.waiting = new Map(); // messages in flight, keyed by "from to text"
     for (const line of text.split("\n")) {
       const found = LINE.exec(line);
       const event = found && parseEvent(found[2], this.group);
@@ -145,7 +145,7 @@ export class RecordedRun {
 
   async load() {}
 
-  /// The same run, with another group to look at.
+  /// The same run, showing another group.
   ofGroup(group) {
     const [name, seed] = this.link.begin.split("-");
     return new RecordedRun({ ...this.link, begin: `${name}-${seed}-${group}` }, this.text, this.keepsLog);
@@ -157,7 +157,7 @@ export class RecordedRun {
     const isSame = before.at === at && before.node === event.node && !isOutside && !["arrived", "durable", "began", "ended"].includes(event.kind);
     if (!isSame) {
       const words = event.node && isOutside ? `n${event.node} ${event.text}` : event.text;
-      this.steps.push({ ...before, number: before.number + 1, at, node: isOutside ? 0 : event.node, cause: causeOf(event), nodeEvents: [], why: isOutside ? told(words) : undefined, isChange: isOutside && /FAULT|VIOLATION|phase/.test(words), flights: [], gone: [] });
+      this.steps.push({ ...before, number: before.number + 1, at, node: isOutside ? 0 : event.node, cause: causeOf(event), nodeEvents: [], why: isOutside ? describeEvent(words) : undefined, isChange: isOutside && /FAULT|VIOLATION|phase/.test(words), flights: [], gone: [] });
     }
     const step = this.steps.at(-1);
     if (isOutside) return void step.nodeEvents.push({ kind: "said", text: event.text });
@@ -186,7 +186,7 @@ export class RecordedRun {
     if (flight) Object.assign(flight, { gone: step.at, goneStep: step.number });
   }
 
-  /// Called at the end, when it is known which messages have arrived.
+  /// Runs after parsing, when it is known which messages were delivered.
   finish() {
     const under = new Set();
     const gone = new Map();

@@ -1,7 +1,7 @@
-// The requests of the client, and their answers. As in the server, the node that was asked answers when it has applied the write.
+// Tracks client requests and their responses. As in the server, the node that received a write responds once it has applied it.
 //
-// A request is { node, command, step, at }, with the command "read" for a read. When it has ended, it also has `answer`, `isDone`
-// and `took`, in milliseconds.
+// A request is { node, command, step, at }; a read has the command "read". A finished request also has `answer`, `isDone`
+// and `took` (in milliseconds).
 
 import { cellOf, commits, valuesOf } from "./facts.js";
 
@@ -12,26 +12,26 @@ function newRequests(step, isAction) {
   return isRequest ? (verb === "read" ? ["read"] : commands).map((command) => ({ node: id, command, step: step.step, at: step.at })) : [];
 }
 
-/// Nothing while the client must wait.
+/// Returns a falsy value while the request is pending.
 function outcomeOf({ node: id, command }, node, events) {
   const said = (pattern) => events.find((one) => one.node === id && pattern.test(one.text));
-  if (!node?.up) return { answer: "no answer" };
+  if (!node?.up) return { answer: "no response" };
   if (command === "read") {
     const served = said(/^may serve /);
     if (served) return { isDone: true, answer: (node.memory.cells ? /: (\S+)$/.exec(served.text)?.[1] : valuesOf(node)) || "no value" };
-    return said(/^dropped /) && { answer: "refused" };
+    return said(/^dropped /) && { answer: "rejected" };
   }
-  if (events.some((one) => one.text === `dropped ${command}: no effect`)) return { answer: "refused" };
+  if (events.some((one) => one.text === `dropped ${command}: no effect`)) return { answer: "rejected" };
   if (node.memory.cells) {
     const [key, value] = command.includes("=") ? command.split("=") : ["k", command];
     const { chosen } = cellOf(node.memory, key);
     return chosen && { isDone: true, answer: chosen === value ? "OK" : `${key} is ${chosen}` };
   }
   if (commits(node, command)) return { isDone: true, answer: "OK" };
-  return said(/^writes.* (cut from|reset to) /) && !node.memory.log.some(([, , text]) => text === command) && { answer: "no answer" };
+  return said(/^writes.* (cut from|reset to) /) && !node.memory.log.some(([, , text]) => text === command) && { answer: "no response" };
 }
 
-/// All requests until `step`. Steps without news share one list.
+/// All requests up to `step`. Returns `before` itself if nothing has changed.
 export function requestsAfter(before, step, nodes, isAction) {
   const requests = [...before, ...newRequests(step, isAction)].map((request) => {
     const outcome = !request.answer && outcomeOf(request, nodes[request.node], step.nodeEvents);
@@ -40,5 +40,5 @@ export function requestsAfter(before, step, nodes, isAction) {
   return requests.every((request, i) => request === before[i]) ? before : requests;
 }
 
-/// The last requests that were sent together.
+/// The most recent requests that were sent at the same time.
 export const latestRequests = ({ requests }) => requests.filter((one) => one.at === requests.at(-1).at);

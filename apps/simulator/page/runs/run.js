@@ -1,4 +1,4 @@
-// A run: its steps, loaded in parts. The server sends differences; here each step gets its whole state.
+// The steps of a run, loaded in chunks. The server sends deltas, which are expanded here into the full state of each step.
 
 import { ask } from "../server.js";
 import { isHeartbeat } from "./facts.js";
@@ -6,9 +6,9 @@ import { pathOf } from "./link.js";
 import { requestsAfter } from "./requests.js";
 
 const PART = 250;
-const AHEAD = 1000; // steps, while the page runs: enough for a second at the highest speed
-const READ_MS = 2; // of the time of a frame
-const SNAPSHOT_MS = 14.9; // just below kSnapshotTime of the playground, because times are rounded
+const AHEAD = 1000; // steps to prefetch during playback: one second at the highest speed
+const READ_MS = 2; // time budget for parsing in each frame
+const SNAPSHOT_MS = 14.9; // just below the playground's kSnapshotTime, because times are rounded
 
 export class Run {
   constructor(link) {
@@ -16,7 +16,7 @@ export class Run {
     this.path = pathOf(link);
     this.steps = [];
     this.flights = new Map(); // every message so far, by id
-    this.unread = []; // the next steps as text
+    this.unread = []; // steps that are fetched but not yet parsed
     this.end = "";
     this.loading = null;
   }
@@ -25,12 +25,12 @@ export class Run {
     return this.steps.length - 1;
   }
 
-  /// The reason why there are no more steps. Empty if there may be more.
+  /// The reason that the run has ended, or "" if more steps may follow.
   get ended() {
     return this.unread.length ? "" : this.end;
   }
 
-  /// A new run: the same until `step`, and then a person's actions, one in each step.
+  /// Returns a new run that matches this one up to `step` and then performs the given actions, one per step.
   fork(step, ...actionsNow) {
     const actions = [...this.link.actions.filter((one) => one.step < step), ...actionsNow.map((words, i) => ({ step: step + i, words }))];
     const fork = new this.constructor({ ...this.link, actions });
@@ -46,7 +46,7 @@ export class Run {
     return fork;
   }
 
-  /// Loads until `step` is there, or the run ends.
+  /// Loads steps until `step` is available or the run ends.
   async load(step) {
     while (this.last < step && !this.ended) {
       if (!this.unread.length) await this.loadPart();
@@ -54,7 +54,7 @@ export class Run {
     }
   }
 
-  /// While somebody watches step `at`: reads for a short time, so that no frame takes long, and asks early for more.
+  /// Called during playback at step `at`. Parses within the frame's time budget, and prefetches more steps.
   async readOn(at) {
     this.read(READ_MS);
     if (!this.end && this.last + this.unread.length < at + AHEAD) await this.loadPart(2 * PART);
@@ -65,7 +65,7 @@ export class Run {
     return this.loading;
   }
 
-  /// The answer has one step a line, and a line before and after them.
+  /// The response has one step per line, between a header line and a footer line.
   async askForPart(count) {
     const answer = await ask(`play/${this.path}?from=${this.steps.length + this.unread.length}&count=${count}`);
     const text = await answer.text();
@@ -92,7 +92,7 @@ export class Run {
     return wasOn ? `${cause} stops` : cause;
   }
 
-  /// The ids of the messages that are under way after `step`, and the messages that it has lost.
+  /// Returns the ids of the messages in flight after `step`, and the messages lost in it.
   followFlights(step, nodes, isWhole) {
     const under = new Set(this.steps.at(-1)?.flights);
     for (const [id, from, to, sent, due, text] of [...step.sent, ...snapshotsOf(step)]) {
@@ -146,7 +146,7 @@ export class Run {
   }
 }
 
-/// A run of whole servers (src/testing/play/service_play.h). Each step brings its whole scene, and no messages.
+/// A run of complete servers (src/testing/play/service_play.h). Each step has the full scene and no messages.
 export class ServiceRun extends Run {
   add({ step, us, cause, problem, scene }) {
     const nodes = Object.fromEntries(scene.servers.map((server, i) => [i + 1, { role: "server", ...server }]));
@@ -157,12 +157,12 @@ export class ServiceRun extends Run {
   }
 }
 
-/// A snapshot travels outside the network of the cores. Here it becomes a message, with a negative id.
+/// Snapshots bypass the simulated network. They are shown as messages with negative ids.
 const snapshotsOf = ({ step, at, nodeEvents }) =>
   nodeEvents.filter((one) => one.kind === "sent" && one.text.startsWith("a snapshot")).map((one) => [-10 * step - one.other, one.node, one.other, at, at + SNAPSHOT_MS, one.text]);
 
-/// If a step does not mention memory or disk, they are as in the step before. Equal entries are not copied: thousands
-/// of copies would keep the browser busy with its memory.
+/// A step omits memory or disk state that has not changed. Equal entries are shared between steps, because thousands of
+/// copies would put pressure on the garbage collector.
 function completeNode(node, before) {
   if (node.up) node.memory ??= before.memory;
   if (node.up) node.values ??= before.values;
@@ -179,7 +179,7 @@ function completeNode(node, before) {
   }
 }
 
-/// True for heartbeats and for whatever changes nothing that a person sees.
+/// True for heartbeats and other steps that have no visible effect.
 export function isRoutine(step) {
   if (step.comment || step.step < 2) return false;
   const isIgnored = step.nodeEvents.some((one) => one.kind === "trace" && /stale|late_|_late/.test(one.text));
@@ -192,7 +192,7 @@ export function isRoutine(step) {
   );
 }
 
-/// True if a role, a commit or a node changes, or a scenario explains something.
+/// True if a role changes, an entry commits, a node starts or stops, or the scenario has a comment.
 export function isChange(step, nodes) {
   return Boolean(step.comment) || step.nodeEvents.some(
     (one) =>

@@ -1,4 +1,4 @@
-// ZooKeeper's tree with a lock (src/testing/play/lock_play.h). See subject.js.
+// A distributed lock in ZooKeeper (src/testing/play/lock_play.h). See subject.js.
 
 import { make } from "../elements.js";
 import { idsOf, up } from "../runs/facts.js";
@@ -8,40 +8,40 @@ import { PROTOCOLS } from "../words/protocols.js";
 const LOCK_PATH = "/locks/resource_1";
 const COLORS = { A: "t2", B: "t3", C: "t4" };
 
-/// For each state of a client: its words, its look, and the sentence when it begins.
+/// For each client state: its label, its CSS class, and the sentence shown when a client enters it.
 const STATES = {
-  idle: ["has a session", "", "no longer has the lock."],
-  asks: ["asks…", "waits", "hears from its watch that the lock is free, and tries to create the znode."],
-  waits: ["watches", "waits", "finds the znode of another client. It sets a watch, and waits."],
-  holds: ["has the lock", "done", "has created the znode, so it holds the lock."],
-  releases: ["releases…", "waits", "deletes the znode."],
+  idle: ["connected", "", "no longer holds the lock."],
+  asks: ["acquiring…", "waits", "is notified by its watch that the lock is free, and tries to create the znode."],
+  waits: ["watching", "waits", "finds that the znode already exists. It sets a watch and waits."],
+  holds: ["holds the lock", "done", "has created the znode, so it holds the lock."],
+  releases: ["releasing…", "waits", "deletes the znode."],
   dead: ["dead", "failed", "is dead."],
 };
 
 const ACTIONS = {
-  lock: (name) => `${name} wants the lock: if there is no znode ${LOCK_PATH}, it creates an ephemeral one.`,
+  lock: (name) => `${name} requests the lock: it tries to create the ephemeral znode ${LOCK_PATH}.`,
   unlock: (name) => `${name} releases the lock: it deletes the znode.`,
-  kill: (name) => `You kill ${name}. It cannot release anything. Its session stays until it times out.`,
-  crash: (name) => `You end the process of ${name}. Its clients try another server, and keep their sessions.`,
-  restart: (name) => `You start ${name} again. It knows only what is on its disk.`,
+  kill: (name) => `You kill ${name}. It cannot release anything, and its session remains until it expires.`,
+  crash: (name) => `You crash ${name}. Its clients reconnect to another server and keep their sessions.`,
+  restart: (name) => `You restart ${name}. It recovers its state from disk.`,
 };
 
 function newsOfClient(client, old) {
   if (client.state !== old.state) return `${client.name} ${STATES[client.state][2]}`;
   if (client.server === old.server) return "";
-  return client.server ? `${client.name} is connected to n${client.server} now.` : `${client.name} has lost its server.`;
+  return client.server ? `${client.name} is now connected to n${client.server}.` : `${client.name} has lost its connection.`;
 }
 
 function newsOfServer(name, server, old) {
   if (!server.up || !old.up) return "";
-  if (server.role !== old.role) return `${name} ${{ leader: "leads now", follower: "follows the leader", looking: "looks for a leader" }[server.role]}.`;
-  if (server.sessions < old.sessions) return `A session has timed out, so ${name} deletes its ephemeral znodes.`;
+  if (server.role !== old.role) return `${name} ${{ leader: "becomes leader", follower: "follows the leader", looking: "is looking for a leader" }[server.role]}.`;
+  if (server.sessions < old.sessions) return `A session has expired, so ${name} deletes its ephemeral znodes.`;
   const holder = server.znodes[LOCK_PATH];
   return holder === old.znodes[LOCK_PATH] ? "" : `${name} applies the ${holder ? `creation of ${holder}'s` : "deletion of the"} lock.`;
 }
 
 function why(step, before) {
-  if (!before) return "Three servers have the same tree of znodes. Each client has a session with one of them, and pings it.";
+  if (!before) return "Three servers replicate the same tree of znodes. Each client is connected to one of them, and sends pings to keep its session alive.";
   const [verb, name] = step.cause.split(" ");
   if (step.isAction) return ACTIONS[verb](name);
   const servers = idsOf(step).map((id) => newsOfServer(`n${id}`, step.nodes[id], before.nodes[id]));
@@ -63,18 +63,18 @@ function rowsOf(step) {
 }
 
 function clientOf({ name, state, server }) {
-  const [answer, look] = server || state === "dead" ? STATES[state] : ["reconnects…", "waits"];
+  const [answer, look] = server || state === "dead" ? STATES[state] : ["reconnecting…", "waits"];
   return { name: "client", request: name, node: server, answer, state: look };
 }
 
 const offersOfClient = ({ name, state }) => [
-  state === "idle" && [`${name} locks`, `lock ${name}`],
-  state === "holds" && [`${name} unlocks`, `unlock ${name}`],
+  state === "idle" && [`Lock as ${name}`, `lock ${name}`],
+  state === "holds" && [`Unlock as ${name}`, `unlock ${name}`],
   state !== "dead" && [`Kill ${name}`, `kill ${name}`],
 ];
 
 export const LOCK = {
-  title: "ZooKeeper's tree on ZAB",
+  title: "ZooKeeper on ZAB",
   tableTitle: "Znodes",
   legend: Object.entries(COLORS).map(([name, color]) => [{ color }, `session of ${name}`]),
   wordsOf: ({ role, sessions }) => ({ role: PROTOCOLS.zab.roles[role] ?? role, below: `sessions: ${sessions}`, color: role === "looking" ? "" : "serves" }),

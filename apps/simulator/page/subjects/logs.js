@@ -1,20 +1,20 @@
-// The table beside the nodes of a protocol: each node's log, or each acceptor's state.
+// The table next to the ring: each node's log, or each acceptor's state.
 
 import { make } from "../elements.js";
 import { cellOf } from "../runs/facts.js";
 import { colorOf, entry, headRow, nodeRow } from "../views/table.js";
 
 const SHOWN = 40;
-const SHOWN_RUNNING = 10; // as many as a wide window has room for
-const LONGEST = 16; // letters of a command
+const SHOWN_RUNNING = 10; // the number that fits in a wide window
+const MAX_LENGTH = 16; // characters of a command
 
-/// A node that is down has only its disk.
+/// A node that is down has only its on-disk state.
 const sideOf = (node) => node.memory ?? node.disk;
 
-/// Members are written as {123}, with a learner as {123}+4, and in the joint state as {123}&{145}.
+/// Abbreviates a configuration: {123} for voters, {123}+4 with a learner, and {123}&{145} during joint consensus.
 function shorten(text) {
   if (text.startsWith("{")) return text.replace(/^(\{.*?\}) leaving (\{.*?\})/, "$2&$1").replace(/ learners \{(.*)\}/, "+$1").replace(/[n ]/g, "");
-  return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text.replace("<-", "←");
+  return text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH)}…` : text.replace("<-", "←");
 }
 
 function cellsOfLog(protocol, node, indexes) {
@@ -38,7 +38,7 @@ export function rowsOfLogs(protocol, { nodes }, isRunning) {
   return [headRow(protocol.index, indexes), ...Object.entries(nodes).map(rowOf)];
 }
 
-/// Basic Paxos decides each key alone. The table shows the key of the last write.
+/// Basic Paxos decides each key independently. The table shows the most recently written key.
 export function rowsOfAcceptors({ nodes, requests }) {
   const written = requests.findLast((one) => one.command.includes("="))?.command.split("=")[0];
   const key = written ?? Object.values(nodes).map((node) => cellOf(sideOf(node)).key).find(Boolean) ?? "k";
@@ -47,7 +47,7 @@ export function rowsOfAcceptors({ nodes, requests }) {
     return nodeRow(id, node, "", [
       promised && entry("ballot", promised, { isOpen: true, isSaved: saved.promised === promised }),
       accepted && entry(`ballot ${ballot}`, shorten(accepted), { color: colorOf(`value ${accepted}`), isOpen: true, isSaved: saved.ballot === ballot }),
-      chosen && entry("for ever", shorten(chosen), { color: colorOf(`value ${chosen}`), isSaved: Boolean(saved.chosen) }),
+      chosen && entry("final", shorten(chosen), { color: colorOf(`value ${chosen}`), isSaved: Boolean(saved.chosen) }),
     ].map((content) => make("td", { class: "wide" }, content ?? "")));
   };
   return [headRow(`key ${key}`, ["promised", "accepted", "chosen"]), ...Object.entries(nodes).map(rowOf)];

@@ -1,18 +1,18 @@
-// A key space in ranges (src/testing/play/range_play.h). See subject.js.
+// A keyspace that is sharded into ranges (src/testing/play/range_play.h). See subject.js.
 
 import { make } from "../elements.js";
 import { idsOf } from "../runs/facts.js";
 import { entry, headRow, nodeRow } from "../views/table.js";
 
-const KEYS = [..."mdtgwaqjyboevhrkxcnfuislzp"]; // in the order of the puts, so that all ranges grow
+const KEYS = [..."mdtgwaqjyboevhrkxcnfuislzp"]; // insertion order, chosen so that all ranges grow
 const KEYS_AT_ONCE = 7;
-const MARKS = { leader: "leads", follower: "votes", learner: "learns" };
+const MARKS = { leader: "leader", follower: "voter", learner: "learner" };
 
 const replicasOf = (step) => idsOf(step).flatMap((node) => step.nodes[node].replicas.map((replica) => ({ node, ...replica })));
 const nameOf = ({ start, end }) => `${start[0] ?? "a"}–${end ? String.fromCharCode(end.charCodeAt(0) - 1) : "z"}`;
 export const ledBy = (node) => node.replicas.filter((one) => one.role === "leader").length;
 
-/// The latest state of each range, by key, with its replicas on the nodes that are up.
+/// The latest state of each range, in key order, with its replicas on the running nodes.
 export function rangesOf(step) {
   const replicas = replicasOf(step).sort((a, b) => a.version - b.version);
   const latest = [...new Map(replicas.map((one) => [one.range, one])).values()];
@@ -20,23 +20,23 @@ export function rangesOf(step) {
 }
 
 const ACTIONS = {
-  put: (keys) => `The client puts the keys ${keys.join(", ")}. It sends each to the leader of its range.`,
-  crash: ([name]) => `You end the process of ${name}. Only the ranges that it led need an election.`,
-  restart: ([name]) => `You start ${name} again. It knows only what is on its disk.`,
+  put: (keys) => `The client puts the keys ${keys.join(", ")}. It sends each key to the leader of its range.`,
+  crash: ([name]) => `You crash ${name}. Only the ranges that it led need an election.`,
+  restart: ([name]) => `You restart ${name}. It recovers its state from disk.`,
 };
 
 function newsOfReplica(replica, old) {
   const [node, range] = [`n${replica.node}`, `range ${nameOf(replica)}`];
-  if (!old) return `${node} has a replica of ${range} now.`;
-  if (replica.end !== old.end) return `Range ${nameOf(old)} is too large. ${node} applies its split, which is an entry of the range's log.`;
-  if (replica.role === "leader" && old.role !== "leader") return `${node} leads ${range}, in that range's term ${replica.term}.`;
-  if (old.role === "learner" && replica.role !== "learner") return `${node} has caught up, and votes in ${range}.`;
+  if (!old) return `${node} now has a replica of ${range}.`;
+  if (replica.end !== old.end) return `Range ${nameOf(old)} is too large. ${node} applies the split, which is an entry in the range's log.`;
+  if (replica.role === "leader" && old.role !== "leader") return `${node} becomes leader of ${range} in term ${replica.term}.`;
+  if (old.role === "learner" && replica.role !== "learner") return `${node} has caught up and becomes a voter in ${range}.`;
   if (replica.role !== old.role) return `${node} becomes ${replica.role} in ${range}.`;
   return replica.keys === old.keys ? "" : `${node} applies a put in ${range}.`;
 }
 
 function why(step, before) {
-  if (!before) return "One range has all keys. It is a Raft group on three of the five nodes.";
+  if (!before) return "A single range holds all keys. It is a Raft group with replicas on three of the five nodes.";
   const [verb, ...rest] = step.cause.split(" ");
   if (step.isAction) return ACTIONS[verb](rest);
   const [replicas, earlier] = [replicasOf(step), replicasOf(before)];
@@ -51,14 +51,14 @@ function rowsOf(step) {
   const ranges = rangesOf(step);
   const cellOf = (id, { range, replicas }) => {
     const { role, keys, term } = replicas.find(({ node }) => node === id) ?? {};
-    return make("td", {}, role ? entry(MARKS[role] ?? "asks", keys || "–", { color: `t${1 + ((range - 1) % 7)}`, isOpen: role !== "leader", title: `term ${term}` }) : "");
+    return make("td", {}, role ? entry(MARKS[role] ?? "candidate", keys || "–", { color: `t${1 + ((range - 1) % 7)}`, isOpen: role !== "leader", title: `term ${term}` }) : "");
   };
   return [headRow("range", ranges.map(nameOf)), ...idsOf(step).map((id) => nodeRow(id, step.nodes[id], "", ranges.map((range) => cellOf(id, range))))];
 }
 
 function clientOf({ waiting, done, server }) {
   if (!waiting && !done) return { name: "client", request: "", answer: "no request yet", state: "" };
-  return { name: "client", node: server, request: `put ${waiting[0] ?? done}`, answer: waiting ? "waits…" : "OK", state: waiting ? "waits" : "done" };
+  return { name: "client", node: server, request: `put ${waiting[0] ?? done}`, answer: waiting ? "waiting…" : "OK", state: waiting ? "waits" : "done" };
 }
 
 function offersOf({ scene: { client } }) {

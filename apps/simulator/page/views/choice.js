@@ -1,4 +1,4 @@
-// The form with which a person chooses a run in Play.
+// The playground's form for selecting a run.
 
 import { make } from "../elements.js";
 import { isRecorded, parseLink } from "../runs/link.js";
@@ -7,40 +7,40 @@ import { $ } from "./controls.js";
 
 const FREE = "free";
 const RECORDED = "simulator";
-const LONGEST_TITLE = 100;
+const MAX_TITLE = 100;
 
 const EXAMPLES = [
   ["Paxos: five acceptors choose value_X", "paxos/five_acceptors"],
   ["Raft: five nodes replace their leader", "raft/article_timeline"],
   ["Raft: five nodes replicate z←5", "raft/article_replication@44"],
-  ["Raft: a divergent log is repaired", "raft/divergent_log"],
+  ["Raft: repairing a divergent log", "raft/divergent_log"],
 ];
-const PLAYGROUNDS = [["Free play", FREE], ["A lock in ZooKeeper", "zab/lock"], ["Ranges that split and spread", "raft/ranges"], ["A run with random faults", RECORDED]];
+const PLAYGROUNDS = [["Free play", FREE], ["A ZooKeeper lock", "zab/lock"], ["Range splits and rebalancing", "raft/ranges"], ["A run with random faults", RECORDED]];
 
-/// The name of a test scenario tells its topic. The last pattern that matches counts.
+/// Test scenarios are grouped by name. The last matching pattern wins.
 const TOPICS = [
   ["writes and messages", /./], ["elections", /vote|elect|campaign|leader|transfer|epoch|histor|promise|duel|phases|first_start/],
-  ["broken networks", /quorum_los|check_quorum|chained|mesh|hub|minority|link|peer_down/], ["reads", /(^|_)read/], ["snapshots", /snapshot|discard/],
-  ["members", /member|observer|weights/], ["idle groups", /^quiesce(_|$)/],
-  ["damaged disks", /damaged|uncertain|lost_disk|memor|impossible|committed_conflict|disputed|torn/],
+  ["network faults", /quorum_los|check_quorum|chained|mesh|hub|minority|link|peer_down/], ["reads", /(^|_)read/], ["snapshots", /snapshot|discard/],
+  ["membership", /member|observer|weights/], ["quiescing", /^rest(_|$)|quiesc/],
+  ["disk corruption", /damaged|uncertain|lost_disk|memor|impossible|committed_conflict|disputed|torn/],
 ];
 
 const group = (label, choices) => make("optgroup", { label }, ...choices.map(([title, value]) => new Option(title, value)));
 const pathIn = (value) => value.split("@")[0];
 
-/// The first sentence of a scenario, without the codes and sections that it cites.
+/// A scenario's first sentence, without its references to ids and thesis sections.
 function titleOf(sentence) {
   const plain = sentence.replace(/ \([^)]*\d[^)]*\)/g, "").replace(/^(([A-Z]-\d+|Thesis [\d.]+)(,| and|:) )+/, "").replace(/\.$/, "");
-  const short = plain.length > LONGEST_TITLE ? `${plain.slice(0, plain.lastIndexOf(" ", LONGEST_TITLE))}…` : plain;
+  const short = plain.length > MAX_TITLE ? `${plain.slice(0, plain.lastIndexOf(" ", MAX_TITLE))}…` : plain;
   return /^n\d/.test(short) ? short : short[0].toUpperCase() + short.slice(1);
 }
 
 export class Choice {
-  /// `protocols`: as the simulator lists them. `onChoose` gets a link.
+  /// `protocols` is the simulator's list of protocols. `onChoose` receives a link.
   constructor(protocols, onChoose) {
     this.protocols = protocols;
     $("protocol").replaceChildren(...this.protocolOptions());
-    $("beside-choice").replaceChildren(new Option("nothing", ""), ...this.protocolOptions());
+    $("beside-choice").replaceChildren(new Option("none", ""), ...this.protocolOptions());
     for (const kind of ["change", "submit"]) {
       $("choice").addEventListener(kind, (event) => {
         event.preventDefault();

@@ -1,4 +1,4 @@
-// The card of one run: its nodes, its table and the timeline. The page has two, for runs side by side.
+// The card for one run: its ring, table and timeline. The page has two cards, to compare runs side by side.
 
 import { change, make } from "../elements.js";
 import { isHeartbeat } from "../runs/facts.js";
@@ -9,12 +9,12 @@ import { Stage } from "./stage.js";
 import { entry, showRows } from "./table.js";
 import { timelineOf } from "./timeline.js";
 
-/// The messages since the last request, or since the start. Heartbeats do not count.
+/// Counts the messages since the last request, or since the start, excluding heartbeats.
 function costOf(run, step) {
   const first = latestRequests(step)[0]?.step;
   let count = 0;
   for (let i = first ?? 0; i <= step.number; ++i) count += run.steps[i].sentCount ??= run.steps[i].nodeEvents.filter((one) => one.kind === "sent" && !isHeartbeat(one.text)).length;
-  return `${count} messages since the ${first ? "request" : "start"}`;
+  return `${count} message${count === 1 ? "" : "s"} since the ${first ? "request" : "start"}`;
 }
 
 export class ClusterView {
@@ -30,7 +30,7 @@ export class ClusterView {
     return this.card.querySelector(`.${name}`);
   }
 
-  /// Sizes are read only here, because reading them makes the browser lay out the page.
+  /// Sizes are read only here, because reading them forces a layout.
   resize() {
     this.stage.resize();
     this.room = [this.part("lanes").clientWidth, this.part("lanes").clientHeight];

@@ -1,4 +1,4 @@
-// Finds elements, and makes buttons and menus.
+// Helpers for element lookup, buttons and menus.
 
 import { make } from "../elements.js";
 
@@ -10,14 +10,14 @@ export function button(text, onClick, attributes = {}) {
   return element;
 }
 
-/// `choices`: [text, value]. `onChoose` gets the value.
+/// `choices` is a list of [text, value]. `onChoose` receives the value.
 export function menu(title, choices, onChoose) {
   const element = make("select", { "aria-label": title }, new Option(`${title}…`), ...choices.map(([text, value]) => new Option(text, JSON.stringify(value))));
   element.addEventListener("change", () => onChoose(JSON.parse(element.value)));
   return element;
 }
 
-/// Replaces the content only if it looks different: a click needs the same button when it begins and ends. Keeps the focus.
+/// Replaces the content only if its HTML differs, because replacing a button mid-click loses the click. Preserves focus.
 export function show(place, items) {
   const looks = items.map((one) => one.outerHTML).join("");
   if (place.looks === looks) return;

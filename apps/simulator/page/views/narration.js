@@ -1,4 +1,4 @@
-// The words about the present step, and the list of the steps before it.
+// The explanation of the current step, and the list of earlier steps.
 
 import { arrange, change, make } from "../elements.js";
 import { sentenceOf, subjectOf } from "../subjects/subject.js";
@@ -6,26 +6,26 @@ import { nameOfMessage } from "../words/protocols.js";
 import { $, button, show } from "./controls.js";
 
 const ENDS = {
-  scenario: "the scenario ends here; an action continues it",
-  still: "waits for your action",
-  recorded: "the run ends here",
-  limit: "a run ends here",
+  scenario: "end of the scenario; any action continues it",
+  still: "waiting for your action",
+  recorded: "end of the run",
+  limit: "step limit reached",
 };
 
 function lineOf(protocol, { kind, node, other, text }) {
   if (kind === "sent" || kind === "lost") return `n${node} → n${other}, ${nameOfMessage(protocol, text)}: ${text}`;
-  if (kind === "arrived") return `n${node} gets from n${other}, ${nameOfMessage(protocol, text)}: ${text}`;
+  if (kind === "arrived") return `n${node} receives from n${other}, ${nameOfMessage(protocol, text)}: ${text}`;
   return node ? `n${node} ${text.replace(/\bterm\b/g, protocol.term)}` : text;
 }
 
-/// `beginning`: only in a lesson, the step at which the person takes over.
+/// `beginning` is set only in lessons: the step at which the user takes control.
 export function drawWords({ run, step, beside, besideStep, isAtEnd }, beginning) {
   const isLesson = beginning !== undefined;
   const isSetUp = step.number === beginning && beginning > 1;
   $("where").textContent = `Step ${step.number} · ${(step.at / 1000).toFixed(3)} s${isAtEnd ? ` · ${ENDS[run.ended]}` : ""}`;
-  change($("why"), {}, isSetUp ? "Time stands still until you press Run. Then each step is explained here." : sentenceOf(run, step));
+  change($("why"), {}, isSetUp ? "The simulation is paused until you press Run. Each step is explained here." : sentenceOf(run, step));
   $("why").classList.toggle("broken", step.nodeEvents.some((one) => one.text.startsWith("VIOLATION")));
-  change($("beside-why"), {}, beside && !isSetUp ? `Beside it: ${sentenceOf(beside, besideStep)}` : "");
+  change($("beside-why"), {}, beside && !isSetUp ? `Second cluster: ${sentenceOf(beside, besideStep)}` : "");
   const isScripted = !step.free && !isLesson && !run.isRecorded;
   change($("comment"), {}, (isScripted && run.steps.findLast((one) => one.number <= step.number && one.comment)?.comment) || "");
   show($("node-events"), step.nodeEvents.map((one) => make("li", {}, lineOf(subjectOf(run).protocol, one))));
@@ -35,11 +35,11 @@ export function drawWords({ run, step, beside, besideStep, isAtEnd }, beginning)
 export function drawFailure(error) {
   const isSilent = error instanceof TypeError && /fetch|load/i.test(error.message);
   $("play").textContent = "Run";
-  $("why").textContent = isSilent ? "The server does not answer. Is `quorate sim --serve` still running?" : error.message;
+  $("why").textContent = isSilent ? "The server is not responding. Is `quorate sim --serve` still running?" : error.message;
   $("why").classList.add("broken");
 }
 
-/// The item of a step stays the same, so that a click finds it again.
+/// A step's list item is cached, so that a redraw does not lose a click on it.
 function itemOf(player, step) {
   if (!step.item) {
     step.item = make("li", {}, button(make("span", {}, `${step.number}`), () => player.goTo(step.number)));
@@ -57,8 +57,8 @@ export function drawHistory(player, beginning = 0) {
   arrange($("history"), items);
 }
 
-export function drawFutures(player) {
-  $("futures").hidden = player.futures.length < 2;
-  show($("futures"), player.futures.map((future, i) =>
-    button(future.label || "the first", () => player.goToFuture(player.futures[i]), { "aria-pressed": future === player.future, title: `Future ${i + 1}` })));
+export function drawBranches(player) {
+  $("branches").hidden = player.branches.length < 2;
+  show($("branches"), player.branches.map((branch, i) =>
+    button(branch.label || "original", () => player.goToBranch(player.branches[i]), { "aria-pressed": branch === player.branch, title: `Branch ${i + 1}` })));
 }

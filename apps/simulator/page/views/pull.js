@@ -1,13 +1,13 @@
-// A person pulls a link like a string: a short pull slows it, a long one cuts it. During the pull, words say what will happen.
+// Dragging a link: a short drag slows it, and a long drag cuts it. A label shows the effect during the drag.
 
 import { change, draw } from "../elements.js";
 
-const SHORT = 10; // pixels; a shorter way is a click
+const SHORT = 10; // pixels; a shorter drag counts as a click
 const LONG = 75;
-const ABOVE = 40; // the words are not below the pointer or the finger
+const ABOVE = 40; // keeps the label clear of the pointer or finger
 
 export class Pull {
-  /// `offer(link, isLong)` says what letting go would do: [words, action], without an action if nothing would happen.
+  /// `offer(link, isLong)` returns the effect of releasing: [label, action], with no action if nothing would happen.
   constructor(ring, offer, act) {
     Object.assign(this, { ring, offer, act, link: null });
     this.string = draw("path", { hidden: "" });
@@ -40,8 +40,8 @@ export class Pull {
     const [x, y] = this.placeOf(event);
     const way = Math.hypot(x - this.from[0], y - this.from[1]);
     if (way < SHORT && this.string.hasAttribute("hidden")) return;
-    this.ring.svg.setPointerCapture(event.pointerId); // the pull may leave the drawing, and it is no click
-    const [words, action] = way < SHORT ? ["Let go to change nothing"] : this.offer(this.link, way >= LONG);
+    this.ring.svg.setPointerCapture(event.pointerId); // the drag may leave the SVG, and must not count as a click
+    const [words, action] = way < SHORT ? ["Release to cancel"] : this.offer(this.link, way >= LONG);
     this.action = action;
     const [[x1, y1], [x2, y2]] = this.link.map((node) => this.ring.places[node - 1]);
     this.show(true);

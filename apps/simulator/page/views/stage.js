@@ -1,4 +1,4 @@
-// The ring as Learn and Play show it: it fills its place, has clients, and names the messages. Each node carries its values.
+// The simulator's version of the ring. It fills its container, and adds clients, message labels and each node's values.
 
 import { change, draw } from "../elements.js";
 import { RADIUS, Ring } from "../ring.js";
@@ -8,9 +8,9 @@ import { show } from "./controls.js";
 import { colorOf } from "./table.js";
 
 const CLIENT = { width: 104, height: 42 };
-const LETTER = 6.7; // pixels in a label, which has a fixed-width font
+const LETTER = 6.7; // pixels per character of a label, which uses a monospace font
 const LABEL_HEIGHT = 18;
-const LONGEST_LABEL = 15;
+const MAX_LABEL = 15;
 const isStill = matchMedia("(prefers-reduced-motion: reduce)");
 
 const widthOf = (text) => (text ? text.length * LETTER + 10 : 0);
@@ -30,7 +30,7 @@ export class Stage extends Ring {
     this.layout(this.groups.length);
   }
 
-  /// Two clients fit into the upper corners. More get a row above the ring.
+  /// Up to two clients fit in the top corners. More than two get a row above the ring.
   layout(count) {
     const { width, height } = this;
     this.svg.setAttribute("viewBox", `0 0 ${width} ${height}`);
@@ -50,7 +50,7 @@ export class Stage extends Ring {
       Object.assign(this, { subject, clientCount: clients.length });
       this.layout(this.groups.length);
     }
-    // All arcs have one scale, so that a shorter time-out is a shorter arc.
+    // All arcs use the same scale, so a shorter timeout has a shorter arc.
     const timerOf = (node) => (node.up && node.role !== "leader" && node.timer) || [0, 0];
     const longest = Math.max(1, ...Object.values(step.nodes).map(timerOf).map(([set, due]) => due - set));
     this.draw(step, chosen, (node) => (0.9 * (timerOf(node)[1] - time)) / longest);
@@ -72,14 +72,14 @@ export class Stage extends Ring {
   drawWords(id, group) {
     super.drawWords(id, group);
     const { below, plate } = group.parts;
-    const text = below.textContent.length > LONGEST_LABEL ? `${below.textContent.slice(0, LONGEST_LABEL - 1)}…` : below.textContent;
+    const text = below.textContent.length > MAX_LABEL ? `${below.textContent.slice(0, MAX_LABEL - 1)}…` : below.textContent;
     change(below, { y: RADIUS + 5 }, text);
     change(plate, boxOf(text, RADIUS + 1));
   }
 
   // ---- clients
 
-  /// The arrow points at the node while the request waits, and back when it is answered.
+  /// The arrow points to the node while the request is pending, and back to the client after the response.
   makeClient({ name, node, request, answer, state }, i) {
     const column = (i + 1) % this.clientCount; // clockwise, like the nodes
     const x = 1 + CLIENT.width / 2 + (column * (this.width - CLIENT.width - 2)) / Math.max(this.clientCount - 1, 1);
@@ -120,11 +120,11 @@ export class Stage extends Ring {
     return group;
   }
 
-  /// A name stands on a side of its message where it covers nothing. Without such a side it is hidden.
+  /// Places each label next to its message where it overlaps nothing, or hides it if there is no such position.
   placeLabels(flights) {
     const radius = RADIUS * this.scale;
     const spots = flights.map((flight) => this.placeOf(flight, flight.part));
-    const taken = [...this.places.map(([x, y]) => [x, y + 5, radius - 2, radius + 4]), ...spots.map(([x, y]) => [x, y, 7, 7])]; // middles and half sizes
+    const taken = [...this.places.map(([x, y]) => [x, y + 5, radius - 2, radius + 4]), ...spots.map(([x, y]) => [x, y, 7, 7])]; // centers and half-sizes
     for (const [i, { label }] of [...this.drawn.values()].entries()) {
       if (!label) continue;
       const [[x, y], half] = [spots[i], widthOf(label.textContent) / 2];

@@ -1,10 +1,10 @@
-// The parts of the table beside the nodes, and the colours that it shares with them.
+// Building blocks of the table next to the ring, and the colors that both share.
 
 import { make } from "../elements.js";
 
 const colors = new Map();
 
-/// The class of a term's colour, or of any other key's. Colours are given out in the order of their first use.
+/// The color class for a term or any other key. Colors are assigned in order of first use.
 export function colorOf(key) {
   if (key === "0" || key === "none") return "t0";
   if (!colors.has(key)) colors.set(key, `t${1 + (colors.size % 7)}`);
@@ -13,7 +13,7 @@ export function colorOf(key) {
 
 export const forgetColors = () => colors.clear();
 
-/// A box with a small `mark` above its `text`. An open one is not filled, and a saved one stands on a bar.
+/// A box with a small `mark` above its `text`. An open entry is not filled, and a saved entry has a bar under it.
 export const entry = (mark, text, { color = "t0", isOpen, isSaved, title }) =>
   make("span", { class: `entry ${color}${isOpen ? " open" : ""}${isSaved ? " saved" : ""}`, ...(title && { title }) }, make("small", {}, mark), make("b", {}, text));
 
@@ -24,7 +24,7 @@ export function nodeRow(id, node, state, cells) {
   return make("tr", { class: node.up ? "" : "down", "data-row": id }, make("th", { scope: "row" }, head), ...cells);
 }
 
-/// Replaces the rows that have changed. A table that has grown shows its end.
+/// Replaces the rows that have changed, and scrolls to the end if the table has grown.
 export function showRows(body, rows) {
   const hasGrown = body.rows[0]?.textContent !== rows[0].textContent;
   while (body.rows.length > rows.length) body.deleteRow(-1);

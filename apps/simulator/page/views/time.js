@@ -1,4 +1,4 @@
-// The buttons, keys and slider that move through a run.
+// Playback controls: buttons, keyboard shortcuts and the slider.
 
 import { change, draw } from "../elements.js";
 import { leader } from "../runs/facts.js";
@@ -15,7 +15,7 @@ export function connectTime(player) {
   $("jump").addEventListener("click", () => player.jump());
   $("slider").addEventListener("input", () => player.goTo(Number($("slider").value)));
   addEventListener("keydown", (event) => {
-    const isTaken = event.target.matches("input, select, .rows, #told-lines") || (event.key === " " && event.target.matches("button, summary"));
+    const isTaken = event.target.matches("input, select, .rows, #transcript-lines") || (event.key === " " && event.target.matches("button, summary"));
     if (!player.step || !KEYS[event.key] || isTaken || event.ctrlKey || event.metaKey || event.altKey) return;
     event.preventDefault();
     $(KEYS[event.key]).click();

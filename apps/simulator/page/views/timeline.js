@@ -1,29 +1,29 @@
-// Where the time of the last request goes: a lane for each node, with the writes of its disk and the messages between them.
+// The latency breakdown of the last request: one lane per node, with its disk writes and the messages between nodes.
 
 import { draw } from "../elements.js";
 import { idsOf, isHeartbeat } from "../runs/facts.js";
 import { latestRequests } from "../runs/requests.js";
 
-const LONGEST_MS = 60; // a request that takes longer waits for something else
+const MAX_MS = 60; // a slower request is blocked on something else
 const MARGIN = { left: 30, right: 24, top: 10, bottom: 28 };
-const LEAST_LANE = 11;
-const MOST_LANE = 44;
+const MIN_LANE = 11;
+const MAX_LANE = 44;
 
-/// The steps from the last requests until their last answer, or until now.
+/// The steps from the most recent requests to their last response, or to the current step.
 function stepsOfRequest(run, step) {
   const requests = latestRequests(step);
   const steps = [];
-  for (let i = requests[0].step; i <= step.number && run.steps[i].at <= requests[0].at + LONGEST_MS; ++i) {
+  for (let i = requests[0].step; i <= step.number && run.steps[i].at <= requests[0].at + MAX_MS; ++i) {
     steps.push(run.steps[i]);
     if (i >= requests.at(-1).step && latestRequests(run.steps[i]).every((one) => one.answer)) break;
   }
   return steps;
 }
 
-/// [node, begin, end]. A disk syncs one batch at a time, so a write may have to wait for the next one.
+/// Returns a list of [node, begin, end]. A disk syncs one batch at a time, so a write may have to wait for the next batch.
 function syncsOf(steps) {
   const syncs = [];
-  const busy = new Map(); // for each node: since when, and the number of its last write
+  const busy = new Map(); // per node: the start of the current sync, and the number of its last write
   for (const { at, nodeEvents } of steps) {
     for (const { kind, node, text } of nodeEvents) {
       const [write, disk] = [Number(/\d+/.exec(text)), busy.get(node)];
@@ -37,10 +37,10 @@ function syncsOf(steps) {
   return [...syncs, ...[...busy].map(([node, { since }]) => [node, since, steps.at(-1).at])].filter(([, begin, end]) => begin < end);
 }
 
-/// The parts of the drawing. None if there is no request, or no room.
+/// Returns the SVG elements, or none if there is no request or not enough space.
 export function timelineOf(run, step, width, height) {
-  const lane = Math.min((height - MARGIN.top - MARGIN.bottom) / Math.max(step.count - 1, 1), MOST_LANE);
-  if (!step.free || !step.requests.length || lane < LEAST_LANE) return [];
+  const lane = Math.min((height - MARGIN.top - MARGIN.bottom) / Math.max(step.count - 1, 1), MAX_LANE);
+  if (!step.free || !step.requests.length || lane < MIN_LANE) return [];
   const steps = stepsOfRequest(run, step);
   const [begin, end] = [steps[0].at, steps.at(-1).at];
   const tick = [0.5, 1, 2, 5, 10].find((one) => end - begin <= 8.01 * one);

@@ -1,20 +1,20 @@
-// Each protocol in the words of its paper: roles, messages, and the numbers of entries.
+// Each protocol's terminology, as in its paper: roles, messages and entry numbering.
 //
-// The cores describe their messages in plain words. `messages` gives each its name: the first pattern that matches counts.
-// `markOf` is the small text in a log's cell. `stateOf` words a node's small durable state.
+// The simulator describes each message as text. `messages` maps that text to a name; the first matching pattern wins.
+// `markOf` is the small label in a log cell. `stateOf` formats a node's hard state, such as its term and vote.
 
 import { cellOf, valuesOf } from "../runs/facts.js";
 
 const ROLES = { follower: "follower", "pre-candidate": "pre-vote", candidate: "candidate", leader: "leader", learner: "learner" };
-const COMMON_MESSAGES = [[/^heartbeat answered/, "heartbeat's answer"], [/^heartbeat/, "heartbeat"], [/^write /, "client's write"], [/^read /, "ReadIndex"], [/^a snapshot/, "snapshot"]];
+const COMMON_MESSAGES = [[/^heartbeat answered/, "heartbeat response"], [/^heartbeat/, "heartbeat"], [/^write /, "forwarded write"], [/^read /, "ReadIndex"], [/^a snapshot/, "snapshot"]];
 
-/// The phases follow from the history: during recovery a node has committed nothing of its epoch.
+/// Infers the phase from the history: during recovery, a node has committed nothing in its current epoch.
 export function phaseOfZab({ role, leader, term, commit, memory }) {
   const hasPromised = /vote n\d/.test(memory.state) && memory.log.at(-1)?.[1] !== term;
   if (role === "candidate" || (role === "follower" && !leader && hasPromised)) return "discovery";
   if (role === "pre-candidate" || !leader) return "election";
   const last = memory.log.findLast(([index]) => index <= commit);
-  return (last ? last[1] === term : commit > 0 && memory.log.length === 0) ? "broadcast" : "synchronisation";
+  return (last ? last[1] === term : commit > 0 && memory.log.length === 0) ? "broadcast" : "synchronization";
 }
 
 function inTerm(protocol, node, term = `${protocol.term} ${node.term}`) {
@@ -32,7 +32,7 @@ const raft = {
   stateOf: (state) => state.replace(" vote none", "").replace(" vote", "\nvoted"),
   wordsOf: (node) => inTerm(raft, node),
   messages: [
-    [/^pre-vote.*\?/, "PreVote"], [/^pre-vote.*granted/, "would vote"], [/^pre-vote/, "would not vote"], [/^vote\?/, "RequestVote"],
+    [/^pre-vote.*\?/, "PreVote"], [/^pre-vote.*granted/, "pre-vote granted"], [/^pre-vote/, "pre-vote refused"], [/^vote\?/, "RequestVote"],
     [/^vote (\w+)/, "vote $1"], [/^append/, "AppendEntries"], [/^accepted/, "success"], [/^rejected/, "rejected"],
     [/^commit (\d+)/, "commit $1"], [/^campaign now/, "TimeoutNow"], [/^a snapshot/, "InstallSnapshot"],
   ],
@@ -64,7 +64,7 @@ const multipaxos = {
   logs: "Logs",
   index: "slot",
   committed: "chosen",
-  roles: { ...ROLES, follower: "acceptor", "pre-candidate": "asks first", candidate: "proposer" },
+  roles: { ...ROLES, follower: "acceptor", "pre-candidate": "pre-vote", candidate: "proposer" },
   markOf: (index, term) => `ballot ${term}`,
   stateOf: (state) => state.split(",")[0].replace(" ", "\n"),
   wordsOf: (node) => inTerm(multipaxos, node, node.term),
@@ -84,7 +84,7 @@ const paxos = {
     const { promised, accepted, ballot, chosen } = cellOf(node.memory);
     const known = node.memory.cells.map(([key]) => cellOf(node.memory, key)).filter((one) => one.chosen);
     const below = known.map((one) => `${one.key}=${one.chosen}`).join(" ");
-    if (chosen) return { role: "knows", below, color: `value ${chosen}` };
+    if (chosen) return { role: "learned", below, color: `value ${chosen}` };
     return accepted ? { role: "accepted", term: `in ${ballot}`, below } : { role: promised ? "promised" : "acceptor", term: promised, below };
   },
   messages: [
@@ -93,18 +93,18 @@ const paxos = {
   ],
 };
 
-/// It has no elections, so it shows no terms. The last digit of its inner number names the primary.
+/// Asynchronous replication has no elections, so no terms are shown. The last digit of its internal term identifies the primary.
 const copies = {
-  title: "Only copies",
+  title: "Async replication",
   term: "era",
   logs: "Logs",
   index: "index",
-  committed: "confirmed",
-  roles: { follower: "copy", leader: "primary" },
+  committed: "acknowledged",
+  roles: { follower: "replica", leader: "primary" },
   markOf: (index, term) => `by n${term % 10}`,
   stateOf: () => "",
   wordsOf: (node) => inTerm(copies, node, ""),
-  messages: [[/^copy/, "a copy"], [/^has (\d+)/, "has $1"]],
+  messages: [[/^copy/, "replicate"], [/^has (\d+)/, "ack $1"]],
 };
 
 export const PROTOCOLS = { raft, zab, multipaxos, paxos, async_copy: copies };

@@ -1,5 +1,5 @@
-// Lists keys in folders, and shows every version of one. The window's address says what is shown, so each view has a link.
-// Keys and values are bytes: bytes that are no text are shown in hexadecimal.
+// The key browser: lists keys by folder, and shows all versions of a key. The URL holds the view's state, so every view has a link.
+// Keys and values are byte strings. Binary data is shown in hexadecimal.
 
 import { $, count, make, shown as textOf, toHex } from "./make.js";
 import { ask, change } from "./ask.js";
@@ -8,16 +8,16 @@ import { linkTo, linked, onLink, pathOf, replaceLinks } from "./links.js";
 
 const SLASH = toHex("/");
 
-let view = {}; // as in links.js: prefix, revision, key, and the revisions `from` and `to` that are compared
+let view = {}; // see links.js: prefix, revision, key, and the compared revisions `from` and `to`
 let mayWrite = false;
 
 const numberIn = (hex = "") => textOf(hex).replace(/\D/g, "");
 const linkWith = (values) => linkTo("keys", { prefix: view.prefix, revision: view.revision, ...values });
 
-/// The folders that contain a key, from the top down. A slash at the very beginning makes none.
+/// The folders that contain a key, starting at the root. A leading slash does not create a folder.
 const foldersOf = (key) => ["", ...(key.match(/../g) || []).flatMap((byte, i) => (i && byte === SLASH ? [key.slice(0, 2 * i + 2)] : []))];
 
-/// Returns null after a failure, and if somebody has gone on meanwhile.
+/// Returns null if the request fails or the user has navigated away.
 async function attempt(place, question) {
   const asked = view;
   try {
@@ -46,7 +46,7 @@ async function list(from = "") {
   if (answer && !from) $("key-count").textContent = `${count(answer.count, "key")} at revision ${answer.revision}`;
 }
 
-/// Any two versions can be chosen; at first the last two. A link may name a revision that is older than all in `versions`.
+/// Compares any two versions, by default the last two. A link may name a revision older than all of `versions`.
 async function comparison(versions) {
   const result = make("div");
   const choice = (hex, usual) => {
@@ -59,7 +59,7 @@ async function comparison(versions) {
     const pair = await attempt(result, () => Promise.all([from, to].map(valueAt)));
     if (pair) result.replaceChildren(...showDifference(...pair));
   };
-  const choices = make("p", {}, make("label", {}, "Difference from revision", from), " ", make("label", {}, "to", to));
+  const choices = make("p", {}, make("label", {}, "Diff from revision", from), " ", make("label", {}, "to", to));
   choices.addEventListener("change", () => {
     history.replaceState(null, "", linkWith({ key: view.key, from: toHex(from.value), to: toHex(to.value) }));
     show();
@@ -92,7 +92,7 @@ async function showVersions() {
   if (parts) replaceLinks($("key-history"), parts);
 }
 
-/// Shows what the window's address names. With `keepsList`, choosing a key does not load its folder again.
+/// Shows the view that the URL names. With `keepsList`, selecting a key does not reload its folder.
 export function showKeys(keepsList = false) {
   view = linked("keys") || {};
   view.prefix ??= foldersOf(view.key || "").at(-1);
@@ -110,20 +110,20 @@ function go(values) {
   return showKeys();
 }
 
-/// Carries a change out, and shows what is there then.
+/// Applies a change and shows the result.
 async function apply(place, name, parameters) {
   if (await attempt(place, () => change(name, parameters))) await go(name === "put" ? { key: parameters.key } : { prefix: view.prefix });
 }
 
-/// Fields to change a key, of which the user sees this version.
+/// Controls for editing a key. `version` is the version that the user sees.
 function editor(key, version) {
   const text = textOf(version.value);
   const refusal = make("p", { role: "status" });
-  // A field for text would change the ends of the lines.
+  // A textarea would normalize line endings.
   const isWhole = version.value.length === 2 * version.bytes && toHex(text) === version.value && !text.includes("\r");
   const value = make("textarea", { rows: "3", "aria-label": "New value", spellcheck: "false" }, text);
   const remove = make("button", { type: "button", onclick: () => {
-    if (remove.textContent === "Delete") remove.textContent = "Delete it really";
+    if (remove.textContent === "Delete") remove.textContent = "Confirm delete";
     else apply(refusal, "delete", { key, revision: version.revision });
   } }, "Delete");
   return make("div", { class: "editor" },
@@ -132,7 +132,7 @@ function editor(key, version) {
     remove, refusal);
 }
 
-/// This member was started with --ui-write.
+/// Called if the member runs with --ui-write.
 export function allowChanges() {
   mayWrite = true;
   $("new-key").hidden = false;

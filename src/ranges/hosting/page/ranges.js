@@ -1,21 +1,21 @@
-// The map of ranges over nodes: a row for each node, and the keys from left to right. Neighbouring ranges share a column.
-// It shows one key space at a time.
+// The range map: one row per node, with the keys from left to right. Adjacent ranges may share a column.
+// It shows one keyspace at a time.
 
 import { $, bytes, count, draw, make, whole } from "./make.js";
 import { ask } from "./ask.js";
 
 const COLUMN_PX = 7;
-const WELL = ["ok", "moving", "merging"];
+const HEALTHY = ["ok", "moving", "merging"];
 
 const SPACES = ["raw", "txn"];
 
-let spaces = []; // the key spaces that the member serves; null: not known yet
-let part = { first: 0, count: 0 }; // the ranges that are shown; a count of 0 means all
+let spaces = []; // the keyspaces that the member serves, or null if not yet known
+let part = { first: 0, count: 0 }; // the visible ranges; a count of 0 means all
 let map = null;
 
 const chosen = () => Math.min(Number($("range-column").value), map.columns.length - 1);
 
-/// A bar in each column, as one path. `height` gives 0 to 1; what is not 0 stays visible.
+/// Draws one bar per column as a single path. `height` returns 0 to 1, and any nonzero value stays visible.
 function bars(name, height, fromTop = false) {
   const bar = (column, i) => {
     const size = height(column) && Math.max(height(column), 0.1);
@@ -47,20 +47,20 @@ function rowOfNode(node, index) {
 function rowOfHeat() {
   const most = Math.max(1, ...map.columns.map((column) => column.load));
   const load = map.columns.reduce((sum, column) => sum + column.load, 0);
-  return row([make("b", {}, "Heat")], `${count(load, "request")} a second`, false, bars("heat", (column) => column.load / most), bars("unwell", (column) => (WELL.includes(column.state) ? 0 : 0.3), true));
+  return row([make("b", {}, "Load")], `${whole(load)} requests/s`, false, bars("heat", (column) => column.load / most), bars("unhealthy", (column) => (HEALTHY.includes(column.state) ? 0 : 0.3), true));
 }
 
 function describe(column) {
-  const from = column.start ? `from the key ${column.start}` : "from the first key";
-  const holders = (kind) => map.nodes.filter((_, i) => column.cells[i][kind]).map((node) => node.name).sort().join(", ") || "no node";
-  const figures = `${bytes(column.size_bytes)}, ${count(column.load, "request")} a second`;
-  if (column.ranges === 1) return `Range ${column.id}, ${from}: ${column.state}; on ${holders(0)}, led by ${holders(1)}; ${figures}.`;
-  return `${count(column.ranges, "range")}, ${from}: ${figures}${column.state === "ok" ? "" : `; the state of some is "${column.state}"`}.`;
+  const from = column.start ? `starting at key ${column.start}` : "starting at the first key";
+  const holders = (kind) => map.nodes.filter((_, i) => column.cells[i][kind]).map((node) => node.name).sort().join(", ") || "none";
+  const figures = `${bytes(column.size_bytes)}, ${whole(column.load)} requests/s`;
+  if (column.ranges === 1) return `Range ${column.id}, ${from}: ${column.state}; replicas ${holders(0)}; leader ${holders(1)}; ${figures}.`;
+  return `${count(column.ranges, "range")}, ${from}: ${figures}${column.state === "ok" ? "" : `; worst state: "${column.state}"`}.`;
 }
 
 function show() {
   const isPart = map.count < map.total;
-  const steps = map.step_count ? `${count(map.step_count, "step")} under way.` : "Nothing is moving.";
+  const steps = map.step_count ? `${count(map.step_count, "operation")} in progress.` : "No rebalancing in progress.";
   $("range-count").textContent = `${count(map.total, "range")} on ${count(map.nodes.length, "node")}. ${steps}${isPart ? ` The map shows ${whole(map.count)} of the ranges.` : ""}`;
   if (!map.columns.length) return;
   $("range-column").max = map.columns.length - 1;
@@ -73,12 +73,12 @@ function show() {
   $("range-steps").replaceChildren(...[...map.steps, ...(more ? [`and ${whole(more)} more`] : [])].map((text) => make("li", {}, text)));
 }
 
-/// The next followRanges() asks which key spaces the member serves.
+/// Makes the next followRanges() check which keyspaces the member serves.
 export function lookForRanges() {
   spaces = null;
 }
 
-/// Of two key spaces, the map begins with the one that has more ranges.
+/// If there are two keyspaces, the map starts with the one that has more ranges.
 async function findSpaces() {
   const totals = await Promise.all(SPACES.map(async (space) => (await ask("ranges", { space, count: 1 }))?.total ?? -1));
   spaces = SPACES.filter((_, i) => totals[i] >= 0);
@@ -89,16 +89,16 @@ async function findSpaces() {
 async function askForMap(asked) {
   if (spaces === null) await findSpaces();
   if (!spaces?.length) return null;
-  const width = $("range-map").querySelector("svg")?.clientWidth || $("state").clientWidth * 0.3; // a low guess, before the first map
+  const width = $("range-map").querySelector("svg")?.clientWidth || $("state").clientWidth * 0.3; // a low estimate until the first map is drawn
   return ask("ranges", { ...asked, space: $("range-space").value, columns: Math.max(20, Math.floor(width / COLUMN_PX)) });
 }
 
 export async function followRanges() {
   const asked = part;
   const answer = await askForMap(asked).catch((error) => {
-    $("range-count").textContent = `The map is not up to date: ${error.message}`;
+    $("range-count").textContent = `Could not refresh the map: ${error.message}`;
   });
-  if (answer === undefined || asked !== part) return; // it has failed, or somebody has zoomed meanwhile
+  if (answer === undefined || asked !== part) return; // the request failed, or the user has zoomed since
   $("ranges").hidden = $("to-ranges").hidden = answer === null;
   map = answer;
   if (map) show();

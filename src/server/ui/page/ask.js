@@ -1,10 +1,10 @@
-// Questions to the node. A user's token is in the memory of this tab, and in no cookie: no other page can use it.
+// Requests to the node. The auth token is kept in this tab's session storage, not in a cookie, so no other page can use it.
 
 const TOKEN = "quorate-token";
 const KEY = "quorate-key";
 
 const fromAddress = location.hash.match(/^#key=(\w+)$/);
-if (fromAddress) {  // of `quorate ui`; it does not stay in the address
+if (fromAddress) {  // set by `quorate ui`; remove it from the URL
   sessionStorage.setItem(KEY, fromAddress[1]);
   history.replaceState(null, "", location.pathname);
 }
@@ -36,7 +36,7 @@ export async function ask(name, parameters = {}) {
 
 const post = async (path, parameters) => read(await fetch(path, { method: "POST", headers: headers(), body: new URLSearchParams(parameters).toString() }));
 
-/// Only a member with --ui-write carries it out.
+/// Requires a member that runs with --ui-write.
 export const change = (name, parameters) => post(`change/${name}`, parameters);
 
 export async function logIn(name, password) {

@@ -1,25 +1,25 @@
-// Elections, starts, snapshots, changes of the members and problems: who led when, a lane for each member, and a list.
+// Elections, restarts, snapshots, membership changes and problems: a leadership timeline, one lane per member, and an event list.
 
 import { $, clock, draw, list, make } from "./make.js";
-import { all, colourOf, range } from "./hour.js";
+import { all, colorOf, range } from "./hour.js";
 import { timeAxis } from "./plots.js";
 
 const LANE = 19;
 const BOTTOM = 18;
-const MOST_LINES = 60;
-/// The most important first: of signs that would cover each other, that one is drawn. The list has all.
+const MAX_LINES = 60;
+/// In order of priority. Where symbols would overlap, only the most important is drawn. The list shows every event.
 const SIGNS = { leader: "★", start: "▲", condition: "!", recovery: "✓", members: "◆", snapshot: "■", election: "●" };
 const SIGN_WIDTH = 12;
 
-let leader = ""; // of the last answer about the cluster
+let leader = ""; // from the latest cluster status
 export const noteLeader = (id) => (leader = id);
 
-/// A member that asks for votes has lost its leader, and a leader says when it steps down.
+/// True if a member starts an election or a leader steps down.
 const losesLeader = (event) => !event.leader && (event.kind === "election" || event.kind === "leader");
 
-/// The leader of each term, from the records of all members: a leader that was killed has lost its own. `end` is when the
-/// members lost it. One member alone may lose a leader that goes on, so that counts only if the term has ended.
-export function reigns(members, leaderNow) {
+/// The leader of each term, merged from all members' events, because a killed leader loses its own history. `end` is when the
+/// members lost that leader. A single member can lose contact with a healthy leader, so a loss counts only if the term has ended.
+export function leaderships(members, leaderNow) {
   const terms = new Map();
   for (const member of members) {
     for (const event of member.events) {
@@ -28,17 +28,17 @@ export function reigns(members, leaderNow) {
       if (!known || event.at < known.at) terms.set(event.term, { at: event.at, leader: event.leader });
     }
   }
-  const led = [...terms.entries()].sort(([one], [other]) => one - other).map(([term, reign]) => ({ term, ...reign }));
-  return led.map((reign, i) => {
+  const led = [...terms.entries()].sort(([one], [other]) => one - other).map(([term, leadership]) => ({ term, ...leadership }));
+  return led.map((leadership, i) => {
     const next = led[i + 1]?.at ?? Infinity;
-    if (next === Infinity && leaderNow) return { ...reign, end: next };
+    if (next === Infinity && leaderNow) return { ...leadership, end: next };
     const losses = members.flatMap((member) => {
-      const events = member.events.filter((event) => event.at >= reign.at && event.at <= next);
-      const loss = events.slice(events.findLastIndex((event) => event.term === reign.term) + 1).find(losesLeader);
-      return loss ? [{ at: loss.at, isOwn: member.id === reign.leader }] : [];
+      const events = member.events.filter((event) => event.at >= leadership.at && event.at <= next);
+      const loss = events.slice(events.findLastIndex((event) => event.term === leadership.term) + 1).find(losesLeader);
+      return loss ? [{ at: loss.at, isOwn: member.id === leadership.leader }] : [];
     });
     const own = losses.find((loss) => loss.isOwn);
-    return { ...reign, end: own ? own.at : losses.length ? Math.max(...losses.map((loss) => loss.at)) : next };
+    return { ...leadership, end: own ? own.at : losses.length ? Math.max(...losses.map((loss) => loss.at)) : next };
   });
 }
 
@@ -60,13 +60,13 @@ function drawLanes(members, width, time) {
   const height = LANE * (members.length + 1) + BOTTOM;
   const { x, marks } = timeAxis(width, time, height);
   const names = new Map(members.map((member) => [member.id, member.name]));
-  const bars = reigns(members, leader).flatMap((reign) => {
-    const from = x(Math.max(time.from, reign.at));
-    const to = x(Math.min(reign.end, time.to));
-    const name = names.get(reign.leader) || "?";
+  const bars = leaderships(members, leader).flatMap((leadership) => {
+    const from = x(Math.max(time.from, leadership.at));
+    const to = x(Math.min(leadership.end, time.to));
+    const name = names.get(leadership.leader) || "?";
     return [
-      draw("rect", { x: from, y: 1, width: Math.max(2, to - from - 1), height: LANE - 3, rx: 3, class: `reign c${colourOf(name)}` }),
-      to - from > 34 ? draw("text", { x: from + 6, y: 13, class: "on-reign" }, name) : null,
+      draw("rect", { x: from, y: 1, width: Math.max(2, to - from - 1), height: LANE - 3, rx: 3, class: `leadership c${colorOf(name)}` }),
+      to - from > 34 ? draw("text", { x: from + 6, y: 13, class: "on-leadership" }, name) : null,
     ];
   });
   const lanes = members.flatMap((member, i) => {
@@ -80,10 +80,10 @@ function drawLanes(members, width, time) {
   return draw("svg", { width, height, viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true" }, draw("text", { x: 0, y: 13, class: "name" }, "leader"), ...[...bars, ...lanes, ...marks].filter(Boolean));
 }
 
-/// "n1 leads in term 7", but "n1: the disk is slow"
+/// Reports are shown with a colon after the member's name. Other events continue the sentence.
 const isReport = (event) => ["condition", "recovery", "members"].includes(event.kind);
 
-/// Members that report the same within some seconds share a line.
+/// Identical events from several members within ten seconds share one line.
 function lines(members) {
   const events = members
     .flatMap((member) => member.events.filter((event) => !isFollowing(event)).map((event) => ({ ...event, names: [member.name] })))
@@ -94,7 +94,7 @@ function lines(members) {
     if (twin) twin.names.push(...event.names);
     else merged.push(event);
   }
-  return merged.slice(0, MOST_LINES);
+  return merged.slice(0, MAX_LINES);
 }
 
 export function showEvents() {

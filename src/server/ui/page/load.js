@@ -1,5 +1,5 @@
-// How busy the members and their services are. Members report counts that only grow, so a rate needs two reports.
-// The time between them is the member's own: a late answer does not change a rate.
+// Load statistics for members and services. Members report monotonic counters, so a rate needs two reports.
+// Intervals are measured by the member's own clock, so a delayed response does not distort a rate.
 
 const WINDOW_MS = 5000;
 export const TREND_MS = 120e3;
@@ -7,7 +7,7 @@ export const TREND_MS = 120e3;
 const sum = (numbers) => numbers.reduce((one, other) => one + other, 0);
 const serviceOf = (report, name) => report.services.find((service) => service.name === name);
 
-/// The requests that a service of one member has had between two reports. Null if its counts were reset.
+/// One member's request statistics for a service between two reports. Null if its counters were reset.
 function growth(name, first, last) {
   const [before, now] = [serviceOf(first, name), serviceOf(last, name)];
   if (first === last || !before || !now || now.requests < before.requests) return null;
@@ -20,19 +20,19 @@ function growth(name, first, last) {
   };
 }
 
-/// In microseconds: the mean, and a bound for 99% of the requests.
+/// The mean and the upper bound of the p99 bucket, in microseconds.
 function latencyOf(parts) {
   const latencies = parts.flatMap((part) => part.latencies).sort(([one], [other]) => one - other);
   const all = sum(latencies.map(([, count]) => count));
   if (all <= 0) return {};
   let faster = 0;
-  return { mean: sum(parts.map((part) => part.time)) / all, tail: latencies.find(([, count]) => (faster += count) >= 0.99 * all)[0] };
+  return { mean: sum(parts.map((part) => part.time)) / all, p99: latencies.find(([, count]) => (faster += count) >= 0.99 * all)[0] };
 }
 
 export class Load {
-  #reports = new Map(); // of each member that answers, over WINDOW_MS or a little more
-  #trends = new Map(); // for each service: [{at, requests}]
-  /// The ids of members that answer, but report no load.
+  #reports = new Map(); // per reachable member, covering at least WINDOW_MS
+  #trends = new Map(); // per service: [{at, requests}]
+  /// The ids of members that respond but do not report their load.
   missing = [];
 
   take(members, at) {
@@ -52,7 +52,7 @@ export class Load {
     }
   }
 
-  /// Over all members. A field is undefined while it is not known.
+  /// Aggregated over all members. Unknown fields are undefined.
   ofService(name) {
     const all = [...this.#reports.values()];
     const newest = all.map((reports) => serviceOf(reports.at(-1), name)).filter(Boolean);
@@ -66,7 +66,7 @@ export class Load {
     return { protocol: newest[0]?.protocol, figures, trend: this.#trends.get(name) || [], ...rates, ...latencyOf(parts) };
   }
 
-  /// `cpu`: 1 is one core.
+  /// `cpu` is in cores.
   ofMember(id) {
     const reports = this.#reports.get(id);
     if (!reports) return {};

@@ -1,8 +1,8 @@
-// Makes elements and texts. Everything that comes from the cluster becomes text here, never HTML.
+// DOM and formatting helpers. Data from the cluster is always inserted as text, never as HTML.
 
 export const $ = (id) => document.getElementById(id);
 
-/// make("li", { class: "new" }, "text", element): children that are null are left out.
+/// Example: make("li", { class: "new" }, "text", element). Null children are skipped.
 export function make(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
   return fill(element, attributes, children);
@@ -21,29 +21,29 @@ function fill(element, attributes, children) {
   return element;
 }
 
-/// A cell of a table. In a narrow window it shows the title of its column itself.
+/// A table cell. In a narrow window, it displays its own column title.
 export const cell = (title, ...content) => make("td", { "data-title": title }, ...content);
 
-/// Fills a table's body. Equal cells stay, so a link in them keeps the focus, and a click is not lost.
+/// Updates a table body. Unchanged cells are kept, so that links keep their focus and clicks are not lost.
 export function setRows(body, rows) {
   const isAlike = rows.length === body.rows.length && rows.every((row, i) => row.cells.length === body.rows[i].cells.length && row.cloneNode().isEqualNode(body.rows[i].cloneNode()));
   if (!isAlike) return body.replaceChildren(...rows);
   rows.forEach((row, i) => [...row.cells].forEach((one, j) => one.isEqualNode(body.rows[i].cells[j]) || body.rows[i].cells[j].replaceWith(one)));
 }
 
-/// The parts of a text, with what stands between backticks as code.
+/// Splits a text into DOM children, formatting the parts between backticks as code.
 export const withCode = (text) => text.split("`").map((part, i) => (i % 2 ? make("code", {}, part) : part));
 
 const toBytes = (hex) => Uint8Array.from(hex.match(/../g) || [], (pair) => parseInt(pair, 16));
 export const toHex = (text) => Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
-/// Bytes, which come in hexadecimal, as text if they are some.
+/// Decodes hexadecimal bytes as text, or returns them as 0x... if they are binary.
 export function shown(hex) {
   try {
     const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(toBytes(hex));
     if (!/[\0-\x08\x0e-\x1f]/.test(text)) return text;
   } catch {
-    // not UTF-8; also a text that was cut inside a character
+    // invalid UTF-8, or text that was truncated in the middle of a character
   }
   return `0x${hex}`;
 }
@@ -55,7 +55,7 @@ export const count = (number, one, many = `${one}s`) => `${whole(number)} ${numb
 
 export const rate = (number) => (number > 0 && number < 9.95 ? Math.max(number, 0.1).toFixed(1) : whole(Math.round(number)));
 
-/// A dash for a value that is not known.
+/// Shows a dash for an unknown value.
 export const orDash = (value, asText) => (value === undefined ? "–" : asText(value));
 
 export function bytes(count) {
@@ -65,7 +65,7 @@ export function bytes(count) {
   return `${unit ? count.toFixed(1) : count} ${units[unit]}`;
 }
 
-/// A latency as text, from microseconds.
+/// Formats a latency given in microseconds.
 export function latency(us) {
   return us >= 1e6 ? `${(us / 1e6).toFixed(1)} s` : us >= 9950 ? `${Math.round(us / 1000)} ms` : `${(us / 1000).toFixed(us >= 995 ? 1 : 2)} ms`;
 }

@@ -1,36 +1,36 @@
-// The state of the cluster in one sentence, and a row for each member.
+// A one-sentence summary of the cluster's status, and a row for each member.
 
 import { $, bytes, cell, clock, list, make, orDash, rate, setRows, span, whole } from "./make.js";
 import { change } from "./ask.js";
 import { load } from "./load.js";
 
-let before = null; // the last answer
+let before = null; // the previous cluster status
 let mayMove = false;
 let findings = 0;
 
 const nameOf = (cluster, id) => cluster.members.find((member) => member.id === id)?.name || id;
 
-/// A member whose clients use a unix socket cannot be asked from here. Then the word of the others counts.
+/// A member that listens only on a Unix socket cannot be queried from here, so its peers' view of it is used instead.
 export const isUp = (member) => member.answers || (!member.can_be_asked && member.linked);
 
-/// It runs, but the leader has no connection to it. Only a leader reports `match`.
-export const isCutOff = (member) => member.answers && !member.linked && member.match !== undefined;
+/// True if the member is running but disconnected from the leader. Only a leader reports `match`.
+export const isPartitioned = (member) => member.answers && !member.linked && member.match !== undefined;
 
-/// How bad it is, and the sentence. It is good only if no rule has found anything.
+/// Returns [severity, summary]. The severity is "good" only if there are no findings.
 function judge(cluster) {
   const leader = nameOf(cluster, cluster.leader);
   const silent = cluster.members.filter((member) => !isUp(member) && member.started && !member.linked).map((member) => member.name);
-  const up = `${cluster.reachable} of ${cluster.voters} voting members are up, ${cluster.needed} are needed`;
+  const up = `${cluster.reachable} of ${cluster.voters} voters are up (quorum: ${cluster.needed})`;
   const [worst] = cluster.problems;
-  if (!cluster.leader) return ["bad", `No leader: nothing can be written. ${up}.`];
-  if (worst?.urgency === "now") return ["bad", `${leader} leads, but ${worst.headline}.`];
+  if (!cluster.leader) return ["bad", `No leader: writes are unavailable. ${up}.`];
+  if (worst?.urgency === "now") return ["bad", `${leader} is the leader, but ${worst.headline}.`];
   if (silent.length && cluster.problems.some((one) => one.kind === "member_silent")) {
-    const risk = cluster.services.some((service) => !service.survives_failure) ? " If one more fails, nothing can be written." : "";
-    return ["warn", `${leader} leads, but ${list(silent)} ${silent.length > 1 ? "do" : "does"} not answer: ${up}.${risk}`];
+    const risk = cluster.services.some((service) => !service.survives_failure) ? " One more failure would stop writes." : "";
+    return ["warn", `${leader} is the leader, but ${list(silent)} ${silent.length > 1 ? "are" : "is"} unreachable: ${up}.${risk}`];
   }
-  if (worst) return ["warn", `${leader} leads, but ${worst.headline}.`];
-  if (findings) return ["warn", `${leader} leads, and all members answer. ${findings === 1 ? "One thing needs" : `${findings} things need`} attention.`];
-  return ["good", `${leader} leads, and all members answer.`];
+  if (worst) return ["warn", `${leader} is the leader, but ${worst.headline}.`];
+  if (findings) return ["warn", `${leader} is the leader, and all members are reachable. ${findings === 1 ? "One problem needs" : `${findings} problems need`} attention.`];
+  return ["good", `${leader} is the leader, and all members are reachable.`];
 }
 
 function showVerdict(cluster) {
@@ -39,7 +39,7 @@ function showVerdict(cluster) {
   if ($("verdict").textContent !== sentence) $("verdict").textContent = sentence;
 }
 
-/// The doctor looks at more than the health of the members, and is asked less often.
+/// `quorate doctor` checks more than member health, and is polled less often.
 export function noteFindings(count) {
   findings = count;
   if (before) showVerdict(before);
@@ -48,14 +48,14 @@ export function noteFindings(count) {
 function reason(cluster) {
   if (!cluster.leader_since) return "";
   const since = `since ${clock(cluster.leader_since)} (${span(Date.now() - cluster.leader_since)})`;
-  if (!cluster.leader) return `Without a leader ${since}.`;
-  return `It leads ${since}, in term ${cluster.term}.${cluster.leader_cause ? ` Reason for the election: ${cluster.leader_cause}.` : ""}`;
+  if (!cluster.leader) return `No leader ${since}.`;
+  return `Leader ${since}, term ${cluster.term}.${cluster.leader_cause ? ` Election reason: ${cluster.leader_cause}.` : ""}`;
 }
 
 function stateOf(member) {
   if (!member.started) return ["off", "never started"];
-  if (!isUp(member)) return ["off", member.linked ? "not reached from here" : "down"];
-  if (isCutOff(member)) return ["off", "cut off"];
+  if (!isUp(member)) return ["off", member.linked ? "unreachable from here" : "down"];
+  if (isPartitioned(member)) return ["off", "partitioned"];
   if (member.not_ready) return ["off", "not ready"];
   return member.role === "leader" ? ["leads", "leader"] : ["", member.role === "voter" ? "follower" : member.role];
 }
@@ -66,7 +66,7 @@ function lagOf(cluster, member) {
   return behind === 0 ? "up to date" : `${whole(behind)} behind`;
 }
 
-/// The page of that member itself: also a way on when this node does not answer any more.
+/// Links to the member's own web UI, which is useful when this node stops responding.
 function linkTo(member) {
   const url = member.client_urls.find((one) => /^https?:\/\//.test(one));
   return url && member.answers ? make("a", { href: `${url}/ui`, rel: "noreferrer" }, member.endpoint || url) : url || member.peer_urls.join(", ");
@@ -95,7 +95,7 @@ function row(cluster, member) {
   );
 }
 
-/// The facts that only some members have. Members with the same one share a line.
+/// Notes that apply to only some members. Members with the same note share a line.
 function notesOf(members) {
   const lines = (textsOf, kind) => {
     const texts = new Set(members.flatMap(textsOf).filter(Boolean));
@@ -103,11 +103,11 @@ function notesOf(members) {
   };
   return [
     ...lines((member) => [member.not_ready, ...(member.warnings || [])], "warning"),
-    ...lines((member) => [member.zookeeper && `${member.zookeeper} in ZooKeeper's tree`], null), // only with weights or observers
+    ...lines((member) => [member.zookeeper && `${member.zookeeper} in the ZooKeeper ensemble`], null), // only with weights or observers
   ];
 }
 
-/// The voters that could lead. The list stays as it is while nothing changes, because somebody may be choosing.
+/// Lists the voters that could become leader. The list is rebuilt only when it changes, because the user may have it open.
 function offerLeaders(cluster) {
   const others = cluster.members.filter((member) => member.answers && member.votes && member.id !== cluster.leader);
   const ids = others.map((member) => member.id).join();
@@ -118,19 +118,19 @@ function offerLeaders(cluster) {
   select.replaceChildren(...others.map((member) => new Option(member.name, member.id)));
 }
 
-/// This member was started with --ui-write.
+/// Called if the member runs with --ui-write.
 export const allowMoves = () => (mayMove = true);
 
 $("move").addEventListener("submit", async (event) => {
   event.preventDefault();
   $("moved").textContent = "";
-  $("moved").textContent = await change("lead", { member: $("new-leader").value }).then(() => "Done.", (error) => error.message.replace(/^etcdserver: /, ""));
+  $("moved").textContent = await change("lead", { member: $("new-leader").value }).then(() => "Leadership transferred.", (error) => error.message.replace(/^etcdserver: /, ""));
 });
 
 export function showCluster(cluster) {
   showVerdict(cluster);
   $("reason").textContent = reason(cluster);
-  $("from").textContent = `seen from ${nameOf(cluster, cluster.asked)}`;
+  $("from").textContent = `served by ${nameOf(cluster, cluster.asked)}`;
   const members = cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
   setRows($("member-rows"), members.map((member) => row(cluster, member)));
   $("member-notes").replaceChildren(...notesOf(members));
@@ -138,12 +138,12 @@ export function showCluster(cluster) {
   before = cluster;
 }
 
-/// The node does not answer: what is shown is old.
-export function showSilence(text) {
+/// Marks the displayed data as stale when the node does not respond.
+export function showStale(text) {
   for (const row of $("member-rows").rows) row.className = "off";
   for (const light of document.querySelectorAll(".light")) light.className = "light";
   for (const state of document.querySelectorAll("td .state, .light")) state.textContent = "unknown";
   $("state").className = "bad";
   $("verdict").textContent = text;
-  $("reason").textContent = before ? `What you see is from ${clock(before.at)}.` : "";
+  $("reason").textContent = before ? `Last updated at ${clock(before.at)}.` : "";
 }

@@ -1,8 +1,8 @@
-// The page of a running cluster: asks the node that serves it, while somebody looks.
+// Entry point of the web UI. Polls the node that serves it, but only while the tab is visible.
 
 import { $ } from "./make.js";
 import { ask, isLoggedIn, logIn, logOut } from "./ask.js";
-import { allowMoves, noteFindings, showCluster, showSilence } from "./members.js";
+import { allowMoves, noteFindings, showCluster, showStale } from "./members.js";
 import { scrollToLinked } from "./links.js";
 import { showFindings } from "./findings.js";
 import { since, take } from "./hour.js";
@@ -15,7 +15,7 @@ import { allowChanges, showKeys } from "./keys.js";
 import { followRanges, lookForRanges } from "./ranges.js";
 import { followZnode, showZnode } from "./znodes.js";
 
-const QUESTIONS = [
+const POLLS = [
   { every: 1000, ask: askCluster },
   { every: 1000, ask: followMessages },
   { every: 2000, ask: async () => load.take((await ask("load")).members, Date.now()) },
@@ -25,7 +25,7 @@ const QUESTIONS = [
   { every: 20000, ask: askFindings },
 ];
 
-let condition = ""; // who leads, who answers, and what is wrong
+let condition = ""; // the leader, the reachable members and the current problems
 
 async function askCluster() {
   const cluster = { ...(await ask("cluster")), at: Date.now() };
@@ -56,11 +56,11 @@ function onFailure(error) {
   if (error.status === 401) {
     const wasLoggedIn = isLoggedIn();
     logOut();
-    if (wasLoggedIn) $("login-why").textContent = "Your login has ended.";
+    if (wasLoggedIn) $("login-why").textContent = "Your session has expired.";
     showLogin(true);
   } else {
     forgetMembers();
-    showSilence(error.status ? error.message : "This node does not answer. The page asks again every second. The other members have the same page: follow their addresses below.");
+    showStale(error.status ? error.message : "This node is not responding. Retrying every second. The other members serve the same web UI at the addresses below.");
   }
 }
 
@@ -74,21 +74,21 @@ function showLogin(isNeeded) {
   if (isNeeded && !wasNeeded) $("user").focus();
 }
 
-/// Each question waits for its answer, so a slow node gets no more of them.
-async function repeat(question) {
+/// Waits for each response before polling again, so requests do not pile up on a slow node.
+async function repeat(poll) {
   for (;;) {
-    if (!document.hidden && $("login").hidden) await question.ask().catch(onFailure);
-    await new Promise((resolve) => setTimeout(resolve, question.every));
+    if (!document.hidden && $("login").hidden) await poll.ask().catch(onFailure);
+    await new Promise((resolve) => setTimeout(resolve, poll.every));
   }
 }
 
-/// Asks which other parts this member's page has, beside those for etcd's API.
-async function learnAbilities() {
+/// Asks which optional features this member's web UI has.
+async function detectFeatures() {
   const { writes, znodes } = await ask("page");
   if (writes) {
     allowChanges();
     allowMoves();
-    $("rights").textContent = "This page can change the cluster, with your rights.";
+    $("rights").textContent = "This web UI can modify the cluster, using your permissions.";
   }
   $("znodes").hidden = $("to-znodes").hidden = !znodes;
   if (znodes) await showZnode();
@@ -97,8 +97,8 @@ async function learnAbilities() {
 async function enter() {
   showLogin(false);
   lookForRanges();
-  const answers = QUESTIONS.map((question) => question.ask().catch(onFailure));
-  await learnAbilities().catch(onFailure);
+  const answers = POLLS.map((poll) => poll.ask().catch(onFailure));
+  await detectFeatures().catch(onFailure);
   await showKeys();
   await Promise.all(answers); // they change the height of the page
   scrollToLinked();
@@ -111,7 +111,7 @@ $("login").querySelector("form").addEventListener("submit", async (event) => {
     $("password").value = "";
     await enter();
   } catch (error) {
-    $("login-why").textContent = error.message.replace(/^etcdserver: /, "The cluster says: ");
+    $("login-why").textContent = error.message.replace(/^etcdserver: /, "Login failed: ");
   }
 });
 $("log-out").addEventListener("click", () => {
@@ -124,4 +124,4 @@ new ResizeObserver(() => {
 }).observe($("figures-of-hour"));
 
 enter();
-QUESTIONS.forEach(repeat);
+POLLS.forEach(repeat);

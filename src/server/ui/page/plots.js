@@ -1,19 +1,19 @@
-// Disk and network latencies and the writes of the last hour. The slider below chooses the moment whose values are named.
+// Charts of disk latency, network latency and commit throughput over the last hour. The slider selects the time for the legends.
 
 import { $, clock, draw, latency, make, whole } from "./make.js";
-import { SAMPLE, all, colourOf, range } from "./hour.js";
+import { SAMPLE, all, colorOf, range } from "./hour.js";
 
 const HEIGHT = 140;
 const LEFT = 48;
 const BOTTOM = 18;
 
 const PLOTS = [
-  { title: "Disk: longest write", value: (sample) => sample.longest_sync || null, text: latency, isLatency: true },
-  { title: "Network: longest round trip", value: (sample) => Math.max(0, ...Object.values(sample.round_trips)) || null, text: latency, isLatency: true },
-  { title: "Commits a second in etcd's log", value: (sample) => sample.committed / (SAMPLE / 1000), text: (value) => whole(Math.round(value)), isLatency: false },
+  { title: "Disk sync latency (max)", value: (sample) => sample.longest_sync || null, text: latency, isLatency: true },
+  { title: "Peer round-trip time (max)", value: (sample) => Math.max(0, ...Object.values(sample.round_trips)) || null, text: latency, isLatency: true },
+  { title: "etcd throughput (commits/s)", value: (sample) => sample.committed / (SAMPLE / 1000), text: (value) => whole(Math.round(value)), isLatency: false },
 ];
 
-/// Latencies differ by powers of ten, so their axis is logarithmic.
+/// Latencies span orders of magnitude, so their axis is logarithmic.
 function scaleOf(plot, highest) {
   const room = HEIGHT - BOTTOM - 8;
   if (plot.isLatency) {
@@ -38,7 +38,7 @@ export function timeAxis(width, { from, to }, height) {
   return { x, marks };
 }
 
-/// One point for some pixels, with the highest value there: more would be a blur.
+/// Downsamples to one point every few pixels, keeping the maximum.
 function pathOf(samples, x, y, value) {
   const points = [];
   for (const sample of samples) {
@@ -50,13 +50,13 @@ function pathOf(samples, x, y, value) {
   }
   return points
     .map((point, i) => {
-      const isGap = i === 0 || point.at - points[i - 1].at > 6 * SAMPLE; // it was down
+      const isGap = i === 0 || point.at - points[i - 1].at > 6 * SAMPLE; // the member was down or idle
       return `${isGap ? "M" : "L"}${point.x.toFixed(1)} ${y(point.value).toFixed(1)}${isGap ? "h1" : ""}`;
     })
     .join("");
 }
 
-/// The sample in which the moment is; the last one counts until the next is complete.
+/// The sample that covers `moment`. The latest sample applies until the next one is complete.
 function near(samples, moment) {
   return samples.findLast((sample) => sample.at - SAMPLE <= moment && moment <= sample.at + 2.5 * SAMPLE);
 }
@@ -69,7 +69,7 @@ function drawPlot(plot, width, time, moment) {
   const legend = members.map((member) => {
     const sample = near(member.samples, moment);
     const value = sample ? plot.value(sample) : null;
-    return make("span", { class: `line c${colourOf(member.name)}` }, `${member.name} `, make("b", {}, value === null ? "–" : plot.text(value)));
+    return make("span", { class: `line c${colorOf(member.name)}` }, `${member.name} `, make("b", {}, value === null ? "–" : plot.text(value)));
   });
   return make(
     "figure",
@@ -83,7 +83,7 @@ function drawPlot(plot, width, time, moment) {
         draw("text", { x: LEFT - 6, y: y(tick) + 4, "text-anchor": "end" }, plot.isLatency ? latency(tick).replace(/\.0+ /, " ").replace("0.10", "0.1") : whole(tick)),
       ]),
       ...marks,
-      ...members.map((member) => draw("path", { d: pathOf(member.samples, x, y, plot.value), class: `line c${colourOf(member.name)}` })),
+      ...members.map((member) => draw("path", { d: pathOf(member.samples, x, y, plot.value), class: `line c${colorOf(member.name)}` })),
       draw("line", { x1: x(moment), x2: x(moment), y1: 4, y2: HEIGHT - BOTTOM, class: "moment" }),
     ),
   );

@@ -1,9 +1,9 @@
-// A row for each service: is it served, and how busy is it?
+// A row for each service, with its availability and load.
 
 import { $, bytes, cell, count, draw, latency, list, make, orDash, rate, setRows } from "./make.js";
 import { leases } from "./hour.js";
 import { TREND_MS, load } from "./load.js";
-import { isCutOff } from "./members.js";
+import { isPartitioned } from "./members.js";
 
 const PROTOCOLS = { raft: "Raft", multipaxos: "Multi-Paxos", zab: "ZAB" };
 const counted = (one, many) => (number) => count(number, one, many);
@@ -19,12 +19,12 @@ function drawTrend(trend) {
   return draw("svg", { class: "trend", width: 70, height: 16, "aria-hidden": "true" }, draw("polyline", { points: points.join(" ") }));
 }
 
-function row(service, cutOff) {
+function row(service, partitioned) {
   const busy = load.ofService(service.name);
   const figures = service.name === "etcd" && leases !== null ? { ...busy.figures, leases } : busy.figures;
   const voters = service.voters && `${service.working} of ${service.voters} voters`;
-  const trouble = service.alarms ? count(service.alarms, "alarm") : cutOff && `${cutOff} cut off`;
-  const state = service.serves ? [`${service.leader} leads`, trouble || voters] : ["not served", voters];
+  const trouble = service.alarms ? count(service.alarms, "alarm") : partitioned && `${partitioned} partitioned`;
+  const state = service.serves ? [`leader ${service.leader}`, trouble || voters] : ["unavailable", voters];
   const kind = !service.serves ? "bad" : service.working < service.voters || trouble ? "warn" : "good";
   return make(
     "tr",
@@ -33,8 +33,8 @@ function row(service, cutOff) {
     cell("State", make("span", { class: `light ${kind}` }, state.filter(Boolean).join(", "))),
     cell("Protocol", orDash(busy.protocol, (name) => PROTOCOLS[name] || name)),
     cell("Requests/s", make("span", { class: "requests" }, drawTrend(busy.trend), make("b", {}, orDash(busy.requests, rate)))),
-    cell("Latency", orDash(busy.mean, latency)),
-    cell("99% below", orDash(busy.tail, latency)),
+    cell("Mean latency", orDash(busy.mean, latency)),
+    cell("p99", orDash(busy.p99, latency)),
     cell("Errors/s", make(busy.errors ? "b" : "span", { class: busy.errors > 0 && "refused" }, orDash(busy.errors, rate))),
     cell("Clients", describe(figures, CLIENTS)),
     cell("Data", describe(figures, DATA)),
@@ -42,8 +42,8 @@ function row(service, cutOff) {
 }
 
 export function showServices(cluster) {
-  const cutOff = list(cluster.members.filter(isCutOff).map((member) => member.name));
-  setRows($("service-rows"), cluster.services.map((service) => row(service, cutOff)));
+  const partitioned = list(cluster.members.filter(isPartitioned).map((member) => member.name));
+  setRows($("service-rows"), cluster.services.map((service) => row(service, partitioned)));
   const missing = cluster.members.filter((member) => load.missing.includes(member.id)).map((member) => member.name);
-  $("load-gaps").textContent = missing.length ? `The figures leave out ${list(missing)}: an older version, or not ready.` : "";
+  $("load-gaps").textContent = missing.length ? `These statistics exclude ${list(missing)} (older version, or not ready).` : "";
 }

@@ -1,14 +1,14 @@
-// The members in a circle, and the messages between them, as on the page Play. A message needs less than a millisecond, so
-// it is shown slower than it was. The page asks once a second; what came in that second travels in the next.
+// Draws the members and their messages as in the simulator. Real messages take under a millisecond, so the animation is
+// slowed down. The UI polls once a second, and animates each second's messages during the next.
 
 import { $, make, whole } from "./make.js";
 import { ask } from "./ask.js";
-import { isCutOff, isUp } from "./members.js";
+import { isPartitioned, isUp } from "./members.js";
 import { Ring } from "./ring.js";
 
 const TRAVEL_MS = 900;
-const DELAY_MS = 1100; // a little more than the time between two questions
-const SLOT_MS = 300; // a link shows one message of this time in each direction, so that none covers another
+const DELAY_MS = 1100; // slightly longer than the polling interval
+const SLOT_MS = 300; // a link shows one message per slot in each direction, so that messages do not overlap
 
 const isStill = matchMedia("(prefers-reduced-motion: reduce)");
 const colors = new Map();
@@ -20,35 +20,35 @@ const ring = new Ring($("ring"), ({ node }) => node && $("member-rows").querySel
 
 let members = [];
 let flights = [];
-const seen = new Map(); // for each member, the number of its last message, and of all
+const seen = new Map(); // per member: the number of its last message, and the time of that report
 let isMoving = false;
 
-/// Draws the members as the last answer about the cluster has them.
+/// Draws the members from the latest cluster status.
 export function showMembers(cluster) {
   members = cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
   const nodes = Object.fromEntries(members.map((member, i) => [i + 1, {
     name: member.name,
     up: isUp(member),
-    absence: member.started ? "no answer" : "never started", // its memory may well be there
+    absence: member.started ? "unreachable" : "never started", // the process may still be running
     role: member.id === cluster.leader ? "leader" : member.votes ? "follower" : "learner",
     term: `${member.term ?? 0}`,
     memory: { state: "", log: [] },
   }]));
   const leader = members.findIndex((member) => member.id === cluster.leader) + 1;
-  const cut = members.flatMap((member, i) => (isCutOff(member) ? [[leader, i + 1]] : []));
+  const cut = members.flatMap((member, i) => (isPartitioned(member) ? [[leader, i + 1]] : []));
   ring.draw({ count: members.length, cut, slow: [], nodes }, null, () => 0);
 }
 
-/// The node that serves the page does not answer, so nothing is known of the others.
+/// Called when the serving node does not respond, which leaves the state of the others unknown.
 export function forgetMembers() {
   const nodes = Object.fromEntries(members.map((member, i) => [i + 1, { name: member.name, up: true, role: "unknown", term: "0", memory: { state: "", log: [] } }]));
   if (members.length) ring.draw({ count: members.length, cut: [], slow: [], nodes }, null, () => 0);
 }
 
-/// Elections and refusals are rare, and tell most. Heartbeats and commit notifications tell least.
+/// Elections and rejections are rare and the most informative. Heartbeats and commit notifications are the least.
 const interestOf = ({ text }) => (/vote|prepare|promise|epoch|refused|rejected|snapshot/.test(text) ? 2 : /^(heartbeat|commit)/.test(text) ? 0 : 1);
 
-/// Keeps the most interesting message of each link and slot, and lets it begin with the slot. One that travels stays.
+/// Keeps the most informative message per link and slot, aligned to the start of the slot. Never replaces one that is in flight.
 export function thinOut(all, now) {
   const kept = new Map();
   for (const flight of all) {
@@ -59,13 +59,13 @@ export function thinOut(all, now) {
   return [...kept.values()];
 }
 
-/// The same messages as text: one for each link.
+/// Lists the same messages as text, one per link.
 function listMessages() {
   const byLink = new Map(flights.toSorted((one, other) => interestOf(one) - interestOf(other)).map((one) => [`${members[one.from - 1]?.name} → ${members[one.to - 1]?.name}`, one.text]));
   $("last-messages").replaceChildren(...[...byLink].sort().map(([link, text]) => make("li", { title: text }, make("b", {}, link), " ", text)));
 }
 
-/// Takes what the members have sent since the last question.
+/// Fetches the messages that the members have sent since the last poll.
 export async function followMessages() {
   const after = [...seen].map(([id, last]) => `${id}:${last.number}`).join();
   const answer = await ask("messages", { after });
@@ -76,7 +76,7 @@ export async function followMessages() {
     const { sent } = member;
     const last = seen.get(member.id);
     seen.set(member.id, { number: sent.count, at: sent.now });
-    if (!last || !from || sent.count < last.number) continue; // the first answer, or it has started again
+    if (!last || !from || sent.count < last.number) continue; // first response, or the member has restarted
     count += ((sent.count - last.number) * 1000) / Math.max(sent.now - last.at, 1);
     for (const [number, id, at, text] of sent.messages) {
       const to = members.findIndex((one) => one.id === id) + 1;
@@ -86,7 +86,7 @@ export async function followMessages() {
   }
   flights = thinOut(flights, now);
   listMessages();
-  $("traffic").textContent = `${whole(Math.round(count))} messages a second for etcd's log; some are shown. Dot: heartbeat. Box: log entries. ?: request. ✓ and ✗: answers.`;
+  $("traffic").textContent = `${whole(Math.round(count))} messages/s in the etcd group (sampled). Dot: heartbeat. Box: log entries. ?: request. ✓ and ✗: responses.`;
   if (!isMoving && flights.length) requestAnimationFrame(move);
 }
 

@@ -1,20 +1,20 @@
-// Walks through the part of ZooKeeper's tree that everybody may read. Each node has a link.
-// The tree keeps no old versions. So the page follows the open node, and compares it with the version that it saw before.
+// The znode browser, limited to world-readable znodes. Every znode has a link.
+// ZooKeeper keeps no old versions, so the UI polls the open znode and compares it with the version that it saw last.
 
 import { $, clock, count, make, shown, toHex } from "./make.js";
 import { ask } from "./ask.js";
 import { showDifference } from "./difference.js";
 import { linkTo, linked, onLink, pathOf, replaceLinks } from "./links.js";
 
-const REFUSALS = { no_node: "There is no such node.", no_auth: "Its access list does not let everybody read it." };
+const REFUSALS = { no_node: "This znode does not exist.", no_auth: "This znode is not world-readable." };
 const join = (path, name) => `${path === "/" ? "" : path}/${name}`;
 const linkOf = (path) => linkTo("znodes", { path: toHex(path) });
 
-let open = null; // {path, node, earlier}: the last answer, and the last one with another version
+let open = null; // {path, node, earlier}: the latest response, and the last one with a different version
 
 const showRefusal = (text) => $("znode-about").replaceChildren(make("h3", {}, open.path), make("p", { class: "refused" }, text));
 
-/// Returns null after a failure, and if somebody has gone on meanwhile.
+/// Returns null if the request fails or the user has navigated away.
 async function read(after) {
   const asked = open;
   const node = await ask("znode", { path: asked.path, after }).catch((error) => {
@@ -35,15 +35,15 @@ function describe({ path, node, earlier }) {
   if (node.error) return showRefusal(REFUSALS[node.error]);
   const facts = [
     `Version ${node.version}, ${count(node.child_count, "child", "children")}, ${count(node.bytes, "byte")}`,
-    node.modified ? `Changed on ${new Date(node.modified).toLocaleDateString("en-GB")} at ${clock(node.modified)}` : null,
-    node.owner ? `Ephemeral: it goes with session 0x${node.owner}` : null,
+    node.modified ? `Modified on ${new Date(node.modified).toLocaleDateString("en-GB")} at ${clock(node.modified)}` : null,
+    node.owner ? `Ephemeral, owned by session 0x${node.owner}` : null,
   ];
   const valueOf = ({ data, bytes }) => ({ value: data, bytes });
   $("znode-about").replaceChildren(
     make("h3", {}, path),
     ...facts.filter(Boolean).map((text) => make("p", {}, text)),
     node.bytes ? make("pre", { tabindex: "0", "aria-label": `Data of ${path}` }, shown(node.data), node.data.length < 2 * node.bytes ? "…" : "") : "",
-    ...(earlier ? [make("p", {}, `Difference from version ${earlier.version}`), ...showDifference(valueOf(earlier), valueOf(node))] : []),
+    ...(earlier ? [make("p", {}, `Diff from version ${earlier.version}`), ...showDifference(valueOf(earlier), valueOf(node))] : []),
   );
 }
 
@@ -58,12 +58,12 @@ async function refresh() {
   describe(open);
 }
 
-/// Listing very many children costs the member time, so such a node is read only once.
+/// Listing many children is expensive for the member, so such a znode is read only once.
 export async function followZnode() {
   if (open && linked("znodes") && !(open.node?.child_count > open.node?.children.length)) await refresh();
 }
 
-/// Shows the node that the window's address names.
+/// Shows the znode that the URL names.
 export function showZnode() {
   open = { path: shown(linked("znodes")?.path || toHex("/")) };
   const names = open.path.split("/").filter(Boolean);
