@@ -5,6 +5,7 @@ import http.client
 import json
 import re
 import subprocess
+import time
 import urllib.parse
 
 import grpc
@@ -163,6 +164,17 @@ def test_rates_add_up_over_members_and_survive_a_restart(running, page):
     assert [service[name] for name in ("requests", "errors", "mean", "p99")] == [50, 5, 1000, 8000]
     assert service["figures"] == {"watches": 6, "sessions": 3}
     assert (first["cpu"], first["requests"], missing) == (0.25, 40, ["old"])
+
+
+def test_a_single_slow_write_is_labeled_in_the_chart(running, page):
+    at = time.time() * 1000 - 1_800_000
+    samples = [{"at": at + 600_000 * i, "longest_sync": us, "committed": 1, "round_trips": {}} for i, us in enumerate((900, 620_000, 800))]
+    history = {"members": [{"id": "1", "name": "n1", "leases": 0, "events": [], "samples": samples}]}
+    page.tab.route("**/data/history*", lambda route: route.fulfill(json=history))
+    page.open(f"http://{running.nodes[0].endpoint}/ui")
+    chart = page.tab.locator("#plots figure", has_text="Disk")
+    assert chart.locator(".peak").text_content() == "n1: 620 ms"
+    assert chart.locator(".dot").count() == 4, "each isolated sample, and the peak"
 
 
 def test_keys_have_folders_links_and_differences(tmp_path, page):
@@ -465,6 +477,12 @@ def test_the_map_shows_ranges_over_nodes(tmp_path, page):
         page.open(f"http://{cluster.nodes[0].endpoint}/ui")
         page.waits_for("range-count", "200 ranges on 3 nodes")
         page.waits_for("range-map", r"n3\s+200 replicas")
+
+        def leaders(service):
+            state = page.tab.locator(f"[data-service={service}] .light").inner_text()
+            return [int(count) for count in re.findall(r"n\d=(\d+)", state)]
+        wait_for(lambda: [(len(one), sum(one)) for one in map(leaders, ("ranges", "transactions"))] == [(3, 1), (3, 200)], TIMEOUT,
+                 "each service shows its leaders per node")
         page.tab.locator("#range-column").press("End")
         page.press("Zoom in", within="ranges")
         page.waits_for("range-about", r"Range \d+, starting at key <img.*: ok; replicas n1, n2, n3; leader n\d")

@@ -7,7 +7,12 @@ import { ask } from "./ask.js";
 const COLUMN_PX = 7;
 const HEALTHY = ["ok", "moving", "merging"];
 
-const SPACES = ["raw", "txn"];
+/// The name of each keyspace's service.
+export const SERVICES = { raw: "ranges", txn: "transactions" };
+const SPACES = Object.keys(SERVICES);
+
+/// For each service, its nodes as [{name, leaders}], sorted by name. Undefined while they are unknown.
+export const leaderCounts = new Map();
 
 let spaces = []; // the keyspaces that the member serves, or null if not yet known
 let part = { first: 0, count: 0 }; // the visible ranges; a count of 0 means all
@@ -86,11 +91,22 @@ async function findSpaces() {
   $("range-spaces").hidden = spaces.length < 2;
 }
 
+async function askForSpace(space, query) {
+  let answer;
+  try {
+    return (answer = await ask("ranges", { ...query, space }));
+  } finally {
+    leaderCounts.set(SERVICES[space], answer?.nodes.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true })));
+  }
+}
+
 async function askForMap(asked) {
   if (spaces === null) await findSpaces();
   if (!spaces?.length) return null;
   const width = $("range-map").querySelector("svg")?.clientWidth || $("state").clientWidth * 0.3; // a low estimate until the first map is drawn
-  return ask("ranges", { ...asked, space: $("range-space").value, columns: Math.max(20, Math.floor(width / COLUMN_PX)) });
+  const shown = $("range-space").value;
+  await Promise.allSettled(spaces.filter((space) => space !== shown).map((space) => askForSpace(space, { count: 1 }))); // for the leader counts
+  return askForSpace(shown, { ...asked, columns: Math.max(20, Math.floor(width / COLUMN_PX)) });
 }
 
 export async function followRanges() {

@@ -39,7 +39,7 @@ export function timeAxis(width, { from, to }, height) {
 }
 
 /// Downsamples to one point every few pixels, keeping the maximum.
-function pathOf(samples, x, y, value) {
+function pointsOf(samples, x, value) {
   const points = [];
   for (const sample of samples) {
     const one = { at: sample.at, x: x(sample.at), value: value(sample) };
@@ -48,12 +48,26 @@ function pathOf(samples, x, y, value) {
     if (last && one.x - last.x < 4) last.value = Math.max(last.value, one.value);
     else points.push(one);
   }
-  return points
-    .map((point, i) => {
-      const isGap = i === 0 || point.at - points[i - 1].at > 6 * SAMPLE; // the member was down or idle
-      return `${isGap ? "M" : "L"}${point.x.toFixed(1)} ${y(point.value).toFixed(1)}${isGap ? "h1" : ""}`;
-    })
-    .join("");
+  return points;
+}
+
+/// The line is interrupted where the member was down or idle. A point without neighbors is drawn as a dot.
+function drawLine(points, y, color) {
+  const isGapBefore = (i) => !(points[i]?.at - points[i - 1]?.at <= 6 * SAMPLE);
+  const d = points.map((point, i) => `${isGapBefore(i) ? "M" : "L"}${point.x.toFixed(1)} ${y(point.value).toFixed(1)}`).join("");
+  const dots = points.filter((_, i) => isGapBefore(i) && isGapBefore(i + 1));
+  return [draw("path", { d, class: `line ${color}` }), ...dots.map((point) => draw("circle", { cx: point.x, cy: y(point.value), r: 2.5, class: `dot ${color}` }))];
+}
+
+/// Labels the highest latency, because a single slow write is easy to miss in an hour of data.
+function drawPeak(lines, y, width) {
+  const [peak] = lines.flatMap((line) => line.points.map((point) => ({ ...line, ...point }))).sort((one, other) => other.value - one.value);
+  if (!peak) return [];
+  const isLeft = peak.x > (LEFT + width) / 2;
+  return [
+    draw("circle", { cx: peak.x, cy: y(peak.value), r: 4, class: `dot ${peak.color}` }),
+    draw("text", { x: peak.x + (isLeft ? -7 : 7), y: Math.max(10, y(peak.value) - 5), "text-anchor": isLeft ? "end" : "start", class: `peak ${peak.color}` }, `${peak.name}: ${latency(peak.value)}`),
+  ];
 }
 
 /// The sample that covers `moment`. The latest sample applies until the next one is complete.
@@ -66,6 +80,7 @@ function drawPlot(plot, width, time, moment) {
   const values = members.flatMap((member) => member.samples.map(plot.value));
   const { ticks, y } = scaleOf(plot, Math.max(0, ...values));
   const { x, marks } = timeAxis(width, time, HEIGHT);
+  const lines = members.map(({ name, samples }) => ({ name, color: `c${colorOf(name)}`, points: pointsOf(samples, x, plot.value) }));
   const legend = members.map((member) => {
     const sample = near(member.samples, moment);
     const value = sample ? plot.value(sample) : null;
@@ -83,8 +98,9 @@ function drawPlot(plot, width, time, moment) {
         draw("text", { x: LEFT - 6, y: y(tick) + 4, "text-anchor": "end" }, plot.isLatency ? latency(tick).replace(/\.0+ /, " ").replace("0.10", "0.1") : whole(tick)),
       ]),
       ...marks,
-      ...members.map((member) => draw("path", { d: pathOf(member.samples, x, y, plot.value), class: `line c${colorOf(member.name)}` })),
+      ...lines.flatMap(({ points, color }) => drawLine(points, y, color)),
       draw("line", { x1: x(moment), x2: x(moment), y1: 4, y2: HEIGHT - BOTTOM, class: "moment" }),
+      ...(plot.isLatency ? drawPeak(lines, y, width) : []),
     ),
   );
 }

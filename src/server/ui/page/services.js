@@ -4,7 +4,9 @@ import { $, bytes, cell, count, draw, latency, list, make, orDash, rate, setRows
 import { leases } from "./hour.js";
 import { TREND_MS, load } from "./load.js";
 import { isPartitioned } from "./members.js";
+import { SERVICES, leaderCounts } from "./ranges.js";
 
+const MAX_LISTED_NODES = 5;
 const PROTOCOLS = { raft: "Raft", multipaxos: "Multi-Paxos", zab: "ZAB" };
 const counted = (one, many) => (number) => count(number, one, many);
 const CLIENTS = { sessions: counted("session"), leases: counted("lease"), connections: counted("connection"), watchers: counted("watcher"), watches: counted("watch", "watches"), lock_waiters: counted("lock wait") };
@@ -19,12 +21,22 @@ function drawTrend(trend) {
   return draw("svg", { class: "trend", width: 70, height: 16, "aria-hidden": "true" }, draw("polyline", { points: points.join(" ") }));
 }
 
+/// A service with ranges has a leader per range. Its own `leader` is only that of the range table.
+function describeRangeLeaders(service) {
+  const nodes = leaderCounts.get(service.name) || [];
+  const counts = nodes.map((node) => node.leaders);
+  if (nodes.length > MAX_LISTED_NODES) return `${Math.min(...counts)}–${Math.max(...counts)} leaders per node`;
+  return nodes.length ? `leaders: ${nodes.map((node) => `${node.name}=${node.leaders}`).join(" ")}` : "available";
+}
+
 function row(service, partitioned) {
   const busy = load.ofService(service.name);
   const figures = service.name === "etcd" && leases !== null ? { ...busy.figures, leases } : busy.figures;
   const voters = service.voters && `${service.working} of ${service.voters} voters`;
   const trouble = service.alarms ? count(service.alarms, "alarm") : partitioned && `${partitioned} partitioned`;
-  const state = service.serves ? [`leader ${service.leader}`, trouble || voters] : ["unavailable", voters];
+  const state = !service.serves ? ["unavailable", voters]
+    : Object.values(SERVICES).includes(service.name) ? [describeRangeLeaders(service), trouble || (service.working < service.voters && voters)]
+    : [`leader ${service.leader}`, trouble || voters];
   const kind = !service.serves ? "bad" : service.working < service.voters || trouble ? "warn" : "good";
   return make(
     "tr",
