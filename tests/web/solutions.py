@@ -8,8 +8,8 @@ After the last press the run goes on until the task has ended.
 ATTACK = ["n1", "Crash process", "n2", "Crash process", "n4", "Restart", "n5", "Restart"]
 
 SOLUTIONS = {
-    "majority": [["Write to the leader"], ["n4", "Crash process", "n5", "Crash process", "n1", "Write"],
-                 ["n3", "Crash process", "n1", "Write"], ["n4", "Restart"]],
+    "majority": [["Write"], ["Crash process"], ["Write to the leader"], ["n3", "Crash process", "n1", "Write"],
+                 ["n2", "Crash process", "n1", "Write"], ["n3", "Restart"]],
     "copies": [["n1", "Isolate", "Write"], ["Crash process"], ["n1", "Isolate", "Write", "step", "Crash process"]],
     "paxos": [["Write k=a to n1"], []],
     "take-over": [["Write k=b to n5"], [], ["n2", "Isolate", "n5", "Write k=b"]],
@@ -18,15 +18,15 @@ SOLUTIONS = {
     "election": [["n5", "Expire timer"], ["n5", "Crash process"], ["a follower", "Expire timer", "Expire timer"]],
     "repair": [["n3", "Reconnect"], []],
     "figure-8": [ATTACK, ["n1", "Reconnect"], ATTACK],
-    "power": [["n1", "Write", "Cut power"], ["Restart", "until leader", "Write", "until OK", "Cut power"],
-              ["n1", "Write", "Crash process"]],
+    "power": [["Write", "Cut power"], ["Restart", "until leader", "Write", "until OK", "Cut power"],
+              ["Write", "Crash process"]],
     "zab": [["Write to the leader", "Write to the leader"], ["n3", "Restart"], []],
-    "cut-off": [["Make the partition", "Write to the leader"], ["Let n3"], ["the leader", "Write"], ["Heal the partition"]],
-    "stuck": [["Let all three"], ["Start the adversary"], ["Stop the adversary", "Write to the leader"]],
+    "cut-off": [["Partition the network", "Write to the leader"], ["Time out n3"], ["the leader", "Write"], ["Heal the partition"]],
+    "stuck": [["Time out all three"], ["Start the adversary"], ["Stop the adversary", "Write to the leader"]],
     "lock": [["Lock as A", "Lock as B"], ["the leader", "Crash process"], ["Kill HOLDER"]],
     "ranges": [["Put 7 keys"], ["Put all keys"], ["n1", "Crash process"]],
     "members": [["Add n4"], ["Add n5"], ["Add n4 and n5"], ["n2", "Crash process", "n3", "Crash process"], ["n2", "Restart"]],
-    "latency": [["Write to the leader"], ["Write four"], ["Write four"], ["Write four"]],
+    "latency": [["Write to the leader"], ["Send 4"], ["Send 4"], ["Send 4"]],
     "size": [["Write to the leader"], ["n2", "Crash process", "n1", "Write"], ["n3", "Crash process", "n1", "Write"]],
     "snapshots": [["Snapshot"], ["n3", "Restart"], ["Write"]],
 }

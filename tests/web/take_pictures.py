@@ -14,7 +14,8 @@ from processes import BINARY, wait_for  # noqa: E402
 
 # file: (link, width, height, scheme)
 PICTURES = {
-    "learn.webp": ("learn/majority.1/raft/1/1:expire.n1,40:write.n1.x=1,58:crash.n4,59:crash.n5,60:write.n1.y=2@74", 1280, 720, "light"),
+    "learn.webp": ("learn/cut-off.1/raft/1/1:expire.n1,40:cut.n1.n3,41:cut.n1.n4,42:cut.n1.n5,43:cut.n2.n3,44:cut.n2.n4,45:cut.n2.n5,"
+                   "46:write.n1.x=1@48", 1280, 720, "light"),
     "beside.webp": ("async_copy/1-3/1:expire.n1,12:cut.n1.n2,13:cut.n1.n3,14:write.n1.x=1,16:crash.n1"
                     "&raft/1-3/1:expire.n1,22:cut.n1.n2,23:cut.n1.n3,24:write.n1.x=1,26:crash.n1@22", 1280, 720, "light"),
 }

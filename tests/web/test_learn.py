@@ -1,13 +1,14 @@
 """The lessons of `quorate sim --serve`, each solved as a person does it, in a window of 1280x720."""
 
+import collections
 import re
 
 import pytest
-from browser import set_screen
+from browser import findings_of_axe, set_screen
 from processes import ROOT, wait_for
 from solutions import SOLUTIONS, attempt, go_to_next_task
 
-LINKS = re.findall(r"\(http://127\.0\.0\.1:7007/#(\S+?)\)", (ROOT / "docs/start/course.md").read_text())
+LINKS = re.findall(r"`#(\w+/[^`]+)`", (ROOT / "docs/start/course.md").read_text())
 
 # The parts that are not wholly in the window, or that a card cuts off. Of a long log, the end must be there.
 OUT_OF_SIGHT = """
@@ -36,7 +37,20 @@ def small_window(page):
 def check_one_screen(page):
     page.settle()
     assert page.tab.evaluate(OUT_OF_SIGHT) == [], page.tab.url
-    assert page.tab.locator("#cluster .node").first.is_visible() and page.tab.locator("#cluster .rows").is_visible()
+    assert page.tab.locator("#cluster .node").first.is_visible()
+    assert page.tab.locator("#cluster .rows").is_visible() or page.tab.locator("#cluster .node").count() == 1
+
+
+def lessons_of(page):
+    """The lessons' data, with each question's options in the order shown."""
+    return page.open().tab.evaluate("""Promise.all([import('./lessons/course.js'), import('./lessons/learn.js')]).then(([course, learn]) =>
+        JSON.parse(JSON.stringify(course.LESSONS.map((one) => ({ ...one, options: learn.optionsOf(one.question) })))))""")
+
+
+def finish_tasks(page, name):
+    for presses in SOLUTIONS[name]:
+        attempt(page, presses)
+        go_to_next_task(page)
 
 
 @pytest.mark.parametrize("name", SOLUTIONS)
@@ -50,7 +64,48 @@ def test_a_lesson_is_solved_by_what_happens(page, name):
         if (name, number) in ANSWERS:
             assert page.tab.locator(".client .answer").all_text_contents() == ANSWERS[name, number]
         go_to_next_task(page)
-    assert page.text("lesson-count") == "solved"
+    assert page.text("lesson-count") == "final question"
+    page.tab.locator(".option").first.click()
+    assert page.text("lesson-count") == "completed"
+    check_one_screen(page)
+
+
+@pytest.mark.parametrize(("option", "is_right"), [("4 acceptors", True), ("2 acceptors", False)])
+def test_the_explanation_comes_after_the_answer(page, option, is_right):
+    finish_tasks(page.open("learn/paxos"), "paxos")
+    assert "does not need to have seen" not in page.text("lesson")
+    assert findings_of_axe(page.tab) == []
+    page.tab.get_by_role("button", name=option).press("Enter")
+    assert "does not need to have seen" in page.text("lesson")
+    assert ("Not quite" not in page.text("lesson")) == is_right
+    assert page.tab.locator(":focus").inner_text().startswith("Next: ")
+
+
+def test_neither_position_nor_length_reveals_the_right_option(page):
+    lessons = lessons_of(page)
+    for order in (list, lambda options: sorted(options, key=len)):
+        places = collections.Counter(order(one["options"]).index(one["question"]["right"]) for one in lessons)
+        assert max(places.values()) < len(lessons) / 2, places
+
+
+def test_the_first_lesson_starts_with_one_node_and_hides_the_protocol(page):
+    page.open("learn/majority")
+    assert page.tab.locator("#cluster .node").count() == 1
+    assert "leader" not in page.tab.locator("main").inner_text()
+    for presses in SOLUTIONS["majority"]:
+        attempt(page, presses)
+        shown = " ".join(map(page.text, ("lesson-text", "now", "cluster")))
+        assert re.findall(r"(?i)\bterm\b|no-op|step \d|raft|[yz]=", shown) == []
+        go_to_next_task(page)
+
+
+@pytest.mark.parametrize("name", ["election", "figure-8", "paxos"])
+def test_on_a_phone_the_nodes_logs_and_controls_share_a_screen(page, name):
+    set_screen(page.tab, 360, 700)
+    page.open(f"learn/{name}").choose(1)
+    ring, logs, controls = (page.tab.locator(part).bounding_box() for part in ("#cluster .ring", "#cluster .rows", "#controls"))
+    assert logs["y"] + logs["height"] <= controls["y"]
+    assert controls["y"] + controls["height"] - ring["y"] <= 700
 
 
 def test_each_link_of_the_document_opens_on_one_screen(page):
@@ -71,19 +126,19 @@ def test_the_page_opens_at_the_first_lesson_that_is_not_solved(page):
     page.open()
     assert page.tab.locator("#definition").is_visible()
     assert page.text("lesson-number") == f"Lesson 1 of {len(SOLUTIONS)}"
-    for presses in SOLUTIONS["majority"]:
-        attempt(page, presses)
+    finish_tasks(page, "majority")
+    page.tab.locator(".option").first.click()
     assert page.open().text("lesson-number").startswith("Lesson 2 ")
 
 
 def test_run_stops_when_the_task_is_solved(page):
-    page.open("learn/majority")
+    page.open("learn/majority.3")
     page.tab.locator("#speed").select_option(label="fastest")
     page.press("Write to the leader")
     page.tab.locator("#play").click()
-    wait_for(lambda: page.text("lesson-count") == "task 2 of 4", 60, "the task is solved")
+    wait_for(lambda: page.text("lesson-count") == "task 4 of 6", 60, "the task is solved")
     assert page.text("play") == "Run"
-    assert page.tab.locator(".node .small").all_text_contents() == ["x=1"] * 5
+    assert page.tab.locator(".node .small").all_text_contents() == ["x=1"] * 3
 
 
 @pytest.mark.parametrize(("name", "solved"), [("election", 0), ("cut-off", 1)])
@@ -104,13 +159,16 @@ def test_running_too_early_is_no_dead_end(page, name, solved):
 
 def test_a_hint_comes_when_it_is_asked_for(page):
     page.open("learn/election")
-    assert "before you run" not in page.text("lesson-text")
+    assert "Expire timer" not in page.text("lesson-text")
     page.tab.locator("#hint").click()
-    assert "before you run" in page.text("lesson-text")
+    assert "Expire timer" in page.text("lesson-text")
 
 
-def test_the_texts_of_the_lessons_are_short(page):
-    texts = page.open().tab.evaluate("""import('./lessons/course.js').then(({ LESSONS }) =>
-        LESSONS.flatMap((lesson) => lesson.tasks).flatMap((task) => [task.text, task.hint, task.learned]))""")
-    assert len(texts) == 3 * sum(map(len, SOLUTIONS.values()))
+def test_the_texts_are_short_and_only_hints_name_buttons(page):
+    lessons = lessons_of(page)
+    tasks = [task for lesson in lessons for task in lesson["tasks"]]
+    assert len(tasks) == sum(map(len, SOLUTIONS.values()))
+    texts = [task[field] for task in tasks for field in ("text", "hint", "learned")]
+    texts += [lesson["question"][field] for lesson in lessons for field in ("text", "explanation")]
     assert [text for text in texts if len(text.split()) > 60] == []
+    assert [task["text"] for task in tasks if re.search(r"(?i)\*|\b(press|click)\b", task["text"])] == []

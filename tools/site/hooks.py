@@ -11,7 +11,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 CONTENT = ["*.md", "docs/**/*.md", "docs/pictures/*", "apps/simulator/page/icon.svg"]
 LESSONS = "lessons/index.html"
-LOCAL_LESSONS = "http://127.0.0.1:7007/"  # of `./dev sim --serve`
+LESSON_FRAGMENT = re.compile(r"`(#(?:learn|raft|zab|paxos|multipaxos)/[^`]+)`")  # becomes a link to LESSONS
 LINK = re.compile(r"\[([^\]]+)\]\(([^)#\s]*)(#[^)\s]*)?\)")
 FENCE = re.compile(r"(^```.*?^```)", re.S | re.M)
 
@@ -40,10 +40,12 @@ def on_page_markdown(markdown, page, files, **_):
     folder = posixpath.dirname(page.file.src_uri)
 
     def on_site(link):
-        text, target, anchor = link.groups("")
-        if target == LOCAL_LESSONS:
-            return f'<a href="{posixpath.relpath(LESSONS, folder)}{anchor}">{text}</a>'
+        text, target, _ = link.groups("")
         is_source = target and "://" not in target and not files.get_file_from_path(posixpath.normpath(posixpath.join(folder, target)))
         return text if is_source else link[0]  # tools/check_documents.py checks that it exists
 
-    return "".join(part if part.startswith("```") else LINK.sub(on_site, part) for part in FENCE.split(markdown))
+    def to_lesson(fragment):
+        return f'<a href="{posixpath.relpath(LESSONS, folder)}{html.escape(fragment[1])}">{fragment[0]}</a>'
+
+    return "".join(part if part.startswith("```") else LESSON_FRAGMENT.sub(to_lesson, LINK.sub(on_site, part))
+                   for part in FENCE.split(markdown))

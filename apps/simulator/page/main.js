@@ -88,6 +88,7 @@ function showPart(isLesson) {
   document.title = `${isLesson ? "Learn consensus" : "Playground"} · Quorate`;
   $("lesson").hidden = $("definition").hidden = !isLesson;
   $("choice").hidden = isLesson;
+  document.body.classList.toggle("learn", isLesson);
   $("to-learn").ariaCurrent = isLesson ? "page" : null;
   $("to-play").ariaCurrent = isLesson ? null : "page";
 }
@@ -97,6 +98,7 @@ async function open(wanted) {
   chosen = null;
   forgetColors();
   showPart(learn.isOpen);
+  document.body.dataset.view = link.view ?? "";
   choice.show(link);
   $("transcript").hidden = !isRecorded(link);
   if (SERVICES.has(link.begin)) return player.open(new ServiceRun(link), null, link.at);

@@ -1,69 +1,95 @@
-// Lessons on what consensus gives. See course.js.
+// Lessons on what consensus provides. See course.js.
 
-import { commits, downCount, has, isCommitted, isUp, leader, up } from "../runs/facts.js";
+import { commits, downCount, has, isCommitted, isUp, leader, stateOfLink, up } from "../runs/facts.js";
 
 const majority = {
   name: "majority",
-  title: "A majority is enough",
+  title: "From one node to a majority",
+  view: "minimal",
   tasks: [
     {
-      start: "raft/1/1:expire.n1@40",
-      text: "Five nodes must keep the same values. So each has a log of commands, and the leader n1 decides their order. It has begun with an empty entry, a no-op. Press *Write to the leader* below, then *Run*. When does the client get its answer?",
-      hint: "Both buttons are at the lower edge. Watch the logs: an entry is filled when the node knows that it is committed.",
-      done: ({ step, writes }) => writes.some((one) => one.isDone && up(step).every((node) => commits(node, one.command))),
-      learned: "The answer came when three of five disks, a majority, had the entry. Then the entry is committed: final. Every node applies it and gets the same value.",
+      start: "raft/1-1@3",
+      text: "This node, n1, is a tiny database that stores one value, x. Have the client store a value in it.",
+      hint: "Press *Write x=1*, then *Run*.",
+      done: ({ writes }) => writes.some((one) => one.isDone),
+      learned: "The node saved the value and responded with OK. With one node, agreeing on a value is easy.",
     },
     {
-      text: "Can two nodes fail? Click n4 and press *Crash process*. Do the same with n5. Then click n1, *Write*, and *Run*.",
-      hint: "Exactly two nodes must be down when you write. *Restart* brings a node back.",
-      done: ({ steps, writes }) => writes.some((one) => one.isDone && downCount(steps[one.step]) === 2),
-      learned: "Committed: three nodes are still a majority. This is how etcd confirms each change of Kubernetes.",
+      text: "This design has a weakness. Make the value unavailable.",
+      hint: "Press *Crash process*.",
+      done: ({ step }) => downCount(step) === 1,
+      learned: "One failure took down the whole service. To survive failures, we need the value on several nodes, and they must agree on it. That is the consensus problem.",
     },
     {
-      text: "Now crash a third node, but not the leader. *Write* to the leader again, and *Run*. What is different?",
-      hint: "The leader and one other node must be left. Write before you run.",
-      done: ({ step, writes }) => downCount(step) === 3 && writes.some((one) => !one.answer && step.at - one.at > 150),
-      missed: ({ step }) => downCount(step) >= 3 && !leader(step) && "No leader is left to take the write.",
-      learned: "Two of five are no majority, so the client waits. The cluster prefers no answer to one that may turn out wrong.",
+      start: "raft/1-3/1:expire.n1@22",
+      text: "Now three nodes each hold a replica. The leader, n1, puts the writes in order and sends them to the followers. Each node records them in its log. Get the same value onto all three nodes.",
+      hint: "Press *Write to the leader*, then *Run*. A log entry is filled in once the node knows that it is final.",
+      done: ({ step, writes }) => downCount(step) === 0 && writes.some((one) => up(step).every((node) => commits(node, one.command))),
+      learned: "The leader replicated the write before it responded. The write is now committed, which means final, and every node has applied it.",
     },
     {
-      text: "Click a node that is down, press *Restart*, and *Run*. What becomes of the write that waits?",
-      hint: "Three nodes must be up, and the leader among them.",
+      text: "Does the leader need every node? Get a write acknowledged while one node is down.",
+      hint: "Select n3 and press *Crash process*. Then select n1, and press *Write* and *Run*.",
+      done: ({ steps, writes }) => writes.some((one) => one.isDone && downCount(steps[one.step]) === 1),
+      learned: "A write is committed once a majority has it on disk: here, two of three nodes.",
+    },
+    {
+      text: "Find the limit: keep the leader running, but send it a write that it cannot commit.",
+      hint: "Use *Crash process* on the other follower too. Then select the leader, and press *Write* and *Run*.",
+      done: ({ step, writes }) => downCount(step) === 2 && writes.some((one) => !one.answer && step.at - one.at > 150),
+      missed: ({ step }) => downCount(step) >= 2 && !leader(step) && "There is no leader left to take the write.",
+      learned: "One of three is not a majority, so the client waits. The cluster would rather not respond than acknowledge a write that could be lost.",
+    },
+    {
+      text: "Get the waiting write committed, without sending it again.",
+      hint: "Select a node that is down, press *Restart*, then *Run*.",
       done: ({ step, first }) => first.requests.some((one) => !one.answer && isCommitted(step, one.command)),
-      learned: "Three nodes are a majority again, so it is committed. Any two majorities share a node. That is why the cluster cannot decide two different things, and all the following protocols build on it.",
+      learned: "Two nodes are a majority again. Any two majorities have a node in common, so the cluster can never commit two conflicting decisions.",
     },
   ],
+  question: {
+    text: "A network failure splits a cluster of seven running nodes into groups of three, two and two. The leader is in a group of two. Which group can commit writes?",
+    right: "None of the three groups",
+    wrong: ["The group of three nodes", "The group with the leader"],
+    explanation: "A majority is counted over all members, not only the reachable ones, so it takes four of the seven. No group can tell whether the others have crashed or are still working together.",
+  },
 };
 
 const copies = {
   name: "copies",
-  title: "Copies are not consensus",
-  more: ["Try both side by side", "async_copy/1-3/1:expire.n1&raft/1-3/1:expire.n1@20"],
+  title: "Replication is not consensus",
+  more: ["Compare both side by side", "async_copy/1-3/1:expire.n1&raft/1-3/1:expire.n1@20"],
   tasks: [
     {
       start: "async_copy/1-3/1:expire.n1@12",
-      text: "No consensus here. The primary n1 confirms a write when its own disk has it, and copies it later, as MySQL does by default. Click n1, press *Isolate*, then *Write* and *Run*.",
-      hint: "The order matters: cut n1 off first, so that no copy can travel.",
-      done: ({ step, steps, writes }) => writes.some((one) => one.isDone && one.node === 1 && steps[one.step].cut.length >= 4 && !has(step.nodes[2].memory, one.command)),
+      text: "This cluster uses asynchronous replication, as MySQL does by default. The primary n1 acknowledges a write once it is on its own disk, and replicates it later. Get a write acknowledged while n1 cannot reach either replica.",
+      hint: "Select n1 and press *Isolate*, so that nothing can be replicated. Then press *Write* and *Run*.",
+      done: ({ step, writes }) => writes.some((one) => one.isDone && [2, 3].every((id) => stateOfLink(step, 1, id) === "cut" && !has(step.nodes[id].memory, one.command))),
       missed: ({ step }) => leader(step) && leader(step).id !== 1 && "n1 is no longer the primary.",
-      learned: "The client has its OK, although only one disk has the write.",
+      learned: "The client got an OK, although the write is on only one disk.",
     },
     {
-      text: "Now n1 fails: press *Crash process*. *Run* until another node is the primary. Where is the write?",
-      hint: "n1 must stay cut off, or it sends its copy after all.",
+      text: "Now make the cluster lose that acknowledged write.",
+      hint: "Keep n1 isolated, press *Crash process*, and *Run* until another node is the primary.",
       done: ({ step, first }) => leader(step) && !has(leader(step).memory, first.requests.findLast((one) => one.answer === "OK").command),
-      missed: ({ step }) => isUp(step, 1) && step.cut.length === 0 && "n1 can send its copy now.",
-      learned: "The write is lost. The new primary has never heard of it, although the client was told that it is saved. Replication only copies data. Consensus agrees on it first.",
+      missed: ({ step }) => isUp(step, 1) && step.cut.length === 0 && "n1 can replicate the write now.",
+      learned: "The new primary has never seen the write, although the client was told that it was saved. Replication only copies data. Consensus agrees on the data before acknowledging it.",
     },
     {
       start: "raft/1-3/1:expire.n1@22",
-      text: "The same accident with consensus. Click n1: *Isolate*, *Write*, and *Run* a little. Then *Crash process*, and run until another node leads. Is a confirmed write lost this time?",
-      hint: "Watch the client. Does it ever get an OK?",
+      text: "Repeat the failure with Raft: n1 receives a write that it cannot replicate, crashes, and is replaced. Is an acknowledged write lost this time? (Later lessons explain terms and no-op entries.)",
+      hint: "Select n1. Press *Isolate*, *Write* and *Crash process*. Then *Run*, and watch the client.",
       done: ({ step, writes }) => !isUp(step, 1) && leader(step) && writes.some((one) => !one.isDone && has(step.nodes[1].disk, one.command) && !has(leader(step).memory, one.command)),
-      missed: ({ step, writes }) => leader(step)?.id !== 1 && writes.every((one) => one.isDone) && "n1 no longer leads, and it has no unconfirmed write.",
-      learned: "No confirmed write is lost. n1 never confirmed this one, because no majority had it. The client knows that it must try again.",
+      missed: ({ step, writes }) => leader(step)?.id !== 1 && writes.every((one) => one.isDone) && "n1 is no longer the leader, and it has no unacknowledged write.",
+      learned: "No acknowledged write is lost. n1 never acknowledged this one, because no majority had it. The client knows that it must retry.",
     },
   ],
+  question: {
+    text: "Suppose the primary of task 1 waits for one of its two replicas before it acknowledges. Failover still promotes whichever replica times out first. Can an acknowledged write be lost?",
+    right: "Yes, when just the primary fails",
+    wrong: ["Yes, but only if two nodes fail", "No, because a majority stores it"],
+    explanation: "The replica that times out first may be the one without the write. Writing to a majority is only half of consensus: the election must also pick a node that has every committed write.",
+  },
 };
 
 export const BASICS = [majority, copies];

@@ -1,15 +1,22 @@
-// The course. A lesson has a name for links, a title, tasks, and perhaps `more`: [text, link] to look at afterwards.
+// The course. No text has more than 60 words, and asterisks mark the names of buttons. A lesson has these fields:
 //
-// A task has these fields. Stars in a text mark the names of buttons, and no text has more than 60 words.
+//   name, title     the name appears in links
+//   tasks           see below
+//   question        { text, right, wrong: [...], explanation }; the lesson's texts must not state the answer
+//   view            optional: "minimal" hides the protocol's details, and "timeline" shows the timeline on phones too
+//   more            optional: [text, link] to explore afterward
 //
-//   start           the link of its run; a task without one continues the run of the task before
-//   text, hint      what to do
+// A task has these fields:
+//
+//   start           the link of its run; without one, the task continues the previous task's run
+//   text            the goal; it names no buttons
+//   hint            how to reach the goal; shown on request
 //   offers          buttons that only this task has: [label, action...]
 //   done(moment)    true if the task is solved at this step
 //   missed(moment)  a sentence, if the task can no longer be solved
-//   learned         shown when it is solved
+//   learned         shown when the task is solved
 //
-// A moment has `step`, the step `before` it, the task's `first` step, all `steps`, the `writes` since the task began, and
+// A moment has `step`, the step `before` it, the task's `first` step, all `steps`, the `writes` since the task started, and
 // `acted(action)`. With a second run, `other` is its step at the same time, and `otherWrites` are its writes.
 
 import { BASICS } from "./basics.js";

@@ -1,6 +1,6 @@
-// The panel of a lesson: its task, what the last one has shown, and the ways to go on or to begin again.
+// The lesson panel: the current task, the result of the previous one, the final question, and navigation.
 //
-// A lesson's part of the link is NAME.TASK: the run began for that task. Solved lessons are kept in this browser.
+// A lesson's part of the link is NAME.TASK, where TASK is the task that started the run. Completed lessons are saved in localStorage.
 
 import { change, make } from "../elements.js";
 import { parseLink, until } from "../runs/link.js";
@@ -9,31 +9,34 @@ import { $, button, show } from "../views/controls.js";
 import { CHAPTERS, LESSONS } from "./course.js";
 import { Progress } from "./progress.js";
 
-const KEPT = "quorate.lessons";
+const STORAGE_KEY = "quorate.lessons";
 
-/// A paragraph whose *words* between stars are names of buttons.
+/// A paragraph in which *asterisks* mark bold text, such as the names of buttons.
 const paragraph = (kind, text) =>
   make("p", { class: kind }, ...text.replace(/ (?=ms\b)/g, "\u00a0").split("*").map((part, i) => (i % 2 ? make("b", {}, part) : part)));
 const onward = (text, link) => make("a", { class: "next", href: `#${link}` }, text);
 
+/// The options are sorted, so that their order does not reveal the answer.
+export const optionsOf = ({ right, wrong }) => [right, ...wrong].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+
 function solvedLessons() {
   try {
-    return new Set(JSON.parse(localStorage.getItem(KEPT)));
+    return new Set(JSON.parse(localStorage.getItem(STORAGE_KEY)));
   } catch {
     return new Set();
   }
 }
 
-function keepSolved(name) {
+function saveSolved(name) {
   try {
-    localStorage.setItem(KEPT, JSON.stringify([...solvedLessons().add(name)]));
+    localStorage.setItem(STORAGE_KEY, JSON.stringify([...solvedLessons().add(name)]));
   } catch {
-    // The browser stores nothing for this page, so progress is lost when it is closed.
+    // Storage is unavailable, so progress is not saved.
   }
 }
 
 export class Learn {
-  /// `open` gets a link.
+  /// `open` receives a link.
   constructor(player, open) {
     Object.assign(this, { player, open, lesson: null });
     $("lesson-list").addEventListener("change", () => (location.hash = `learn/${$("lesson-list").value}`));
@@ -49,32 +52,31 @@ export class Learn {
     return Boolean(this.lesson);
   }
 
-  /// Chooses the lesson of a link, and completes a link that names no run.
+  /// Selects the link's lesson. Returns the link, with the task's initial run added if it names none.
   enter(link) {
-    this.lesson = this.progress = null;
+    this.lesson = this.progress = this.answer = null;
     if (link.lesson === undefined) return link;
     const [name, task] = link.lesson.split(".");
     const solved = solvedLessons();
     this.lesson = LESSONS.find((one) => one.name === name) || LESSONS.find((one) => !solved.has(one.name)) || LESSONS[0];
     this.first = this.lesson.tasks[task - 1]?.start ? task - 1 : 0;
     this.part = `${this.lesson.name}.${this.first + 1}`;
-    return { ...(link.protocol ? link : parseLink(this.lesson.tasks[this.first].start)), lesson: this.part };
+    return { ...(link.protocol ? link : parseLink(this.lesson.tasks[this.first].start)), lesson: this.part, view: this.lesson.view };
   }
 
-  /// Checks the steps until `number`. True if a task is newly solved or missed.
+  /// Checks the steps up to `number`. Returns true if a task is newly solved or missed.
   hasNewsUntil(number) {
     const { run, beside } = this.player;
-    if (!this.lesson || run.link.lesson !== this.part) return false; // the run of another lesson may still be there
+    if (!this.lesson || run.link.lesson !== this.part) return false; // the previous lesson's run may still be loaded
     const { index, miss } = this.progress ?? {};
     if (this.progress?.run !== run) this.progress = new Progress(this.lesson.tasks, this.first, run, beside);
     this.progress.lookUntil(number);
-    if (this.progress.index === this.lesson.tasks.length && index !== this.progress.index) keepSolved(this.lesson.name);
     const hasNews = this.progress.index !== index || this.progress.miss !== miss;
-    if (hasNews) $("lesson").scrollIntoView({ block: "nearest" }); // on a phone it may be above the window
+    if (hasNews) $("lesson").scrollIntoView({ block: "nearest" }); // on a phone it may be scrolled out of view
     return hasNews;
   }
 
-  /// Goes back to where the task began, and forgets the actions since.
+  /// Returns to the start of the task and discards the actions since then.
   retry() {
     const { run, beside, since, index } = this.progress;
     if (index === this.first) return this.open({ lesson: this.part });
@@ -84,20 +86,25 @@ export class Learn {
 
   draw() {
     if (!this.progress) return;
-    const { title, tasks } = this.lesson;
+    const { title, tasks, question } = this.lesson;
     const { index, task } = this.progress;
-    const miss = task && (this.progress.miss || (this.player.isAtEnd && this.player.run.ended === "limit" && "This run is as long as a run can be."));
+    const miss = task && (this.progress.miss || (this.player.isAtEnd && this.player.run.ended === "limit" && "The run has reached its step limit."));
     const isHinted = Boolean(task) && this.hinted === task;
+    const isAtQuestion = index === tasks.length;
+    const answer = isAtQuestion && this.answer;
     this.drawList();
     change($("lesson-title"), {}, title);
-    change($("lesson-count"), {}, index === tasks.length ? "solved" : task ? `task ${index + 1} of ${tasks.length}` : `task ${index} solved`);
+    change($("lesson-count"), {}, answer ? "completed" : isAtQuestion ? "final question" : task ? `task ${index + 1} of ${tasks.length}` : `task ${index} solved`);
     show($("lesson-text"), [
-      index > this.first && !miss && !isHinted && paragraph("learned", tasks[index - 1].learned),
+      index > this.first && !miss && !isHinted && !answer && paragraph("learned", tasks[index - 1].learned),
       task && paragraph("task", task.text),
       miss && paragraph("missed", `${miss} Press *Try again*.`),
       isHinted && paragraph("hint", task.hint),
+      isAtQuestion && paragraph("question", question.text),
+      answer && answer !== question.right && paragraph("missed", `Not quite. You answered: ${answer}.`),
+      answer && paragraph("learned", `*${question.right}.* ${question.explanation}`),
     ].filter(Boolean));
-    show($("lesson-offers"), task ? (task.offers ?? []).map((offer) => this.buttonOf(offer)) : this.waysOn());
+    show($("lesson-offers"), task ? (task.offers ?? []).map((offer) => this.buttonOf(offer)) : isAtQuestion && !answer ? this.answerButtons() : this.nextLinks());
     $("hint").hidden = $("retry").hidden = !task;
     $("hint").ariaPressed = isHinted;
     $("retry").classList.toggle("next", Boolean(miss));
@@ -111,16 +118,25 @@ export class Learn {
     change($("lesson-number"), {}, `Lesson ${LESSONS.indexOf(this.lesson) + 1} of ${LESSONS.length}`);
   }
 
-  /// Each offer of a task can be taken once.
+  /// Each of a task's own buttons can be used once.
   buttonOf([label, ...actions]) {
     const isTaken = this.progress.hasActed(actions[0], this.player.at);
     return button(label, () => this.player.act(...actions), { value: actions, ...(isTaken && { disabled: "" }) });
   }
 
-  waysOn() {
+  answerButtons() {
+    return optionsOf(this.lesson.question).map((option) => button(option, () => {
+      this.answer = option;
+      saveSolved(this.lesson.name);
+      this.draw();
+      $("lesson-offers").firstChild.focus();
+    }, { class: "option" }));
+  }
+
+  nextLinks() {
     const { name, tasks, more } = this.lesson;
     if (this.progress.index < tasks.length) return [onward("Next task", `learn/${name}.${this.progress.index + 1}`)];
     const next = LESSONS[LESSONS.indexOf(this.lesson) + 1];
-    return [next ? onward(`Next: ${next.title}`, `learn/${next.name}`) : onward("That was all. Play freely", "raft/1"), ...(more ? [make("a", { href: `#${more[1]}` }, more[0])] : [])];
+    return [next ? onward(`Next: ${next.title}`, `learn/${next.name}`) : onward("Course complete. Open the playground", "raft/1"), ...(more ? [make("a", { href: `#${more[1]}` }, more[0])] : [])];
   }
 }

@@ -13,77 +13,95 @@ const phases = {
   tasks: [
     {
       start: `${TWO_CUT_OFF}@3`,
-      text: "Five acceptors must choose one value for k. Any node may propose, with a ballot such as 1.n1: round 1 of n1. The links from n1 to n4 and n5 are cut. Press *Write k=a to n1*, then *Run*, and watch phase 1.",
-      hint: "*Write k=a to n1* is there while no node is chosen. Three acceptors must be up.",
+      text: "Five acceptors must choose one value for the key k. Any node can propose, using a ballot such as 1.n1 (round 1, node n1). n1 cannot reach n4 or n5. Get a proposal through phase 1 anyway.",
+      hint: "Press *Write k=a to n1* (shown when no node is selected), then *Run*. Three acceptors must be up.",
       done: ({ step }) => traced(step, "paxos.own_value_proposed"),
-      learned: "The proposer sent Prepare. Three acceptors, a majority, answered with Promise: they will refuse lower ballots, and have accepted nothing yet.",
+      learned: "The proposer sent Prepare, and a majority responded with Promise. These acceptors will reject lower ballots, and they have not accepted any value yet.",
     },
     {
-      text: "So the proposer is free to send its own value. *Run* on, and watch phase 2.",
-      hint: "Watch the column “accepted”. The proposer is an acceptor too, and counts itself.",
+      text: "The proposer is therefore free to propose its own value. Get that value chosen in phase 2. How many acceptors does it take?",
+      hint: "Press *Run* and watch the “accepted” column. The proposer is also an acceptor, and counts itself.",
       done: ({ step }) => chosenIn(step),
-      learned: "It sent Accept, and three of five answered Accepted. A value is chosen when a majority has accepted it in the same ballot. The proposer was one of the three. It keeps only the result, and tells the others.",
+      learned: "The proposer sent Accept. A value is chosen once a majority has accepted it in the same ballot: here, three of five, including the proposer. The proposer then notifies the others.",
     },
   ],
+  question: {
+    text: "n1, n2 and n3 promise ballot 1.n1. Then n3 alone promises a higher ballot. Now n1's Accept reaches all five acceptors, although n4 and n5 never saw its Prepare. How many accept it?",
+    right: "4 acceptors",
+    wrong: ["2 acceptors", "5 acceptors"],
+    explanation: "An acceptor rejects an Accept only if it has promised a higher ballot, as n3 has. It does not need to have seen the Prepare. So n1, n2, n4 and n5 accept, and the value is chosen.",
+  },
 };
 
 const takeOver = {
   name: "take-over",
-  title: "A proposer takes over a value",
+  title: "A proposer adopts a value",
   tasks: [
     {
       start: `${TWO_CUT_OFF},3:write.n1.k=a,16:crash.n1@17`,
-      text: "Three acceptors have accepted “a”, so “a” is chosen. But nobody knows: the proposer n1 has crashed. Now another client wants “b”. Press *Write k=b to n5*, and *Run*. Which value does n5 propose?",
-      hint: "Read the Promise of n2 or n3. It has more than a ballot.",
+      text: "Three acceptors have accepted “a”, so it is chosen. But no node knows that, because the proposer n1 has crashed. Try to get “b” chosen instead. Which value does the new proposer send in its Accept?",
+      hint: "Press *Write k=b to n5*, then *Run*. Look at the Promise from n2 or n3: it carries more than a ballot.",
       done: ({ step }) => traced(step, "paxos.value_adopted"),
-      learned: "Not “b”! A Promise has reported “a”. A proposer must take over the value of the highest ballot that it hears of.",
+      learned: "It sends “a”, because a Promise reported that value. A proposer must adopt the reported value with the highest ballot.",
     },
     {
-      text: "*Run* on. Which answer does the client get?",
-      hint: "Phase 2 is as before, with the new ballot and the old value.",
+      text: "Let the proposal finish. What response does the client get?",
+      hint: "Press *Run*. Phase 2 works as before, with the new ballot and the old value.",
       done: ({ step }) => chosenIn(step) === "a",
-      learned: "k is “a”. Every majority has one of the three acceptors of “a”, so every later proposer hears of it. This rule is the heart of Paxos: a chosen value never changes.",
+      learned: "k is “a”. This rule is the heart of Paxos: once a value is chosen, every later proposer adopts it, so it never changes.",
     },
     {
       start: `${TWO_CUT_OFF},3:write.n1.k=a,12:cut.n1.n3,15:crash.n1@16`,
-      text: "This time only n1 and n2 have accepted “a”, so it is not chosen. Make “b” win. You need a majority that has never heard of “a”.",
-      hint: "Click n2 and press *Isolate*. Then click n5, *Write k=b*, and *Run*.",
+      text: "This time only n1 and n2 have accepted “a”, so it is not chosen. Get “b” chosen.",
+      hint: "The proposer must not hear from n2. Select n2 and press *Isolate*. Then select n5, and press *Write k=b* and *Run*.",
       done: ({ step }) => chosenIn(step) && chosenIn(step) !== "a",
-      missed: ({ step }) => chosenIn(step) === "a" && "The proposer has heard of “a”, and had to take it over.",
-      learned: "n3, n4 and n5 reported nothing, so the proposer was free. That does no harm: no majority had accepted “a”, so no client was told of it.",
+      missed: ({ step }) => chosenIn(step) === "a" && "A Promise reported “a”, so the proposer had to adopt it.",
+      learned: "n3, n4 and n5 reported nothing, so the proposer was free to use its own value. This is safe: “a” was never chosen, so no client was told that it was.",
     },
   ],
+  question: {
+    text: "With five acceptors, a proposer collects three Promises. Only one of them reports an accepted value. Why must the proposer still adopt that value?",
+    right: "The two other acceptors may have accepted it too",
+    wrong: ["A single acceptance is enough to choose a value", "The value that was proposed first always has priority"],
+    explanation: "The proposer knows nothing about the two acceptors that did not respond. Together with the one that reported the value, they could form a majority. The value may already be chosen, so the proposer must assume that it is.",
+  },
 };
 
 const duel = {
   name: "duel",
-  title: "Two proposers duel",
+  title: "Dueling proposers",
   tasks: [
     {
       start: "paxos/1-3@1",
-      text: "Two clients want different values at the same time. Press *Write k=a to n1*. The other button becomes *Write k=b to n3*: press it too. Only then *Run*.",
-      hint: "In the same round the higher node has the higher ballot: 1.n3 beats 1.n1.",
+      text: "Two clients want different values. Make their proposers compete, so that an acceptor rejects one of them.",
+      hint: "Press *Write k=a to n1* and *Write k=b to n3* before you press *Run*. Within a round, the higher node id wins: 1.n3 beats 1.n1.",
       done: ({ step }) => traced(step, "paxos.accept_refused") || traced(step, "paxos.prepare_refused"),
       missed: ({ step }) => chosenIn(step) && "A value was chosen without a duel.",
-      learned: "An acceptor has promised the higher ballot, so it refuses the lower one. The loser must begin again, with a still higher ballot.",
+      learned: "An acceptor that has promised the higher ballot rejects the lower one. The losing proposer must start over with an even higher ballot.",
     },
     {
       start: "paxos/1-3/1:write.n1.k=a,2:write.n3.k=b@3",
-      text: "That can go on for ever. An adversary loses no message, but delays each Accept until the rival has a higher ballot. Start it, and *Run* until round 5.",
+      text: "A duel can go on forever. The adversary drops no messages, but delays each Accept until the other proposer has a higher ballot. Reach round 5 without any value being chosen.",
       offers: [["Start the adversary", "adversary"]],
-      hint: "Start the adversary before you run. The menu beside the slider makes the run faster.",
+      hint: "Press *Start the adversary* before *Run*. The speed menu is at the end of the playback controls.",
       done: ({ step }) => !chosenIn(step) && up(step).some((node) => parseInt(node.term) >= 5),
       missed: ({ step }) => chosenIn(step) && "A value was chosen before the adversary could stop it.",
-      learned: "Nothing is chosen. Two acceptors may show the same value, but look at their ballots: a majority must accept it in the same ballot.",
+      learned: "Nothing is chosen: this is a livelock. Two acceptors may show the same value, but look at their ballots. A majority must accept it in the same ballot.",
     },
     {
-      text: "A proposer that has lost waits a random time before it tries again. Stop the adversary, and *Run*. Which value wins?",
+      text: "A proposer that loses backs off for a random time before it retries. End the duel, so that all three nodes learn a value.",
       offers: [["Stop the adversary", "adversary"]],
-      hint: "All three nodes must be up and connected.",
+      hint: "Press *Stop the adversary*, then *Run*. All three nodes must be up and connected.",
       done: ({ step }) => chosenIn(step) && up(step).every((node) => cellOf(node.memory).chosen),
-      learned: "One proposer had enough time, and all nodes know the same value. It is better to avoid duels: let only one node propose.",
+      learned: "One proposer had enough time to finish, and all nodes learned the same value. It is better to avoid duels altogether, by letting only one node propose.",
     },
   ],
+  question: {
+    text: "To prevent duels, you change the acceptors: after a Promise, they reject every other ballot until that proposer has finished. What can go wrong now?",
+    right: "One crashed proposer can block all others",
+    wrong: ["Two different values can both be chosen", "A chosen value can be lost in a restart"],
+    explanation: "The Promise has become a lock that only its owner can release. If the owner crashes, no value is ever chosen. Safety is intact, but fault tolerance is gone. Paxos allows preemption for this reason, and duels are the price.",
+  },
 };
 
 const multiPaxos = {
@@ -92,25 +110,31 @@ const multiPaxos = {
   tasks: [
     {
       start: "multipaxos/1-3@1",
-      text: "A log needs one chosen value for each slot. In Multi-Paxos one node sends Prepare once, for all slots to come. *Run* until a node has done that.",
-      hint: "The node whose arc ends first begins. It first asks whether the others would promise.",
+      text: "A log needs one chosen value per slot. In Multi-Paxos, one node sends a single Prepare for all future slots. Get this cluster to that point.",
+      hint: "Press *Run*. The node whose timer arc runs out first starts. It first checks whether the others would promise.",
       done: ({ step }) => isLedWithCommit(step),
-      learned: "A majority has promised for all slots. This node is the leader until another one comes with a higher ballot.",
+      learned: "A majority has promised for all slots. This node is the leader until another node uses a higher ballot.",
     },
     {
       start: "multipaxos/1-3/1:steady,2:expire.n1&paxos/1-3/1:steady@23",
-      text: "Now a race: Multi-Paxos with its leader n1, and Basic Paxos. Both have the same network and disks, and your actions reach both. Press *Write to the leader*, and *Run*.",
-      hint: "Read the names of the messages, and the time in each client's box.",
+      text: "Here is Multi-Paxos, led by n1, next to Basic Paxos. Both have the same network and disks, and your actions apply to both. Find out which one completes a write sooner, and why.",
+      hint: "Press *Write to the leader*, then *Run*. Compare the message names, and the latency in each client's box.",
       done: ({ writes, otherWrites }) => writes.some((one, i) => one.isDone && otherWrites[i]?.isDone),
-      learned: "The leader sent Accept at once: one round trip, 2 ms. Basic Paxos needs two for every value.",
+      learned: "The leader sent Accept immediately: one round trip, 2 ms. Basic Paxos needs two round trips for every value.",
     },
     {
-      text: "When is phase 1 needed again? Press *Crash the leader*, and *Run*.",
-      hint: "The other two nodes must be up.",
+      text: "Make the Multi-Paxos cluster run phase 1 again.",
+      hint: "Press *Crash the leader*, then *Run*. The other two nodes must be up.",
       done: ({ step, first }) => isLedWithCommit(step) && leader(step).term !== leader(first)?.term,
-      learned: "Only a new leader needs phase 1. It takes over the accepted values of all open slots. The papers on Paxos leave much else open: snapshots, changes of the members, cutting the log. Raft spells these out.",
+      learned: "A new leader must run phase 1, and adopts the values already accepted in undecided slots. The Paxos papers leave much else open, such as snapshots, log compaction and the details of membership changes. Raft specifies these.",
     },
   ],
+  question: {
+    text: "A new leader finishes phase 1. The Promises report a value for slot 7, but nothing for slot 6. What does the leader do about slot 6?",
+    right: "It proposes a no-op for that slot",
+    wrong: ["It moves the value of slot 7 there", "It skips the slot without a vote"],
+    explanation: "Slots are applied in order, so the gap blocks slot 7. The value in slot 7 may already be chosen and cannot move. A minority may have accepted something in slot 6, so even leaving it empty requires a vote.",
+  },
 };
 
 export const PAXOS_LESSONS = [phases, takeOver, duel, multiPaxos];

@@ -8,49 +8,61 @@ const isFollowed = (step) => leader(step) && up(step).every((node) => node.leade
 
 const election = {
   name: "election",
-  title: "Win an election",
+  title: "Leader election",
   tasks: [
     {
       start: "raft/1@1",
-      text: "All five nodes are followers, and none leads. Each waits a random time: the arc in it. The first to time out becomes candidate, and sends RequestVote. Make n5 win: click it, press *Expire timer*, then *Run*.",
-      hint: "Expire the timer before you run. A node first asks with PreVote whether it could win.",
+      text: "All five nodes are followers. Each has a randomized election timer, shown as an arc. The first node to time out becomes a candidate and sends RequestVote. Make n5 the leader.",
+      hint: "Select n5 and press *Expire timer* before you press *Run*.",
       done: ({ step }) => leader(step)?.id === 5 && isFollowed(step),
-      missed: ({ step }) => leader(step) && leader(step).id !== 5 && `n${leader(step).id} timed out first, and has won.`,
-      learned: "A majority has voted for n5. Each node has one vote a term, so a term has at most one leader.",
+      missed: ({ step }) => leader(step) && leader(step).id !== 5 && `n${leader(step).id} timed out first and won.`,
+      learned: "A majority voted for n5. Each node votes at most once per term, so a term has at most one leader. The new leader first appends an empty entry, a no-op.",
     },
     {
-      text: "A leader sends heartbeats. While the others hear them, they elect nobody. End n5 with *Crash process*, and *Run*. Who is next?",
-      hint: "Look at the arcs after the crash: the shortest one usually wins.",
+      text: "The leader's heartbeats keep the followers from starting an election. Force a failover, so that all running nodes follow a new leader. Can you predict which one?",
+      hint: "Select n5, press *Crash process*, then *Run*. The node with the shortest arc after the crash usually wins.",
       done: ({ step, first }) => isFollowed(step) && leader(step).term !== leader(first).term,
-      learned: "A new leader, in a higher term. Its first AppendEntries has told all followers.",
+      learned: "There is a new leader, in a higher term. The followers learned of it from its first AppendEntries.",
     },
     {
-      text: "Can a node unseat a healthy leader? Click a follower and press *Expire timer* twice: first it stops trusting its leader, then it sends PreVote. *Run*.",
-      hint: "Press *Expire timer* twice without a step between, or the next heartbeat calms the node.",
-      done: ({ step, acted }) => acted("expire") && traced(step, "raft.pre_vote_refused_leader_alive"),
-      learned: "The leader stays: the others still hear it, and refuse. So one node with a bad clock or network cannot disturb the rest.",
+      text: "Can a single impatient follower depose a healthy leader? Make one follower ask for votes while the leader is still running.",
+      hint: "Select a follower and press *Expire timer* twice: first it gives up on its leader, then it sends PreVote. Then press *Run*.",
+      done: ({ step, acted }) => (acted("expire") || acted("heal")) && traced(step, "raft.pre_vote_refused_leader_alive"),
+      learned: "The leader stays. The follower first asked with PreVote whether it could win. The others still hear from the leader, so they refused.",
     },
   ],
+  question: {
+    text: "A follower is isolated for a minute, and its election timer expires many times. The rest of the cluster keeps its leader. What is the follower's term after that minute?",
+    right: "Exactly the same as before",
+    wrong: ["Higher by exactly one", "Higher by one per timeout"],
+    explanation: "A node increments its term only after a majority grants its PreVote, and an isolated node gets no responses. Without PreVote, it would return with a much higher term and force the leader to step down.",
+  },
 };
 
 const repair = {
   name: "repair",
-  title: "A divergent log is repaired",
+  title: "Repairing a divergent log",
   tasks: [
     {
       start: "raft/divergent_log/7:cut.n1.n3,8:cut.n2.n3@15",
-      text: "n3 was cut off. At index 3 it has z←9 of term 1, which was never committed. The leader has x←3 of term 2 there. Click n3, press *Reconnect*, and *Run*. Does n3 take new entries?",
-      hint: "The leader notices n3 at its next heartbeat, and then sends AppendEntries.",
+      text: "n3 is partitioned. At index 3 it has z←9 from term 1, which was never committed. The leader has x←3 from term 2 there. Bring n3 back. Does it accept the leader's new entries?",
+      hint: "Select n3, press *Reconnect*, then *Run*. After its next heartbeat, the leader sends AppendEntries to n3.",
       done: ({ step }) => step.nodeEvents.some((one) => one.node === 3 && one.text.startsWith("raft.append_rejected")),
-      learned: "n3 takes no entries yet. Each AppendEntries names the index and term of the entry before its own. n3 lacks that entry, so it rejects the message.",
+      learned: "Not yet. Each AppendEntries includes the index and term of the entry that precedes the new ones. n3 does not have that entry, so it rejects the message.",
     },
     {
-      text: "The leader goes back to where both logs agree. Which index is that, and what becomes of z←9? *Run* and see.",
-      hint: "Compare the terms of n1 and n3, index by index.",
+      text: "The leader backs up to the last index at which both logs agree. Predict that index and the fate of z←9, then let n3 catch up.",
+      hint: "Compare the terms in the logs of n1 and n3, index by index. Then press *Run*.",
       done: ({ step }) => commits(step.nodes[3], "y<-4"),
-      learned: "They agree up to index 2. n3 has deleted the rest and taken the leader's entries. It never applied z←9, so all nodes have the same values.",
+      learned: "The logs agree up to index 2. n3 truncated the rest and appended the leader's entries. It never applied z←9, so all state machines have the same values.",
     },
   ],
+  question: {
+    text: "Two nodes each have an entry at index 7, and both entries have the same term. What is the most that you can conclude?",
+    right: "Entries 1 to 7 are equal in both logs",
+    wrong: ["Entry 7 is equal, but others may differ", "Entries 1 to 7 are equal and committed"],
+    explanation: "A term has one leader, which creates only one entry per index. A follower appends an entry only if the preceding one matches, so by induction all earlier entries match too. They need not be committed: a later leader may overwrite them.",
+  },
 };
 
 const figure8 = {
@@ -59,58 +71,70 @@ const figure8 = {
   tasks: [
     {
       start: FIGURE_8,
-      text: "A riddle of Raft's authors. A majority has b on disk: n1, n2 and n3. Yet the leader n1 does not commit it. Show why: make b disappear. Crash n1 and n2, start n4 and n5, and *Run*.",
-      hint: "The last entry of n5 has a higher term than that of n3. So n3 and n4 vote for n5.",
+      text: "A puzzle from the Raft paper. A majority has b on disk: n1, n2 and n3. Yet the leader n1 does not commit it. Show why, by getting b overwritten.",
+      hint: "n5's last entry has a higher term than n3's, so n3 would vote for n5. Use *Crash process* on n1 and n2, and *Restart* on n4 and n5. Then press *Run*.",
       done: ({ step }) => leader(step) && commits(leader(step), "c"),
-      missed: ({ step }) => isCommitted(step, "b") && "b is committed now, so it stays for ever.",
-      learned: "c of term 3 has replaced b of term 2, although a majority had b. So a leader never commits an entry of an older term by counting its copies.",
+      missed: ({ step }) => isCommitted(step, "b") && "b is committed now, so it can never be overwritten.",
+      learned: "c from term 3 replaced b from term 2, although a majority had b. This is why a leader never commits an entry from an earlier term by counting its replicas.",
     },
     {
       start: FIGURE_8,
-      text: "The same moment again. This time protect b. The link between n1 and n3 is cut. Click n1, press *Reconnect*, and *Run*.",
-      hint: "Watch n3. It still lacks the no-op with which n1 has begun term 4.",
+      text: "Here is the same situation again, with the link between n1 and n3 cut. This time, get b committed.",
+      hint: "n3 is still missing the no-op (an empty entry) that n1 appended in term 4. Select n1, press *Reconnect*, then *Run*.",
       done: ({ step }) => isCommitted(step, "b"),
       missed: ({ step }) => isCommitted(step, "c") && "c has replaced b.",
-      learned: "A majority has the no-op of the leader's own term. That commits it, and all entries before it.",
+      learned: "A majority now has the no-op, an empty entry from the leader's own term. That commits the no-op and all entries before it.",
     },
     {
-      text: "Try the same attack: crash n1 and n2, start n4 and n5, and *Run*. Who wins now?",
-      hint: "A node votes only for a candidate whose log is at least as new as its own.",
+      text: "Try the same attack again: leave the cluster to n3, n4 and n5. Which node wins the election now?",
+      hint: "Use *Crash process* on n1 and n2, and *Restart* on n4 and n5. Then press *Run*.",
       done: ({ step }) => !isUp(step, 1) && !isUp(step, 2) && commits(step.nodes[5], "b"),
-      learned: "n3 wins, because its log is now newer than that of n5. No node without b can get a majority. So a committed entry is never lost.",
+      learned: "n3 wins, because its log is now more up to date than n5's. No node without b can get a majority of votes, so a committed entry is never lost.",
     },
   ],
+  question: {
+    text: "Suppose new leaders did not append a no-op. A leader has just been elected, and no client writes anything. What can the cluster not do safely?",
+    right: "Answer reads with the latest data",
+    wrong: ["Keep the followers from timing out", "Elect another leader after a crash"],
+    explanation: "The leader has every committed entry, but may not know which of its entries are committed. It finds out only by committing one from its own term. Until then, a read could miss an acknowledged write. Heartbeats and elections need no entries.",
+  },
 };
 
-/// True if this step ends n1 with `action`, while a write is only in its memory.
+/// True if this step stops n1 with `action` while a write is only in its memory.
 const endsBeforeSync = (action) => ({ step, before, writes }) =>
   step.cause === `${action} n1` && writes.some(({ command }) => has(before.nodes[1].memory, command) && !has(before.nodes[1].disk, command));
 
 const power = {
   name: "power",
-  title: "What a power cut takes",
+  title: "Durability and power loss",
   tasks: [
     {
       start: "raft/1-1@3",
-      text: "One node, alone. A new entry is first only in memory. A bar appears below it when the disk has it. Click n1, *Write*, and *Cut power* at once: do not run in between.",
-      hint: "Was the disk faster? Write once more, and cut the power without a step between.",
+      text: "This cluster has a single node. A new entry starts out in memory; a bar appears under it once it is on disk. Make n1 lose a write that it has already received.",
+      hint: "Press *Write* and then *Cut power*, without running in between. If the disk was faster, write again.",
       done: endsBeforeSync("power"),
-      learned: "The entry is gone. But the client got no OK, so nobody believes that it is saved.",
+      learned: "The entry is gone. But the client never got an OK, so nobody relies on it.",
     },
     {
-      text: "Press *Restart*, and *Run* until n1 leads. *Write*, and this time wait for the OK. Then *Cut power*.",
-      hint: "You can act while the cluster runs.",
+      text: "Now get a write acknowledged, and show that it survives a power loss.",
+      hint: "Press *Restart*, and *Run* until n1 is the leader. Press *Write*, wait for the OK, then press *Cut power*.",
       done: ({ step, writes }) => step.cause === "power n1" && writes.some((one) => one.isDone && has(step.nodes[1].disk, one.command)),
-      learned: "The entry is still there. Every node answers only after its disk: a vote, a promise or an entry must survive a power cut.",
+      learned: "The entry is still there. A node responds only after it has synced its disk, so everything that it acknowledges survives a power loss.",
     },
     {
       start: "raft/1-1@3",
-      text: "Does a crash of the process take as much as a power cut? Click n1, *Write*, and press *Crash process* at once.",
-      hint: "Write and crash without a step between.",
+      text: "Is a process crash as destructive as a power loss? Find out with a write that is not on disk yet.",
+      hint: "Press *Write* and then *Crash process*, without running in between.",
       done: endsBeforeSync("crash"),
-      learned: "The entry is on disk: the operating system still writes what it was given. Yet the client got no answer. So a write without an answer may or may not take effect.",
+      learned: "The entry reached the disk, because the operating system still flushes a crashed process's writes. Yet the client got no response. A write without a response may or may not take effect.",
     },
   ],
+  question: {
+    text: "To speed up elections in a three-node cluster, you keep each node's vote only in memory. Its term and log are still synced. Which new failure can a power loss cause?",
+    right: "Two leaders in the same term",
+    wrong: ["A gap in the middle of a log", "A term that moves backward"],
+    explanation: "A node votes for one candidate, loses power, forgets its vote, and votes for another candidate in the same term. Each candidate also has its own vote, so both reach a majority. They can then commit different entries at the same index.",
+  },
 };
 
 export const RAFT_LESSONS = [election, repair, figure8, power];

@@ -8,29 +8,35 @@ const hasRecovered = (step) => leader(step) && up(step).every((node) => node.com
 
 const recovery = {
   name: "zab",
-  title: "ZAB's recovery beside Raft's",
+  title: "Recovery in ZAB and Raft",
   tasks: [
     {
       start: "zab/1-3/1:expire.n1@22",
-      text: "ZAB is ZooKeeper's protocol, and older than Raft. It calls a term an epoch. Each transaction has a zxid: its epoch and a counter. Press *Write to the leader* twice, and *Run*.",
-      hint: "Read the names of the messages, and the small line in each cell.",
+      text: "ZAB is ZooKeeper's protocol, and predates Raft. It calls a term an epoch. Each transaction has a zxid, made of its epoch and a counter. Get two transactions committed on all nodes.",
+      hint: "Press *Write to the leader* twice, then *Run*. Read the message names, and the zxid in each cell.",
       done: ({ step, writes }) => writes.filter(({ command }) => up(step).every((node) => commits(node, command))).length >= 2,
-      learned: "PROPOSAL, ACK from a majority, COMMIT. Every node delivers the transactions in the order of their zxids. That is called atomic broadcast.",
+      learned: "The leader sends PROPOSAL, collects an ACK from a majority, and sends COMMIT. Every node delivers the transactions in zxid order. This is called atomic broadcast.",
     },
     {
       start: `zab/${WITHOUT_LEADER}&raft/${WITHOUT_LEADER}@35`,
-      text: "The same accident in ZAB and in Raft: n3 has missed x=1, and then the leader n1 has crashed. Click n3, press *Restart*, and *Run*. ZAB's nodes show their phase.",
-      hint: "Your actions reach both clusters. Two nodes must be up.",
+      text: "The same failure in ZAB and in Raft: n3 missed x=1, and then the leader n1 crashed. Get a new leader elected without n1. The ZAB nodes show their current phase.",
+      hint: "Select n3, press *Restart*, then *Run*. Your actions apply to both clusters.",
       done: ({ step }) => leader(step),
-      learned: "Election found the node with the newest zxid. In discovery a majority promised it a new epoch. Raft does both with RequestVote.",
+      learned: "The election phase found the node with the highest zxid. In the discovery phase, a majority promised it a new epoch. Raft does both with RequestVote.",
     },
     {
-      text: "n3 still lacks x=1 in ZAB. *Run* on, until both clusters have recovered.",
-      hint: "ACKEPOCH has told ZAB's leader where the history of n3 ends. Raft's leader must find that out by trying.",
+      text: "In ZAB, n3 is still missing x=1. Let both clusters recover fully, and compare how n3 catches up.",
+      hint: "Press *Run*. ACKEPOCH told the ZAB leader where n3's history ends. The Raft leader has to probe for that.",
       done: ({ step, other }) => hasRecovered(step) && hasRecovered(other),
-      learned: "ZAB has a phase for this, synchronization: nothing new is committed until a majority has the leader's history. Raft repairs logs with ordinary AppendEntries. The result is the same. (ZooKeeper begins the counter again in each epoch. Here it runs on.)",
+      learned: "ZAB has a synchronization phase: nothing new is committed until a majority has the leader's history. Raft repairs logs with ordinary AppendEntries. (ZooKeeper resets the counter in each epoch; Quorate does not.)",
     },
   ],
+  question: {
+    text: "n1's history ends at zxid 2:7 and n2's at 1:9. n3 is down. After n1 and n2 elect a leader and recover, what has happened to transaction 1:9?",
+    right: "It has been discarded for good",
+    wrong: ["It is committed before 2:7", "It is proposed again after 2:7"],
+    explanation: "Zxids are compared by epoch first, so n1 becomes leader and its history replaces n2's. This is safe: had 1:9 been committed, the leader of epoch 2 would have had it, and would not have reused counter 7.",
+  },
 };
 
 export const ZAB_LESSONS = [recovery];

@@ -1,4 +1,4 @@
-// Lessons on running a cluster: members, speed, size and snapshots. See course.js.
+// Lessons on operating a cluster: membership, performance, cluster size and snapshots. See course.js.
 
 import { commits, downCount, isUp, leader, traced, up, voterCount } from "../runs/facts.js";
 
@@ -12,83 +12,96 @@ const isDoneInBoth = ({ writes, otherWrites }) => writes.at(-1)?.isDone && other
 
 const members = {
   name: "members",
-  title: "Members change",
+  title: "Membership changes",
   tasks: [
     {
       start: `${THREE}@22`,
-      text: "Three nodes shall become five. The list of members is itself an entry of the log: {123} means that n1, n2 and n3 vote. Add one node, and *Run*.",
+      text: "The membership is itself an entry in the log: {123} means that n1, n2 and n3 are voters. Grow this cluster to four voters.",
       offers: [["Add n4", "add"]],
-      hint: "{123}+4 means that n4 is a learner. It gets the log, but has no vote yet.",
+      hint: "Press *Add n4*, then *Run*. {123}+4 means that n4 is a learner: it receives the log but does not vote.",
       done: ({ step }) => voterCount(step) === 4 && isSettled(step),
-      learned: "n4 first got the log as a learner, then its vote. Any two of {123} and any three of {1234} share a node.",
+      learned: "n4 first caught up as a learner, and was then promoted to voter. Any two of {123} and any three of {1234} have a node in common.",
     },
     {
-      text: "That change is committed, so the next may begin. Add n5, and *Run*.",
+      text: "That change is committed, so the next one can start. Grow the cluster to five voters.",
       offers: [["Add n5", "add"]],
-      hint: "All nodes must be up and connected.",
+      hint: "Press *Add n5*, then *Run*. All nodes must be up and connected.",
       done: ({ step }) => voterCount(step) === 5 && isSettled(step),
-      learned: "Nodes learn of a change at different times. With one node at a time that is safe: an old and a new majority always overlap, so they cannot elect two leaders.",
+      learned: "Nodes learn of a change at different times. With one node at a time this is safe: old and new majorities always overlap, so they cannot elect two leaders.",
     },
     {
       start: `${THREE}@22`,
-      text: "Why not two at once? n2 and n3 are a majority of {123}. n1, n4 and n5 are one of {12345}. They share no node, so each could decide alone. Add both, and *Run*. What does the leader do about it?",
+      text: "n2 and n3 are a majority of {123}, while n1, n4 and n5 are a majority of {12345}. These sets do not overlap, so each could decide alone. Go from three voters to five in one change. How does the leader keep that safe?",
       offers: [["Add n4 and n5", "add 2"]],
-      hint: "Read the leader's newest entry.",
+      hint: "Press *Add n4 and n5*, then *Run*. Look at the leader's newest entry.",
       done: ({ step }) => traced(step, "raft.joint_state_entered"),
-      learned: "It appends {123}&{12345}. This is joint consensus: each decision needs a majority of both lists.",
+      learned: "The leader appends {123}&{12345}. This is joint consensus: every decision needs a majority of both configurations.",
     },
     {
-      text: "Test it. Crash n2 and n3 now, before they hear of the change. Three of five nodes are left. *Run*. Can they commit?",
-      hint: "Crash both before you run.",
+      text: "Test that rule. Before this change commits, leave only n1, n4 and n5 running. They are three of five: can they commit?",
+      hint: "Use *Crash process* on n2 and on n3 before you press *Run*.",
       done: ({ step, first }) => !isUp(step, 2) && !isUp(step, 3) && step.at - first.at > 150 && step.nodes[1].commit === first.nodes[1].commit,
-      missed: ({ step }) => traced(step, "raft.joint_state_left") && "Both majorities have agreed already.",
-      learned: "Nothing is committed: only one of the three old members agrees. For all they know, n2 and n3 could be deciding something else.",
+      missed: ({ step }) => traced(step, "raft.joint_state_left") && "Both majorities have already agreed.",
+      learned: "Nothing is committed, because only one of the three old members agrees. For all the others know, n2 and n3 could be deciding something else.",
     },
     {
-      text: "Start n2 again, and *Run*.",
-      hint: "Click n2 and press *Restart*.",
+      text: "Get the change to complete, with as few nodes running as possible.",
+      hint: "Select n2, press *Restart*, then *Run*.",
       done: ({ step }) => leader(step) && commits(leader(step), "{n1 n2 n3 n4 n5}"),
-      learned: "Both majorities have agreed. A last entry, {12345}, has ended the joint state. At no moment could two sides decide alone.",
+      learned: "Both majorities agreed, and a final entry, {12345}, ended joint consensus. At no point could two sides decide independently.",
     },
   ],
+  question: {
+    text: "In the cluster {123}, n3 has failed. Suppose the leader made n4 a voter immediately, with no learner phase, but n4 never starts. What would happen to writes?",
+    right: "They would stop until n3 or n4 is up",
+    wrong: ["They would go on with just n1 and n2", "They would pause until n4 is dropped by a timeout"],
+    explanation: "{1234} needs three votes, and only two nodes are running. Removing n4 would need that majority too, so the cluster cannot undo the change. A learner does not count toward the quorum, which makes it the safe way to add a node.",
+  },
 };
 
 const latency = {
   name: "latency",
-  title: "Where a write's 3 ms go",
+  title: "Write latency and throughput",
+  view: "timeline",
   tasks: [
     {
       start: `${STEADY},23:serial@24`,
-      text: "Here a disk takes 1 ms, and a message 0.5 ms. This leader does one thing after the other: it writes its own log before it sends. Press *Write to the leader*, and *Run*. A timeline appears below the logs.",
-      hint: "A bar is a disk at work, and a line is a message.",
+      text: "Here a disk write takes 1 ms and a message takes 0.5 ms. This leader writes each entry to its own disk before sending it. Predict the latency of one write, then measure it.",
+      hint: "Press *Write to the leader*, then *Run*. In the timeline below the logs, a bar is a disk write and a line is a message.",
       done: areDone(1),
-      learned: "The leader's disk 1 ms, the way out 0.5 ms, the followers' disks 1 ms, the way back 0.5 ms: together 3 ms.",
+      learned: "The leader's disk takes 1 ms, the request 0.5 ms, the followers' disks 1 ms and the response 0.5 ms: 3 ms in total.",
     },
     {
       start: `${STEADY}@23`,
-      text: "The leader need not wait for its disk before it sends. This one does both at once, like Quorate's server. Send four writes, each after the answer to the one before, and *Run*.",
-      offers: [["Write four, one by one", `queue n1 ${FOUR_WRITES.join(" ")}`]],
-      hint: "Count the bars of each disk.",
+      text: "Like Quorate's server, this leader sends each entry in parallel with its own disk write. Measure four sequential writes, each sent after the previous response.",
+      offers: [["Send 4 sequential writes", `queue n1 ${FOUR_WRITES.join(" ")}`]],
+      hint: "Press *Send 4 sequential writes*, then *Run*. Count the bars for each disk.",
       done: (moment) => moment.acted("queue") && areDone(4)(moment),
-      learned: "All disks work at the same time, so a write takes 2 ms. But four take 8 ms. That is only 500 writes a second, and each disk is idle half of the time.",
+      learned: "The disk writes overlap, so one write takes 2 ms. But four take 8 ms. That is a throughput of only 500 writes per second, and each disk is idle half the time.",
     },
     {
       start: `${STEADY}@23`,
-      text: "Pipelining: the leader sends the next AppendEntries before the last one is committed. Send the same four writes that way, and *Run*.",
-      offers: [["Write four in a pipeline", ...FOUR_WRITES.map((one) => `write n1 ${one}`)]],
-      hint: "A disk that is busy collects the next entries, and syncs them together.",
+      text: "With pipelining, the leader sends the next AppendEntries before the previous one is committed. Finish the same four writes in under 8 ms.",
+      offers: [["Send 4 pipelined writes", ...FOUR_WRITES.map((one) => `write n1 ${one}`)]],
+      hint: "Press *Send 4 pipelined writes*, then *Run*. A busy disk collects the next entries and syncs them together.",
       done: areDone(4),
-      learned: "3 ms in place of 8, because the writes overlap. But each still has messages of its own, and three had to wait for a second sync.",
+      learned: "The writes overlap, so they take 3 ms instead of 8. But each still needs its own messages, and three had to wait for a second sync.",
     },
     {
       start: `${STEADY}@23`,
-      text: "Batching: one AppendEntries carries many entries, and one sync saves them. Send the four writes as a batch, and *Run*.",
-      offers: [["Write four in a batch", `write n1 ${FOUR_WRITES.join(" ")}`]],
-      hint: "The number of messages is above the nodes.",
+      text: "With batching, one AppendEntries carries many entries, and one sync persists them all. Finish the four writes in under 3 ms.",
+      offers: [["Send 4 batched writes", `write n1 ${FOUR_WRITES.join(" ")}`]],
+      hint: "Press *Send 4 batched writes*, then *Run*. The message count is shown above the nodes.",
       done: areDone(4),
-      learned: "Four writes for the price of one: 2 ms. Batches of 100 would make 50,000 writes a second. Real systems use both batching and pipelining.",
+      learned: "Four writes for the price of one: 2 ms. Batches of 100 would give 50,000 writes per second. Real systems use both batching and pipelining.",
     },
   ],
+  question: {
+    text: "In this three-node cluster, the leader's disk slows down to 10 ms per write. Everything else stays the same. How long after it reaches the leader is a write committed?",
+    right: "2 ms",
+    wrong: ["10 ms", "11 ms"],
+    explanation: "A commit needs the entry on a majority of disks, and the leader's disk does not have to be one of them. The two followers are a majority, and their acknowledgments arrive after 0.5 + 1 + 0.5 ms.",
+  },
 };
 
 const size = {
@@ -97,52 +110,64 @@ const size = {
   tasks: [
     {
       start: `raft/1/1:expire.n1&${THREE}@40`,
-      text: "Five nodes beside three. Your actions reach both clusters. Press *Write to the leader*, and *Run*. Compare the numbers of messages.",
-      hint: "The number is above each cluster. Heartbeats do not count.",
+      text: "Here are five nodes next to three, and your actions apply to both clusters. Find out how many messages one write costs in each.",
+      hint: "Press *Write to the leader*, then *Run*. The count is above each cluster, and excludes heartbeats.",
       done: isDoneInBoth,
-      learned: "Five nodes need twice as many messages, and the leader handles them all. One write hardly notices, but under load more nodes make writes slower.",
+      learned: "Five nodes need twice as many messages, and the leader handles all of them. One write is barely slower, but under load, more nodes mean lower throughput.",
     },
     {
-      text: "So why five? Crash n2. Then click n1, *Write*, and *Run*.",
-      hint: "Click n2 in either cluster, and press *Crash process*.",
+      text: "So why use five? First, get a write acknowledged in both clusters while each has one node down.",
+      hint: "Select n2 and press *Crash process*. Then select n1, and press *Write* and *Run*.",
       done: (moment) => downCount(moment.other) === 1 && isDoneInBoth(moment),
-      learned: "Both survive one failure.",
+      learned: "Both clusters tolerate one failure.",
     },
     {
-      text: "While n2 is away, n3 fails too. Crash it, *Write* to n1, and *Run*.",
-      hint: "n2 and n3 must be down, and the others up.",
+      text: "Find a failure that only the larger cluster tolerates, and prove it with a write.",
+      hint: "With n2 still down, select n3 and press *Crash process*. Then select n1, and press *Write* and *Run*.",
       done: ({ step, other, writes }) => downCount(other) === 2 && writes.some((one) => one.isDone && step.at - one.at > 50),
-      learned: "Only the cluster of five goes on. Three nodes survive one failure, and five survive two. Four need three for a majority, so they survive only one. That is why clusters have three or five nodes.",
+      learned: "Three nodes tolerate one failure, and five tolerate two. Four nodes need three for a majority, so they tolerate only one. This is why clusters usually have three or five nodes.",
     },
   ],
+  question: {
+    text: "A cluster must keep accepting writes after losing any one data center. Which placement of its voters achieves that?",
+    right: "2 + 2 + 1 in three data centers",
+    wrong: ["3 + 1 + 1 in three data centers", "3 + 3 in two data centers"],
+    explanation: "The remaining nodes must be a majority, so every data center must hold fewer than half of the voters. With 3 + 1 + 1, losing the largest leaves two of five. Two data centers never work: one always holds at least half.",
+  },
 };
 
 const snapshots = {
   name: "snapshots",
-  title: "Snapshots keep the log short",
+  title: "Snapshots and log compaction",
   tasks: [
     {
       start: `${THREE},22:crash.n3,23:write.n1.${FOUR_WRITES.join(".")}@33`,
-      text: "A log grows with every write, for ever. Yet these five entries lead to only two values. A snapshot saves the values, so that the entries can be deleted. Take one.",
-      offers: [["Snapshot at n1 and n2", "compact n1", "compact n2"]],
-      hint: "Leave n3 down for now.",
+      text: "The log grows with every write, yet these five entries produce only two values. A snapshot saves the values, so that the entries can be deleted. Shorten the logs of n1 and n2 while n3 is still down.",
+      offers: [["Snapshot n1 and n2", "compact n1", "compact n2"]],
+      hint: "Press *Snapshot n1 and n2*.",
       done: ({ step }) => step.nodes[2].memory?.base > 0 && step.nodes[3].disk.log.length === 1,
-      missed: ({ step }) => step.nodes[3].disk.log.length > 1 && "n3 has caught up from the log. Leave it down for now.",
-      learned: "The entries are gone, and the values are the same. This is log compaction. Each node does it on its own.",
+      missed: ({ step }) => step.nodes[3].disk.log.length > 1 && "n3 has caught up from the log, but it must stay down for this task.",
+      learned: "The entries are gone, and the values are unchanged. This is log compaction. Each node does it independently.",
     },
     {
-      text: "n3 was down, and needs entries that no log has any more. Click it, press *Restart*, and *Run*.",
-      hint: "The leader first tries AppendEntries, and finds that n3 is too far behind.",
+      text: "n3 needs entries that are no longer in any log. Bring it up to date anyway.",
+      hint: "Select n3, press *Restart*, then *Run*. The leader first finds out that n3 is too far behind for AppendEntries.",
       done: ({ step }) => step.nodes[3].memory?.base > 0,
-      learned: "The leader has sent its snapshot. n3 has the right values, although it never saw those commands.",
+      learned: "The leader sent its snapshot. n3 has the right values, although it never saw those commands.",
     },
     {
-      text: "Is n3 an ordinary follower again? *Write* to any node, and *Run*.",
-      hint: "A follower passes a write to its leader.",
+      text: "Is n3 an ordinary follower again? Get it to apply a new write.",
+      hint: "Select any node, then press *Write* and *Run*. A follower forwards writes to the leader.",
       done: ({ step, writes }) => writes.some(({ command }) => commits(step.nodes[3], command)),
-      learned: "n3 is an ordinary follower again. A node's state is its snapshot plus the log after it.",
+      learned: "n3 replicates from the log again. A node's state is its snapshot plus the log entries after it.",
     },
   ],
+  question: {
+    text: "A snapshot replaces entries 1 to 100. Besides the values and the index 100, what must the node keep?",
+    right: "The membership and the term of entry 100",
+    wrong: ["The term of each of the replaced entries", "The id of the leader that created entry 100"],
+    explanation: "The next AppendEntries is checked against the index and term of entry 100, and elections compare them too. The membership was stored in a log entry that may now be deleted. Nothing else about the old entries is needed.",
+  },
 };
 
 export const PRACTICE = [members, latency, size, snapshots];

@@ -1,20 +1,20 @@
-// Finds out which tasks of a lesson are solved in a run. It reads the simulated state: clicks alone solve nothing.
+// Determines which of a lesson's tasks are solved in a run. It checks the simulated state, not the user's clicks.
 
 import { parseLink } from "../runs/link.js";
 import { stepBeside } from "../runs/player.js";
 
 export class Progress {
-  /// The run began for the task with the index `first`.
+  /// `first` is the index of the task that started the run.
   constructor(tasks, first, run, beside) {
     Object.assign(this, { tasks, first, run, beside });
-    this.index = first; // of the first task that is not solved
-    this.beginning = parseLink(tasks[first].start).at; // the steps until this one set the scene
-    this.since = this.beginning; // the step at which that task began
+    this.index = first; // the first unsolved task
+    this.beginning = parseLink(tasks[first].start).at; // the steps up to this one set up the task
+    this.since = this.beginning; // the step at which the current task started
     this.seen = this.since;
-    this.miss = ""; // why that task can no longer be solved in this run
+    this.miss = ""; // why the current task can no longer be solved in this run
   }
 
-  /// Nothing if the lesson is solved, or if the next task has a run of its own.
+  /// Undefined if all tasks are solved, or if the next task starts a new run.
   get task() {
     const task = this.tasks[this.index];
     return this.index > this.first && task?.start ? undefined : task;
@@ -28,12 +28,12 @@ export class Progress {
     }
   }
 
-  /// True if the person has done this since the task began. `action` may be only its first words.
+  /// True if the user has performed the action since the task started. `action` may be a prefix.
   hasActed(action, number) {
     return this.run.link.actions.some(({ step, words }) => step >= this.since && step < number && words.startsWith(action));
   }
 
-  /// The argument of a task's checks: see course.js.
+  /// The argument of a task's checks. See course.js.
   momentAt(number) {
     const { steps } = this.run;
     const [step, first] = [steps[number], steps[this.since]];

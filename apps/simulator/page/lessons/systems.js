@@ -1,4 +1,4 @@
-// Lessons on services that are built on consensus. They run whole servers. See course.js.
+// Lessons on services that are built on consensus. They simulate complete servers. See course.js.
 
 import { downCount, leader, up } from "../runs/facts.js";
 import { ledBy, rangesOf } from "../subjects/ranges.js";
@@ -9,55 +9,68 @@ const isWhole = (range) => isLed(range) && range.replicas.length === 3 && range.
 
 const lock = {
   name: "lock",
-  title: "A lock whose holder dies",
+  title: "A distributed lock",
   tasks: [
     {
       start: "zab/lock",
-      text: "ZooKeeper keeps a tree of small znodes: here a setting, and the address of each running client. A lock is a znode that only one client can create. Press *Lock as A*, *Lock as B*, and *Run*.",
-      hint: "Two clients must ask for the lock.",
+      text: "ZooKeeper stores a tree of small znodes: here, a setting and the address of each running client. A lock is a znode that only one client can create. Make two clients compete for the lock.",
+      hint: "Press *Lock as A* and *Lock as B*, then *Run*.",
       done: ({ step }) => clientThat("holds", step) && clientThat("waits", step),
-      missed: ({ step }) => step.scene.clients.filter((one) => one.state !== "dead").length < 2 && "Two clients must be alive.",
-      learned: "Consensus has put both requests in one order. So only one client could create the znode. The other one watches it.",
+      missed: ({ step }) => step.scene.clients.filter((one) => one.state !== "dead").length < 2 && "At least two clients must be running.",
+      learned: "Consensus put the two requests in order, so only one client could create the znode. The other client set a watch on it.",
     },
     {
-      text: "Does the lock depend on one server? Click the leading server, press *Crash process*, and *Run*.",
-      hint: "The leader has a thick border. The other two servers must stay up.",
+      text: "Does the lock depend on any one server? Force a failover and see who holds the lock afterward.",
+      hint: "Select the leader, which has a thick border. Press *Crash process*, then *Run*.",
       done: ({ step, first }) => leader(step) && leader(step).id !== leader(first)?.id && clientThat("holds", step) && step.scene.clients.every((one) => one.server || one.state === "dead"),
-      learned: "The lock stays. A majority has the lock and the sessions. Clients just connect to another server.",
+      learned: "The holder keeps the lock. The lock and the sessions are replicated, so clients simply reconnect to another server.",
     },
     {
-      text: "Now *Kill* the client that has the lock. It can never release it. *Run*, and watch the time. Must the other one wait for ever?",
-      hint: "The znode is ephemeral: it exists only as long as its creator's session. Another client must wait for the lock.",
+      text: "Get the lock to the waiting client, without the holder ever releasing it. How long does that take?",
+      hint: "The znode is ephemeral: it exists only as long as its creator's session. *Kill* the holder, then press *Run*.",
       done: ({ step, first }) => clientThat("holds", step) && step.scene.clients.some((one) => one.state === "dead" && one.name === clientThat("holds", first).name),
-      learned: "Its pings stopped, so after some seconds its session timed out. That deleted its ephemeral znodes: the lock, and its address. The watch woke the next client. Programs elect a leader in the same way, as Kafka did with its controller.",
+      missed: ({ step }) => clientThat("releases", step) && "The holder has released the lock.",
+      learned: "The holder's pings stopped, so its session expired after a few seconds. That deleted its ephemeral znodes, including the lock, and the watch notified the next client. Leader election works the same way.",
     },
   ],
+  question: {
+    text: "A holds the lock and B is waiting. A's process freezes for a minute, in the middle of its work, and then resumes. Which clients may now be acting as the lock holder?",
+    right: "Both A and B",
+    wrong: ["Only client A", "Only client B"],
+    explanation: "A's session expired during the pause, so B acquired the lock. But A keeps working until it learns of that. To be safe, the protected resource must reject stale holders, for example with the lock's zxid as a fencing token.",
+  },
 };
 
 const ranges = {
   name: "ranges",
-  title: "Ranges split and spread",
+  title: "Range splits and rebalancing",
   tasks: [
     {
       start: "raft/ranges",
-      text: "One leader cannot write for a huge database. So CockroachDB and TiKV cut the keys into ranges, each with its own Raft group. A real range splits at some 96 MB, this one at seven keys. Press *Put 7 keys*, and *Run*.",
-      hint: "Each column is a range. Its three replicas show their keys.",
+      text: "One leader cannot handle all writes to a large database. CockroachDB and TiKV therefore shard the keys into ranges, each with its own Raft group. Real ranges split at around 100 MB or more, this one at seven keys. Make it split.",
+      hint: "Press *Put 7 keys*, then *Run*. Each column is a range, and each replica shows its keys.",
       done: ({ step }) => rangesOf(step).length >= 2 && rangesOf(step).every(isWhole),
-      learned: "The split was an entry in the range's log, so all replicas cut at the same keys. Each part is now a Raft group of its own.",
+      learned: "The split was an entry in the range's log, so all replicas split at the same key. Each part is now a separate Raft group.",
     },
     {
-      text: "Press *Put all keys*, and *Run*. Do the same three nodes keep all the work?",
-      hint: "All five nodes must be up. The menu beside the slider makes the run faster.",
+      text: "Do the same three nodes keep doing all the work? Grow the data until every node leads at least one range.",
+      hint: "Press *Put all keys*, then *Run*. All five nodes must be up. The speed menu makes the run faster.",
       done: ({ step }) => !step.scene.client.waiting && rangesOf(step).every((one) => isWhole(one) && one.keys.length < 7) && up(step).filter(ledBy).length === 5,
-      learned: "Replicas and leaders have moved, and every node leads a range. This is Multi-Raft: more nodes can take more writes.",
+      learned: "Replicas and leaders were rebalanced, and every node now leads a range. This is Multi-Raft: adding nodes increases write throughput.",
     },
     {
-      text: "Click a node, press *Crash process*, and *Run*. Which ranges notice it?",
-      hint: "Crash only one node: a range that loses two of its three replicas must wait.",
+      text: "Take one node out of service, and get every range back to three replicas. Which ranges are affected?",
+      hint: "Select a node, press *Crash process*, then *Run*.",
       done: ({ step }) => downCount(step) > 0 && rangesOf(step).every(isWhole),
-      learned: "Only the ranges that it led needed an election. When the node stayed away, its replicas were made again on other nodes. A real cluster does this with thousands of ranges.",
+      learned: "Only the ranges that it led needed an election. When the node stayed down, its replicas were rebuilt on other nodes.",
     },
   ],
+  question: {
+    text: "Five nodes hold thousands of ranges. Each range has three replicas, spread over all combinations of nodes. Two nodes fail at the same moment. Which ranges can still commit writes?",
+    right: "About 70% of the ranges",
+    wrong: ["About 10% of the ranges", "Every one of the ranges"],
+    explanation: "Each range needs two of its own three replicas; three running nodes out of five are not enough. Of the ten ways to place three replicas, three include both failed nodes. Those ranges lose their quorum, and the other 70% keep working.",
+  },
 };
 
 export const SYSTEMS = [lock, ranges];

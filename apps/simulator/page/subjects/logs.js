@@ -1,7 +1,7 @@
 // The table next to the ring: each node's log, or each acceptor's state.
 
 import { make } from "../elements.js";
-import { cellOf } from "../runs/facts.js";
+import { cellOf, has } from "../runs/facts.js";
 import { colorOf, entry, headRow, nodeRow } from "../views/table.js";
 
 const SHOWN = 40;
@@ -36,6 +36,13 @@ export function rowsOfLogs(protocol, { nodes }, isRunning) {
   const indexes = [...new Set(present)].filter(Boolean).sort((a, b) => a - b).slice(isRunning ? -SHOWN_RUNNING : -SHOWN);
   const rowOf = ([id, node]) => nodeRow(id, node, protocol.stateOf(sideOf(node).state), cellsOfLog(protocol, node, indexes));
   return [headRow(protocol.index, indexes), ...Object.entries(nodes).map(rowOf)];
+}
+
+/// The logs without indexes, terms and the protocol's own entries.
+export function rowsOfWrites({ nodes, requests }) {
+  const cellsOf = (node) => sideOf(node).log.filter(([, , text]) => requests.some((one) => one.command === text)).map(([index, , text]) =>
+    make("td", {}, entry("", text, { color: colorOf("up"), isOpen: !(index <= node.commit), isSaved: has(node.disk, text) })));
+  return [headRow("node", []), ...Object.entries(nodes).map(([id, node]) => nodeRow(id, node, "", cellsOf(node)))];
 }
 
 /// Basic Paxos decides each key independently. The table shows the most recently written key.

@@ -2,19 +2,19 @@
 //
 //   title, tableTitle      headings
 //   legend                 the table's legend, as [style of a sample entry, meaning]
-//   wordsOf(node)          the labels of a running node; see Ring
+//   wordsOf(node, count)   the labels of a running node, in a cluster of `count` nodes; see Ring
 //   clientsOf(step)        [{ name, node, request, answer, state }]; the state is "", "waits", "done" or "failed"
 //   rowsOf(step, isRunning)  the rows of the table
 //   why(step, before)      the explanation of a step
 //   offersOf(step)         services only: the clients' actions, as [label, action]
 //   protocol               protocols only: see words/protocols.js
 
-import { has, leader } from "../runs/facts.js";
+import { has, leader, valuesOf } from "../runs/facts.js";
 import { latestRequests } from "../runs/requests.js";
 import { PROTOCOLS } from "../words/protocols.js";
 import { why } from "../words/why.js";
 import { LOCK } from "./lock.js";
-import { rowsOfAcceptors, rowsOfLogs } from "./logs.js";
+import { rowsOfAcceptors, rowsOfLogs, rowsOfWrites } from "./logs.js";
 import { RANGES } from "./ranges.js";
 
 /// The client that sent the most recent requests to `node`.
@@ -47,10 +47,19 @@ const ofProtocol = (protocol) => ({
   why: (step) => why(step, protocol),
 });
 
+/// Raft for the first lesson: only nodes, values and the client's writes. style.css hides the other details.
+const MINIMAL = {
+  ...ofProtocol({ ...PROTOCOLS.raft, messages: [[/^append/, "replicate"], [/^accepted/, "ack"], [/^commit/, "commit"], [/vote/, "election"]] }),
+  title: "Nodes",
+  wordsOf: (node, count) => ({ role: count > 1 ? node.role.replace("pre-", "") : "", below: valuesOf(node), color: "up" }),
+  rowsOf: rowsOfWrites,
+  why: () => "Simulated time passes only while the simulation is running. Use Run to start it.",
+};
+
 const CORES = new Map(Object.entries(PROTOCOLS).map(([name, protocol]) => [name, ofProtocol(protocol)]));
 export const SERVICES = new Map([["lock", LOCK], ["ranges", RANGES]]);
 
-export const subjectOf = ({ link }) => SERVICES.get(link.begin) ?? CORES.get(link.protocol);
+export const subjectOf = ({ link }) => (link.view === "minimal" ? MINIMAL : SERVICES.get(link.begin) ?? CORES.get(link.protocol));
 
 /// The explanation of a step, or "" if there is none.
 export const sentenceOf = (run, step) => (step.why ??= step.problem || subjectOf(run).why(step, run.steps[step.number - 1]));

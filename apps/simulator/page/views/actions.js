@@ -13,6 +13,7 @@ const say = (text) => make("p", {}, text);
 /// x=1, y=2, z=3, x=4 and so on. Basic Paxos gets competing values for a single key.
 function nextCommand(run, step) {
   const count = step.requests.filter((one) => one.command !== "read").length;
+  if (run.link.view === "minimal") return `x=${count + 1}`;
   return run.keepsLog ? `${"xyz"[count % 3]}=${count + 1}` : `k=${"abcdefghijklmnopqrstuvwxyz"[count % 26]}`;
 }
 
@@ -25,9 +26,10 @@ export class Actions {
   draw(chosen, isLesson) {
     const { run, step, isAtEnd } = this.player;
     this.hasAll = !isLesson;
+    this.hasFaults = run.link.view !== "minimal"; // faults other than a crash
     const items = run.isRecorded ? [say("This run is read-only. Select Free play to control a cluster.")]
       : step.scene ? this.ofService(chosen?.node)
-      : this.ofChosen(chosen ?? {}) ?? this.ofCluster();
+      : this.ofChosen(chosen ?? (isLesson && step.count === 1 ? { node: 1 } : {})) ?? this.ofCluster();
     if (isAtEnd && run.ended === "scenario") items.push(this.offer("Continue in free play", "go"));
     if (chosen) items.push(button("✕", () => this.onChoose(null), { "aria-label": "Clear selection", title: "Clear selection (Esc)" }));
     show($("actions"), items.filter(Boolean));
@@ -59,7 +61,7 @@ export class Actions {
     return [
       say(make("b", {}, name)),
       ...(node.up ? this.ofLiveNode(node, name) : [this.offer("Restart", `restart ${name}`)]),
-      cut.length < others.length && this.offer("Isolate", others.map((other) => `cut ${name} n${other}`), "Cut all of its links"),
+      this.hasFaults && cut.length < others.length && this.offer("Isolate", others.map((other) => `cut ${name} n${other}`), "Cut all of its links"),
       cut.length > 0 && this.offer("Reconnect", cut.map((other) => `heal ${name} n${other}`), "Repair all of its links"),
       this.hasAll && run.canChangeMembers && this.offer("Remove member", `remove ${name}`, "Remove it from the cluster permanently"),
       this.hasAll && menu("Link", links, this.onChoose),
@@ -73,10 +75,10 @@ export class Actions {
       this.offer(`Write ${command}`, `write ${name} ${command}`),
       this.offer("Read", `read ${name}`),
       this.offer("Crash process", `crash ${name}`),
-      this.offer("Cut power", `power ${name}`),
+      this.hasFaults && this.offer("Cut power", `power ${name}`),
       this.hasAll && this.offer(node.hangs ? "Resume disk" : "Stall disk", `hang ${name}`),
       this.hasAll && run.canChangeMembers && this.offer("Snapshot", `compact ${name}`, "Replace the committed part of its log with a snapshot"),
-      node.timer && this.offer("Expire timer", `expire ${name}`, "Fire its election timer now"),
+      this.hasFaults && node.timer && this.offer("Expire timer", `expire ${name}`, "Fire its election timer now"),
     ];
   }
 

@@ -21,7 +21,7 @@ function lineOf(protocol, { kind, node, other, text }) {
 /// `beginning` is set only in lessons: the step at which the user takes control.
 export function drawWords({ run, step, beside, besideStep, isAtEnd }, beginning) {
   const isLesson = beginning !== undefined;
-  const isSetUp = step.number === beginning && beginning > 1;
+  const isSetUp = step.number === beginning && beginning > 1 && run.link.view !== "minimal";
   $("where").textContent = `Step ${step.number} · ${(step.at / 1000).toFixed(3)} s${isAtEnd ? ` · ${ENDS[run.ended]}` : ""}`;
   change($("why"), {}, isSetUp ? "The simulation is paused until you press Run. Each step is explained here." : sentenceOf(run, step));
   $("why").classList.toggle("broken", step.nodeEvents.some((one) => one.text.startsWith("VIOLATION")));

@@ -60,7 +60,7 @@ export class Stage extends Ring {
   // ---- nodes
 
   wordsOf(node) {
-    return node.up ? this.subject.wordsOf(node) : { role: node.removed ? "removed" : "down" };
+    return node.up ? this.subject.wordsOf(node, this.groups.length) : { role: node.removed ? "removed" : "down" };
   }
 
   makeNode(id) {
