@@ -1,13 +1,14 @@
 // A minimal server for znode_load. It makes only the system calls that a request needs, and keeps no sessions and no
-// tree. So it shows what the kernel and the disk take (the rows `set-1` and `sessions` of bench/beside_zookeeper.py).
+// tree. It therefore shows the cost of the kernel and the disk alone (the rows `set-1` and `sessions` of
+// bench/beside_zookeeper.py).
 //
 //   bare_server PORT ping PAUSE_MS      wait, one recv, one send
-//   bare_server PORT write DIRECTORY    for one client at a time; answers when two of three processes have synced
+//   bare_server PORT write DIRECTORY    for one client at a time; responds when two of three processes have synced
 //
-// With a pause above 0 it sleeps so long between its waits, except while clients connect. No real server may answer so
-// late. But then a wake-up costs a ping nearly nothing, and what is left is recv and send.
+// With a pause above 0 it sleeps for that time between waits, except while clients connect. No real server could
+// respond that late, but it amortizes the wake-ups over many pings, so only the cost of recv and send remains.
 //
-// It runs until it is killed. The client must send each frame in one piece, and wait for its answer.
+// It runs until it is killed. The client must send each frame in a single write, and wait for its response.
 
 #include <algorithm>
 #include <array>
@@ -121,7 +122,7 @@ class Log {
   std::size_t end_ = 0;
 };
 
-/// 0: the other side has closed.
+/// Returns 0 if the peer has closed the connection.
 std::size_t receive(int socket, Request& request) {
   return static_cast<std::size_t>(std::max<ssize_t>(0, ::recv(socket, request.data(), request.size(), 0)));
 }

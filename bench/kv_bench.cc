@@ -1,9 +1,9 @@
-// Measures the key-value store: apply() of puts over many random keys, batches for the engine, reads, recovery.
+// Measures the key-value store: apply() of puts over many random keys, batches for the storage engine, reads, recovery.
 //
-//   kv_bench [keys]        default 1,000,000; prints one line a figure, in nanoseconds of CPU an operation
+//   kv_bench [keys]        default 1,000,000; prints one line per result, in CPU nanoseconds per operation
 //
-// The engine drops all batches or, for reads and recovery, is an ordered map. So the figures are those of the state
-// machine alone.
+// The engine drops all batches or, for reads and recovery, is an ordered map. The results therefore measure only the
+// state machine.
 #include <cstdio>
 #include <cstdlib>
 #include <map>
@@ -140,7 +140,8 @@ void put_all(etcd::store::Store& store, MapRecords& records, std::uint64_t count
                    : key_of(number);
       const Buffer put = etcd::wire::encode_request(etcd::wire::PutRequest{.key = key, .value = value});
       command = group::encode_command(
-          {.kind = std::to_underlying(etcd::store::CommandKind::put), .request = {NodeId(1), Incarnation(1), 1}}, put.view());
+          {.kind = std::to_underlying(etcd::store::CommandKind::put), .request = {NodeId(1), Incarnation(1), 1}},
+          put.view());
     }
     const Clock clock;
     for (const Buffer& command : commands) {
@@ -174,8 +175,8 @@ void read_all(etcd::store::Store& store, std::uint64_t count, std::uint64_t seed
 
 void count_all(etcd::store::Store& store, std::uint64_t count) {
   const std::string all("\0", 1);
-  const Buffer request =
-      etcd::wire::encode_request(etcd::wire::RangeRequest{.key = all, .range_end = all, .limit = 10, .keys_only = true});
+  const Buffer request = etcd::wire::encode_request(
+      etcd::wire::RangeRequest{.key = all, .range_end = all, .limit = 10, .keys_only = true});
   const Clock clock;
   Never never;
   for (std::uint64_t i = 0; i < count; ++i) {

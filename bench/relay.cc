@@ -1,9 +1,9 @@
-// Adds latency to connections: all data to a listener's target, and all answers, arrive later by a fixed time.
+// Adds latency to connections: data in both directions is delayed by a fixed time.
 //
 //   relay MICROSECONDS LISTEN TARGET [LISTEN TARGET]...     "host:port" each; runs until it is killed
 //
 // One process serves all connections of a cluster, with the server's own event loop and sockets. So a benchmark
-// measures the latency and not the relay. Each piece of data has its own delay, so the rate is not limited.
+// measures the latency and not the relay. Each chunk is delayed independently, so throughput is not limited.
 
 #include <charconv>
 #include <cstdio>
@@ -45,7 +45,7 @@ class Relay {
     void on_drained() override {}
     void on_closed(env::CloseReason, std::string_view) override;
 
-    /// Sends what is due and has come so far.
+    /// Sends the buffered data whose delay has elapsed.
     void send_due(std::uint64_t) {
       timer_ = 0;
       while (is_open_ && !pieces_.empty() && pieces_.front().first <= relay_.loop_.now()) {

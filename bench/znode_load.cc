@@ -1,11 +1,11 @@
-// Load for ZooKeeper and for --zookeeper-listen. It takes little CPU, so a benchmark measures the servers and not the
-// client.
+// A load generator for ZooKeeper and --zookeeper-listen. It uses little CPU, so a benchmark measures the servers and
+// not the client.
 //
 //   znode_load KIND OPERATIONS CONNECTIONS IN_FLIGHT BYTES PORT[,PORT]... [tls]
 //
-// KIND: `set` and `get` use one node for each connection, `create` makes OPERATIONS nodes below nodes of 10,000 each,
+// KIND: `set` and `get` use one node for each connection, `create` creates OPERATIONS nodes, 10,000 per parent,
 // and `ping` opens sessions of 30 s and pings on each every 10 s, OPERATIONS times altogether. Each connection has
-// IN_FLIGHT requests on their way. Connections are spread over the ports, which are on this machine. With `ping` it
+// IN_FLIGHT outstanding requests. Connections are spread over the ports, which are on localhost. With `ping` it
 // prints `ready`, and waits for a line of input before it begins. At the end it prints the rate, and latencies in
 // microseconds. With `ping` it then waits for the end of its input.
 //
@@ -56,7 +56,7 @@ constexpr std::uint64_t kChildrenOfOneNode = 10'000;
 class Frame {
  public:
   Frame() {
-    bytes_.reserve(256);  // enough for most
+    bytes_.reserve(256);  // enough for most frames
     int32(0);
   }
   Frame& int32(std::int32_t value) {
@@ -113,10 +113,10 @@ std::string create_frame(std::int32_t xid, std::string_view path, std::string_vi
 struct Connection {
   int socket = -1;
   SSL* tls = nullptr;    ///< null: none
-  std::string request;   ///< of `set` and `get`: they differ only in their xid
-  std::string received;  ///< not a whole frame yet
+  std::string request;   ///< template for `set` and `get`; only the xid varies
+  std::string received;  ///< an incomplete frame
   std::int32_t xid = 0;
-  std::deque<Clock::time_point> sent;  ///< for each request in flight, in their order
+  std::deque<Clock::time_point> sent;  ///< send times of the requests in flight, in order
   Clock::time_point used;              ///< when its session was opened, or kept alive
 };
 
@@ -142,7 +142,7 @@ class Load {
     if (options_.kind == "ping") {
       std::puts("ready");
       std::fflush(stdout);
-      // Another process may still open its sessions.
+      // Another process may still be opening its sessions.
       for (pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0}; ::poll(&input, 1, 100) == 0;) {
         keep_alive();
       }
@@ -152,13 +152,13 @@ class Load {
     report(std::chrono::duration<double>(Clock::now() - began).count());
     if (options_.kind == "ping") {
       std::fflush(stdout);
-      while (std::getchar() != EOF) {  // the end of the sessions must not count as the cost of pings
+      while (std::getchar() != EOF) {  // closing the sessions must not count toward the cost of pings
       }
     }
   }
 
  private:
-  /// Many at once, because each session is a write.
+  /// Opens many sessions concurrently, because each takes a write.
   void open_sessions() {
     for (std::size_t first = 0; first < connections_.size(); first += kSessionsAtOnce) {
       const std::size_t end = std::min(first + kSessionsAtOnce, connections_.size());
@@ -176,7 +176,7 @@ class Load {
     }
   }
 
-  /// Pings on the sessions that were silent for too long.
+  /// Pings the sessions that have been idle for too long.
   void keep_alive() {
     const std::string ping = Frame().int32(kPingXid).int32(kPing).take();
     const Clock::time_point now = Clock::now();
@@ -215,7 +215,7 @@ class Load {
     send(connection, connect_frame());
   }
 
-  /// The nodes that the load uses. Nodes of an earlier run may stay.
+  /// Creates the nodes that the load uses. They may already exist from an earlier run.
   void prepare() {
     create(connections_[0], "/load");
     if (options_.kind == "create") {
@@ -285,7 +285,7 @@ class Load {
     }
   }
 
-  /// One ping for each session and interval, at even distances.
+  /// One ping for each session and interval, evenly spaced.
   void send_pings() {
     watch_sockets();
     const Clock::time_point began = Clock::now();
@@ -355,7 +355,7 @@ class Load {
     return frame;
   }
 
-  /// Reads once, and takes the time of each request that was answered.
+  /// Reads once, and records the latency of each completed request.
   void take_responses(Connection& connection) {
     receive(connection);
     const std::string& received = connection.received;
@@ -389,8 +389,8 @@ class Load {
   const Options options_;
   std::vector<Connection> connections_;
   std::uint64_t started_ = 0;
-  std::deque<Connection*> by_use_;  ///< silent for the longest time first
-  std::string frames_;              ///< of one write
+  std::deque<Connection*> by_use_;  ///< least recently used first
+  std::string frames_;              ///< the frames of one socket write
   std::vector<double> latencies_;
   int epoll_ = -1;
 };

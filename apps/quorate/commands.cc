@@ -18,7 +18,6 @@
 #include "data/snapshot_command.h"
 #include "dev/command.h"
 #include "doctor/command.h"
-#include "ui/command.h"
 #include "paxos_command.h"
 #include "products.h"
 #include "range/command.h"
@@ -28,14 +27,16 @@
 #include "server/command_line/output.h"
 #include "server/serve.h"
 #include "simulator_program.h"
+#include "ui/command.h"
 
 namespace quorate {
 namespace {
 
 int list_protocols(std::span<const std::string> args) {
   bool all = false;
-  CLI::App app("lists the consensus protocols that serve etcd's API; the first is the default", "quorate protocols");
-  app.add_flag("--all", all, "also the one that serves a register");
+  CLI::App app("list the consensus protocols that can serve the etcd API; the first is the default",
+               "quorate protocols");
+  app.add_flag("--all", all, "also list the protocol of the write-once register");
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
@@ -46,7 +47,7 @@ int list_protocols(std::span<const std::string> args) {
 }
 
 int version_command(std::span<const std::string> args) {
-  CLI::App app("prints the version of this program", "quorate version");
+  CLI::App app("print the version", "quorate version");
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
@@ -56,10 +57,10 @@ int version_command(std::span<const std::string> args) {
 
 int completion_command(std::span<const std::string> args) {
   std::string shell;
-  CLI::App app("prints a script with which a shell completes commands, flags and values", "quorate completion");
+  CLI::App app("print a shell completion script", "quorate completion");
   app.add_option("SHELL", shell, "bash, zsh or fish")->required()->check(CLI::IsMember({"bash", "zsh", "fish"}));
   app.footer(
-      "The Debian package installs all three. Without it, add one line to a file of your shell:\n"
+      "The Debian package installs all three scripts. Otherwise, add one line to your shell's startup file:\n"
       "~/.bashrc: `source <(quorate completion bash)`\n"
       "~/.zshrc, after compinit: `source <(quorate completion zsh)`\n"
       "~/.config/fish/config.fish: `quorate completion fish | source`");
@@ -74,30 +75,30 @@ int manual_command(std::span<const std::string> args);
 
 struct MainCommand {
   std::string_view name;
-  int (*run)(std::span<const std::string> args);  ///< null: the simulator's program has it
+  int (*run)(std::span<const std::string> args);  ///< null if quorate-sim implements the command
   const char* summary;
 };
 
 constexpr MainCommand kMainCommands[] = {
-    {"dev", dev::dev_main, "three nodes on this machine, ready to try and to break (start here)"},
+    {"dev", dev::dev_main, "run a local three-node cluster and inject faults (start here)"},
     {"serve", [](std::span<const std::string> args) { return serve_command(args, ".quorate"); },
-     "one member of a cluster; takes etcd's flags or a zoo.cfg"},
-    {"status", status_command, "the state of all members, the leader, alarms and disks"},
-    {"doctor", doctor_command, "problems of a cluster, or of the data of stopped members, and what to do"},
-    {"ui", ui_command, "the page of a cluster in your browser, with your certificate"},
-    {"member", member_command, "the members of a cluster, and how to change them, several at once"},
-    {"range", range_cli::range_main, "the ranges for TiKV's clients: list, split, merge, move, drain a node, back up"},
-    {"paxos", paxos_command, "keys that are written once, in a cluster with --consensus paxos"},
-    {"snapshot", snapshot_command, "back up a running cluster, check a backup, restore it into a new cluster"},
-    {"import", import_command, "take over the data of an etcd cluster or a ZooKeeper ensemble"},
-    {"export", export_command, "give ZooKeeper's tree back to a ZooKeeper ensemble"},
-    {"sim", nullptr, "simulate a whole cluster with faults; --serve has lessons for your browser"},
-    {"explore", nullptr, "check every schedule of a small cluster"},
-    {"bench", bench_command, "measure how long a client's requests take, and in which stage"},
-    {"check-history", nullptr, "check a recorded history of what clients saw"},
+     "run a cluster member; accepts etcd flags or a zoo.cfg"},
+    {"status", status_command, "show the health of all members and services"},
+    {"doctor", doctor_command, "diagnose a running cluster or the data directories of stopped members"},
+    {"ui", ui_command, "serve the web UI locally, using your credentials"},
+    {"member", member_command, "list, add, remove and promote members"},
+    {"range", range_cli::range_main, "manage the ranges for TiKV clients: list, split, merge, move, drain, back up"},
+    {"paxos", paxos_command, "propose and read write-once keys in a cluster with --consensus paxos"},
+    {"snapshot", snapshot_command, "save, verify and restore backups"},
+    {"import", import_command, "import data from an etcd cluster or a ZooKeeper ensemble"},
+    {"export", export_command, "export the ZooKeeper tree for a ZooKeeper ensemble"},
+    {"sim", nullptr, "simulate a cluster under faults; --serve starts the lessons and playground"},
+    {"explore", nullptr, "model-check every schedule of a small cluster"},
+    {"bench", bench_command, "measure request latency, broken down by stage"},
+    {"check-history", nullptr, "check a recorded client history for consistency violations"},
     {"protocols", list_protocols, "list the consensus protocols"},
-    {"completion", completion_command, "completion for bash, zsh or fish"},
-    {"manual", manual_command, "write the manual pages of all commands"},
+    {"completion", completion_command, "print a completion script for bash, zsh or fish"},
+    {"manual", manual_command, "generate man pages for all commands"},
     {"version", version_command, "print the version"},
 };
 
@@ -108,11 +109,11 @@ const MainCommand* find_main_command(std::string_view name) {
 
 Usage usage_of_quorate() {
   Usage usage{.name = "quorate",
-              .summary = "consensus that you can run, in place of etcd or ZooKeeper, and watch",
+              .summary = "a replacement for etcd and ZooKeeper, and a sharded store for TiKV clients",
               .notes =
-                  "Quorate has Raft, Multi-Paxos, Basic Paxos and ZAB. One server has the APIs of etcd, ZooKeeper "
-                  "and TiKV, so their clients and tools work with it.\n"
-                  "Begin with `quorate dev`. `quorate COMMAND --help` tells more.",
+                  "Quorate implements Raft, Multi-Paxos, Basic Paxos and ZAB. One server provides the etcd, ZooKeeper "
+                  "and TiKV APIs, so existing clients and tools work with it.\n"
+                  "To get started, run `quorate dev`. For help on a command, run `quorate COMMAND --help`.",
               .needs_command = true};
   for (const MainCommand& command : kMainCommands) {
     usage.commands.push_back({.name = "quorate " + std::string(command.name), .summary = command.summary});
@@ -120,7 +121,7 @@ Usage usage_of_quorate() {
   return usage;
 }
 
-/// The simulator's commands replace the process that runs them.
+/// Runs a command in a child process, because the simulator's commands replace their process with exec.
 bool succeeds_in_child(const std::vector<std::string>& args) {
   const pid_t child = ::fork();
   if (child == 0) {
@@ -132,13 +133,13 @@ bool succeeds_in_child(const std::vector<std::string>& args) {
 
 int manual_command(std::span<const std::string> args) {
   std::string folder;
-  CLI::App app("writes a manual page for each command; the packages have them already", "quorate manual");
-  app.add_option("DIR", folder, "for example ~/.local/share/man/man1")->required();
+  CLI::App app("generate a man page for each command; the packages already include them", "quorate manual");
+  app.add_option("DIR", folder, "output directory, for example ~/.local/share/man/man1")->required();
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
   const std::string word(kManualCommand);
-  // The overview comes first, because each command then replaces its short page by the whole one.
+  // Write the overview first, because each command then overwrites its stub page with the full one.
   const bool is_written = handle_usage_request(usage_of_quorate(), std::vector{word, folder}) == 0 &&
                           std::ranges::all_of(kMainCommands, [&](const MainCommand& command) {
                             return (command.run == nullptr && simulator_program().empty()) ||
@@ -159,7 +160,7 @@ bool is_command_of_dev(const std::string& word) {
   return std::ranges::find(kOfDev, word) != std::end(kOfDev);
 }
 
-/// The advice for a command line that begins with a flag.
+/// The hint for a command line that starts with a flag.
 std::string hint_for_leading_flag(const std::vector<std::string>& args) {
   const std::string& flag = args.front();
   if (flag == "-v" || flag == "-V" || flag == "-version") {
@@ -167,8 +168,8 @@ std::string hint_for_leading_flag(const std::vector<std::string>& args) {
   }
   const auto command = std::ranges::find_if(args, find_main_command);
   return command == args.end()
-             ? "`" + flag + "` needs a command before it, such as `serve` to run a member or `status` to ask a cluster"
-             : "the command comes before its flags, as in quorate " + *command + " " + flag;
+             ? "`" + flag + "` requires a command, such as `serve` to run a member or `status` to query a cluster"
+             : "the command must come before its flags, as in quorate " + *command + " " + flag;
 }
 
 int unknown_command(const std::vector<std::string>& args) {
@@ -184,9 +185,9 @@ int unknown_command(const std::vector<std::string>& args) {
   } else if (const std::string command = serve_command_for_file(word); !command.empty()) {
     text = "unknown command `" + word + "`; to run a member with this file: " + command;
   } else if (is_command_of_dev(word)) {
-    text = "unknown command `" + word + "`; for a cluster on this machine: quorate dev " + word;
+    text = "unknown command `" + word + "`; for a local cluster, use: quorate dev " + word;
   } else if (is_command_of_etcdctl(word)) {
-    text = "`" + word + "` is a command of etcdctl, which works with Quorate: etcdctl " + word;
+    text = "`" + word + "` is an etcdctl command, and etcdctl works with Quorate: etcdctl " + word;
   }
   std::fprintf(stderr, "quorate: %s (`quorate --help` lists the commands)\n", text.c_str());
   return 2;
@@ -199,7 +200,7 @@ int run_quorate(std::vector<std::string> args) {
     if (args.size() == 2 || find_main_command(args[1]) == nullptr) {
       return handle_usage_request(usage_of_quorate(), args);
     }
-    std::swap(args[0], args[1]);  // the command answers itself
+    std::swap(args[0], args[1]);  // the command handles the query itself
   }
   if (!args.empty() && args[0] == "help") {
     args.erase(args.begin());

@@ -1,12 +1,12 @@
 #pragma once
-// The list of the commands of `quorate`, and those that tell about the program itself: help, manual pages, completion.
+// The command table of `quorate`, and the commands about the program itself: help, man pages, shell completion.
 
 #include <string>
 #include <vector>
 
 namespace quorate {
 
-/// Runs the command that the first word names. Returns the exit code.
+/// Runs the command named by the first argument. Returns the exit code.
 [[nodiscard]] int run_quorate(std::vector<std::string> args);
 
 }  // namespace quorate

@@ -11,7 +11,7 @@
 namespace quorate {
 namespace {
 
-/// Go's name of this machine's architecture.
+/// This machine's architecture, as Go's GOARCH.
 std::string go_architecture() {
   utsname system{};
   ::uname(&system);
@@ -34,9 +34,9 @@ int etcd_command(std::span<const std::string> args) {
   if (!args.empty() && (args[0] == "gateway" || args[0] == "grpc-proxy")) {
     std::fprintf(
         stderr,
-        "etcd: this program is Quorate, which has no `%s`. etcd's own works in front of Quorate: run this "
-        "command with etcd's program, and give it the members' client URLs as --endpoints (docs/etcd/clients.md). "
-        "Or let clients use any member's URL.\n",
+        "etcd: this program is Quorate, which does not implement `%s`. etcd's version works in front of Quorate: run "
+        "this command with the etcd binary, and pass the members' client URLs as --endpoints (docs/etcd/clients.md). "
+        "Alternatively, point clients at any member's URL.\n",
         args[0].c_str());
     return 1;
   }

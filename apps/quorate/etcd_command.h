@@ -1,5 +1,5 @@
 #pragma once
-// The program under the name `etcd`: etcd's own command line, so that existing units, manifests and scripts start it.
+// Accepts etcd's command line when the binary is named `etcd`, so that existing units, manifests and scripts work.
 
 #include <span>
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace quorate {
 
-/// True if the program was started as `etcd`, for example through a link.
+/// True if the program was invoked as `etcd`, for example through a symbolic link.
 [[nodiscard]] bool is_called_etcd(std::string_view program);
 
 [[nodiscard]] int etcd_command(std::span<const std::string> args);

@@ -1,4 +1,4 @@
-// The main program of Quorate. commands.h has its commands.
+// The entry point of `quorate`. See commands.h for its commands.
 
 #include <cstdlib>
 #include <string>
@@ -14,8 +14,8 @@
 
 namespace {
 
-/// QUORATE_INJECTED_BUG=name activates an injected bug, if the build has injected bugs. Tests with real processes use
-/// this to prove that they find the bug.
+/// In builds with injected bugs, QUORATE_INJECTED_BUG=name activates one. Tests with real processes use this to prove
+/// that they detect the bug.
 void choose_injected_bug_of_environment() {
 #ifdef QUORATE_INJECTED_BUGS
   if (const char* injected_bug = std::getenv("QUORATE_INJECTED_BUG")) {
@@ -28,7 +28,7 @@ void choose_injected_bug_of_environment() {
 
 int main(int argc, char** argv) {
 #ifdef QUORATE_MIMALLOC
-  // Freed pages go back to the system soon, but not at once: large blocks are freed and needed again all the time.
+  // Delay returning freed pages to the OS, because large blocks are constantly freed and reallocated.
   mi_option_set(mi_option_decommit_delay, 10);  // ms
 #endif
   const std::vector<std::string> args(argv + 1, argv + argc);

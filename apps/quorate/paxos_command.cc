@@ -35,7 +35,7 @@ int propose(const RegisterOptions& options) {
   }
   print_line(decision->value);
   if (!decision->is_yours) {
-    std::fprintf(stderr, "quorate paxos: `%s` was decided before; its value, printed above, never changes\n",
+    std::fprintf(stderr, "quorate paxos: `%s` was already decided; its value, printed above, never changes\n",
                  options.key.c_str());
   }
   return decision->is_yours ? 0 : 3;
@@ -57,20 +57,21 @@ int learn(const RegisterOptions& options) {
 
 int paxos_command(std::span<const std::string> arguments) {
   RegisterOptions options;
-  CLI::App app("a register of keys that are written once, on a cluster of Basic Paxos", "quorate paxos");
+  CLI::App app("propose and read write-once keys in a Basic Paxos cluster", "quorate paxos");
   app.require_subcommand(1);
   CLI::App* const proposing = app.add_subcommand("propose",
-                                                 "proposes VALUE for KEY and prints the decided value; exit code 3: "
+                                                 "propose VALUE for KEY and print the decided value; exits with 3 if "
                                                  "another value was decided");
-  CLI::App* const learning = app.add_subcommand("learn", "prints the value of KEY; exit code 1: none is decided");
+  CLI::App* const learning =
+      app.add_subcommand("learn", "print the decided value of KEY; exits with 1 if there is none");
   for (CLI::App* const verb : {proposing, learning}) {
-    verb->add_option("KEY", options.key, "1 to 4,096 bytes")->required();
+    verb->add_option("KEY", options.key, "the key, 1 to 4,096 bytes")->required();
     verb->add_option("--endpoints", options.endpoints,
-                     "client addresses, separated by commas; the first one that answers is used")
+                     "comma-separated client endpoints; the first one that responds is used")
         ->envname("ETCDCTL_ENDPOINTS")
         ->capture_default_str();
   }
-  proposing->add_option("VALUE", options.value, "at most 1.5 MiB")->required();
+  proposing->add_option("VALUE", options.value, "the value, at most 1.5 MiB")->required();
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }

@@ -1,12 +1,12 @@
 #pragma once
-// `quorate paxos`: proposes and reads keys of a register whose keys are written once.
+// `quorate paxos`: proposes and reads keys of the write-once register.
 
 #include <span>
 #include <string>
 
 namespace quorate {
 
-/// Exit codes: 0 done, 1 no answer or nothing is decided, 2 wrong flags, 3 another value was decided.
+/// Exit codes: 0 success, 1 no response or no value decided, 2 usage error, 3 another value was decided.
 [[nodiscard]] int paxos_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

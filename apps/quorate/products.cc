@@ -4,11 +4,11 @@
 
 #include "base/text.h"
 #include "etcd/hosting/product.h"
-#include "ui/command.h"
 #include "ranges/hosting/product.h"
 #include "register/hosting/product.h"
 #include "server/command_line/usage.h"
 #include "server/serve.h"
+#include "ui/command.h"
 #include "zookeeper/hosting/product.h"
 
 namespace quorate {
@@ -26,19 +26,20 @@ std::string value_of_server_flag(const server::Flag& flag) {
 Usage usage_of_serve(const server::Program& program) {
   Usage usage{
       .name = "quorate serve",
-      .summary = "one member of a cluster, with the APIs of etcd, ZooKeeper and TiKV",
+      .summary = "run a cluster member that serves the etcd, ZooKeeper and TiKV APIs",
       .notes =
-          "Without flags it is a cluster of one on localhost:2379, with its data in default.quorate/. The program "
-          "`etcd` is this command. With `--zookeeper-config` it takes the place of a ZooKeeper server.\n"
-          "Each flag is also a variable, such as `ETCD_DATA_DIR`, and a key of the configuration file. "
-          "`--help-all` also lists the flags of etcd that have no effect or are refused.\n"
-          "The Debian package starts a member with the settings in /etc/default/quorate. Its data is in "
+          "Without flags, it runs a single-member cluster on localhost:2379 and stores its data in default.quorate/. "
+          "The `etcd` binary is an alias for this command. With `--zookeeper-config`, it replaces a ZooKeeper "
+          "server.\n"
+          "Each flag can also be set as an environment variable, such as `ETCD_DATA_DIR`, or in the configuration "
+          "file. `--help-all` also lists the etcd flags that are ignored or refused.\n"
+          "The Debian package starts a member with the settings in /etc/default/quorate, and stores its data in "
           "/var/lib/quorate.\n"
-          "The exit code is 0 after an orderly stop, 1 if the member cannot go on, and 2 for wrong flags.",
+          "The exit code is 0 after a graceful stop, 1 if the member cannot continue, and 2 for invalid flags.",
       .flags = {{.name = "--config-file",
                  .value = "FILE",
-                 .description = "YAML file with flags as keys; all other flags and variables are then ignored"},
-                {.name = "--help-all", .description = "every flag with its default"}}};
+                 .description = "path to a YAML configuration file; if set, all other flags and variables are ignored"},
+                {.name = "--help-all", .description = "list all flags with their defaults"}}};
   server::ServerOptions options;
   for (const server::Flag& flag : server::flags_of_program(program, options)) {
     if (flag.effect == server::FlagEffect::supported) {
@@ -84,17 +85,18 @@ int serve_command(std::span<const std::string> arguments, std::string_view data_
       .variable_prefix = "ETCD_",
       .data_suffix = data_suffix,
       .help_head =
-          "quorate serve: one member of a cluster, with the APIs of etcd, ZooKeeper and TiKV\n\n"
-          "Without flags: a cluster of one on localhost:2379, data in default.quorate/.\n"
-          "Flags, ETCD_* variables and the YAML file (--config-file) are etcd's.\n\n",
+          "quorate serve: run a cluster member that serves the etcd, ZooKeeper and TiKV APIs\n\n"
+          "Without flags, it runs a single-member cluster on localhost:2379 with its data in default.quorate/.\n"
+          "It accepts etcd's flags, ETCD_* environment variables and YAML file (--config-file).\n\n",
       .help_foot =
-          "\nIn place of a ZooKeeper server: quorate serve --zookeeper-config=zoo.cfg\n"
-          "Three nodes on this machine, ready to try: quorate dev\n"};
+          "\n"
+          "To replace a ZooKeeper server: quorate serve --zookeeper-config=zoo.cfg\n"
+          "To try a local three-node cluster: quorate dev\n"};
   if (is_usage_query(arguments)) {
     return handle_usage_request(usage_of_serve(program), arguments);
   }
   if (const std::string command = correct_bare_file(arguments); !command.empty()) {
-    std::fprintf(stderr, "quorate: a configuration file needs its flag: %s\n", command.c_str());
+    std::fprintf(stderr, "quorate: pass the configuration file with its flag: %s\n", command.c_str());
     return 2;
   }
   return server::serve_main(program, arguments);

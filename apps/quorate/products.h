@@ -1,5 +1,5 @@
 #pragma once
-// The server of this program: the one place that lists its products.
+// Assembles the server. This is the only place that lists its products.
 
 #include <span>
 #include <string>
@@ -10,7 +10,7 @@ namespace quorate {
 /// `quorate serve`. `data_suffix`: see server::Program.
 [[nodiscard]] int serve_command(std::span<const std::string> arguments, std::string_view data_suffix);
 
-/// If `word` looks like the path of a configuration file, the command that starts a member with it. Otherwise empty.
+/// If `word` looks like a configuration file path, returns the command that starts a member with it; otherwise empty.
 [[nodiscard]] std::string serve_command_for_file(const std::string& word);
 
 }  // namespace quorate

@@ -7,14 +7,14 @@
 
 #include <unistd.h>
 
-#include "server/command_line/output.h"
 #include "server/command_line/executable_path.h"
+#include "server/command_line/output.h"
 
 namespace quorate {
 
 const char* const kNoSimulator =
-    "the simulator is a program of its own, quorate-sim, which is not beside this one; in a checkout, `./dev build "
-    "quorate-sim` builds it";
+    "the simulator is a separate binary, quorate-sim, which was not found next to this one; in a checkout, build it "
+    "with `./dev build quorate-sim`";
 
 std::string simulator_program() {
   const std::filesystem::path program = std::filesystem::path(executable_path()).replace_filename("quorate-sim");

@@ -1,5 +1,5 @@
 #pragma once
-// Starts the program quorate-sim, which has the simulator, the explorer and the Play page. It is a separate program, so
+// Starts quorate-sim, which contains the simulator, the model checker and the playground. It is a separate binary, so
 // that the server builds faster and operators install less.
 
 #include <span>
@@ -7,13 +7,13 @@
 
 namespace quorate {
 
-/// The path of quorate-sim beside this program. Empty if it is not there.
+/// The path of quorate-sim in the directory of this executable, or empty if it is missing.
 [[nodiscard]] std::string simulator_program();
 
 /// The error text for a missing quorate-sim.
 extern const char* const kNoSimulator;
 
-/// Replaces this process by quorate-sim. `words` begin with the command, as in "sim --runs 10". Returns an exit code
+/// Replaces this process with quorate-sim. `args` start with the command, as in "sim --runs 10". Returns an exit code
 /// only if quorate-sim cannot be started.
 [[nodiscard]] int run_simulator(std::span<const std::string> args);
 

@@ -24,7 +24,7 @@ int check_history_file(const std::string& path) {
   text << file.rdbuf();
   if (!file || std::filesystem::is_directory(path)) {
     std::fprintf(stderr, "quorate check-history: cannot read '%s': %s\n", path.c_str(),
-                 file ? "it is a folder" : std::strerror(errno));
+                 file ? "it is a directory" : std::strerror(errno));
     return 2;
   }
   const Result<sim::RecordedHistory> recorded = sim::parse_history(text.view());
@@ -39,8 +39,8 @@ int check_history_file(const std::string& path) {
     std::printf("VIOLATION %s\n", wrong.c_str());
     return 1;
   }
-  std::printf("clean: %zu operations, %zu revisions, %zu watches\n", history.operations.size(), history.changelog.size(),
-              history.watches.size());
+  std::printf("clean: %zu operations, %zu revisions, %zu watches\n", history.operations.size(),
+              history.changelog.size(), history.watches.size());
   return 0;
 }
 
@@ -49,8 +49,8 @@ int check_history_file(const std::string& path) {
 int check_history_command(std::span<const std::string> args) {
   std::string path;
   CLI::App app(
-      "checks a recorded history of what clients saw; the format is "
-      "docs/internals/formats/history.md",
+      "check a recorded client history for consistency violations; see docs/internals/formats/history.md for the "
+      "format",
       "quorate check-history");
   app.add_option("FILE", path, "the recorded history")->required();
   if (const std::optional<int> ended = parse_command_line(app, args)) {

@@ -1,5 +1,5 @@
 #pragma once
-// `quorate check-history FILE`: checks what clients of real processes saw, with the simulator's checkers.
+// `quorate check-history FILE`: runs the simulator's checkers on a client history recorded from real processes.
 
 #include <span>
 #include <string>

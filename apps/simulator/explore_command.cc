@@ -52,7 +52,7 @@ int run(const consensus::Protocol& protocol, explore::Bounds bounds, const std::
   const explore::Result result = explore::search(model, [&](const explore::Progress& now) {
     if (std::chrono::steady_clock::now() > due) {
       due += kProgressInterval;
-      std::fprintf(stderr, "%s%llu states, %llu waiting, depth %llu, %.0f s of CPU\n",
+      std::fprintf(stderr, "%s%llu states, %llu in the frontier, depth %llu, %.0f s of CPU\n",
                    now.shortens ? "found a violation, looking for the shortest: " : "", printable(now.states),
                    printable(now.frontier), printable(now.depth), cpu_seconds() - began);
     }
@@ -98,22 +98,23 @@ void add_options(CLI::App& app, Choices& choices) {
       ->type_name(value_of_flag("--consensus"))
       ->required();
   app.add_option("--bounds", choices.bounds,
-                 explore::names_of_bounds(true) + "; without a log " + explore::names_of_bounds(false))
+                 explore::names_of_bounds(true) + "; for protocols without a log: " + explore::names_of_bounds(false))
       ->type_name("NAME")
       ->capture_default_str();
   explore::Budget names;
   for (std::size_t i = 0; i < choices.budget.size(); ++i) {
-    app.add_option(budgets_of(names)[i].first, choices.budget[i], "how many, instead of what the bounds say")
+    app.add_option(budgets_of(names)[i].first, choices.budget[i], "override this count in the bounds")
         ->check(CLI::Range(0U, 15U));
   }
   app.add_option("--crashing", choices.crashing,
-                 "only this node (1, 2, ...) crashes: splits a search with one crash into one part per node");
+                 "crash only this node (1, 2, ...); splits a one-crash search into one part per node");
   app.add_option("--max-states", choices.max_states,
-                 "stop after so many states; if the search is not finished then, the exit code is 3");
-  app.add_option("--cpu-seconds", choices.cpu_limit, "stop after so many seconds of CPU; likewise")
+                 "stop after this many states; exits with 3 if the search is unfinished");
+  app.add_option("--cpu-seconds", choices.cpu_limit, "stop after this many CPU seconds; exits with 3 if unfinished")
       ->check(above_zero());
-  app.add_flag("--unreduced", choices.unreduced, "check equivalent schedules too: slower, to test the search itself");
-  app.add_option("--inject-bug", choices.injected_bug, "activate an injected bug (only in the build `injected-bugs`)")
+  app.add_flag("--unreduced", choices.unreduced,
+               "also check equivalent schedules; slower, for testing the model checker");
+  app.add_option("--inject-bug", choices.injected_bug, "activate an injected bug (only in the `injected-bugs` build)")
       ->envname("QUORATE_INJECTED_BUG");
 }
 
@@ -146,14 +147,14 @@ std::optional<explore::Bounds> chosen_bounds(const Choices& choices, const conse
 
 int explore_command(std::span<const std::string> arguments) {
   Choices choices;
-  CLI::App app("checks every schedule of a small cluster within bounds, on the real consensus code", "quorate explore");
+  CLI::App app("model-check every schedule of a small cluster, using the real consensus code", "quorate explore");
   add_options(app, choices);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
   const consensus::Protocol* protocol = protocols::find(choices.protocol);
   if (protocol == nullptr) {
-    std::fprintf(stderr, "quorate explore: %s: unknown protocol; there are %s\n", choices.protocol.c_str(),
+    std::fprintf(stderr, "quorate explore: %s: unknown protocol; available protocols: %s\n", choices.protocol.c_str(),
                  protocols::names().c_str());
     return 2;
   }

@@ -29,7 +29,7 @@ void send_to_parent(char what, std::string_view text) {
   std::fprintf(g_report_pipe, "%s\n", line.c_str());
 }
 
-/// Reports only the place of the assertion, because the values differ from run to run.
+/// Uses only the assertion's location as the checker, because its values differ from run to run.
 void on_assert_failed(std::string_view report) {
   const std::size_t line = report.find(':', report.find(':') + 1);
   send_to_parent(kChecker, report.substr(0, line));

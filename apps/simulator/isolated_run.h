@@ -1,6 +1,6 @@
 #pragma once
-// Runs the simulator in a process of its own. So the result is known even if the run ends in a failed assertion or a
-// signal, or does not end.
+// Runs the simulator in a child process, so that there is a result even if the run fails an assertion, crashes or
+// hangs.
 //
 // The calling process must have only one thread.
 
@@ -15,12 +15,12 @@ namespace quorate {
 struct IsolatedResult {
   std::string violation;      ///< empty: clean
   std::string checker;        ///< the checker that found the violation; equal values mean the same fault
-  sim::FaultSchedule faults;  ///< the faults that happened
+  sim::FaultSchedule faults;  ///< the faults that were injected
   double cpu_seconds = 0;
 };
 
-/// Stops the run after `cpu_limit` seconds of CPU. If `words` is not null, it describes the events of the run, and its
-/// `print` receives the lines.
+/// Stops the run after `cpu_limit` CPU seconds. If `printer` is not null, it formats the run's events, and its `print`
+/// receives the lines.
 [[nodiscard]] IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit,
                                           const sim::TimelinePrinter* printer = nullptr);
 

@@ -1,4 +1,4 @@
-// The program quorate-sim: the commands of `quorate` that need no cluster. `quorate sim` starts it.
+// The entry point of quorate-sim, which implements `quorate sim`, `quorate explore` and `quorate check-history`.
 
 #include <cstdio>
 #include <span>

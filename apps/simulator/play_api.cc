@@ -18,7 +18,7 @@ namespace quorate {
 namespace {
 
 constexpr std::size_t kMaxPlayBytes = 4U << 20;
-/// The most steps of a run. This limits the time and memory that a request needs.
+/// The maximum length of a run. This limits the time and memory that a request needs.
 constexpr std::uint64_t kMaxPlaySteps = 20'000;
 constexpr std::size_t kCachedRuns = 4;
 constexpr std::uint64_t kDefaultCount = 200;
@@ -55,7 +55,7 @@ std::string list_all() {
 
 }  // namespace
 
-/// A run that has been played up to the last step that the page asked for.
+/// A run that has been played up to the last requested step.
 class PlayHandler::Replay {
  public:
   Replay(std::string name, PlayLink link) : name_(std::move(name)), link_(std::move(link)) {
@@ -109,10 +109,10 @@ class PlayHandler::Replay {
 
   const std::string name_;
   const PlayLink link_;
-  std::unique_ptr<play::Playground> playground_;  ///< either this or the next one is null
+  std::unique_ptr<play::Playground> playground_;  ///< exactly one of this and service_ is set
   std::unique_ptr<play::ServicePlay> service_;
   std::uint64_t step_ = 0;   ///< the current step
-  std::size_t actions_ = 0;  ///< the number of actions carried out so far
+  std::size_t actions_ = 0;  ///< the number of actions performed so far
 };
 
 PlayHandler::PlayHandler() = default;

@@ -1,6 +1,6 @@
 #pragma once
-// The steps of a playground run as JSON, for the page of `quorate sim --serve`. The page can also run without
-// a server. A link describes a whole run, so no request depends on an earlier one.
+// Returns the steps of a playground run as JSON, for `quorate sim --serve` and for the WebAssembly build. A link
+// describes a whole run, so no request depends on an earlier one.
 
 #include <deque>
 #include <memory>
@@ -10,8 +10,8 @@
 
 namespace quorate {
 
-/// Answers the page's requests. A page fetches a run part by part, so the latest few runs are cached.
-/// Otherwise each part would need a replay of all earlier steps.
+/// Handles the playground's requests. The browser fetches a run in parts, so the latest few runs are cached. Otherwise
+/// each part would require replaying all earlier steps.
 class PlayHandler {
  public:
   PlayHandler();
@@ -19,13 +19,13 @@ class PlayHandler {
   PlayHandler(const PlayHandler&) = delete;
   PlayHandler& operator=(const PlayHandler&) = delete;
 
-  /// The question "scenarios" lists all protocols with their scenarios. "play/LINK?from=N&count=N" returns at most
-  /// `count` steps: the first has the full state, the others only the changes. Returns nothing if there is no such run.
+  /// The request "scenarios" lists all protocols with their scenarios. "play/LINK?from=N&count=N" returns at most
+  /// `count` steps: the first has the full state, the others only the changes. Returns nullopt if there is no such run.
   [[nodiscard]] std::optional<std::string> respond(std::string_view question);
 
  private:
   class Replay;
-  std::deque<std::unique_ptr<Replay>> latest_;  ///< the newest first
+  std::deque<std::unique_ptr<Replay>> latest_;  ///< newest first
 };
 
 }  // namespace quorate

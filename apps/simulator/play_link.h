@@ -1,5 +1,5 @@
 #pragma once
-// A link describes a whole run of the page: PROTOCOL/BEGIN/ACTIONS. BEGIN is a seed, SEED-NODES, or the name of a
+// A link describes a whole playground run: PROTOCOL/BEGIN/ACTIONS. BEGIN is a seed, SEED-NODES, or the name of a
 // scenario. "zab/lock" and "raft/ranges" run whole servers. ACTIONS are separated by commas:
 // "12:crash.n1,30:write.n2.x=1" crashes n1 after step 12.
 
@@ -30,7 +30,7 @@ struct PlayLink {
 
 inline constexpr std::size_t kMaxPlayActions = 500;
 
-/// Nothing if the link is invalid.
+/// Returns nullopt if the link is invalid.
 [[nodiscard]] std::optional<PlayLink> parse_play_link(std::string_view link);
 
 }  // namespace quorate

@@ -42,7 +42,7 @@ rpc::HttpResponse refusal(int status, std::string text) { return {.status = stat
 rpc::HttpResponse PlayServer::make_response(const rpc::HttpRequest& request) {
   const std::string host = posix::host_of(request.header("host"));
   if (host != "localhost" && host != host_ && !is_ip_address(host)) {
-    return refusal(403, "This page answers only to localhost, to IP addresses and to the host of --serve.");
+    return refusal(403, "The playground is served only for localhost, IP addresses and the host of --serve.");
   }
   if (request.method != "GET") {
     rpc::HttpResponse refused = refusal(405, "Only GET is served.");
@@ -55,13 +55,13 @@ rpc::HttpResponse PlayServer::make_response(const rpc::HttpRequest& request) {
   if (path == "/scenarios" || path.starts_with("/play/") || is_timeline) {
     const std::string_view site = request.header("sec-fetch-site");
     if (!site.empty() && site != "same-origin" && site != "none") {
-      return refusal(403, "Pages of other sites may not ask.");
+      return refusal(403, "Cross-site requests are not allowed.");
     }
     std::optional<std::string> response =
         is_timeline ? timeline_of_run(path.substr(kTimelinePath.size())) : plays_.respond(target.substr(1));
     return response ? rpc::HttpResponse{.content_type = is_timeline ? "text/plain" : "application/json; charset=utf-8",
-                                      .body = std::move(*response)}
-                  : refusal(404, "There is no such run.");
+                                        .body = std::move(*response)}
+                    : refusal(404, "There is no such run.");
   }
   return ui::file_response(page_files(), path.substr(path.rfind('/') + 1));
 }
@@ -89,7 +89,7 @@ int serve_play_ui(const std::string& address) {
     return print_error("quorate sim", "--serve " + address + ": " + listening.error().text);
   }
   const std::string bound_address = address.substr(0, address.rfind(':') + 1) + std::to_string(transport.last_port());
-  print_line("Play consensus: http://" + bound_address + "/ (end with Ctrl-C)");
+  print_line("Lessons and playground: http://" + bound_address + "/ (press Ctrl-C to stop)");
   std::fflush(stdout);
   g_loop = loop->get();
   for (const int signal : {SIGINT, SIGTERM}) {

@@ -1,10 +1,11 @@
 #pragma once
-// `quorate sim --serve`: the web page Play, and the runs that it shows. The page is compiled in (apps/simulator/page).
+// `quorate sim --serve`: serves the lessons, the playground and their runs. The files are embedded
+// (apps/simulator/page).
 //
-// Each answer depends only on the link in its request. Only this machine's own pages may send requests:
-// 1. only GET is accepted, and the steps and bytes of an answer are limited.
-// 2. the Host header must be an IP address, localhost or the host of --serve. This prevents DNS rebinding.
-// 3. pages of other sites cannot request runs. The page itself runs no inline code and calls no other host.
+// Each response depends only on the link in its request. Requests are restricted:
+//   1. Only GET is accepted, and the steps and bytes of a response are limited.
+//   2. The Host header must be an IP address, localhost or the host of --serve. This prevents DNS rebinding.
+//   3. Other sites cannot request runs. The playground itself runs no inline code and calls no other host.
 
 #include <memory>
 #include <string>
@@ -27,7 +28,7 @@ class PlayServer final : public rpc::HttpHandler {
   PlayHandler plays_;
 };
 
-/// Serves on "host:port" until the process is told to end. Returns the exit code.
+/// Serves on "host:port" until SIGINT or SIGTERM. Returns the exit code.
 [[nodiscard]] int serve_play_ui(const std::string& address);
 
 }  // namespace quorate

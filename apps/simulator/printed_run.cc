@@ -41,7 +41,7 @@ std::string summary_of(const sim::FaultSchedule& faults, const sim::RunResult& r
   return text + (result.was_restored ? "  a new cluster, restored from a backup, goes on from it\n" : "");
 }
 
-/// "seed 7, raft: 13408 events, ..., trace 0123456789abcdef". The trace is a hash of all that happened.
+/// "seed 7, raft: 13408 events, ..., trace 0123456789abcdef". The trace is a hash of all events.
 std::string result_line(const sim::RunSettings& settings, const sim::RunResult& result) {
   std::string line =
       "seed " + std::to_string(settings.seed) + ", " + std::string(settings.nodes.factory.protocol) + ": ";
@@ -70,13 +70,14 @@ sim::TimelinePrinter scenario_of(const consensus::Protocol& protocol, PrintLine 
           .print = std::move(print)};
 }
 
-bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool is_verbose, const PrintLine& print) {
+bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool is_verbose,
+               const PrintLine& print) {
   const sim::TimelinePrinter scenario = scenario_of(protocol, print);
   settings.scenario = is_verbose ? &scenario : nullptr;
   sim::FaultSchedule faults;
   settings.on_fault = [&faults](const sim::FaultEvent& fault) { faults.push_back(fault); };
   const sim::RunResult result = sim::run(settings);
-  // The other runs have printed their faults already.
+  // Runs of the other services have already printed their faults.
   if (is_verbose && (settings.services == sim::Services::etcd || settings.services == sim::Services::znode)) {
     print(summary_of(faults, result, protocol.keeps_log()));
   }

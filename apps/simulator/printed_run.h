@@ -1,5 +1,5 @@
 #pragma once
-// Prints one run of the simulator for `quorate sim --seed N`. With `--scenario` it also prints every event. Pure.
+// Prints one simulator run for `quorate sim --seed N`. With `--scenario`, also prints every event. No I/O.
 
 #include <optional>
 #include <string_view>
@@ -11,18 +11,18 @@ namespace quorate {
 
 using PrintLine = scenarios::SequenceDiagram::Print;
 
-/// Prints a run of the protocol line by line. Heartbeats are left out.
+/// Returns a printer for the protocol's timeline. Heartbeats are omitted.
 [[nodiscard]] sim::TimelinePrinter scenario_of(const consensus::Protocol& protocol, PrintLine print);
 
-/// Carries out the run and prints its result. With `tells`, first prints all events, the faults, and what was checked.
-/// Returns true if no rule was broken.
+/// Runs the simulation and prints its result. With `is_verbose`, first prints all events, the faults and the checks.
+/// Returns true if there was no violation.
 bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool is_verbose, const PrintLine& print);
 
 struct NamedRun {
   const consensus::Protocol* protocol = nullptr;
   std::uint64_t seed = 0;
 };
-/// Reads "PROTOCOL/SEED". Nothing if there is no such run.
+/// Parses "PROTOCOL/SEED". Returns nullopt if there is no such run.
 [[nodiscard]] std::optional<NamedRun> parse_run_name(std::string_view name);
 
 }  // namespace quorate

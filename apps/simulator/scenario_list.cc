@@ -45,7 +45,7 @@ int play_scenarios(std::string_view name_or_id, std::string_view protocol) {
   }
   std::erase_if(found, [](const auto& scenario) { return find_simulated(scenario.folder) == nullptr; });
   if (found.empty()) {
-    std::fprintf(stderr, "quorate sim: --scenario %.*s: no such scenario; `quorate sim --list` names them\n",
+    std::fprintf(stderr, "quorate sim: --scenario %.*s: no such scenario; see `quorate sim --list`\n",
                  static_cast<int>(name_or_id.size()), name_or_id.data());
     return 2;
   }
@@ -55,7 +55,7 @@ int play_scenarios(std::string_view name_or_id, std::string_view protocol) {
       print_line("==> " + std::string(scenario.name) + ", " + std::string(scenario.folder));
     }
     const std::string_view player = protocol.empty() ? scenario.folder : protocol;
-    good = scenarios::build_counterexample(*find_simulated(player), scenario, &print_line) && good;
+    good = scenarios::play_scenario(*find_simulated(player), scenario, &print_line) && good;
   }
   return good ? 0 : 1;
 }

@@ -1,5 +1,5 @@
 #pragma once
-// The named scenarios of `quorate sim`: lists and plays them.
+// Lists and plays the named scenarios of `quorate sim`.
 
 #include <string_view>
 
@@ -8,9 +8,8 @@ namespace quorate {
 /// Lists the scenarios of one protocol, or of all if `protocol` is empty. Returns exit code 0.
 int list_scenarios(std::string_view protocol);
 
-/// Plays every scenario with that name or scenario ID, of one protocol or of all. If only other protocols have the
-/// scenario, the cores of `protocol` play it. Exit codes: 0, 1 if something wrong happened, 2 if there is no such
-/// scenario.
+/// Plays every scenario with that name or ID, for one protocol or for all. If only other protocols have the scenario,
+/// it runs on the cores of `protocol`. Exit codes: 0 success, 1 a violation, 2 no such scenario.
 int play_scenarios(std::string_view name_or_id, std::string_view protocol);
 
 }  // namespace quorate

@@ -30,7 +30,7 @@ struct {
   double shrink_cpu_seconds = 0;
 } g_under_way;
 
-/// Called before a failed assertion ends the process. Prints how to repeat the run, and shrinks the run.
+/// Called before a failed assertion aborts the process. Prints how to reproduce the run, and shrinks it.
 void print_how_to_repeat(std::string_view /*report*/) {
   std::printf("VIOLATION assertion failed; repeat with: %s\n",
               repeat_command(g_under_way.settings, g_under_way.injected_bug).c_str());
@@ -40,7 +40,7 @@ void print_how_to_repeat(std::string_view /*report*/) {
   std::fflush(stdout);
 }
 
-/// One run. The same seed and flags print the same bytes.
+/// Runs one seed. The same seed and flags always produce the same output.
 int repeat_one(const SimOptions& options) {
   g_under_way.settings = settings_of(options.seed, options.overrides);
   return print_run(g_under_way.settings, *options.overrides.protocol, options.is_verbose, &print_line) ? 0 : 1;
@@ -71,7 +71,7 @@ int search(const SimOptions& options) {
     }
     if (std::chrono::steady_clock::now() > progress_due) {
       progress_due += kProgressInterval;
-      std::fprintf(stderr, "%llu of %llu runs, %.1f ms of CPU a run\n", static_cast<unsigned long long>(i + 1),
+      std::fprintf(stderr, "%llu of %llu runs, %.1f ms of CPU per run\n", static_cast<unsigned long long>(i + 1),
                    static_cast<unsigned long long>(options.runs),
                    1000 * (cpu_seconds() - cpu_began) / static_cast<double>(i + 1));
     }
@@ -91,7 +91,7 @@ int search(const SimOptions& options) {
   for (const std::string& what : missing) {
     std::printf("NOT CLEAN: %s\n", what.c_str());
   }
-  std::printf("%s: %s, %llu runs from seed %llu, %.1f ms of CPU a run, %s\n", missing.empty() ? "clean" : "NOT CLEAN",
+  std::printf("%s: %s, %llu runs from seed %llu, %.1f ms of CPU per run, %s\n", missing.empty() ? "clean" : "NOT CLEAN",
               std::string(options.overrides.protocol->name()).c_str(), static_cast<unsigned long long>(options.runs),
               static_cast<unsigned long long>(options.seed), per_run_ms, search.summary().c_str());
   return missing.empty() ? 0 : 1;
@@ -120,7 +120,7 @@ int sim_command(std::span<const std::string> arguments) {
   g_under_way.injected_bug = options->injected_bug;
   if (options->shrinks) {
     return shrink_and_print(settings_of(options->seed, options->overrides), options->shrink_cpu_seconds,
-                           options->injected_bug)
+                            options->injected_bug)
                ? 1
                : 0;
   }

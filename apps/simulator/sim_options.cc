@@ -25,7 +25,7 @@ using std::chrono::milliseconds;
 
 constexpr std::string_view kDefaultUiAddress = "127.0.0.1:7007";
 
-/// Such a run draws its other settings itself.
+/// A library run draws its remaining settings itself.
 sim::RunSettings library_settings(std::uint64_t seed, consensus::CoreFactory factory) {
   sim::RunSettings settings = sim::default_settings(seed, std::move(factory));
   settings.services = sim::Services::library;
@@ -58,82 +58,82 @@ void add_options(CLI::App& app, SimOptions& options) {
   for (const SimulatedService& service : kSimulatedServices) {
     names.emplace_back(service.name);
   }
-  app.add_option("--seed", options.seed, "the run's seed, or the first seed of a search")
+  app.add_option("--seed", options.seed, "seed of the run, or first seed of a search")
       ->capture_default_str()
       ->check(whole_number());
-  app.add_option("--runs", options.runs, "run so many seeds, one after the other, and print a summary")
+  app.add_option("--runs", options.runs, "run this many consecutive seeds, and print a summary")
       ->check(CLI::Range(1, 1'000'000'000));
-  app.add_option("--cpu-seconds", options.cpu_seconds, "stop the search after so many seconds of CPU (exit code 3)")
+  app.add_option("--cpu-seconds", options.cpu_seconds, "stop the search after this many CPU seconds (exit code 3)")
       ->check(above_zero());
-  add_consensus_flag(app, options.protocol, "the protocol")
+  add_consensus_flag(app, options.protocol, "consensus protocol")
       ->type_name(join(simulated_protocols(), "|", &consensus::Protocol::name));
   app.add_option("--service", options.service,
-                 "the clients' service: etcd, zookeeper, both with an operator who replaces servers, "
-                 "ranges, transactions over ranges, or library for machines of the C++ library")
+                 "service to simulate: etcd, zookeeper, both (with server replacements), ranges, transactions (over "
+                 "ranges), or library (state machines of the C++ library)")
       ->capture_default_str()
       ->transform([](const std::string& name) { return name == "znode" ? "zookeeper" : name; })
       ->check(CLI::IsMember(names));
-  app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the build `injected-bugs`)")
+  app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the `injected-bugs` build)")
       ->envname("QUORATE_INJECTED_BUG");
   app.add_flag("--list", options.list, "list the named scenarios");
   app.add_option("--scenario", options.scenario,
-                 "with a name or ID of --list: play that scenario; without: print what happens in the run")
+                 "play the scenario with this name or ID from --list; without a name, print the run's events")
       ->expected(0, 1)
       ->type_name("[NAME]");
-  app.add_option("--serve", options.serve, "serve the page Play, on which protocols and scenarios run step by step")
+  app.add_option("--serve", options.serve, "serve the lessons and the playground, which run protocols step by step")
       ->expected(0, 1)
       ->default_str(std::string(kDefaultUiAddress))
       ->type_name("[[HOST:]PORT]");
-  app.add_flag("--shrink", options.shrinks, "find the smallest run that fails like this seed, and print it");
+  app.add_flag("--shrink", options.shrinks, "find and print the smallest run that fails in the same way as this seed");
   app.add_option("--shrink-cpu-seconds", options.shrink_cpu_seconds,
-                 "seconds of CPU to make a failing run smaller; 0: leave it as it is")
+                 "CPU seconds to spend shrinking a failing run; 0 disables shrinking")
       ->capture_default_str();
   const auto reduced = [&](const char* name, auto& value, const char* what) {
-    CLI::Option* option = app.add_option(name, value, what)->group("A smaller run");
+    CLI::Option* option = app.add_option(name, value, what)->group("Run overrides");
     if constexpr (!std::is_same_v<std::remove_cvref_t<decltype(value)>, std::string>) {
       option->check(whole_number());
     }
     return option;
   };
-  reduced("--variant", options.overrides.variant, "another random order of events with the same settings and faults");
-  reduced("--nodes", options.overrides.nodes, "nodes (default 3, in some runs 5)");
-  reduced("--groups", options.overrides.groups, "consensus groups (default 3)");
-  reduced("--clients", options.overrides.clients, "clients");
-  reduced("--watchers", options.overrides.watchers, "watchers");
-  reduced("--safety-ms", options.overrides.safety_ms, "length of the phase with faults, in simulated milliseconds");
+  reduced("--variant", options.overrides.variant, "use a different event order with the same settings and faults");
+  reduced("--nodes", options.overrides.nodes, "number of nodes (default 3, in some runs 5)");
+  reduced("--groups", options.overrides.groups, "number of consensus groups (default 3)");
+  reduced("--clients", options.overrides.clients, "number of clients");
+  reduced("--watchers", options.overrides.watchers, "number of watchers");
+  reduced("--safety-ms", options.overrides.safety_ms, "duration of the fault phase, in simulated milliseconds");
   reduced("--mix", options.overrides.mix,
-          "what differs between nodes: only `versions`, only `flags`, or `none`; without this flag both")
+          "what differs between nodes: only `versions`, only `flags`, or `none`; by default both")
       ->type_name("versions|flags|none");
   reduced("--faults", options.overrides.faults,
-          "these faults instead of random ones: NAME@MS/NODE/DETAIL/..., separated by commas; or none")
+          "inject these faults instead of random ones: comma-separated NAME@MS/NODE/DETAIL/..., or none")
       ->type_name("FAULT,...");
 }
 
-/// Returns what is wrong with the values, or an empty text.
-std::string validate_name(const SimOptions& options) {
+/// Returns an error message, or an empty string if the options are valid.
+std::string validate_options(const SimOptions& options) {
   const RunOverrides& overrides = options.overrides;
   if (!options.protocol.empty() && find_simulated(options.protocol) == nullptr) {
-    return "--consensus " + options.protocol + ": unknown protocol; there are " +
-           protocols::names(simulated_protocols());
+    return "--consensus " + options.protocol +
+           ": unknown protocol; available protocols: " + protocols::names(simulated_protocols());
   }
   if (options.service != "etcd" && !options.protocol.empty() && !find_simulated(options.protocol)->keeps_log()) {
     return "--service " + options.service + " needs a protocol with a log; " + options.protocol + " has none";
   }
   if (options.service == "both" && (options.shrinks || !overrides.faults.empty() || overrides.nodes > 5U)) {
-    return "--service both begins with at most 5 nodes, and has neither --shrink nor --faults; --scenario prints its "
-           "run";
+    return "--service both starts with at most 5 nodes, and does not support --shrink or --faults; use --scenario to "
+           "print a run";
   }
   if (overrides.has_ranges() &&
       (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
        (!options.protocol.empty() && options.protocol != protocols::default_protocol().name()))) {
     return "--service " + options.service +
-           " has one protocol, and none of --shrink, --faults and --nodes; --scenario prints its run";
+           " supports only the default protocol, and not --shrink, --faults or --nodes; use --scenario to print a run";
   }
   if (overrides.services == sim::Services::library &&
       (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
        (!options.protocol.empty() && protocols::find(options.protocol) == nullptr))) {
-    return "--service library has only the protocols of a cluster, and none of --shrink, --faults and --nodes; "
-           "--scenario prints its run";
+    return "--service library supports only the server's protocols, and not --shrink, --faults or --nodes; use "
+           "--scenario to print a run";
   }
   if (overrides.nodes && (*overrides.nodes < 3 || *overrides.nodes > 9)) {
     return "--nodes " + std::to_string(*overrides.nodes) + ": must be 3 to 9";
@@ -169,7 +169,7 @@ std::string validate_name(const SimOptions& options) {
 
 std::optional<SimOptions> parse_sim_options(std::span<const std::string> arguments, int& exit_code) {
   SimOptions options;
-  CLI::App app("the deterministic simulator; the seed decides everything that happens in a run", "quorate sim");
+  CLI::App app("run the deterministic simulator; the seed determines everything in a run", "quorate sim");
   add_options(app, options);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     exit_code = *ended;
@@ -182,7 +182,7 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   options.serve = with_loopback_host(options.serve);
   options.overrides.services =
       std::ranges::find(kSimulatedServices, options.service, &SimulatedService::name)->services;
-  if (const std::string problem = validate_name(options); !problem.empty()) {
+  if (const std::string problem = validate_options(options); !problem.empty()) {
     std::fprintf(stderr, "quorate sim: %s\n", problem.c_str());
     exit_code = 2;
     return std::nullopt;

@@ -40,16 +40,16 @@ struct SimOptions {
   bool list = false;
   bool is_verbose = false;
   std::string scenario;
-  std::string serve;  ///< "host:port" of the page; empty: not given
+  std::string serve;  ///< "host:port" of the playground; empty: not given
   bool shrinks = false;
   double shrink_cpu_seconds = 20;
   RunOverrides overrides;
 };
 
-/// Returns nothing if the process must exit with `exit_code`. Any error has then been printed.
+/// Returns nullopt if the process must exit with `exit_code`. Any error has already been printed.
 [[nodiscard]] std::optional<SimOptions> parse_sim_options(std::span<const std::string> arguments, int& exit_code);
 
-/// The run of `seed`. The overrides' faults were checked by parse_sim_options().
+/// The settings for `seed`. The faults in `overrides` must have been validated by parse_sim_options().
 [[nodiscard]] sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides);
 
 /// The command that repeats the run exactly.

@@ -14,12 +14,12 @@
 namespace quorate {
 namespace {
 
-constexpr double kRunCpuSeconds = 10;  // limit for one run; a usual run takes a few hundredths of a second
+constexpr double kRunCpuSeconds = 10;  // limit for one run; a typical run takes tens of milliseconds
 constexpr std::size_t kScenarioLines = 120;
 
 unsigned long long count(std::size_t value) { return value; }
 
-/// Prints the last lines of the scenario, which end with the violation.
+/// Prints the last lines of the timeline, which end with the violation.
 void print_end(const sim::RunSettings& settings, const std::string& command) {
   std::deque<std::string> lines;
   std::size_t total = 0;
@@ -46,7 +46,7 @@ void print_end(const sim::RunSettings& settings, const std::string& command) {
 bool shrink_and_print(sim::RunSettings failing, double cpu_seconds, const std::string& injected_bug) {
   const IsolatedResult whole = run_isolated(failing, kRunCpuSeconds);
   if (whole.violation.empty()) {
-    std::puts("clean: there is nothing to make smaller");
+    std::puts("clean: there is nothing to shrink");
     return false;
   }
   double spent = whole.cpu_seconds;
@@ -62,7 +62,7 @@ bool shrink_and_print(sim::RunSettings failing, double cpu_seconds, const std::s
   };
   failing.faults = whole.faults;
   if (!fails(failing)) {
-    std::puts("not made smaller: the same faults, given as a list, do not end in the same violation");
+    std::puts("cannot shrink: replaying the same faults as a list does not reproduce the violation");
     return true;
   }
   const sim::RunSettings min = sim::shrink(failing, fails);
@@ -70,7 +70,7 @@ bool shrink_and_print(sim::RunSettings failing, double cpu_seconds, const std::s
   std::printf(
       "%s with %llu runs and %.1f s of CPU: %llu of %llu faults, %u of %u groups, %u of %u clients, "
       "%u of %u watchers, %lld of %lld ms\nrepeat with: %s\n",
-      spent > cpu_seconds ? "made smaller until the time was over," : "made as small as possible,", count(runs), spent,
+      spent > cpu_seconds ? "partly shrunk (time limit)" : "fully shrunk", count(runs), spent,
       count(min.faults->size()), count(failing.faults->size()), min.nodes.group_count, failing.nodes.group_count,
       min.workload.clients, failing.workload.clients, min.watchers, failing.watchers,
       static_cast<long long>(min.safety_phase / std::chrono::milliseconds(1)),

@@ -64,12 +64,13 @@ std::string content_of(const consensus::Entry& entry) {
   return words.substr(words.find(' ') + 1);
 }
 
-/// The state that a node's committed commands lead to. "x=1" and "x<-1" set x; any other command sets the key "".
+/// The state produced by a node's committed commands. "x=1" and "x<-1" set x; any other command sets the key "".
 std::string values_json(const scenarios::Cluster& cluster, NodeId node, LogIndex commit) {
   const auto& log = cluster.written(node).log;
   std::map<std::string_view, std::string_view> values;
   for (const auto& [index, committed] : cluster.committed()) {
-    // The entries of a snapshot are in no log. Without consensus, a node's own entry may differ from the committed one.
+    // Entries covered by a snapshot are not in the log. Without consensus, a node's entry may differ from the committed
+    // one.
     const consensus::Entry& entry = log.contains(index) ? log.at(index) : committed;
     if (index <= commit && entry.kind == consensus::EntryKind::command) {
       const std::string_view command = entry.payload.view();
@@ -156,8 +157,7 @@ bool StepWriter::add_if_new(json::Object& object, const std::string& name, std::
   return true;
 }
 
-/// Adds the node if it has changed. Its memory and its disk make up most of the text, so an unchanged one is left
-/// out.
+/// Adds the node if it has changed. Its memory and disk make up most of the text, so each is omitted if unchanged.
 void StepWriter::add_node(json::Object& nodes, NodeId node) {
   const scenarios::Cluster& cluster = playground_.cluster();
   const std::string name = digits(node.value());

@@ -1,7 +1,7 @@
 #pragma once
-// Describes the steps of a playground as JSON, each as its difference from the one before. page/runs/run.js reads them.
+// Encodes the steps of a playground run as JSON, each as a diff from the previous one. page/runs/run.js reads them.
 //
-// Owned by one answer to the page.
+// Used for one response.
 
 #include <cstdint>
 #include <map>
@@ -17,11 +17,11 @@ class StepWriter {
  public:
   explicit StepWriter(const play::Playground& playground) : playground_(playground) {}
 
-  /// The playground's last step. The first call describes the whole state.
+  /// Encodes the playground's latest step. The first call encodes the whole state.
   [[nodiscard]] std::string describe(std::uint64_t number_of_step);
 
  private:
-  /// True if `value` differs from the last one at this place.
+  /// Adds `value` and returns true if it differs from the previous value for this `place` and `name`.
   bool add_if_new(json::Object& object, const std::string& name, std::string value, const std::string& place = "");
   void add_node(json::Object& nodes, NodeId node);
   void add_flights(json::Object& object);

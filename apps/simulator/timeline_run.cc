@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kMaxTimelineBytes = 8U << 20;
 constexpr auto kTimelineTimeout = std::chrono::seconds(20);
 
-/// Reads until the end of the pipe, the limit, or the time-out.
+/// Reads until end of file, the size limit or the timeout.
 std::string read_output(int pipe) {
   const auto deadline = std::chrono::steady_clock::now() + kTimelineTimeout;
   std::string text;
@@ -59,8 +59,8 @@ std::optional<std::string> timeline_of_run(std::string_view run) {
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, writing.get(), STDOUT_FILENO);
   std::array<std::string, 7> args = {
-      executable_path(), "sim", "--consensus", std::string(named->protocol->name()), "--seed", std::to_string(named->seed),
-      "--scenario"};
+      executable_path(),           "sim",       "--consensus", std::string(named->protocol->name()), "--seed",
+      std::to_string(named->seed), "--scenario"};
   std::array<char*, args.size() + 1> arguments{};
   std::ranges::transform(args, arguments.begin(), [](std::string& word) { return word.data(); });
   pid_t child = 0;
@@ -71,7 +71,7 @@ std::optional<std::string> timeline_of_run(std::string_view run) {
   }
   writing = posix::Descriptor(-1);  // now only the child has the pipe open, so the text ends when it exits
   std::string text = read_output(reading.get());
-  ::kill(child, SIGKILL);  // the child has exited already, or its output is cut off
+  ::kill(child, SIGKILL);  // the child has already exited, or its output was truncated
   ::waitpid(child, nullptr, 0);
   return text;
 }

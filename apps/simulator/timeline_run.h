@@ -1,8 +1,8 @@
 #pragma once
-// Returns the output of `quorate sim --seed N --scenario`, for the page.
+// Returns the output of `quorate sim --seed N --scenario`, for the playground.
 //
-// The simulator runs in a process of its own: a run may end in a failed assertion, which must not end the page's
-// server. The caller waits for it, usually less than a second.
+// The simulator runs in a child process, because a failed assertion must not abort the playground server. The caller
+// blocks, usually for less than a second.
 
 #include <optional>
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace quorate {
 
-/// `run` is PROTOCOL/SEED. Returns nothing if there is no such run. The text is cut off at a size or time limit.
+/// `run` is PROTOCOL/SEED. Returns nullopt if there is no such run. The text is truncated at a size or time limit.
 [[nodiscard]] std::optional<std::string> timeline_of_run(std::string_view run);
 
 }  // namespace quorate

@@ -1,4 +1,4 @@
-# A project of its own: copy this folder, and build it against an installed Quorate.
+# A standalone project: copy this folder, and build it against an installed Quorate.
 cmake_minimum_required(VERSION 3.16)
 project(counter LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)

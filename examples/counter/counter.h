@@ -1,5 +1,5 @@
 #pragma once
-// A machine in memory: a number, and commands that add to it.
+// An in-memory state machine: a number, and commands that add to it.
 
 #include <cstdlib>
 #include <string>

@@ -1,4 +1,4 @@
-# A project of its own: copy this folder, and build it against an installed Quorate.
+# A standalone project: copy this folder, and build it against an installed Quorate.
 # On Debian it needs libsqlite3-dev, libcpp-httplib-dev and pkgconf.
 cmake_minimum_required(VERSION 3.16)
 project(queue LANGUAGES CXX)

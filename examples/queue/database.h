@@ -1,5 +1,5 @@
 #pragma once
-// A small wrapper of SQLite. Each failure throws, and Quorate then stops the group on this member.
+// A small wrapper around SQLite. Each failure throws, and Quorate then stops the group on this member.
 
 #include <filesystem>
 #include <initializer_list>

@@ -1,4 +1,4 @@
-// The work queue's program: one member with an HTTP front end on 127.0.0.1. README.md shows its use.
+// The work queue's program: one member with an HTTP frontend on 127.0.0.1. README.md shows its use.
 
 #include <chrono>
 #include <iostream>
@@ -44,7 +44,7 @@ void respond(Response& response, const quorate::Result<void>& result) {
   if (!result) fail(response, result.error());
 }
 
-/// With the headers Session and Number, the client may repeat the request on any member.
+/// With the headers Session and Number, the client may retry the request on any member.
 quorate::Result<std::string> submit(const quorate::Group<Queue>& queue, const Request& request, std::string command) {
   if (!request.has_header("Session")) return queue.submit(std::move(command)).get();
   const quorate::Once once{request.get_header_value<std::uint64_t>("Session"),

@@ -1,12 +1,12 @@
 #pragma once
-// A machine on disk: a work queue in SQLite.
+// An on-disk state machine: a work queue in SQLite.
 //
 //   add TEXT    adds a job. The reply is its id.
 //   take        leases the oldest free job. The reply is its id and text, or empty. The job is free again after 30 s.
 //   finish ID   removes a job. The reply is its id, or empty if there is no such job.
 //
-// One transaction is always open, and only commit() ends it. So after a crash the file is as at the last commit, and
-// Quorate applies the later commands again.
+// One transaction is always open, and only commit() ends it. So after a crash the file has the state of the last
+// commit, and Quorate applies the later commands again.
 
 #include <chrono>
 #include <cstdint>
@@ -20,7 +20,7 @@
 class Queue {
  public:
   explicit Queue(const quorate::Path& directory) : file_(directory / "queue.db"), database_(file_) {
-    database_.run("PRAGMA synchronous = EXTRA");  // with less, a power loss can undo a commit
+    database_.run("PRAGMA synchronous = EXTRA");  // at a lower level, a power loss can undo a commit
     database_.run("BEGIN");
     database_.run("CREATE TABLE IF NOT EXISTS jobs(id INTEGER PRIMARY KEY, text TEXT, free_at_ms INTEGER)");
     database_.run("CREATE TABLE IF NOT EXISTS committed(only INTEGER PRIMARY KEY, step INTEGER)");
@@ -37,7 +37,7 @@ class Queue {
     if (verb == "add ")
       return database_.run("INSERT INTO jobs VALUES(?, ?, 0) RETURNING id", {std::to_string(step.index), rest});
     if (verb == "finish ") return database_.run("DELETE FROM jobs WHERE id = ? RETURNING id", {rest});
-    // The time is that of the step. SQLite's own clock would differ between the members.
+    // Use the step's time: SQLite's own clock would differ between the members.
     const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(step.time.time_since_epoch());
     return database_.run(
         "UPDATE jobs SET free_at_ms = ?1 + 30000 WHERE id = (SELECT min(id) FROM jobs WHERE free_at_ms <= ?1) "

@@ -1,5 +1,5 @@
 #pragma once
-// One replicated machine. Every call works on any member and from any thread, and returns at once.
+// A handle to one replicated state machine. Every call is asynchronous, and works on any member and from any thread.
 
 #include <cstdint>
 #include <functional>
@@ -9,24 +9,25 @@
 #include <type_traits>
 #include <utility>
 
-#include "quorate/state_machine.h"
 #include "quorate/pending.h"
 #include "quorate/result.h"
+#include "quorate/state_machine.h"
 #include "quorate/status.h"
 
 namespace quorate::v1 {
 
-/// Names one command of a session, so that it is applied only once, however often and wherever it is submitted.
+/// Identifies one command of a session, so that it is applied only once, even if it is retried on any member.
 struct Once {
   /// From Group::open_session.
   std::uint64_t session = 0;
-  /// You number the commands of a session, from 1. It remembers the replies for the highest number and the 63 below.
+  /// The command's sequence number, which you assign, starting at 1. A session remembers the replies for its highest
+  /// number and the 63 numbers below it.
   std::uint64_t number = 0;
 };
 
 namespace detail {
 
-// A read. On the machine's thread, the library calls run() or fail(), once. If run() throws, it calls fail() after it.
+// A read. The library calls run() or fail() once, on the state machine thread. If run() throws, it then calls fail().
 class Query {
  public:
   virtual ~Query() = default;
@@ -42,7 +43,9 @@ class QueryOf final : public Query {
 
   QueryOf(Function function, std::shared_ptr<Promise<Value>> promise)
       : function_(std::move(function)), promise_(std::move(promise)) {}
-  void run(const void* state_machine) override { promise_->set(std::invoke(function_, *static_cast<const M*>(state_machine))); }
+  void run(const void* state_machine) override {
+    promise_->set(std::invoke(function_, *static_cast<const M*>(state_machine)));
+  }
   void fail(Error error) override { promise_->set(std::move(error)); }
 
  private:
@@ -50,7 +53,7 @@ class QueryOf final : public Query {
   std::shared_ptr<Promise<Value>> promise_;
 };
 
-// A group without the type of its machine.
+// A type-erased group.
 class AnyGroup {
  public:
   virtual ~AnyGroup() = default;
@@ -66,50 +69,53 @@ class AnyGroup {
 
 }  // namespace detail
 
-/// A handle of one replicated machine of class `M`. Copies are cheap, and share the group. All functions may be called
-/// from any thread, on any member. After the node has closed, they fail with `stopped`.
+/// A handle to one replicated state machine of class `M`. Copies are cheap, and share the group. All functions may be
+/// called from any thread, on any member. After the node has closed, they fail with `stopped`.
 template <class M>
 class Group {
  public:
   explicit Group(std::shared_ptr<detail::AnyGroup> group) : group_(std::move(group)) {}
 
-  /// Applies `command` on all members. The result is the machine's reply. It comes when the command is durable on a
-  /// majority and applied on this member. Commands that are in flight together may be applied in any order.
+  /// Applies `command` on all members. The result is the state machine's reply. It is available when the command is
+  /// durable on a majority and applied on this member. Concurrent commands may be applied in any order.
   /// Errors: `not_done`, `unknown`, `refused`, `stopped`.
   Pending<std::string> submit(std::string command) const { return group_->submit(std::move(command), std::nullopt); }
 
-  /// The same, but exactly once. A repetition, on any member and also after restarts, gets the first reply.
-  /// A further error: `session_expired`.
+  /// Like `submit` above, but with exactly-once semantics. A retry gets the original reply, on any member and even
+  /// after restarts.
+  /// Additional error: `session_expired`.
   Pending<std::string> submit(std::string command, Once once) const { return group_->submit(std::move(command), once); }
 
-  /// A linearizable read: `function(const M&)` sees every command that was answered before this call, on any member.
-  /// It runs on the machine's thread, and the result is what it returns. It must not return a reference into the
-  /// machine. Errors: `not_done`, `stopped`, and `refused` if the function throws.
+  /// A linearizable read: `function(const M&)` sees every command that completed before this call, on any member.
+  /// It runs on the state machine thread, and its return value is the result. It must not return a reference into the
+  /// state machine. Errors: `not_done`, `stopped`, and `refused` if the function throws.
   template <class Function>
   [[nodiscard]] auto read(Function function) const {
     return run_query(std::move(function), true);
   }
 
-  /// Like `read`, but asks no other member. So it also works without a majority, and the state may be old.
+  /// Like `read`, but uses only this member's state. It also works without a majority, and the state may be stale.
   template <class Function>
   [[nodiscard]] auto read_local(Function function) const {
     return run_query(std::move(function), false);
   }
 
-  /// Opens a session, and gives its id for Once::session. It is valid on all members. See Options::session_timeout.
+  /// Opens a session, and returns its id for Once::session. It is valid on all members. See Options::session_timeout.
   [[nodiscard]] Pending<std::uint64_t> open_session() const { return group_->open_session(); }
 
-  /// Ends a session now, and frees its replies. It succeeds also if the session has ended before.
+  /// Closes a session and frees its replies. Also succeeds if the session has already ended.
   Pending<void> close_session(std::uint64_t session) const { return group_->close_session(session); }
 
-  /// Makes the member with this name the leader. The result comes when it leads. `refused`: it is not a voter.
+  /// Transfers leadership to the member with this name. Completes when that member is the leader. Fails with `refused`
+  /// if it is not a voter.
   Pending<void> transfer_leadership(std::string member) const { return group_->transfer_leadership(std::move(member)); }
 
-  /// Writes the state, with its sessions, into a new file for Node::restore. The state has every command that was
-  /// answered before this call. The result is the Step::index of its last command. `io`: the file cannot be written.
+  /// Writes the state, with its sessions, into a new file for Node::restore. The backup includes every command that
+  /// completed before this call. The result is the Step::index of its last command. Fails with `io` if the file cannot
+  /// be written.
   Pending<std::uint64_t> backup(Path file) const { return group_->backup(std::move(file)); }
 
-  /// This member's present view. It waits neither for the machine nor for another member.
+  /// This member's current view of the group. Does not wait for the state machine or for other members.
   [[nodiscard]] GroupStatus status() const { return group_->status(); }
 
  private:

@@ -1,4 +1,4 @@
 #pragma once
-// The former name of state_machine.h. It stays, so that existing programs compile.
+// The former name of state_machine.h. Kept for backward compatibility.
 
 #include "quorate/state_machine.h"

@@ -1,5 +1,5 @@
 #pragma once
-// One member of a cluster, inside your program. This header includes all others, except simulate.h.
+// One member of a cluster, embedded in your program. This header includes all others, except simulate.h.
 
 #include <map>
 #include <memory>
@@ -7,25 +7,26 @@
 #include <utility>
 
 #include "quorate/group.h"
-#include "quorate/state_machine.h"
 #include "quorate/options.h"
 #include "quorate/pending.h"
 #include "quorate/result.h"
+#include "quorate/state_machine.h"
 #include "quorate/status.h"
 
 namespace quorate::v1 {
 
-/// One member of a cluster. It has one log and one port for all its groups, and threads of its own. A process may have
-/// several nodes. All functions may be called from any thread.
+/// One member of a cluster. It has one log and one port for all its groups, and runs its own threads. A process may
+/// have several nodes. All functions may be called from any thread.
 class Node {
  public:
-  /// Recovers the directory, and listens for the other members. It does not wait for them. But with an empty directory
-  /// it asks them once whether it has run before, and with Options::join until it is added. Errors: `refused` for a
-  /// wrong option, a lost directory or that of another member, `io`, and `not_done` if no member let it join in time.
+  /// Recovers the data directory and listens for the other members, without waiting for them. With an empty directory,
+  /// it first asks them once whether this member has run before; with Options::join, it waits until the member is
+  /// added. Errors: `refused` for an invalid option, a lost directory or another member's directory; `io`; `not_done`
+  /// if the member could not join in time.
   static Result<Node> open(const Options& options);
 
   /// Prepares the empty directory of a member of a **new** cluster from files of Group::backup, one for each group.
-  /// Call it on all first members with the same files, and then `open`. Errors: `refused`, `io`.
+  /// Call it on all initial members with the same files, and then `open`. Errors: `refused`, `io`.
   static Result<void> restore(const Options& options, const std::map<GroupNumber, Path>& backups);
 
   /// Afterwards `other` may only be closed, assigned to or destroyed.
@@ -34,12 +35,12 @@ class Node {
   /// Closes the node.
   ~Node();
 
-  /// Starts this member's replica of a group, with a machine of class `M`, and waits until its saved state is loaded.
-  /// A group that is new on this member first needs a majority. Then this call returns at once, the group's calls
-  /// wait, and GroupStatus::stopped shows an error of the machine.
-  /// Every member opens each group, at each start. The constructor of `M` gets copies of `arguments`; for a machine on
-  /// disk, after its directory. Not inside a machine or a callback.
-  /// Errors: `refused` if the group is open already or has another kind of machine, `stopped`, `io`.
+  /// Starts this member's replica of a group, with a state machine of class `M`, and waits until its snapshot is
+  /// loaded. A group that is new on this member first needs a majority. In that case this call returns immediately, the
+  /// group's calls wait, and GroupStatus::stopped reports any error of the state machine.
+  /// Every member must open each group at each start. The constructor of `M` receives copies of `arguments`, preceded
+  /// by the directory for an on-disk state machine. Do not call this from a state machine or a callback.
+  /// Errors: `refused` if the group is already open or has another kind of state machine, `stopped`, `io`.
   template <class M, class... Arguments>
   Result<Group<M>> group(GroupNumber number, Arguments... arguments) {
     auto opened = open_group(number, detail::state_machine_type<M>(std::move(arguments)...));
@@ -47,27 +48,27 @@ class Node {
     return Group<M>(std::move(*opened));
   }
 
-  /// Adds a member to the cluster. Then start it with Options::join. It gets its vote when it has caught up.
-  /// It succeeds also if the cluster has this member already. Errors: `refused`, `not_done`, `unknown`, `stopped`.
+  /// Adds a member to the cluster. Then start it with Options::join. It becomes a voter when it has caught up.
+  /// Also succeeds if the member already exists. Errors: `refused`, `not_done`, `unknown`, `stopped`.
   Pending<void> add_member(Member member) const;
 
-  /// Removes the member with this name, whose node then stops. It succeeds also if there is no such member.
+  /// Removes the member with this name, whose node then stops. Also succeeds if there is no such member.
   /// Errors: `not_done` while a group would lose its majority, `refused`, `unknown`, `stopped`.
   Pending<void> remove_member(std::string name) const;
 
-  /// Succeeds if all groups keep a majority and their data without this member now. It asks their leaders anew.
-  /// Stop one member at a time. Errors: `not_done` with the reason, `stopped`.
+  /// Succeeds if all groups would keep a majority and their data if the named member stopped now. Each call queries the
+  /// groups' leaders. Stop one member at a time. Errors: `not_done` with the reason, `stopped`.
   Pending<void> can_stop(std::string name) const;
 
-  /// This member's present view. It waits neither for a machine nor for another member.
+  /// This member's current view of the cluster. Does not wait for a state machine or for other members.
   [[nodiscard]] NodeStatus status() const;
 
-  /// This member's metrics in the text format of Prometheus, for your own `/metrics`.
+  /// This member's metrics in the Prometheus text format, for your own `/metrics` endpoint.
   [[nodiscard]] std::string metrics() const;
 
-  /// Gives up leadership, ends all calls, destroys the machines, and waits for the threads. A second call does nothing.
-  /// Inside a machine or a callback it does not wait. A crash in place of it loses nothing. It never ends while a
-  /// callback repeats its call after `stopped`.
+  /// Transfers leadership, ends all pending calls, destroys the state machines, and joins the threads. A second call
+  /// does nothing. When called from a state machine or a callback, it does not wait. Crashing without calling it loses
+  /// no data. It never returns if a callback keeps retrying its call after `stopped`.
   void close();
 
  private:

@@ -1,5 +1,5 @@
 #pragma once
-// The result of a call that has begun. Wait for it, give it a callback, or await it in a coroutine.
+// The result of an asynchronous call. Wait for it, give it a callback, or await it in a coroutine.
 
 #include <condition_variable>
 #include <functional>
@@ -18,7 +18,7 @@ class Executor {
  public:
   virtual ~Executor() = default;
   [[nodiscard]] virtual bool is_current() const = 0;
-  // From any thread. After the node has closed, `work` runs at once on the calling thread.
+  // From any thread. After the node has closed, `work` runs immediately on the calling thread.
   virtual void post(std::function<void()> work) = 0;
 };
 
@@ -63,7 +63,8 @@ class Promise {
     std::unique_lock lock(mutex_);
     if (!result_) {
       if (is_library_thread()) {
-        return Error{ErrorCode::unknown, "get() cannot wait inside a machine or a callback: use then() or co_await"};
+        return Error{ErrorCode::unknown,
+                     "get() cannot wait inside a state machine or a callback: use then() or co_await"};
       }
       std::condition_variable waiter;
       waiter_ = &waiter;
@@ -89,9 +90,10 @@ class Promise {
 
 }  // namespace detail
 
-/// The result of a call that has begun. Take it once, on any thread, in one of three ways: `get()`, `then(callback)`
-/// or, in C++20, `co_await`. Dropping a Pending does not cancel the call.
-/// `get()` ends at the latest with the call's time-out or the node. The other two also wait for a busy machine.
+/// The result of an asynchronous call. Take it once, on any thread, in one of three ways: `get()`, `then(callback)` or,
+/// in C++20, `co_await`. Dropping a Pending does not cancel the call.
+/// `get()` returns at the latest when the call times out or the node stops. The other two also wait for a busy state
+/// machine.
 template <class T>
 class Pending {
  public:
@@ -99,15 +101,15 @@ class Pending {
   Pending(Pending&&) noexcept = default;
   Pending& operator=(Pending&&) noexcept = default;
 
-  /// Waits for the result. In a machine or a callback it does not wait, and fails with `unknown`.
+  /// Waits for the result. In a state machine or a callback it does not wait, and fails with `unknown`.
   Result<T> get() { return std::exchange(promise_, nullptr)->get(); }
 
-  /// Calls `callback` with the result. It runs on the thread of the group's machine, between two commands; for a call
-  /// of Node, on a thread of the node. After the node has closed, it runs on the calling thread. It may begin further
+  /// Calls `callback` with the result. It runs on the group's state machine thread, between two commands; for a call of
+  /// Node, on a thread of the node. After the node has closed, it runs on the calling thread. It may start further
   /// calls. It should be short, and must not throw.
   void then(std::function<void(Result<T>)> callback) { std::exchange(promise_, nullptr)->then(std::move(callback)); }
 
-  /// For `co_await`, which gives the Result. The coroutine goes on where a callback of `then` would run.
+  /// For `co_await`, which yields the Result. The coroutine resumes where a callback of `then` would run.
   [[nodiscard]] bool await_ready() const { return false; }
   template <class Coroutine>
   void await_suspend(Coroutine coroutine) {

@@ -7,7 +7,8 @@
 #include <variant>
 
 namespace quorate {
-/// Version 1 of the public interface. Write `quorate::Node`; the version keeps these names apart from those inside.
+/// Version 1 of the public interface. Write `quorate::Node`; the versioned namespace separates these names from
+/// internal ones.
 namespace v1 {}
 #ifndef QUORATE_INTERNAL
 using namespace v1;
@@ -18,20 +19,20 @@ namespace quorate::v1 {
 
 /// Why a call failed. For a command, the code also says whether it may have been applied.
 enum class ErrorCode {
-  not_done,         ///< It had no effect and never will: no leader in time, or too many calls wait. You may repeat it.
-  unknown,          ///< It may have been applied, or may be applied later. Repeat it only in a session.
-  refused,          ///< It had no effect, and repeating it will not help: a wrong argument, or `check` refused it.
+  not_done,         ///< It had no effect and never will: no leader in time, or overload. It is safe to retry.
+  unknown,          ///< It may have been applied, or may be applied later. Retry it only in a session.
+  refused,          ///< It had no effect, and a retry will not help: an invalid argument, or `check` refused it.
   session_expired,  ///< The session has ended, or has forgotten this number. An earlier attempt may have been applied.
   stopped,          ///< It had no effect, because the group or the node has stopped on this member. Try another member.
-  io,  ///< The operating system refused a file or a port, or data is damaged. Never the error of a command.
+  io,               ///< A file or socket operation failed, or data is corrupt. Never returned for a command.
 };
 
 /// A failure.
 struct Error {
-  ErrorCode code = ErrorCode::refused;  ///< For programs.
-  std::string text;                     ///< For people: what failed, the value and the limit.
+  ErrorCode code = ErrorCode::refused;  ///< The error category, for programs.
+  std::string text;                     ///< A readable message: what failed, the value and the limit.
 
-  /// True if the command may have been applied in spite of this error.
+  /// True if the command may have been applied despite this error.
   [[nodiscard]] bool may_be_applied() const { return code == ErrorCode::unknown || code == ErrorCode::session_expired; }
 };
 
@@ -50,7 +51,7 @@ class [[nodiscard]] Result {
 
   /// True for a success.
   explicit operator bool() const { return content_.index() == 0; }
-  /// The value. Only for a success.
+  /// The value. Requires a success.
   T& operator*() { return *std::get_if<0>(&content_); }
   const T& operator*() const { return *std::get_if<0>(&content_); }
   T* operator->() { return &**this; }
@@ -64,7 +65,7 @@ class [[nodiscard]] Result {
     if (!*this) detail::throw_error(error());
     return **this;
   }
-  /// The error. Only for a failure.
+  /// The error. Requires a failure.
   [[nodiscard]] const Error& error() const { return *std::get_if<1>(&content_); }
 
  private:
@@ -86,7 +87,7 @@ class [[nodiscard]] Result<void> {
   void value() const {
     if (error_) detail::throw_error(*error_);
   }
-  /// The error. Only for a failure.
+  /// The error. Requires a failure.
   [[nodiscard]] const Error& error() const { return *error_; }
 
  private:

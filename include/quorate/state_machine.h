@@ -1,22 +1,22 @@
 #pragma once
-/// A *machine* is your class with the replicated state. It needs no base class. Every member has one object of it, and
-/// applies the same commands in the same order. Its functions run one at a time, so it needs no locks. An exception
-/// from one of them stops the group on that member.
+/// A *state machine* is your class that holds the replicated state. It needs no base class. Every member has one
+/// instance of it, and applies the same commands in the same order. Its functions run one at a time, so it needs no
+/// locks. An exception from one of them stops the group on that member.
 ///
-/// A machine **in memory** has three functions:
+/// An **in-memory** state machine has three functions:
 ///
 ///     std::string apply(quorate::Step, std::string_view command);  // changes the state, and returns the reply
 ///     void save(std::ostream&) const;                              // writes the whole state
 ///     void load(std::istream&);                                    // reads it into a new object
 ///
-/// `save` pauses the commands. A large machine has `freeze` instead. It returns a function that writes the state of
-/// this moment on another thread, while commands go on:
+/// `save` blocks commands while it runs. A large state machine can implement `freeze` instead. It returns a function
+/// that writes a point-in-time snapshot on another thread, while commands continue:
 ///
 ///     std::function<void(std::ostream&)> freeze() const;
 ///
-/// A machine **on disk** keeps its files in a directory that it gets, and has four functions:
+/// An **on-disk** state machine keeps its files in the directory passed to its constructor, and has four functions:
 ///
-///     explicit Machine(const quorate::Path& directory);            // opens the state of the last commit
+///     explicit StateMachine(const quorate::Path& directory);       // opens the state of the last commit
 ///     std::string apply(quorate::Step, std::string_view command);
 ///     void commit(std::uint64_t index);                            // makes the state and `index` durable, atomically
 ///     std::uint64_t committed();                                   // the index of the last commit; 0: none
@@ -49,29 +49,29 @@ namespace quorate::v1 {
 /// The path of a file or a directory.
 using Path = std::filesystem::path;
 
-/// The facts that come with a command. They are equal on all members. Use them in place of clocks and random
-/// numbers.
+/// The metadata of a command, which is the same on all members. Use it instead of clocks and random numbers.
 struct Step {
-  /// Identifies the command in its group. It is above 0, rises with each command, and may have gaps.
+  /// Identifies the command in its group. It is above 0, increases with each command, and may have gaps.
   std::uint64_t index = 0;
-  /// The leader's wall clock when it logged the command. It never goes back.
+  /// The leader's wall clock when it logged the command. It never decreases.
   std::chrono::system_clock::time_point time{};
   /// 64 random bits, new for each command. They are not secret.
   std::uint64_t random = 0;
-  /// Behave as this version of your machine. It rises when all members run a higher version, and never falls.
+  /// Behave as this version of your state machine. It increases when all members run a higher version, and never
+  /// decreases.
   std::uint32_t version = 1;
 };
 
 namespace detail {
 
-// A machine without its type. Each function may throw what the machine throws.
+// A type-erased state machine. Each function may throw what the state machine throws.
 class AnyStateMachine {
  public:
   virtual ~AnyStateMachine() = default;
   [[nodiscard]] virtual const void* object() const = 0;
   virtual std::string apply(const Step& step, std::string_view command) = 0;
   virtual std::optional<std::string> digest() = 0;
-  // In memory. freeze() gives an empty function if the machine has only save().
+  // In memory. freeze() returns an empty function if the state machine has only save().
   virtual void save(std::ostream& out) = 0;
   virtual std::function<void(std::ostream&)> freeze() = 0;
   virtual void load(std::istream& in) = 0;
@@ -81,12 +81,12 @@ class AnyStateMachine {
   virtual void copy_to(const Path& directory) = 0;
 };
 
-// A class of machines.
+// Describes a state machine class.
 struct StateMachineType {
   bool is_on_disk = false;
   std::uint32_t version = 1;
   std::function<std::unique_ptr<AnyStateMachine>(const Path& directory)> make;  // in memory: ignores the directory
-  std::string (*check)(std::string_view command) = nullptr;                // may run on any thread
+  std::string (*check)(std::string_view command) = nullptr;                     // may run on any thread
 };
 
 // True if the expression Use<M> is valid.
@@ -122,12 +122,14 @@ inline constexpr bool is_on_disk = has<CopyTo, M> || (has<Commit, M> && !has<Loa
 template <class M>
 class Erased final : public AnyStateMachine {
   static constexpr bool kOnDisk = is_on_disk<M>;
-  static_assert(has<Apply, M>, "a machine needs: std::string apply(quorate::Step, std::string_view command)");
-  static_assert(kOnDisk || has<Save, M> || has<Freeze, M>, "a machine in memory needs: void save(std::ostream&) const");
-  static_assert(kOnDisk || has<Load, M>, "a machine in memory needs: void load(std::istream&)");
-  static_assert(!kOnDisk || has<Commit, M>, "a machine on disk needs: void commit(std::uint64_t index)");
-  static_assert(!kOnDisk || has<Committed, M>, "a machine on disk needs: std::uint64_t committed()");
-  static_assert(!kOnDisk || has<CopyTo, M>, "a machine on disk needs: void copy_to(const quorate::Path& directory)");
+  static_assert(has<Apply, M>, "a state machine needs: std::string apply(quorate::Step, std::string_view command)");
+  static_assert(kOnDisk || has<Save, M> || has<Freeze, M>,
+                "an in-memory state machine needs: void save(std::ostream&) const");
+  static_assert(kOnDisk || has<Load, M>, "an in-memory state machine needs: void load(std::istream&)");
+  static_assert(!kOnDisk || has<Commit, M>, "an on-disk state machine needs: void commit(std::uint64_t index)");
+  static_assert(!kOnDisk || has<Committed, M>, "an on-disk state machine needs: std::uint64_t committed()");
+  static_assert(!kOnDisk || has<CopyTo, M>,
+                "an on-disk state machine needs: void copy_to(const quorate::Path& directory)");
 
  public:
   template <class... Arguments>
@@ -170,13 +172,13 @@ class Erased final : public AnyStateMachine {
   M state_machine_;
 };
 
-// The constructor of M gets copies of `arguments`; on disk, after the directory.
+// The constructor of M receives copies of `arguments`, preceded by the directory if M is on disk.
 template <class M, class... Arguments>
 StateMachineType state_machine_type(Arguments... arguments) {
   StateMachineType type;
   type.is_on_disk = is_on_disk<M>;
   if constexpr (has<DeclaredVersion, M>) {
-    static_assert(M::version >= 1, "the versions of a machine begin with 1");
+    static_assert(M::version >= 1, "the version of a state machine must be at least 1");
     type.version = M::version;
   }
   if constexpr (has<Check, M>) {

@@ -1,5 +1,5 @@
 #pragma once
-// The view that one member has of its cluster and its groups at one moment.
+// One member's point-in-time view of its cluster and its groups.
 
 #include <cstdint>
 #include <optional>
@@ -15,11 +15,11 @@ namespace quorate::v1 {
 struct GroupStatus {
   GroupNumber number = 0;          ///< As given to Node::group.
   std::string leader;              ///< The leader's name. Empty: none is known.
-  bool is_leader = false;          ///< True if this member believes that it leads.
-  std::uint64_t term = 0;          ///< Rises with each election. A ballot in Multi-Paxos, an epoch in ZAB.
+  bool is_leader = false;          ///< True if this member believes that it is the leader.
+  std::uint64_t term = 0;          ///< Increases with each election. A ballot in Multi-Paxos, an epoch in ZAB.
   std::uint64_t applied = 0;       ///< The Step::index of the last command that this member has applied.
   std::uint32_t version = 1;       ///< The Step::version of the next command.
-  std::optional<Error> stopped{};  ///< Why the group has stopped on this member; none: it runs.
+  std::optional<Error> stopped{};  ///< Why the group has stopped on this member; unset while it runs.
 };
 
 /// A member, as this member sees it.
@@ -36,7 +36,8 @@ struct NodeStatus {
   bool is_ready = false;  ///< True once the cluster knows that this member runs, and it votes in every group.
   std::vector<MemberStatus> members;  ///< All members, this one included.
   std::vector<GroupStatus> groups;    ///< The groups that this node has opened, by number.
-  std::optional<Error> stopped{};  ///< Why the node has stopped, such as a failed disk or its removal; none: it runs.
+  /// Why the node has stopped, such as a disk failure or removal; unset while it runs.
+  std::optional<Error> stopped{};
 };
 
 }  // namespace quorate::v1

@@ -1,8 +1,8 @@
 #pragma once
-// Assertions that stay on in every build: a broken invariant stops the process with the state that broke it.
+// Assertions that are enabled in every build. A violated invariant prints the relevant state and aborts the process.
 //
-// QUORATE_ASSERT(condition, "what must hold", value...): values are integers, ids or text; they are
-// printed as they are, without formatting libraries, so that pure code may assert too.
+// QUORATE_ASSERT(condition, "what must hold", value...): the values are integers, ids or strings. They are printed
+// without a formatting library, so that pure code can assert too.
 
 #include <cstdint>
 #include <string_view>
@@ -12,7 +12,7 @@
 
 namespace quorate {
 
-/// One value of a failed assertion: a number or a text.
+/// A value printed by a failed assertion: a number or a string.
 struct AssertValue {
   std::string_view text;
   std::uint64_t number = 0;
@@ -34,7 +34,7 @@ struct AssertValue {
   AssertValue(const char* value) : text(value) {}       // NOLINT(google-explicit-constructor)
 };
 
-/// Called with the text of the failure before the process ends. The simulator uses it to report the failed run.
+/// Called with the failure message before the process aborts. The simulator uses it to report the failed run.
 using AssertHook = void (*)(std::string_view report);
 void set_assert_hook(AssertHook hook);
 

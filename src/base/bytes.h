@@ -2,7 +2,7 @@
 // Bytes: views, and immutable reference-counted buffers.
 //
 // A Buffer is a slice of a block that never changes once it is complete. The bytes of a request are copied once into a
-// block. Log, links and state machine then share it without another copy.
+// block. The log, the peer links and the state machine then share that block.
 //
 // Invariants: 1. the bytes of a Buffer never change. 2. a Buffer keeps its whole block alive.
 // Blocks may be released on any thread; a Buffer object itself is not shared between threads.
@@ -23,13 +23,13 @@ class Buffer {
  public:
   Buffer() = default;
 
-  /// Copies `bytes` into a block of its own.
+  /// Copies `bytes` into a new block.
   [[nodiscard]] static Buffer copy_of(ByteView bytes) { return concat({&bytes, 1}); }
 
-  /// Copies the parts, one after the other, into one block.
+  /// Concatenates the parts into a new block.
   [[nodiscard]] static Buffer concat(std::span<const ByteView> parts);
 
-  /// Takes over the string's bytes without copying them.
+  /// Takes ownership of the string's bytes without copying them.
   [[nodiscard]] static Buffer adopt(std::string bytes);
 
   /// A view into a block that the caller has filled. The block must not change from now on.
@@ -42,7 +42,7 @@ class Buffer {
   [[nodiscard]] std::size_t size() const { return view_.size(); }
   [[nodiscard]] bool empty() const { return view_.empty(); }
 
-  /// The bytes [offset, offset + size), sharing the block. The range must lie inside.
+  /// The bytes [offset, offset + size), sharing the block. The range must be within this buffer.
   [[nodiscard]] Buffer slice(std::size_t offset, std::size_t size) const;
   /// `inside` must be a view into this buffer; the result shares the block.
   [[nodiscard]] Buffer slice_of(ByteView inside) const;

@@ -4,8 +4,8 @@
 //   Callback<Status> done = Callback<Status>::to<&Log::on_synced>(this, batch_number);
 //   done(Status{});                 // calls this->on_synced(batch_number, Status{})
 //
-// The object must be alive when the callback is called. Code that gives a callback to an adapter keeps the object alive
-// until it was called or the adapter was destroyed.
+// The object must be alive when the callback runs. Code that passes a callback to an adapter must keep the object alive
+// until the callback has run or the adapter is destroyed.
 
 #include <cstdint>
 #include <utility>

@@ -1,10 +1,9 @@
 #pragma once
-// A queue that needs no memory while it is empty. (An empty std::deque of libstdc++ takes 576 bytes.) A node may have
-// thousands of idle groups with a dozen queues each, and the explorer keeps millions of queues.
+// A queue that allocates no memory until it is used. (An empty std::deque of libstdc++ takes 576 bytes.) A node may
+// have thousands of idle groups with a dozen queues each, and the explorer keeps millions of queues.
 //
 // Invariants: 1. removed elements hold no resources. 2. a copy has only the elements that are in the queue.
-// Removing the front is constant time on average. Iterators are those of a vector: any change invalidates them. Not
-// thread-safe.
+// pop_front() takes amortized constant time. Any modification invalidates iterators. Not thread-safe.
 
 #include <algorithm>
 #include <cstddef>

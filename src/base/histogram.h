@@ -1,5 +1,5 @@
 #pragma once
-// Counts how many values lie in each of a few ranges, for the histograms of /metrics.
+// Counts values in buckets, for the histograms of /metrics.
 //
 // Adding a value costs a few comparisons. The search begins with the lowest bound, because most durations are short.
 // There is no lock and no allocation: one thread writes and reads.
@@ -25,7 +25,7 @@ consteval std::array<std::int64_t, kCount> doubling_bounds(std::int64_t first) {
   return bounds;
 }
 
-/// Nanoseconds, 1 ms to 8.192 s: what etcd uses for disks and requests.
+/// Nanoseconds, 1 ms to 8.192 s: etcd's buckets for disk and request latencies.
 inline constexpr auto kLatencyBounds = doubling_bounds<14>(1'000'000);
 /// Nanoseconds, 62.5 us to 262 s: for durations that are often below 1 ms.
 inline constexpr auto kFineLatencyBounds = doubling_bounds<23>(62'500);
@@ -36,8 +36,8 @@ class Histogram {
  public:
   static constexpr std::size_t kMaxBounds = 24;
 
-  /// `bounds` are the inclusive upper bounds of the ranges, in ascending order. The array must be a constant. One more
-  /// range counts the values above the last bound.
+  /// `bounds` are the inclusive upper bounds of the buckets, in ascending order. The array must be a constant. An extra
+  /// bucket counts the values above the last bound.
   explicit constexpr Histogram(std::span<const std::int64_t> bounds) : bounds_(bounds) {}
 
   void add(std::int64_t value, std::uint64_t times = 1) {
@@ -51,7 +51,7 @@ class Histogram {
   void add(Duration time, std::uint64_t times = 1) { add(time.count(), times); }
 
   [[nodiscard]] std::span<const std::int64_t> bounds() const { return bounds_; }
-  /// The count of each range. The last count is for the values above the highest bound.
+  /// The count of each bucket. The last count is for the values above the highest bound.
   [[nodiscard]] std::span<const std::uint64_t> counts() const { return {counts_.data(), bounds_.size() + 1}; }
   [[nodiscard]] std::int64_t sum() const { return sum_; }
   [[nodiscard]] std::uint64_t count() const {

@@ -32,20 +32,19 @@ class StrongId {
 using NodeId = StrongId<struct NodeIdKind>;
 /// A consensus group: one replicated log.
 using GroupId = StrongId<struct GroupIdKind>;
-/// An index of a group's log, without gaps; the first entry is 1.
+/// An index into a group's log. Indexes are consecutive and start at 1.
 using LogIndex = StrongId<struct LogIndexKind>;
 /// Orders competing entries for one index: a term, an epoch or a ballot.
 using Term = StrongId<struct TermKind>;
-/// The sequence number of a durable write of a replica. It rises by one within an incarnation.
+/// The sequence number of a replica's durable write. Consecutive within an incarnation.
 using WriteSeq = StrongId<struct WriteSeqKind>;
-/// Identifies a proposal or a read until it is answered. The caller chooses it; it is unique per replica and
-/// incarnation.
+/// Identifies a proposal or a read until it completes. The caller chooses it; it is unique per replica and incarnation.
 using RequestId = StrongId<struct RequestIdKind>;
 /// Identifies a cluster. A node refuses links from nodes with a different cluster id.
 using ClusterId = StrongId<struct ClusterIdKind>;
 /// Numbers the runs of a node's process. Each restart gets a higher number.
 using Incarnation = StrongId<struct IncarnationKind>;
-/// One version of a group's records in the record store. Installing a snapshot starts the next.
+/// One version of a group's records in the record store. Installing a snapshot starts the next generation.
 using Generation = StrongId<struct GenerationKind>;
 /// Identifies a pending request to a service, so that the caller can abandon it.
 using Ticket = std::uint64_t;

@@ -1,8 +1,8 @@
 #pragma once
 // A hash for tables whose keys come from clients: SipHash-1-3 (Aumasson and Bernstein, "SipHash: a fast short-input
-// PRF", 2012). Without the key nobody can compute names with equal hashes, which would make a table as slow as a list.
+// PRF", 2012). Without the key, an attacker cannot construct collisions (hash flooding).
 //
-// Each process may have another key. So no order, answer or state may depend on the hash.
+// The key may differ between processes, so no ordering, response or state may depend on the hash.
 
 #include <cstddef>
 #include <cstdint>

@@ -6,7 +6,7 @@ namespace quorate {
 namespace {
 
 TEST(keyed_hash, is_siphash) {
-  // CPython's hash() of the same bytes with PYTHONHASHSEED=0, which means this key.
+  // The expected values are CPython's hash() of the same bytes with PYTHONHASHSEED=0, which selects this key.
   const KeyedHash hash{{0, 0}};
   EXPECT_EQ(hash("a"), 0x407448D2B89B1813U);
   EXPECT_EQ(hash("1234567"), 0xA33D651594FDAE81U);

@@ -1,6 +1,6 @@
 #pragma once
-// Expected failures as values. An error code exists only if some caller reacts to it differently. The text is for
-// people: it names what failed, the value and the limit.
+// Expected failures as values. An error code exists only if some caller reacts to it differently. The text is
+// human-readable: it names what failed, the value and the limit.
 
 #include <cstdint>
 #include <expected>
@@ -10,9 +10,9 @@
 namespace quorate {
 
 enum class ErrorCode : std::uint8_t {
-  invalid,         ///< the input breaks a rule; the text names field and limit
+  invalid,         ///< invalid input; the text names the field and the limit
   not_found,       ///< the requested object does not exist
-  already_exists,  ///< the object to create exists
+  already_exists,  ///< the object to be created already exists
   corrupt,         ///< a checksum or structure is wrong: do not use the data
   newer_format,    ///< written by a newer version than this one
   foreign,         ///< belongs to another cluster or node

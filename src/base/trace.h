@@ -1,6 +1,6 @@
 #pragma once
 // Trace events as values: a name known at compile time and up to two numbers. `server` turns them into log lines and
-// metrics. `sim` counts them, so that it shows trace points that no run reached.
+// metrics. `sim` counts them to report trace points that no run reached.
 
 #include <cstdint>
 #include <string_view>

@@ -1,9 +1,9 @@
 #pragma once
-// The version of what nodes exchange and store: messages, log entries and records.
+// The format version of the data that nodes exchange and store: messages, log entries and records.
 //
-// Each version that adds something to them has the next number. A node understands everything up to its own
-// number. The cluster's version is the lowest of its members' numbers; what a later version added is used only when the
-// cluster has reached that version. See docs/internals/decisions/rolling-upgrades.md.
+// Any addition to these formats increments the version. A node understands all versions up to its own. The cluster
+// version is the minimum over all members, and a new feature is used only once the cluster version has reached it. See
+// docs/internals/decisions/rolling-upgrades.md.
 
 #include <cstdint>
 
@@ -11,11 +11,11 @@ namespace quorate {
 
 using Version = std::uint32_t;
 
-/// A made-up future version for tests of upgrades: it has one more field and one more command. It exists only in
-/// programs built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
+/// A made-up future version for upgrade tests: it has one more field and one more command. It exists only in programs
+/// built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
 inline constexpr Version kNextVersion = 3;
 
-/// The newest version that this program supports. Version 0 means a program from before versions had numbers.
+/// The newest version that this program supports. Version 0 means a program that predates version numbers.
 #ifdef QUORATE_NEXT_VERSION
 inline constexpr Version kNewestVersion = kNextVersion;
 #else

@@ -5,7 +5,7 @@
 //
 // Layout of one field: a varint (field number * 2, plus 1 if it is critical), a varint size, then the content. The
 // content of a critical field begins with the version that added it, as a varint.
-// Invariants: 1. numbers begin with 1 and rise, so no list begins with the byte 0 or 1.
+// Invariants: 1. numbers start at 1 and increase, so no list begins with the byte 0 or 1.
 //             2. an empty list takes no bytes, so the first version of a format is valid as it is.
 //             3. reading allocates nothing.
 // Pure functions.
@@ -30,11 +30,11 @@ struct UnknownField {
   [[nodiscard]] std::string text() const;
 };
 
-/// Reads the added fields of one message or record, which end where the reader ends.
+/// Reads the added fields of one message or record. They extend to the end of the reader.
 class AddedFields {
  public:
-  /// Returns the bytes of field `number`, or nullopt if it is absent. Call it for each known field, in rising order.
-  /// The fields that it passes on the way count as unknown.
+  /// Returns the bytes of field `number`, or nullopt if it is absent. Call it for each known field, in ascending order.
+  /// Skipped fields are treated as unknown.
   [[nodiscard]] std::optional<ByteView> find(Reader& reader, std::uint64_t number);
   /// Skips the remaining fields. False if they do not follow the layout, or one of them is critical.
   [[nodiscard]] bool finish(Reader& reader) {
@@ -54,8 +54,8 @@ class AddedFields {
 /// Skips all added fields, for readers that know none. If one is critical, it fails and stores that field in
 /// `unknown`, if given.
 [[nodiscard]] bool skip_added_fields(Reader& reader, UnknownField* unknown = nullptr);
-/// Like skip_added_fields(), for formats that end in bytes of any length. There the added fields come before those
-/// bytes, and begin with their total size as a varint.
+/// Like skip_added_fields(), for formats that end in a variable-length payload. In those formats the added fields
+/// precede the payload, and are prefixed with their total size as a varint.
 [[nodiscard]] bool skip_sized_added_fields(Reader& reader, UnknownField* unknown = nullptr);
 
 void write_added_field(Writer& writer, std::uint64_t number, ByteView bytes);

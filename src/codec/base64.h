@@ -1,5 +1,5 @@
 #pragma once
-// Reads base64 text (RFC 4648). Pure.
+// Decodes base64 (RFC 4648). Pure.
 
 #include <optional>
 #include <string>
@@ -9,7 +9,7 @@ namespace quorate::codec {
 
 enum class Base64 {
   standard,  ///< with or without padding
-  url,       ///< the alphabet for URLs, without padding
+  url,       ///< the URL-safe alphabet, without padding
 };
 
 /// Returns nullopt if a character does not belong to the alphabet.

@@ -1,4 +1,4 @@
-// The basic functions of all formats: checksums, integers, bounded reading and writing.
+// Tests the building blocks of all formats: checksums, integers, bounded reading and writing.
 
 #include <string>
 
@@ -30,7 +30,7 @@ TEST(Crc32c, HardwareAndPortableAgreeAndPartsContinue) {
     const std::size_t cut = bytes.size() / 3;
     EXPECT_EQ(crc32c(view.substr(cut), crc32c(view.substr(0, cut))), crc32c(bytes)) << i;
     EXPECT_EQ(crc32c_combine(crc32c(view.substr(0, cut)), crc32c(view.substr(cut)),
-                            static_cast<std::uint32_t>(view.size() - cut)),
+                             static_cast<std::uint32_t>(view.size() - cut)),
               crc32c(bytes))
         << i;
   }

@@ -78,7 +78,7 @@ std::uint64_t shift_by_part(std::uint64_t crc) {
          kPartShift[3][(crc >> 24) & 0xFFU];
 }
 
-// Needs the processor's instruction; called only after a check that it exists.
+// Requires SSE 4.2. The caller checks that the CPU supports it.
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std::uint32_t seed) {
   std::uint64_t crc = ~seed;
   const char* at = bytes.data();

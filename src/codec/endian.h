@@ -2,7 +2,7 @@
 // Loads and stores fixed-size integers in a given byte order. Each call compiles to one or two instructions; gcc does
 // not optimise a loop over the bytes that well.
 //
-// The caller makes sure that there are sizeof(Integer) bytes. They need no alignment. Pure; any thread.
+// The caller must provide sizeof(Integer) bytes, which need not be aligned. Pure; any thread.
 
 #include <bit>
 #include <concepts>

@@ -10,9 +10,9 @@
 //
 // Invariants:
 //   1. Fields are written in the order of the list. Zero and empty values are written too, except by if_set().
-//   2. The last occurrence of a field counts. If a field is missing, its member keeps its value.
+//   2. The last occurrence of a field wins. If a field is missing, its member keeps its value.
 //   3. Unknown fields, and fields of another wire type, are skipped.
-// The decoder passes over the message once for each field, so this is not for the path of a client's request.
+// The decoder scans the message once per field, so do not use it on the hot path of client requests.
 
 #include <concepts>
 #include <cstdint>
@@ -75,7 +75,7 @@ class ListEncoder {
       (*this)(number, value);
     }
   }
-  /// A value with an encoder and a decoder of its own. The decoder returns nothing for malformed bytes.
+  /// A value with a custom encoder and decoder. The decoder returns nullopt for malformed input.
   template <class Value, class Encode, class Decode>
   void nested(std::uint32_t number, const Value& value, Encode encode_value, Decode /*decode_value*/) {
     out_.bytes(number, encode_value(value));
@@ -182,7 +182,7 @@ template <class Message, class Fields>
   return ListEncoder::encode(message, fields);
 }
 
-/// Nothing if the bytes are malformed. A decoded ByteView points into `bytes`. See ListDecoder for `block`.
+/// Returns nullopt if the bytes are malformed. A decoded ByteView points into `bytes`. See ListDecoder for `block`.
 template <class Message, class Fields>
 [[nodiscard]] std::optional<Message> decode_message(ByteView bytes, Fields fields, const Buffer* block = nullptr) {
   Message message{};

@@ -1,5 +1,6 @@
 #pragma once
-// Writes the fields of one protobuf message without a schema, the counterpart of FieldReader. For rare messages.
+// Writes the fields of one protobuf message without a schema, the counterpart of FieldReader. Use it for infrequent
+// messages.
 //
 // A value type, owned by one function.
 
@@ -27,7 +28,7 @@ class FieldWriter {
     message_ += value;
     return *this;
   }
-  /// As proto3 writes scalars: zero and empty values are left out. A negative number takes ten bytes.
+  /// Follows proto3's rule for scalars: zero and empty values are omitted. A negative number takes ten bytes.
   template <class Number>
   FieldWriter& number_if_set(std::uint32_t field, Number value) {
     const auto bits = static_cast<std::uint64_t>(value);

@@ -10,7 +10,7 @@
 
 namespace quorate::json {
 
-/// A string with its quotation marks. Bytes above 0x7F stay as they are.
+/// A quoted and escaped string. Bytes above 0x7F are not escaped.
 [[nodiscard]] inline std::string text(std::string_view value) {
   std::string quoted = "\"";
   for (const char c : value) {

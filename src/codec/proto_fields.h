@@ -16,7 +16,7 @@
 
 namespace quorate::codec {
 
-/// Messages and groups that are nested deeper count as malformed. This limits the stack that an attacker can use.
+/// Messages and groups that are nested more deeply are malformed. This limits the stack space an attacker can consume.
 inline constexpr int kMaxMessageDepth = 64;
 
 enum class WireType : std::uint8_t { varint = 0, fixed64 = 1, bytes = 2, group = 3, end_group = 4, fixed32 = 5 };
@@ -26,7 +26,7 @@ class FieldReader {
   FieldReader() = default;
   explicit FieldReader(ByteView message, std::size_t offset = 0) : message_(message), offset_(offset) {}
 
-  /// Goes to the next field. False at the end of the message, or when it is malformed (then ok() is false).
+  /// Advances to the next field. False at the end of the message, or when it is malformed (then ok() is false).
   [[nodiscard]] bool next();
   [[nodiscard]] bool ok() const { return ok_; }
 
@@ -159,7 +159,7 @@ bool read_field(const FieldReader& field, Value& out) {
   return true;
 }
 
-/// Reads scalar fields: `read_fields<1, 3>(message, key, lease)`. The last occurrence of a field counts. If a field is
+/// Reads scalar fields: `read_fields<1, 3>(message, key, lease)`. The last occurrence of a field wins. If a field is
 /// missing, its variable keeps its value. False if the message is malformed.
 template <std::uint32_t... kNumbers, class... Values>
 [[nodiscard]] bool read_fields(ByteView message, Values&... out) {

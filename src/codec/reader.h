@@ -1,8 +1,9 @@
 #pragma once
 // Reads little-endian fields from untrusted bytes.
 //
-// Invariants: 1. never reads outside the view. 2. after the first failure every read returns zero or nothing, so a
-//                caller can read a whole structure and check ok() once.
+// Invariants: 1. never reads outside the view.
+//             2. after the first failure every read returns zero or an empty view, so a caller can read a whole
+//                structure and check ok() once.
 //             3. allocates nothing; views point into the source.
 // A value type, owned by one function.
 
@@ -23,7 +24,7 @@ class Reader {
   explicit Reader(ByteView bytes) : bytes_(bytes) {}
 
   [[nodiscard]] bool ok() const { return ok_; }
-  /// True if everything was read without a failure: the check at the end of a decoder.
+  /// True if all input was consumed without a failure. A decoder checks this last.
   [[nodiscard]] bool finished() const { return ok_ && offset_ == bytes_.size(); }
   [[nodiscard]] bool at_end() const { return offset_ == bytes_.size(); }
   [[nodiscard]] std::size_t offset() const { return offset_; }

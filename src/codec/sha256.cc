@@ -27,7 +27,7 @@ std::uint32_t read_word(const char* from) {
 
 #if defined(__x86_64__)
 using FourWords = std::uint32_t __attribute__((vector_size(16)));
-using FourInts = int __attribute__((vector_size(16)));  ///< as the compiler's functions take them
+using FourInts = int __attribute__((vector_size(16)));  ///< the argument type of the compiler builtins
 using SixteenBytes = char __attribute__((vector_size(16)));
 
 FourInts add_four(FourInts a, FourInts b) {
@@ -108,7 +108,7 @@ void Sha256::add(ByteView bytes) {
   while (!bytes.empty()) {
     if (partial_bytes_ == 0 && bytes.size() >= kBlockBytes) {
 #if defined(__x86_64__)
-      // Partial blocks always take the portable way, so tests cover both on any processor.
+      // Partial blocks always use the portable code, so tests cover both on any processor.
       static const bool has_instructions = __builtin_cpu_supports("sha") != 0;
       has_instructions ? add_block_by_instructions(state_, bytes.data()) : add_block(bytes.data());
 #else

@@ -1,7 +1,7 @@
 #pragma once
 // SHA-256 (FIPS 180-4): the checksum at the end of an etcd snapshot file.
 //
-// Invariant: the sum depends only on the bytes, not on how they are divided between calls.
+// Invariant: the digest depends only on the bytes, not on how they are split across calls.
 // A value type, owned by one function or object.
 
 #include <array>
@@ -18,7 +18,7 @@ inline constexpr std::size_t kSha256Bytes = 32;
 class Sha256 {
  public:
   void add(ByteView bytes);
-  /// Returns the 32 bytes of the sum. Do not call add() after it.
+  /// Returns the 32-byte digest. Do not call add() after it.
   [[nodiscard]] std::string finish();
 
  private:

@@ -1,4 +1,4 @@
-// The examples of FIPS 180-4, and the sum of bytes added in pieces.
+// Tests the examples of FIPS 180-4, and incremental hashing.
 
 #include "codec/sha256.h"
 

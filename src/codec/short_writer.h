@@ -1,7 +1,7 @@
 #pragma once
-// Writes a few numbers as writer.h does, but allocates no memory: for the header that each request or entry gets.
+// Like Writer, but for a few integers and without allocation. Used for the header of each request or entry.
 //
-// Invariant: at most kCapacity bytes are written. A varint needs room for kMaxVarintBytes, whatever its value.
+// Invariant: at most kCapacity bytes are written. A varint needs kMaxVarintBytes of free space, whatever its value.
 // A value type, owned by one function.
 
 #include <cstddef>

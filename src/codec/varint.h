@@ -1,9 +1,10 @@
 #pragma once
-// Variable-length integers, as protobuf writes them: seven bits a byte, the least significant first.
+// Variable-length integers, as protobuf writes them: seven bits per byte, least significant first.
 //
-// Invariants: 1. at most kMaxVarintBytes are read. 2. a value that does not fit 64 bits is an error; it is never
-//                truncated.
-// Longer encodings than needed are read, as in protobuf, but never written. Pure; any thread.
+// Invariants:
+// 1. At most kMaxVarintBytes are read.
+// 2. A value that does not fit in 64 bits is an error; it is never truncated.
+// Overlong encodings are accepted, as in protobuf, but never written. Pure; any thread.
 
 #include <bit>
 #include <cstddef>
@@ -21,7 +22,7 @@ inline constexpr std::size_t kMaxVarintBytes = 10;
   return (static_cast<std::size_t>(std::bit_width(value | 1)) + 6) / 7;
 }
 
-/// Needs room for varint_size(value) bytes. Returns the address after them.
+/// `to` must have space for varint_size(value) bytes. Returns the address after them.
 inline char* store_varint(char* to, std::uint64_t value) {
   for (; value >= 0x80; value >>= 7) {
     *to++ = static_cast<char>(static_cast<unsigned char>(value | 0x80));

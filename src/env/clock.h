@@ -8,9 +8,9 @@ namespace quorate::env {
 class Clock {
  public:
   virtual ~Clock() = default;
-  /// Monotonic: never goes back. It stops while the machine sleeps.
+  /// Monotonic: never goes backwards. It stops while the machine sleeps.
   [[nodiscard]] virtual Instant now() const = 0;
-  /// The wall clock: may jump in both directions. Only for texts and for timestamps in commands.
+  /// The wall clock: may jump in both directions. Only for display and for timestamps in commands.
   [[nodiscard]] virtual WallTime wall() const = 0;
 };
 

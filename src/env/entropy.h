@@ -1,5 +1,5 @@
 #pragma once
-// Random numbers for time-outs, back-off and identifiers: from the system in production, from the seed in a simulation.
+// Random numbers for timeouts, back-off and identifiers: from the system in production, from the seed in a simulation.
 
 #include <cstdint>
 

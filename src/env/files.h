@@ -1,10 +1,10 @@
 #pragma once
 // The file operations that the log and the snapshots need. Paths are relative to the node's data directory.
 //
-// After a crash: until write_durably() reports success, any subset of the unsynced writes may be on the disk, torn at
-// any sector. A created, renamed or removed name is durable only after sync_directory(). Blocking calls are for
+// Crash semantics: until write_durably() reports success, any subset of the unsynced writes may be on the disk, torn at
+// any sector. Creating, renaming or removing a file is durable only after sync_directory(). Blocking calls are for
 // recovery and background work; the loop uses only the asynchronous ones. A failed durable write is never retried,
-// because the kernel may have dropped the dirty pages: the caller stops.
+// because the kernel may have dropped the dirty pages: the caller must stop.
 
 #include <cstdint>
 #include <memory>
@@ -23,12 +23,12 @@ class File {
  public:
   virtual ~File() = default;
 
-  /// Writes the parts one after the other at `offset` and makes them durable; then calls `done` on the loop.
-  /// `parts` (the views and the bytes) stay valid until then. At most one call is in flight per file.
+  /// Writes the parts contiguously at `offset` and makes them durable; then calls `done` on the loop. `parts` (the
+  /// views and the bytes) must stay valid until then. At most one call is in flight per file.
   virtual void write_durably(std::uint64_t offset, std::span<const ByteView> parts, Callback<Status> done) = 0;
 
-  /// Reads up to `size` bytes at `offset` on another thread, then calls `done` on the loop. Fewer bytes at the end of
-  /// the file.
+  /// Reads up to `size` bytes at `offset` on another thread, then calls `done` on the loop. Returns fewer bytes at the
+  /// end of the file.
   virtual void read_async(std::uint64_t offset, std::size_t size, Callback<Result<Buffer>> done) = 0;
 
   /// Blocking. Returns fewer bytes at the end of the file.
@@ -52,7 +52,7 @@ class FileSystem {
   [[nodiscard]] virtual Status make_directory(std::string_view path) = 0;
   [[nodiscard]] virtual Status rename(std::string_view from, std::string_view to) = 0;
   [[nodiscard]] virtual Status remove(std::string_view path) = 0;
-  /// Makes created, renamed and removed names of `directory` durable.
+  /// Makes the creations, renames and removals in `directory` durable.
   [[nodiscard]] virtual Status sync_directory(std::string_view directory) = 0;
 
   /// On another thread, creates `path` with `size` zero bytes, and makes the file and its name durable. Then calls

@@ -18,8 +18,8 @@ class Loop {
  public:
   virtual ~Loop() = default;
 
-  /// Calls `fired` once, at or after `deadline`. If the deadline has passed, it fires in a following loop iteration,
-  /// never inside arm().
+  /// Calls `fired` once, at or after `deadline`. If the deadline has passed, it fires in a later loop iteration, never
+  /// inside arm().
   virtual TimerId arm(Instant deadline, Callback<> fired) = 0;
   /// After cancel() returns, the timer does not fire. Unknown and fired ids are ignored.
   virtual void cancel(TimerId timer) = 0;

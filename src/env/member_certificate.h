@@ -1,6 +1,6 @@
 #pragma once
-// The verified certificate of a node that has connected to the peer port. net/peer/certificate_check.h decides from it
-// which member that node may be. Owned by its stream.
+// The verified certificate of a node that has connected to the peer port. net/peer/certificate_check.h uses it to
+// verify which member the node is. Owned by its stream.
 
 #include <cstddef>
 #include <string>
@@ -11,16 +11,16 @@ namespace quorate::env {
 class MemberCertificate {
  public:
   virtual ~MemberCertificate() = default;
-  /// True if one of its names or addresses matches the host of "host:port". Asks no name server.
+  /// True if one of its names or addresses matches the host of "host:port". Does no DNS lookup.
   [[nodiscard]] virtual bool is_valid_for(std::string_view address) const = 0;
 
   std::string common_name;
   bool has_hosts = false;  ///< it has a host name or an IP address
-  /// It cannot serve a port, although this node uses one certificate to serve and to connect.
+  /// The certificate is not valid for server use, although this node uses one certificate as both server and client.
   bool is_only_for_clients = false;
-  /// The size of the operator's list of allowed names. If it is not 0, the certificate has one of them.
+  /// The number of allowed names that the operator configured. If it is not 0, the certificate has one of them.
   std::size_t allowed_names = 0;
-  std::string_view exceptions;  ///< for refusals: the settings that relax the check; may be empty
+  std::string_view exceptions;  ///< for error messages: the settings that relax the check; may be empty
 };
 
 }  // namespace quorate::env

@@ -1,6 +1,6 @@
 #pragma once
-// RocksDB cuts overlapping range tombstones into fragments, and lists all tombstones of each. That takes quadratic time
-// and memory, in the thread that reads next. So a batch gives it only the union of its erased ranges.
+// RocksDB splits overlapping range tombstones into fragments, and lists all tombstones for each fragment. This costs
+// the next reader quadratic time and memory. So RocksDB is given only the union of a batch's erased ranges.
 
 #include <algorithm>
 #include <ranges>
@@ -11,13 +11,13 @@
 
 namespace quorate::env {
 
-/// Returns a batch with the same effect, whose erased ranges are disjoint. `batch` has no moves.
+/// Returns a batch with the same effect, whose erased ranges are disjoint. `batch` must not contain moves.
 [[nodiscard]] inline RecordBatch merge_erasures(RecordBatch batch) {
   using Op = RecordBatch::Op;
   if (std::ranges::count(batch.ops, Op::Kind::erase_range, &Op::kind) < 2) {
     return batch;
   }
-  // No erasure covers an earlier change that stays. So all erasures can come first.
+  // Changes that a later erasure covers are dropped, so all erasures can be moved to the front.
   IntervalSet erased;
   RecordBatch merged;
   for (Op& op : std::views::reverse(batch.ops)) {

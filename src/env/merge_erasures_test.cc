@@ -11,7 +11,7 @@ namespace {
 
 Buffer erasure_key(std::uint64_t number) { return Buffer::copy_of(std::to_string(100'000 + number)); }
 
-/// The records after `batch`, in a store that had the first `keys` keys.
+/// The records that remain after applying `batch` to a store that initially has the first `keys` keys.
 std::map<std::string, std::string> records_after(const RecordBatch& batch, std::uint64_t keys) {
   std::map<std::string, std::string> records;
   for (std::uint64_t i = 0; i < keys; ++i) {

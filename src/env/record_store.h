@@ -1,8 +1,9 @@
 #pragma once
 // The interface between state machines and a storage engine: an ordered map from bytes to bytes.
 //
-// Invariants: 1. a batch is applied completely or not at all. 2. after a crash the store has a prefix of its batches,
-//                with every batch up to the last completed flush.
+// Invariants: 1. a batch is applied atomically.
+//             2. after a crash the store contains a prefix of its batches, including every batch up to the last
+//                completed flush.
 //             3. reads see every batch written before them.
 // The keys of state machines begin with (group, generation), big-endian; the owner of the storage chooses them.
 // Single-threaded: the engine runs its own threads inside the adapter and calls back on the loop.
@@ -33,8 +34,8 @@ struct RecordBatch {
   void put(Buffer key, Buffer value) { ops.push_back({Op::Kind::put, std::move(key), std::move(value)}); }
   void erase(Buffer key) { ops.push_back({Op::Kind::erase, std::move(key), {}}); }
   void erase_range(Buffer from, Buffer to) { ops.push_back({Op::Kind::erase_range, std::move(from), std::move(to)}); }
-  /// The records with from <= key < to, all of one space, get the 16-byte prefix `space` instead of theirs. They
-  /// replace the records of that interval there. Nothing is copied. Only RemappingStore takes this operation.
+  /// Moves the records with from <= key < to, which must share one space (16-byte key prefix), to the space `space`.
+  /// They replace the records in that interval of the target. No data is copied. Only RemappingStore supports this.
   void move(Buffer from, const Buffer& to, const Buffer& space) {
     ops.push_back({Op::Kind::move, std::move(from), Buffer::copy_of(std::string(space.view()).append(to.view()))});
   }
@@ -48,20 +49,21 @@ struct Selection {
     std::string from{};
     std::string to{};
   };
-  std::vector<Interval> intervals{};  ///< in the order of the visit, which may be any order
-  bool is_backward = false;           ///< each interval is visited from its last key down
+  std::vector<Interval> intervals{};  ///< in visiting order, which need not be sorted
+  bool is_backward = false;           ///< each interval is visited in descending key order
   bool fills_cache = true;            ///< a hint: false for long scans. RocksDB fills it anyway
-  bool may_jump = false;              ///< the cursor keeps all intervals pinned, for jump_to(). Only forward
+  bool may_jump = false;              ///< pins all intervals for jump_to(); forward cursors only
 };
 
-/// The result of a read that must not wait: a value, no record, or "ask again after the callback".
+/// The result of a non-blocking read: a value, no record, or "retry after the callback".
 struct Lookup {
   enum class State : std::uint8_t { value, absent, pending };
   State state = State::absent;
   Buffer value;
 };
 
-/// A cursor over a pinned, ordered view. It may block on the disk: for recovery, background work and reader threads.
+/// A cursor over a pinned, ordered view. It may block on the disk, so it is meant for recovery, background work and
+/// reader threads.
 class RecordCursor {
  public:
   virtual ~RecordCursor() = default;
@@ -72,14 +74,14 @@ class RecordCursor {
   virtual void next() = 0;
   /// Set if the scan ended early because of a damaged or unreadable record.
   [[nodiscard]] virtual Status status() const = 0;
-  /// Never waits for a disk. True if the following valid() and next() will not wait either, so the loop may call them.
+  /// Never blocks. True if the following valid() and next() will not block either, so the loop may call them.
   [[nodiscard]] virtual bool is_cached() { return false; }
-  /// From now on the cursor visits only `interval`, of the same pinned view. It may lie before the current record, but
-  /// must lie within one interval of the Selection. Never waits for a disk.
+  /// Restricts the cursor to `interval`, within the same pinned view. The interval may precede the current record, but
+  /// must be contained in one interval of the Selection. Never blocks.
   virtual void jump_to(const Selection::Interval& /*interval*/) { QUORATE_UNREACHABLE("this cursor cannot jump"); }
 };
 
-/// Consecutive records of a cursor. `bytes` has their keys and values, one after the other.
+/// Consecutive records of a cursor. `bytes` holds their keys and values, concatenated.
 struct RecordPage {
   struct Sizes {
     std::uint32_t key = 0;
@@ -87,10 +89,10 @@ struct RecordPage {
   };
   std::string bytes;
   std::vector<Sizes> sizes;
-  bool is_last = false;  ///< the cursor has no more
+  bool is_last = false;  ///< the cursor is exhausted
 };
 
-/// Moves records from the cursor until they have about `max_bytes` (at least one record). May block.
+/// Reads records from the cursor until they total about `max_bytes` (at least one record). May block.
 [[nodiscard]] inline Result<RecordPage> read_page(RecordCursor& cursor, std::size_t max_bytes) {
   RecordPage page;
   for (; cursor.valid() && (page.sizes.empty() || page.bytes.size() < max_bytes); cursor.next()) {
@@ -109,47 +111,48 @@ class RecordStore {
  public:
   virtual ~RecordStore() = default;
 
-  /// Never waits for a disk. `pending`: the record is being fetched, and `ready` is called on the loop when a repeated
-  /// get() will answer. `ready` must be set; it is not called for other results.
+  /// Never blocks. If the result is `pending`, the record is being fetched, and `ready` is called on the loop when
+  /// get() can be retried. `ready` must be set; it is not called for other results.
   [[nodiscard]] virtual Lookup get(ByteView key, Callback<> ready) = 0;
-  /// A hint: get() will soon be asked for these keys. The store may load them into its cache, on other threads.
+  /// A hint: get() will soon be called for these keys. The store may load them into its cache, on other threads.
   virtual void prefetch(std::vector<std::string> /*keys*/) {}
   /// Blocking read, for recovery.
   [[nodiscard]] virtual Result<std::optional<Buffer>> get_blocking(ByteView key) = 0;
   /// The records with from <= key < to at this moment; later batches are not visible.
   [[nodiscard]] virtual std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to) = 0;
-  /// Like scan(), for the reads of clients. Only the stores that can hold ranges have it.
+  /// Like scan(), for client reads. Only stores that can hold ranges implement it.
   [[nodiscard]] virtual std::unique_ptr<RecordCursor> select(Selection /*selection*/) {
     QUORATE_UNREACHABLE("this store has only scan()");
   }
 
-  /// Reads the next page of the cursor on another thread, then calls `done` on the loop in a following iteration. Until
+  /// Reads the next page of the cursor on another thread, then calls `done` on the loop in a later iteration. Until
   /// then only the store may use the cursor.
   virtual void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                Callback<Result<RecordPage>> done) = 0;
-  /// Like read_page_async(), for a client that waits: it does not queue behind snapshots and other long scans.
+  /// Like read_page_async(), for a waiting client: it does not queue behind snapshots and other long scans.
   virtual void read_page_for_client(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                     Callback<Result<RecordPage>> done) {
     read_page_async(std::move(cursor), max_bytes, done);
   }
 
-  /// Reads the records with these keys on another thread, then calls `done` on the loop. If no waiting is needed, it
-  /// calls `done` at once. The keys must be in ascending order, and should exist: a missing key shortens the result.
+  /// Reads the records with these keys on another thread, then calls `done` on the loop. A store that does not block
+  /// calls `done` immediately. The keys must be in ascending order, and should exist: missing keys are omitted from the
+  /// result.
   virtual void read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done);
 
   /// Applies the batch in memory; a later flush makes it durable. Fails only if the engine cannot continue.
   [[nodiscard]] virtual Status write(RecordBatch batch) = 0;
   /// Makes everything written before the call durable, on another thread; then calls `done` on the loop.
   virtual void flush(Callback<Status> done) = 0;
-  /// Reads all data on the disk again, slowly and on another thread, and compares checksums. Then calls `done` on the
-  /// loop; ErrorCode::corrupt says where they differ. One call at a time. A store without a disk has nothing to read.
+  /// Rereads all data on disk, slowly and on another thread, and verifies the checksums. Then calls `done` on the loop;
+  /// an ErrorCode::corrupt error says where the damage is. One call at a time. Does nothing in a store without a disk.
   virtual void verify(Callback<Status> done) { done(Status()); }
   /// Calls `done` on the loop once the callbacks of all earlier calls have run, except that of verify(). The owners of
-  /// those callbacks may then be destroyed. A store that always answers at once has nothing to wait for.
+  /// those callbacks may then be destroyed. A store that always completes synchronously has nothing to wait for.
   virtual void drain(Callback<> done) { done(); }
   /// True while the engine cannot keep up: callers delay new proposals.
   [[nodiscard]] virtual bool stalled() const = 0;
-  /// Bytes on disk, for quotas and status: an estimate.
+  /// Estimated size on disk, for quotas and status.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
 };
 

@@ -13,7 +13,7 @@ namespace quorate::env {
 namespace {
 
 constexpr std::size_t kMovedPrefixBytes = 16;
-/// In the store below, the table has the first space of group 2^32, and the places are the spaces after it.
+/// In the base store, the mapping table occupies the first space of group 2^32. The following spaces are base prefixes.
 constexpr ByteView kMappingTable("\0\0\0\1\0\0\0\0\0\0\0\0\0\0\0\0", kMovedPrefixBytes);
 
 bool is_movable(ByteView key) { return key >= kMappingTable; }
@@ -36,7 +36,7 @@ std::string space_after(ByteView space) {
 
 std::string key_in(ByteView prefix, ByteView key) { return std::string(prefix).append(key.substr(kMovedPrefixBytes)); }
 
-/// Like key_in(), for the end of the interval that begins with `from`. That may be the end of the space.
+/// Like key_in(), for the exclusive end `to` of the interval that begins at `from`. `to` may be the end of the space.
 std::string end_in(ByteView prefix, ByteView from, ByteView to) {
   return to.starts_with(space_of_key(from)) ? key_in(prefix, to) : space_after(prefix);
 }
@@ -62,7 +62,7 @@ Status RemappingStore::open() {
       table_.emplace_hint(table_.end(), from,
                           Row{std::string(value.substr(kMovedPrefixBytes)), std::string(space_of_key(value))});
     } else {
-      return fail(ErrorCode::corrupt, "the record store's table of places has a malformed row");
+      return fail(ErrorCode::corrupt, "the record store's mapping table has a malformed row");
     }
   }
   return cursor->status();
@@ -102,11 +102,11 @@ std::vector<RemappingStore::Extent> RemappingStore::extents_of(ByteView from, By
 
 // ---- reads --------------------------------------------------------------------------------------------------
 
-/// Gives the records of places their own prefixes back.
+/// Translates base prefixes back to the prefixes that the caller uses.
 class RemappingStore::Cursor final : public RecordCursor {
  public:
-  /// `spaces`: the prefix for the records in each interval of `base`, in its order. One alone serves all records.
-  /// `pieces`: those of the selection, if the cursor may jump. The table may change meanwhile.
+  /// `spaces`: the prefix to restore for each interval of `base`, in visiting order. A single element applies to all
+  /// records. `extents`: a copy of the selection's extents if the cursor may jump, because the table may change.
   Cursor(std::unique_ptr<RecordCursor> base, std::vector<std::pair<Selection::Interval, std::string>> spaces,
          std::vector<Extent> extents = {})
       : base_(std::move(base)), spaces_(std::move(spaces)), pieces_(std::move(extents)) {}
@@ -129,7 +129,7 @@ class RemappingStore::Cursor final : public RecordCursor {
   }
   [[nodiscard]] Status status() const override { return base_->status(); }
   [[nodiscard]] bool is_cached() override { return is_in_gap_ || base_->is_cached(); }
-  /// The interval must not reach across a key at which records were moved.
+  /// The interval must not span more than one extent.
   void jump_to(const Selection::Interval& interval) override {
     const auto extent = std::ranges::find_if(
         pieces_, [&](const Extent& one) { return one.from <= interval.from && interval.from < one.row.to; });
@@ -137,8 +137,8 @@ class RemappingStore::Cursor final : public RecordCursor {
     is_in_gap_ = extent == pieces_.end();
     if (!is_in_gap_) {
       const std::string& base_prefix = extent->row.base_prefix;
-      base_->jump_to(
-          {key_in(base_prefix, interval.from), interval.to.empty() ? "" : end_in(base_prefix, interval.from, interval.to)});
+      base_->jump_to({key_in(base_prefix, interval.from),
+                      interval.to.empty() ? "" : end_in(base_prefix, interval.from, interval.to)});
     }
   }
 
@@ -146,9 +146,9 @@ class RemappingStore::Cursor final : public RecordCursor {
   const std::unique_ptr<RecordCursor> base_;
   const std::vector<std::pair<Selection::Interval, std::string>> spaces_;
   const std::vector<Extent> pieces_;
-  bool is_in_gap_ = false;  ///< it has jumped to keys without a place
+  bool is_in_gap_ = false;  ///< the cursor has jumped to unmapped keys
   mutable std::size_t at_ = 0;
-  mutable std::string key_;  ///< empty until it is asked for
+  mutable std::string key_;  ///< computed lazily by key()
 };
 
 Lookup RemappingStore::get(ByteView key, Callback<> ready) {
@@ -228,7 +228,7 @@ std::unique_ptr<RecordCursor> RemappingStore::select(Selection selection) {
 
 // ---- writes -------------------------------------------------------------------------------------------------
 
-/// Translates one batch for the store below, and changes the table as it goes.
+/// Translates one batch for the base store, and updates the mapping table accordingly.
 class RemappingStore::Writer {
  public:
   explicit Writer(RemappingStore& owner) : owner_(owner), table_(owner.table_) {}
@@ -248,15 +248,15 @@ class RemappingStore::Writer {
       } else if (const Row* row = owner_.row_of(key); row != nullptr || op.kind == Kind::put) {
         const std::string& base_prefix = (row != nullptr ? *row : add_row_around(key)).base_prefix;
         written_base_prefixes_.insert(base_prefix);
-        out_.ops.push_back(
-            {op.kind, Buffer::concat(std::array{ByteView(base_prefix), key.substr(kMovedPrefixBytes)}), std::move(op.value)});
+        out_.ops.push_back({op.kind, Buffer::concat(std::array{ByteView(base_prefix), key.substr(kMovedPrefixBytes)}),
+                            std::move(op.value)});
       }
     }
     return std::move(out_);
   }
 
  private:
-  /// Gives a new place to the whole gap between the rows of the key's space.
+  /// Maps the whole gap around `key`, within its space, to a new base prefix.
   const Row& add_row_around(ByteView key) {
     std::string from(space_of_key(key));
     std::string to = space_after(from);
@@ -277,7 +277,7 @@ class RemappingStore::Writer {
     return table_.insert_or_assign(from, std::move(row)).first->second;
   }
 
-  /// Takes the piece out of its row. The rest of that row stays.
+  /// Removes the extent from its row, and keeps the rest of the row.
   void cut_out(const Extent& extent) {
     const auto at = std::prev(table_.upper_bound(extent.from));
     if (extent.row.to < at->second.to) {
@@ -291,7 +291,7 @@ class RemappingStore::Writer {
     }
   }
 
-  /// A row that is erased only in part stays whole. Otherwise clients could make the table grow.
+  /// A partially erased row is not split. Otherwise clients could make the table grow.
   void erase(ByteView from, ByteView to) {
     for (const Extent& extent : owner_.extents_of(from, to)) {
       erase_records(extent);
@@ -301,11 +301,11 @@ class RemappingStore::Writer {
     }
   }
 
-  /// Each erased range slows the engine's reads down for a while. So a few records that are at hand go one by one.
+  /// Each range tombstone slows down the engine's reads for a while, so a few cached records are erased individually.
   void erase_records(const Extent& extent) {
     constexpr std::size_t kFew = 64;
     const Selection::Interval stored = extent.in_base();
-    if (!written_base_prefixes_.contains(extent.row.base_prefix)) {  // a cursor does not see this batch
+    if (!written_base_prefixes_.contains(extent.row.base_prefix)) {  // a cursor would not see the writes of this batch
       const std::size_t before = out_.ops.size();
       const auto cursor = owner_.base_.select({.intervals = {stored}});
       for (; out_.ops.size() - before <= kFew && cursor->is_cached() && cursor->status(); cursor->next()) {

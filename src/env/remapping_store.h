@@ -1,16 +1,17 @@
 #pragma once
-// A record store that can move records to another space without copying them, on top of one that cannot.
+// A record store that moves records to another space (16-byte key prefix) without copying them. It wraps a base store.
 //
-// The records of groups from 2^32 on are not stored under their own 16-byte prefix, but under that of a *place*. A
-// table has one row for each interval of a space: it says which place has those records. A move only changes rows. The
-// records of other groups pass through. Layout: docs/internals/formats/ranges.md.
+// The records of groups with id >= 2^32 are stored under an allocated *base prefix* instead of their own prefix. A
+// mapping table has one row per interval of a space, which gives the interval's base prefix. A move changes only rows.
+// The records of other groups pass through unchanged. Layout: docs/internals/formats/ranges.md.
 //
 // Invariants: those of env/record_store.h, and
 //   1. Rows do not overlap, and each lies in one space. A key without a row has no record.
-//   2. An interval of a place belongs to at most one row. Once no row has it, it is never used again. So a space that
-//      gets keys back does not see the records that it gave away.
-//   3. A row is written in the batch that needs it.
-// No scan or erasure may reach across group 2^32, and a selection lies in one space. Owned by the node, on its loop.
+//   2. An interval under a base prefix belongs to at most one row, and is never reused after that row is removed. So a
+//      space that regains an interval does not see the records that were moved out of it.
+//   3. A row is written in the same batch as the change that needs it.
+// A scan or erasure must not cross group 2^32, and a selection must be within one space. Owned by the node, on its
+// loop.
 
 #include <cstdint>
 #include <functional>
@@ -30,9 +31,9 @@ class RemappingStore final : public RecordStore {
  public:
   explicit RemappingStore(RecordStore& base) : base_(base) {}
 
-  /// Reads the table, and no other record. Blocking; call it first.
+  /// Loads the mapping table. Blocking; call it first.
   [[nodiscard]] Status open();
-  /// The groups from 2^32 on that have got records, unless all their spaces were erased as a whole. Ascending.
+  /// The groups with id >= 2^32 that have received records and whose spaces were not all erased entirely. Ascending.
   [[nodiscard]] std::vector<GroupId> groups() const;
 
   [[nodiscard]] Lookup get(ByteView key, Callback<> ready) override;
@@ -59,12 +60,12 @@ class RemappingStore final : public RecordStore {
 
  private:
   struct Row {
-    std::string to;     ///< a key of the same space, or the prefix of the next space
-    std::string base_prefix;  ///< its 16-byte prefix
+    std::string to;           ///< exclusive end: a key of the same space, or the prefix of the next space
+    std::string base_prefix;  ///< the 16-byte prefix of the records in the base store
   };
-  /// By the first key of the interval.
+  /// Keyed by the first key of the interval.
   using Table = std::map<std::string, Row, std::less<>>;
-  /// The part of a row that lies in some interval.
+  /// The intersection of a row with an interval.
   struct Extent {
     std::string from;
     Row row;
@@ -75,7 +76,7 @@ class RemappingStore final : public RecordStore {
 
   /// Null if the key has no row.
   [[nodiscard]] const Row* row_of(ByteView key) const;
-  /// Ascending.
+  /// The extents that overlap [from, to), in ascending order.
   [[nodiscard]] std::vector<Extent> extents_of(ByteView from, ByteView to) const;
 
   RecordStore& base_;

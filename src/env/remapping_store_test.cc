@@ -1,4 +1,4 @@
-// RemappingStore against a map that really copies, with crashes.
+// Compares RemappingStore with a reference map that copies records, including across crashes.
 
 #include "env/remapping_store.h"
 
@@ -38,7 +38,7 @@ Records all_of(std::unique_ptr<RecordCursor> cursor) {
 class RemappingStoreRun {
  public:
   explicit RemappingStoreRun(std::uint64_t seed) : random_(seed) {
-    base_.behaviour.pending_per_million = 500'000;  // so that some erasures are not at hand
+    base_.behaviour.pending_per_million = 500'000;  // so that some records to erase are not cached
     crash();
   }
 

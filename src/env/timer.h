@@ -25,7 +25,7 @@ class Timer {
     deadline_ = deadline;
     id_ = loop_.arm(deadline, Callback<>::to<&Timer::on_fired>(this));
   }
-  /// Like arm(), but keeps a deadline that is not later.
+  /// Like arm(), but never postpones an armed timer.
   void arm_no_later_than(Instant deadline) {
     if (!is_armed() || deadline < deadline_) {
       arm(deadline);

@@ -1,6 +1,6 @@
 #pragma once
-// Byte streams between nodes. TCP in production. In a simulation chunks may be lost, repeated or reordered: so a sender
-// passes whole frames to each send(), and a receiver checks every frame.
+// Byte streams between nodes; TCP in production. In a simulation, chunks may be lost, duplicated or reordered, so a
+// sender passes whole frames to each send(), and a receiver checks every frame.
 
 #include <cstddef>
 #include <memory>
@@ -17,10 +17,10 @@ namespace quorate::env {
 /// Why a stream ended.
 enum class CloseReason : std::uint8_t {
   local,        ///< this side closed it
-  remote,       ///< the other side closed it in order
+  remote,       ///< the peer closed it gracefully
   reset,        ///< the connection was reset (RST): a hint that the other process died
-  refused,      ///< no process listens there
-  unreachable,  ///< no route, a time-out or a name that does not resolve
+  refused,      ///< connection refused
+  unreachable,  ///< no route, a timeout, or a name that does not resolve
 };
 
 /// Receives the events of a stream, on the loop. on_closed is the last call.
@@ -29,19 +29,19 @@ class StreamEvents {
   virtual ~StreamEvents() = default;
   virtual void on_opened() = 0;
   virtual void on_bytes(Buffer bytes) = 0;
-  /// The network has taken everything that was passed to send().
+  /// The network has accepted everything that was passed to send().
   virtual void on_drained() = 0;
-  /// `detail` is for people: the system's error text and the address.
+  /// `detail` is human-readable: the system's error text and the address.
   virtual void on_closed(CloseReason reason, std::string_view detail) = 0;
 };
 
 class MemberCertificate;
 
-/// A frame that a stream sends while its loop is busy, so that the other side does not take the node for dead.
+/// A frame that a stream sends while its loop is busy, so that the peer does not consider the node dead.
 struct Keepalive {
   Buffer frame;
-  Duration interval{};  ///< between two frames; the same for all streams of a loop
-  Duration limit{};     ///< a loop iteration that lasts longer is stuck, and no more frames are sent
+  Duration interval{};  ///< time between frames; the same for all streams of a loop
+  Duration limit{};     ///< a longer loop iteration is considered stuck, and keepalives stop
 };
 
 class Stream {
@@ -50,22 +50,22 @@ class Stream {
   virtual ~Stream() = default;
   /// Queues the chunks and never blocks. The caller uses unsent_bytes() to limit the queue.
   virtual void send(std::span<const Buffer> chunks) = 0;
-  /// Bytes passed to send() that the network has not taken yet.
+  /// Bytes passed to send() that the network has not accepted yet.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
-  /// For an open stream. The frame is sent between two calls of send(), never inside one.
+  /// The stream must be open. The frame is sent between calls of send(), never in the middle of one call's data.
   virtual void set_keepalive(const Keepalive& /*keepalive*/) {}
   /// For keepalives: like send(), but on another thread, and without waiting for the end of the loop iteration.
   virtual void send_now(const Buffer& /*chunk*/) {}
-  /// With false, the stream reads nothing more from the network until it gets true, so that the sender must wait. Bytes
-  /// that were already read may still come. For protocols without flow control of their own.
+  /// Pauses (false) or resumes (true) reading from the network, to apply backpressure to the sender. Bytes that were
+  /// already read may still be delivered. For protocols that have no flow control.
   virtual void set_reading(bool /*reads*/) {}
-  /// The common name in the other side's verified certificate. Empty if it showed none, or none was asked for.
+  /// The common name in the peer's verified certificate. Empty if the peer presented none, or none was requested.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
   /// Null unless the stream was accepted on a port that checks which member a certificate is for.
   [[nodiscard]] virtual const MemberCertificate* member_certificate() const { return nullptr; }
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
-  /// True if the stream itself limits the time of each step of opening (lookup, connection, TLS). The caller then needs
-  /// no time-out of its own.
+  /// True if the stream enforces a timeout on each step of opening (DNS lookup, connect, TLS handshake). The caller
+  /// then needs no timeout.
   [[nodiscard]] virtual bool limits_opening() const { return false; }
 };
 
@@ -73,11 +73,11 @@ class Stream {
 class AcceptEvents {
  public:
   virtual ~AcceptEvents() = default;
-  /// Must return the events of the new stream, which stay valid until on_closed or the stream's destruction.
+  /// Returns the event handler for the new stream. It must stay valid until on_closed or the stream's destruction.
   virtual StreamEvents& on_accepted(std::unique_ptr<Stream> stream, std::string_view remote) = 0;
 };
 
-/// An address with this prefix asks for an encrypted stream. Only a transport with TLS understands it.
+/// An address with this prefix requests an encrypted stream. Only a transport with TLS understands it.
 inline constexpr std::string_view kTlsPrefix = "tls:";
 
 class Transport {

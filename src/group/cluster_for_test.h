@@ -1,9 +1,9 @@
 #pragma once
 // Three nodes in one process for the tests of this folder. Each is a complete host (log, links, engine, replicas) over
-// a disk, a network and records in memory. Its state machine remembers what it executed.
+// a disk, a network and records in memory. Its state machine records what it applied.
 //
-// Time is virtual and passes in steps. Its only faults are a killed process, a power loss, a node that is cut off or
-// paused, and slow disks; `sim` has the others.
+// Time is virtual and passes in steps. Its only faults are a killed process, a power loss, a node that is partitioned
+// or paused, and slow disks; `sim` has the others.
 
 #include <deque>
 #include <functional>
@@ -26,7 +26,7 @@
 
 namespace quorate::group {
 
-/// Streams between nodes of this process. Chunks arrive whole and in order, until an end is closed or a node is cut
+/// Streams between nodes of this process. Chunks arrive intact and in order, until an end is closed or a node is cut
 /// off.
 class MemoryNetwork {
  public:
@@ -46,7 +46,7 @@ class MemoryNetwork {
     std::uint64_t index_;
   };
 
-  /// Delivers what is on its way; false if there was nothing.
+  /// Delivers the chunks in flight. Returns false if there were none.
   bool deliver() {
     bool any = false;
     for (std::size_t bound = queue_.size(); bound > 0; --bound) {
@@ -69,7 +69,7 @@ class MemoryNetwork {
     queue_.insert(queue_.begin(), waited.begin(), waited.end());
     waited.clear();
   }
-  /// Does what the watchdog of this node does while its loop is busy.
+  /// Simulates this node's watchdog while its loop is busy.
   void send_keepalives(std::uint64_t node) {
     for (MemoryStream* stream : with_keepalive_) {
       stream->send_keepalive(node);
@@ -87,12 +87,12 @@ class MemoryNetwork {
   }
   /// Chunks from and to these nodes are lost.
   std::set<std::uint64_t> cut;
-  /// Called before chunks leave.
+  /// Called before chunks are sent.
   std::function<void()> on_send;
 
  private:
   struct Event {
-    std::uint64_t at = 0;  ///< the node that it happens to
+    std::uint64_t at = 0;  ///< the affected node
     std::function<void()> happen;
     std::uint64_t bytes = 0;
   };
@@ -191,7 +191,7 @@ inline std::unique_ptr<env::Stream> MemoryNetwork::Node::connect(std::string_vie
   return std::make_unique<MemoryStream>(network_, std::move(mine));
 }
 
-/// Stores the commands that it executes as records, by index. One more record has the last applied index.
+/// Stores the commands that it applies as records, by index. One more record has the last applied index.
 class JournalStateMachine final : public StateMachine {
  public:
   JournalStateMachine(GroupId group, env::RecordStore& records) : group_(group), records_(records) {}
@@ -336,7 +336,7 @@ class Cluster {
     std::uint64_t catch_up_entries = 1'000'000;
     Duration away_after{};
     bool records_quarantined = false;
-    bool keeps_unflushed = true;  ///< an engine that ends keeps some of the records that it had not flushed
+    bool keeps_unflushed = true;  ///< a killed engine keeps some of the records that it had not flushed
     Duration scrub_interval{};
     std::uint64_t snapshot_bytes_per_second = 0;
     SnapshotLimits snapshots{.chunk_bytes = 1000, .window_chunks = 4, .stall_timeout = std::chrono::seconds(2)};
@@ -368,7 +368,7 @@ class Cluster {
     std::unique_ptr<Process> process;
     bool stands_still = false;
     Duration stood_still{};
-    Duration disk_delay{};  ///< time that each call of the disk takes
+    Duration disk_delay{};  ///< latency of each disk operation
     std::optional<Duration> disk_done;
   };
 
@@ -378,7 +378,7 @@ class Cluster {
   /// Adds a group to a node, before its start or while it runs. Groups are numbered from 1 on.
   Status add_group(std::uint64_t index, std::uint64_t group);
   void kill(std::uint64_t index);
-  /// Pauses the node; its clock goes on.
+  /// Pauses the node; its clock keeps running.
   void stand_still(std::uint64_t index) {
     nodes[index - 1].stands_still = true;
     network.stand_still(index);
@@ -391,7 +391,7 @@ class Cluster {
     }
     network.go_on(index);
   }
-  /// Lets time pass, in steps of a millisecond.
+  /// Advances the time, in steps of a millisecond.
   void run(Duration time) {
     for (Duration passed{}; passed < time; passed += std::chrono::milliseconds(1)) {
       passed_ += std::chrono::milliseconds(1);
@@ -415,7 +415,7 @@ class Cluster {
     }
     return done();
   }
-  /// The node that leads `group`, or 0.
+  /// The leader of `group`, or 0.
   [[nodiscard]] std::uint64_t leader_of(std::uint64_t group) const {
     for (std::uint64_t i = 1; i <= nodes.size(); ++i) {
       const Process* process = nodes[i - 1].process.get();
@@ -452,7 +452,7 @@ class Cluster {
         .host->cells(GroupId(group))
         .propose(RequestId(++last_request_id), Buffer::copy_of(cell), Buffer::copy_of(value));
   }
-  /// Every live node has executed the same entries of every group.
+  /// Every live node has applied the same entries of every group.
   [[nodiscard]] bool all_equal() {
     for (std::uint64_t group = 1; group <= options.groups; ++group) {
       const JournalStateMachine* first = nullptr;
@@ -495,7 +495,7 @@ class Cluster {
       }
     }
   }
-  /// Completes the oldest call of the disk, if its time has come.
+  /// Completes the oldest disk operation, if it is due.
   bool complete_one(Node& node) {
     fakes::TestFiles& files = *node.process->files;
     if (node.disk_delay == Duration{} || !files.has_work()) {
@@ -521,8 +521,7 @@ inline Status Cluster::start(std::uint64_t index) {
   node.process = std::make_unique<Process>(*this, index);
   Process& process = *node.process;
   process.files = std::make_unique<fakes::TestFiles>(node.disk);
-  process.records =
-      std::make_unique<env::MemoryRecordStore>(node.records, process.loop, process.loop, process.entropy);
+  process.records = std::make_unique<env::MemoryRecordStore>(node.records, process.loop, process.loop, process.entropy);
   HostConfig config;
   config.mesh.cluster = ClusterId(9);
   config.mesh.self = NodeId(index);

@@ -32,7 +32,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
     }
     return text;
   }
-  /// Proposes `count` commands to each group, in batches, and waits until the leader's machine has them.
+  /// Proposes `count` commands to each group, in batches, and waits until the leader's state machine has them.
   void propose(int count, const std::string& name) {
     for (std::uint64_t group = 1; group <= cluster_.options.groups; ++group) {
       for (int i = 0; i < count; ++i) {
@@ -101,7 +101,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
     }
     return true;
   }
-  /// Cuts off a follower of group 1 while the others write and discard their logs; then connects it again.
+  /// Partitions a follower of group 1 while the others write and discard their logs; then reconnects it.
   std::uint64_t leave_one_behind(int entries = 400) {
     const std::uint64_t victim = follower_of(1);
     cluster_.network.cut.insert(victim);
@@ -209,13 +209,13 @@ TEST_P(ClusterTest, AnIdleGroupDoesNotPinTheLog) {
   for (std::uint64_t node = 1; node <= 3; ++node) {
     const wal::LogStats& stats = cluster_.process(node).host->log_stats();
     EXPECT_GT(stats.bytes_written, 12 * cluster_.options.log.segment_bytes);
-    // Old records move when a segment ends. The leader tells late what members have, at the latest after 256 indexes.
+    // Old records move when a segment ends. The leader reports the members' progress late, by at most 256 indexes.
     EXPECT_LE(stats.live_segments, cluster_.options.log.rewrite_from_segments + 2) << "node " << node;
     EXPECT_GT(stats.recycled_segments, 0U);
   }
 }
 
-// G-11: idle groups notice the loss of their leader as soon as busy ones, each by itself and only once.
+// G-11: idle groups notice the loss of their leader as soon as busy ones, each independently and only once.
 TEST_P(ClusterTest, IdleGroupsNoticeALostLeader) {
   cluster_.options.groups = 20;
   start_all();
@@ -288,7 +288,7 @@ TEST_P(SnapshotTest, AMemberThatWasAwayForLongGetsASnapshot) {
   EXPECT_GT(last.records, 400U);
 }
 
-/// After a restart, a sender knows recent changes of the membership only from its log.
+/// After a restart, a sender knows recent membership changes only from its log.
 TEST_P(SnapshotTest, BringsTheMembersThatTheSendersLogHas) {
   const consensus::Membership target{.voters = {NodeId(1), NodeId(2)}, .outgoing_voters = {}, .learners = {NodeId(3)}};
   const auto restart_the_others = [this] {
@@ -449,7 +449,7 @@ TEST_P(SnapshotTest, ABrokenLinkDoesNotBeginAgain) {
   EXPECT_GT(count("group.snapshot_chunks_repeated"), 0) << history();
 }
 
-// The sender gives up on a receiver that is silent for long, and the log no longer waits for it.
+// The sender gives up on a receiver that is silent for too long, and the log no longer waits for it.
 TEST_P(SnapshotTest, TheSenderGivesUpOnASilentReceiver) {
   cluster_.options.snapshot_bytes_per_second = 100'000;
   start_all();
@@ -487,14 +487,14 @@ TEST_P(SnapshotTest, TheSnapshotIsNoFasterThanAllowed) {
 /// Complete states of a group, as a backup reads them.
 class Backups {
  public:
-  /// Asks `node` for a view, which is read at the end of the test.
+  /// Requests a view from `node`, which is read at the end of the test.
   void send_request(Cluster& cluster, std::uint64_t node) {
     Replica& replica = cluster.process(node).host->replica(GroupId(1));
     requested_.push_back({replica.applied(), std::nullopt});
     replica.pin_records(Callback<PinnedRecords>::to<&Backups::on_pinned>(this, requested_.size() - 1));
   }
-  /// Checks that each view is one state, the same through both cursors, with everything that was executed when it was
-  /// asked for. Returns the number of views.
+  /// Checks that each view is one state, the same through both cursors, with everything that was applied when it was
+  /// requested. Returns the number of views.
   std::size_t check(const std::map<std::uint64_t, std::string>& history, std::uint64_t& oldest) {
     std::size_t views = 0;
     for (Submitted& one : requested_) {
@@ -687,7 +687,7 @@ TEST_P(ClusterTest, OneNodeAloneAcceptsNothingAndServesNoRead) {
 TEST_P(ClusterTest, KillsDuringWritesLoseNoAppliedEntry) {
   std::mt19937_64 random(7);
   start_all();
-  // group -> every entry that some node has executed.
+  // group -> every entry that some node has applied.
   std::map<std::uint64_t, std::map<std::uint64_t, std::string>> applied;
   for (int round = 0; round < 25; ++round) {
     for (std::uint64_t group = 1; group <= 3; ++group) {

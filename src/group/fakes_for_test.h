@@ -1,6 +1,6 @@
 #pragma once
 // Fakes for the tests of this folder: a core whose effects the test chooses, and a log, links, records and a state
-// machine. All of them write what happens into one list, in order.
+// machine. All of them record their events in one list, in order.
 
 #include <deque>
 #include <functional>
@@ -13,9 +13,9 @@
 #include "consensus/contract/core.h"
 #include "env/record_store.h"
 #include "group/host/host.h"
-#include "group/state_machine/state_machine.h"
-#include "group/message.h"
 #include "group/host_context.h"
+#include "group/message.h"
+#include "group/state_machine/state_machine.h"
 #include "net/peer/mesh.h"
 #include "testing/fakes/loop.h"
 #include "wal/log.h"
@@ -40,7 +40,7 @@ class FakeTraces final : public TraceSink {
 class FakeCore final : public consensus::Core {
  public:
   struct Script {
-    Events reported;                          ///< one word per input
+    Events reported;                      ///< one token per input
     std::vector<consensus::Effect> next;  ///< taken with the next take_effects()
     std::function<void(const consensus::Input&, Script&)> on_input;
     consensus::CoreStatus status;
@@ -166,7 +166,7 @@ class FakeLog final : public wal::Log {
   [[nodiscard]] std::size_t unsynced_bytes() const override { return unsynced; }
   [[nodiscard]] const wal::LogStats& stats() const override { return statistics; }
 
-  /// Loads everything into memory, and answers the oldest fetch.
+  /// Loads everything into memory, and completes the oldest fetch.
   void finish_fetch(Status status = {}) {
     memory_from = LogIndex();
     const Callback<Status> done = fetches.front();
@@ -226,7 +226,7 @@ class FakeMesh final : public peer::Mesh {
   Events& events_;
 };
 
-/// Remembers what it executed. Commands that begin with '?' are pending until a test completes them.
+/// Records the commands that it applied. Commands that begin with '?' are pending until a test completes them.
 class FakeStateMachine final : public StateMachine {
  public:
   explicit FakeStateMachine(Events& events) : events_(events) {}
@@ -244,8 +244,7 @@ class FakeStateMachine final : public StateMachine {
     done = restored;
   }
   void abandon_restore() override { events_.push_back("abandon"); }
-  [[nodiscard]] WorkStatus apply(const EntryId& id, const Buffer& command, Work& work,
-                                       Callback<> ready) override {
+  [[nodiscard]] WorkStatus apply(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) override {
     work.spend(1);
     if (!command.empty() && command.view().front() == '?' && is_pending) {
       waits = ready;

@@ -43,17 +43,17 @@ class ReplicaOwner {
   /// For a replica that waits for payloads: see PayloadRepair.
   [[nodiscard]] virtual bool on_snapshot_offered(GroupId group, EntryId id) = 0;
   [[nodiscard]] virtual bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) = 0;
-  /// The node cannot go on: every replica must stop.
+  /// Reports a fatal error: every replica must stop.
   virtual void on_fatal(const Error& reason) = 0;
   /// True while the log or the engine cannot keep up: new proposals are refused.
   [[nodiscard]] virtual bool has_backpressure() const = 0;
-  /// The node's log has reached its size limit for members that catch up.
+  /// The node's log has reached its size limit for members that are catching up.
   [[nodiscard]] virtual bool is_log_full() const = 0;
-  /// The node has had no link for longer than a restart takes.
+  /// True if the node has been disconnected for longer than a restart takes.
   [[nodiscard]] virtual bool is_away(NodeId node) const = 0;
 };
 
-/// The memory in which an outbox builds a message. Empty between messages.
+/// The buffers in which an outbox builds a message. Empty between messages.
 struct MessageBuffers {
   std::vector<wal::LogEntry> entries;
   std::vector<Buffer> parts;
@@ -72,9 +72,9 @@ struct HostContext {
   Version version = kNewestVersion;  ///< the version that this node runs
   Version cluster_version = 0;
   peer::Mesh* mesh = nullptr;
-  std::size_t proposed_bytes = 0;        ///< size of all replicas' proposals that are not executed yet
+  std::size_t proposed_bytes = 0;        ///< size of all replicas' proposals that are not applied yet
   std::uint64_t postponed_appliers = 0;  ///< appliers that continue in the next loop iteration
-  std::vector<wal::LogOp> log_ops;   ///< empty between writes; all replicas use its memory again
+  std::vector<wal::LogOp> log_ops;       ///< empty between writes; all replicas reuse its memory
   MessageBuffers message;                ///< likewise
   EngineWriter* engine = nullptr;        ///< for flushes that replicas share
 
@@ -83,25 +83,25 @@ struct HostContext {
   SliceBudget* slices = nullptr;
   SnapshotSlots* sending_slots = nullptr;
   SnapshotSlots* receiving_slots = nullptr;
-  std::uint64_t snapshot_sessions = 0;  ///< a range that leaves and comes back must not repeat their numbers
+  std::uint64_t snapshot_sessions = 0;  ///< a range that is removed and added again must not reuse session numbers
 };
 
 /// Limits for the work and the memory of one replica.
 struct ReplicaLimits {
-  /// Limit for the bytes of proposals that are not executed yet; more are refused. All replicas of the node share this
+  /// Limit for the bytes of proposals that are not applied yet; more are refused. All replicas of the node share this
   /// limit. A replica that uses less than an even share is not refused because of the others.
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::size_t uncommitted_share_bytes = 64U << 20;
   std::size_t max_attached_bytes = 1U << 20;  ///< payload bytes in one message; at least one entry is sent
   std::size_t max_parked_sends = 256;         ///< per destination, while entries are read from the disk
-  std::size_t slice_entries = 1024;           ///< executed in one loop iteration, so that heartbeats are not delayed
-  std::size_t slice_bytes = 4U << 20;         ///< most payload bytes executed in one loop iteration
-  std::uint64_t slice_work = 2048;            ///< most Work in one loop iteration; SliceWork adjusts it
-  Duration slice_time = std::chrono::milliseconds(4);  ///< the time that a slice should take
-  /// If at least this many committed entries wait, they are executed in the next loop iteration. So the messages and
-  /// the log write of the current iteration leave first, and the other nodes and the disk work in parallel.
+  std::size_t slice_entries = 1024;           ///< applied in one loop iteration, so that heartbeats are not delayed
+  std::size_t slice_bytes = 4U << 20;         ///< maximum payload bytes applied in one loop iteration
+  std::uint64_t slice_work = 2048;            ///< maximum Work in one loop iteration; SliceWork adjusts it
+  Duration slice_time = std::chrono::milliseconds(4);  ///< the target duration of a slice
+  /// If at least this many committed entries wait, they are applied in the next loop iteration. So the messages and the
+  /// log write of the current iteration go out first, and the other nodes and the disk work in parallel.
   std::uint64_t postponed_entries = 8;
-  std::uint64_t tail_entries = 250'000;        ///< entries kept in the log for members that are away
+  std::uint64_t tail_entries = 250'000;        ///< entries kept in the log for disconnected members
   std::uint64_t tail_bytes = 64U << 20;        ///< limit of those entries in payload bytes
   std::uint64_t catch_up_entries = 1'000'000;  ///< entries kept for members that catch up, while the node's log is full
   std::uint64_t catch_up_bytes = 2ULL << 30;   ///< limit of those entries in payload bytes

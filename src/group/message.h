@@ -4,9 +4,9 @@
 //
 // Invariants:
 // 1. Attached indexes have no gaps, so only the first is written. Equal terms are written once, with their count.
-// 2. Payloads are never copied: they are sent as parts of their own, and arrive as slices of the received buffer.
+// 2. Payloads are never copied: they are sent as separate parts, and arrive as slices of the received buffer.
 // 3. Decoding reads only inside the message, and never allocates more than the received bytes justify.
-// Format, to the byte: docs/internals/formats/group_message.md. Pure functions, used on the loop.
+// Format: docs/internals/formats/group_message.md. Pure functions, used on the loop.
 
 #include <cstddef>
 #include <span>
@@ -27,12 +27,12 @@ struct GroupMessage {
 };
 
 /// Appends the parts of the message on the wire to `parts`: a small header, then the payloads unchanged. The indexes of
-/// `entries` rise without gaps. `scratch` belongs to the caller, so that its memory is used again.
+/// `entries` are consecutive. `scratch` belongs to the caller, so that its memory is reused.
 void encode_message(ByteView core_bytes, std::span<const wal::LogEntry> entries, std::string& scratch,
                     std::vector<Buffer>& parts);
 
-/// Decodes a received message into `out`, whose memory is used again. Returns false if the bytes break the format, or
-/// have an unknown critical field, which `unknown` then names. After a failure the content of `out` is undefined.
+/// Decodes a received message into `out`, whose memory is reused. Returns false if the bytes are malformed, or have an
+/// unknown critical field, which `unknown` then names. After a failure the content of `out` is undefined.
 [[nodiscard]] bool decode_message(const Buffer& message, GroupMessage& out, codec::UnknownField* unknown = nullptr);
 
 }  // namespace quorate::group

@@ -106,7 +106,7 @@ TEST(GroupMessage, RefusesInvalidBytes) {
       "\x00\x01\x01\x02\x01\x01\x00"s,                                      // a run longer than the count
       "\x00\x01\x01\x01\x01\x03\x00"s,                                      // unknown kind
       "\x00\x01\x01\x01\x01\x01\x02z"s,                                     // payload longer than the message
-      "\x00\x01\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x01\x01\x01\x01\x00"s,  // indexes run over
+      "\x00\x01\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x01\x01\x01\x01\x00"s,  // indexes overflow
   };
   GroupMessage message;
   for (const std::string& bytes : bad) {

@@ -1,9 +1,9 @@
 #pragma once
 // Ranges are the groups from 2^32 on. A node may have thousands of them, so the host treats them differently:
 //
-// - They share their limits: the log's tail, the time for execution, snapshots in progress, flushes of the engine.
+// - They share their limits: the log's tail, the apply time budget, snapshots in progress, flushes of the engine.
 // - They do not decide which nodes belong to the cluster. Each of their members is also in some other group.
-// - An idle one keeps no buffers, and nobody measures the stages of its writes.
+// - An idle range keeps no buffers, and the stages of a range's writes are not measured.
 
 #include <cstdint>
 

@@ -1,4 +1,4 @@
-// Paused nodes, slow disks, and a power loss on one of three nodes. All nodes execute the same sequence, and healthy
+// Paused nodes, slow disks, and a power loss on one of three nodes. All nodes apply the same sequence, and healthy
 // nodes are not delayed.
 
 #include <random>
@@ -21,7 +21,7 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
     }
     ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   }
-  /// Proposes one command to each group and waits until its leader has executed it. Returns the time that this took.
+  /// Proposes one command to each group and waits until its leader has applied it. Returns the time that this took.
   Duration write_one() {
     std::map<std::uint64_t, std::string> commands;
     for (std::uint64_t group = 1; group <= cluster_.options.groups; ++group) {
@@ -51,7 +51,7 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
     }
     return result;
   }
-  /// Records everything that any node has ever executed, and checks that each index has one command.
+  /// Records everything that any node has ever applied, and checks that each index has one command.
   void watch_applied() {
     for (std::uint64_t node = 1; node <= 3; ++node) {
       for (std::uint64_t group = 1; cluster_.nodes[node - 1].process != nullptr && group <= 3; ++group) {
@@ -71,7 +71,7 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
     }
   }
 
-  /// The loops of these nodes compute for `time`. They are still paused afterwards.
+  /// Keeps the loops of these nodes busy for `time`. They are still paused afterwards.
   void keep_busy(const std::vector<std::uint64_t>& nodes, Duration time) {
     for (Duration passed{}; passed < time; passed += 50ms) {
       for (const std::uint64_t node : nodes) {
@@ -112,7 +112,7 @@ TEST_P(StallsTest, ABusyLeaderThatFallsSilentIsReplaced) {
   EXPECT_GT(terms().front(), before.front());
 }
 
-// O-06: a paused follower delays no other node, and at most one window of messages is on its way to it.
+// O-06: a paused follower delays no other node, and at most one window of messages is in flight to it.
 TEST_P(StallsTest, APausedFollowerDelaysNoOtherNode) {
   const std::uint64_t leader = cluster_.leader_of(1);
   const std::uint64_t still = leader % 3 + 1;
@@ -159,8 +159,8 @@ TEST_P(StallsTest, AMajorityOfSlowDisksMakesWritesSlowAndElectsNobody) {
   EXPECT_TRUE(cluster_.run_until([this] { return cluster_.all_equal(); }));
 }
 
-// O-07: if every disk is slower than an election time-out, no leader stays for long, because elections wait for disks
-// too. But nodes do not campaign more often than that, and the cluster recovers with its disks.
+// O-07: if every disk is slower than an election timeout, no leader stays for long, because elections wait for disks
+// too. But nodes do not campaign more often than that, and the cluster recovers when its disks do.
 TEST_P(StallsTest, DisksSlowerThanAnElectionCauseNoElectionStorm) {
   for (Cluster::Node& node : cluster_.nodes) {
     node.disk_delay = 1500ms;

@@ -17,7 +17,7 @@ using service::MemberChange;
 
 // Times, in election timeouts.
 constexpr int kTimeToChange = 5;
-constexpr int kTimeToConnect = 3;  // a member that runs connects again in this time
+constexpr int kTimeToConnect = 3;  // a running member reconnects within this time
 constexpr int kTimeToTakeId = 15;  // longer than an empty server waits with a new id
 constexpr int kTimeBetweenTicks = 5;
 
@@ -26,7 +26,7 @@ bool is_empty(const consensus::CoreStatus& group) { return group.last.is_none() 
 }  // namespace
 
 AutoJoin::AutoJoin(NodeContext context, AutoJoinConfig config, const MemberSync& member_sync, group::Host& host,
-                     env::Transport& transport)
+                   env::Transport& transport)
     : context_(std::move(context)),
       config_(std::move(config)),
       member_sync_(member_sync),
@@ -73,8 +73,8 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   const ServerList list = config_.read_list();
   const ListedServer* const server = find_by_url(list, urls);
   // This node would refuse a member's new data directory if it knows the old one. The leader may not know the old one.
-  if (has_not_started &&
-      (server == nullptr || !host_.has_known_incarnation(known->node) || QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
+  if (has_not_started && (server == nullptr || !host_.has_known_incarnation(known->node) ||
+                          QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
     if (server != nullptr && status.role == consensus::Role::leader && !status.membership.is_voter(known->node)) {
       consider_replacing(known->node, {server->name, std::string(urls), server->votes}, kTimeToTakeId);
     }
@@ -101,8 +101,9 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   if (const NodeId lost = known != members.end() ? known->node : predecessor_of(*server, list); !lost.is_none()) {
     consider_replacing(lost, requester, kTimeToConnect);
   } else {
-    change({.kind = requester.votes ? MemberChange::Kind::add : MemberChange::Kind::add_learner, .urls = requester.urls},
-           requester.name + " joins the cluster");
+    change(
+        {.kind = requester.votes ? MemberChange::Kind::add : MemberChange::Kind::add_learner, .urls = requester.urls},
+        requester.name + " joins the cluster");
   }
   return JoinStatus::awaited;
 }
@@ -142,7 +143,8 @@ std::vector<peer::MemberNames> AutoJoin::listed_names() const {
     }
   }
   for (const ListedServer& server : list) {
-    // After a crash a member's name may be only in entries that wait for a leader. Any free line may then be its own.
+    // After a crash a member's name may be only in entries that wait for a leader. Any unmatched list entry may then
+    // belong to it.
     if (!taken.contains(&server)) {
       for (const NodeId member : nameless) {
         names.push_back({member, server.name, server.urls});
@@ -153,7 +155,8 @@ std::vector<peer::MemberNames> AutoJoin::listed_names() const {
   return names;
 }
 
-/// Anybody can send a question with these URLs. Only the answer at the listed address shows that the data are lost.
+/// Any host can send a join request with these URLs. Only a response from the listed address proves that the data is
+/// lost.
 void AutoJoin::consider_replacing(NodeId member, const ListedServer& server, int timeout) {
   if (members_.is_linked(member)) {
     replaceable_at_.erase({member, timeout});
@@ -166,7 +169,7 @@ void AutoJoin::consider_replacing(NodeId member, const ListedServer& server, int
   }
   is_querying_ = true;
   members_query_ = std::make_unique<peer::MembersQuery>(context_.loop, context_.clock, transport_,
-                                             [this, member, server] { on_server_reported(member, server); });
+                                                        [this, member, server] { on_server_reported(member, server); });
   members_query_->join_as(config_.own_urls);
   members_query_->send_query({group::address_of({member, listed})}, kTimeToConnect * context_.election_timeout);
 }
@@ -178,32 +181,34 @@ void AutoJoin::on_server_reported(NodeId member, const ListedServer& server) {
   if (response && response->join_status == JoinStatus::no_data && changing_ == 0 && !members_.is_linked(member)) {
     change({.kind = MemberChange::Kind::replace, .urls = server.urls, .replaced = member},
            server.name +
-               (host_.has_known_incarnation(member) || members_.published_name(member) ? " has lost its data" : " has not started") +
+               (host_.has_known_incarnation(member) || members_.published_name(member) ? " has lost its data"
+                                                                                       : " has not started") +
                ", and is replaced by a new member");
   }
 }
 
 void AutoJoin::change(MemberChange wanted, std::string what) {
   changed_ = std::move(what);
-  changing_ =
-      members_.change(std::move(wanted), after(kTimeToChange), service::ResponseCallback::to<&AutoJoin::on_changed>(this));
+  changing_ = members_.change(std::move(wanted), after(kTimeToChange),
+                              service::ResponseCallback::to<&AutoJoin::on_changed>(this));
 }
 
-/// The empty server asks again after a failure. Members that have just started count only after some seconds.
+/// The empty server retries after a failure. Newly started members count toward the quorum check only after a few
+/// seconds.
 void AutoJoin::on_changed(std::uint64_t, const service::Response& response) {
   changing_ = 0;
   if (response.outcome == service::Outcome::ok) {
     std::erase_if(replaceable_at_,
                   [now = members_.status().membership](const auto& one) { return !now.contains(one.first.first); });
-    context_.notify({.message = "members changed, as zoo.cfg says", .fields = {{"change", changed_}}});
+    context_.notify({.message = "membership changed to match zoo.cfg", .fields = {{"change", changed_}}});
   } else if (std::exchange(refused_, changed_) != changed_) {
     context_.notify({.severity = Severity::warning,
-                    .message = "the members cannot change yet, as zoo.cfg says",
-                    .fields = {{"change", changed_},
-                               {"next",
-                                "it is tried again, and needs a majority of each service; if a server is gone "
-                                "for good, remove it first: " +
-                                    config_.member_command + " remove NAME"}}});
+                     .message = "cannot change the membership to match zoo.cfg yet",
+                     .fields = {{"change", changed_},
+                                {"next",
+                                 "the change is retried, and needs a majority of each service; if a server is "
+                                 "permanently lost, remove it first: " +
+                                     config_.member_command + " remove NAME"}}});
   }
 }
 
@@ -224,7 +229,7 @@ bool AutoJoin::corrects_own_address() {
     return false;
   }
   change({.kind = MemberChange::Kind::update, .node = context_.self, .urls = config_.own_urls},
-         "this server has the address in zoo.cfg now");
+         "this server now has the address from zoo.cfg");
   return true;
 }
 
@@ -268,10 +273,10 @@ bool AutoJoin::compare() {
       continue;
     }
     context_.notify({.severity = Severity::warning,
-                    .message = "a server of the cluster is not in zoo.cfg, and remains a member",
-                    .fields = {{"server", member.urls},
-                               {"next", "add its line, or remove it: " + config_.member_command + " remove " +
-                                            hex(member.node.value())}}});
+                     .message = "a server of the cluster is not in zoo.cfg, and remains a member",
+                     .fields = {{"server", member.urls},
+                                {"next", "add its line, or remove it: " + config_.member_command + " remove " +
+                                             hex(member.node.value())}}});
   }
   std::string missing;
   for (const ListedServer& server : list) {
@@ -283,15 +288,15 @@ bool AutoJoin::compare() {
          .message = "servers of zoo.cfg are not in the cluster yet",
          .fields = {
              {"servers", missing},
-             {"next", "start each of them with the same lines server.N, its myid and an empty dataDir: it joins"}}});
+             {"next", "start each of them with the same server.N lines, its myid and an empty dataDir to join"}}});
   }
   return true;
 }
 
-// ---- a wrong beginning --------------------------------------------------------------------------------------
+// ---- mistaken bootstrap -------------------------------------------------------------------------------------
 
-/// A server that found no others at its first start has founded a cluster. The others may refuse it because they have
-/// data or another cluster id. If its log stays empty, it begins its first start again.
+/// A server that found no others at its first start has bootstrapped a new cluster. The others may refuse it because
+/// they have data or another cluster id. If its log stays empty, it restarts the bootstrap.
 void AutoJoin::on_peer_rejected() {
   if (!rejection_timer_.is_armed() && members_.status().last.is_none()) {
     rejection_timer_.arm(after(kTimeToConnect));

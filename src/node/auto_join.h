@@ -3,15 +3,15 @@
 // be added (bootstrap.h). This class also updates the members' addresses when the list changes them.
 //
 // The leader adds a new server, with a vote unless it is an observer. A server that has lost its data has lost its
-// votes too: one change removes its member and adds a new one. That is safe, because a majority decides about it.
+// votes too: one change removes its member and adds a new one. That is safe, because a majority must commit the change.
 //
-// An empty server does not take an id that an earlier disk may have used, and keeps asking instead. So the learner with
-// that id is replaced too.
+// An empty server does not accept an id that an earlier disk may have used, and keeps retrying instead. So the learner
+// with that id is replaced too.
 //
 // Invariants:
 //   1. Only a server at an address of this server's list is added.
 //   2. A member is replaced only if it has no link, and the server at the listed address says that it has no data.
-// The list is read again for each question. So no server needs a restart when others are added.
+// The list is reread for each join request. So no server needs a restart when others are added.
 // Owned by `server` or `sim`, on the node's loop.
 
 #include <cstdint>
@@ -29,8 +29,8 @@
 #include "group/host/host.h"
 #include "net/peer/members_query.h"
 #include "node/member_sync.h"
-#include "node/server_list.h"
 #include "node/node_context.h"
+#include "node/server_list.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
@@ -38,25 +38,26 @@ namespace quorate::node {
 struct AutoJoinConfig {
   std::string own_urls;                   ///< this server's URLs in its own configuration
   std::function<ServerList()> read_list;  ///< reads the current list from the file
-  /// If true, members get their addresses from the list. False if clients change the members: the file may then be old.
+  /// If true, members get their addresses from the list. False if clients change the members: the file may then be
+  /// stale.
   bool list_decides_addresses = true;
-  std::string member_command;  ///< for notices: the command that changes members, without its last words
-  /// Called on the loop if this server has no data and the others refuse it. It must then repeat its first start.
+  std::string member_command;  ///< for notices: the command that changes members, without its subcommand and arguments
+  /// Called on the loop if this server has no data and the others refuse it. It must then bootstrap again.
   std::function<void()> restart_bootstrap;
 };
 
 class AutoJoin {
  public:
-  /// `transport` leads to members. All references must outlive this object.
+  /// `transport` connects to other members. All references must outlive this object.
   AutoJoin(NodeContext context, AutoJoinConfig config, const MemberSync& member_sync, group::Host& host,
-            env::Transport& transport);
+           env::Transport& transport);
   ~AutoJoin();
   AutoJoin(const AutoJoin&) = delete;
   AutoJoin& operator=(const AutoJoin&) = delete;
 
-  /// The answer to an empty server; see is_name(). Begins what is necessary to add it.
+  /// Responds to an empty server's join request (see is_name()), and starts the steps that add the server.
   [[nodiscard]] group::JoinResponse consider(std::string_view question);
-  /// Another server has refused the link of this one, or the reverse.
+  /// Another server has refused this server's link, or vice versa.
   void on_peer_rejected();
   /// The servers of the list, each with its member if it has one.
   [[nodiscard]] std::vector<peer::MemberNames> listed_names() const;
@@ -94,10 +95,10 @@ class AutoJoin {
   Instant compare_at_;
   bool has_compared_ = false;
   Ticket changing_ = 0;
-  std::string changed_;                     ///< describes `changing_`, for notices
-  std::string refused_;                     ///< the last change that was refused
-  std::unique_ptr<peer::MembersQuery> members_query_;  ///< asks the server that seems to have no data
-  bool is_querying_ = false;                       ///< `members_query_` is not answered yet
+  std::string changed_;                                ///< describes `changing_`, for notices
+  std::string refused_;                                ///< the last change that was refused
+  std::unique_ptr<peer::MembersQuery> members_query_;  ///< queries the server that seems to have no data
+  bool is_querying_ = false;                           ///< `members_query_` is still pending
   env::Timer tick_timer_{context_.loop, Callback<>::to<&AutoJoin::on_tick>(this)};
   env::Timer rejection_timer_{context_.loop, Callback<>::to<&AutoJoin::on_rejected_for_long>(this)};
 };

@@ -12,16 +12,16 @@ namespace {
 using group::JoinStatus;
 
 // Times, in election timeouts.
-constexpr int kTimeForHello = 1;  // the last hello of an earlier disk may still be on its way
+constexpr int kTimeForHello = 1;  // the last hello of an earlier disk may still be in flight
 constexpr int kTimeToRespond = 2;
 constexpr int kTimeToBootstrap = 10;  // a server with data may just be restarting
-constexpr int kTimeToJoin = 20;   // after this time something is wrong
+constexpr int kTimeToJoin = 20;       // after this time something is wrong
 constexpr int kRoundsPerElectionTimeout = 4;
 
 }  // namespace
 
 Bootstrap::Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
-                       env::Transport& transport, std::function<void(BootstrapResult)> ended)
+                     env::Transport& transport, std::function<void(BootstrapResult)> ended)
     : context_(std::move(context)),
       name_(std::move(name)),
       servers_(std::move(servers)),
@@ -38,7 +38,7 @@ Bootstrap::Bootstrap(NodeContext context, std::string name, ServerList servers, 
   next_round_.arm(began_);
 }
 
-// ---- asking -------------------------------------------------------------------------------------------------
+// ---- querying -----------------------------------------------------------------------------------------------
 
 void Bootstrap::begin_round(std::uint64_t) {
   round_began_ = context_.clock.now();
@@ -46,10 +46,10 @@ void Bootstrap::begin_round(std::uint64_t) {
   send_query(name_, urls_timer_);
 }
 
-/// The next step runs from the timer `on_responses`, because it replaces the inquiry.
+/// The next step runs from the timer `on_responses`, because it replaces `members_query_`.
 void Bootstrap::send_query(const std::string& question, env::Timer& on_responses) {
-  members_query_ = std::make_unique<peer::MembersQuery>(context_.loop, context_.clock, transport_,
-                                             [this, &on_responses] { on_responses.arm(context_.clock.now()); });
+  members_query_ = std::make_unique<peer::MembersQuery>(
+      context_.loop, context_.clock, transport_, [this, &on_responses] { on_responses.arm(context_.clock.now()); });
   members_query_->join_as(question);
   members_query_->send_query(addresses_, kTimeToRespond * context_.election_timeout);
 }
@@ -73,7 +73,8 @@ void Bootstrap::on_urls_responses(std::uint64_t) {
 
 void Bootstrap::on_members_responses(std::uint64_t) {
   const std::vector<PeerResponse> responses = read_responses();
-  if (std::optional<BootstrapResult> bootstrap_result = context_.self.is_none() ? decide(responses) : decide_as_removed(responses)) {
+  if (std::optional<BootstrapResult> bootstrap_result =
+          context_.self.is_none() ? decide(responses) : decide_as_removed(responses)) {
     ended_(*std::move(bootstrap_result));
     return;
   }
@@ -87,12 +88,12 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
     const std::optional<group::MembersReply> response = group::members_reply_in(outcome.response);
     if (!response) {
       silent_ += (silent_.empty() ? "" : ", ") + outcome.address + " " +
-                 (outcome.response ? "gives an answer that this version cannot read" : outcome.response.error().text);
+                 (outcome.response ? "sent a response that this version cannot read" : outcome.response.error().text);
       continue;
     }
     const consensus::Membership& members = response->configuration.membership;
-    PeerResponse& reported =
-        responses.emplace_back(PeerResponse{.outcome = &outcome, .join_status = response->join_status, .voters = members.voters.size()});
+    PeerResponse& reported = responses.emplace_back(
+        PeerResponse{.outcome = &outcome, .join_status = response->join_status, .voters = members.voters.size()});
     for (const consensus::MemberUrls& member : response->configuration.member_urls) {
       if (!members.contains(member.node)) {
         continue;
@@ -114,7 +115,7 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
 std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>& responses) {
   note_old_ids(responses);
   if (!responses.empty() && !knows_own_urls_) {
-    return std::nullopt;  // that server has started between the two questions
+    return std::nullopt;  // that server started between the two queries
   }
   const PeerResponse* clearest = nullptr;
   for (const PeerResponse& reported : responses) {
@@ -138,7 +139,7 @@ std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>
     return std::nullopt;
   }
   context_.notify({.message = "no other server of zoo.cfg has data",
-                  .fields = {{"no answer from", silent_.empty() ? "none" : silent_}}});
+                   .fields = {{"no answer from", silent_.empty() ? "none" : silent_}}});
   return BootstrapResult{own_urls_, std::nullopt};
 }
 
@@ -149,7 +150,7 @@ std::optional<BootstrapResult> Bootstrap::decide_as_removed(const std::vector<Pe
   return added == responses.end() ? std::nullopt : std::optional(BootstrapResult{own_urls_, *added->outcome});
 }
 
-/// Collects ids until a majority has answered in one round. A single server may be behind, and lack an old member.
+/// Collects ids until a majority has responded in one round. A single server may be behind, and lack an old member.
 void Bootstrap::note_old_ids(const std::vector<PeerResponse>& responses) {
   if (knows_old_ids_) {
     return;
@@ -164,8 +165,8 @@ void Bootstrap::note_old_ids(const std::vector<PeerResponse>& responses) {
   knows_old_ids_ = voters > 0 && 2 * with_data > voters;
 }
 
-/// No earlier disk can have used a new id. For an old id, each member must confirm that it never had a link to it. A
-/// founder's id is accepted after a wait instead, because the cluster may need its vote to make a new id.
+/// No earlier disk can have used a new id. For an old id, each member must confirm that it never had a link to it. An
+/// initial member's id is accepted after a wait instead, because the cluster may need its vote to assign a new id.
 bool Bootstrap::is_unused(const PeerResponse& offer, const std::vector<PeerResponse>& responses) const {
   const auto has_met_it = [&](const auto& server) { return !server.second.is_none() && server.second == offer.member; };
   const auto has_responded = [&](const std::string& address) {
@@ -187,16 +188,17 @@ bool Bootstrap::has_queried_for(int election_timeouts) const {
 
 void Bootstrap::report(const PeerResponse& reported) {
   const std::string own = urls_of(servers_, name_);
-  std::string next = "nothing, if most servers of that cluster run: it adds this one within seconds";
+  std::string next = "none if a majority of that cluster is running: it adds this server within seconds";
   if (reported.join_status == JoinStatus::not_listed) {
     next = "add the line of " + name_ + " (" + own + ") to the zoo.cfg of that server; it need not restart";
   } else if (own_urls_ != own && !is_wildcard(own)) {
     next = "the others have " + name_ + " at " + own_urls_ + ", and this server listens at " + own +
            "; unless both lead here, correct the line of " + name_ + " in their zoo.cfg";
   } else if (has_queried_for(kTimeToJoin) && reported.join_status == JoinStatus::member && !silent_.empty()) {
-    next = "start the servers that do not answer (" + silent_ +
-           "): they may know an earlier disk of this one; if one is gone for good, run `quorate member remove NAME` "
-           "on a server with data, delete its line, and start this server again";
+    next =
+        "start the servers that do not answer (" + silent_ +
+        "): they may know an earlier disk of this server; if one is permanently lost, run `quorate member remove NAME` "
+        "on a server with data, delete its line, and start this server again";
   } else if (has_queried_for(kTimeToJoin)) {
     next = "the others must reach this server at " + own_urls_ +
            ", and need a majority without it; `quorate doctor` there says what is missing "
@@ -204,13 +206,13 @@ void Bootstrap::report(const PeerResponse& reported) {
   }
   if (next != reported_) {
     context_.notify({.severity = Severity::warning,
-                    .message = "waiting to join the cluster of the other servers, which has data",
-                    .fields = {{"server", reported.outcome->address}, {"next", next}}});
+                     .message = "waiting to join the cluster of the other servers, which has data",
+                     .fields = {{"server", reported.outcome->address}, {"next", next}}});
     reported_ = std::move(next);
   }
 }
 
-// ---- answering ----------------------------------------------------------------------------------------------
+// ---- responding ---------------------------------------------------------------------------------------------
 
 env::StreamEvents& Bootstrap::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view /*remote*/) {
   connections_.push_back(std::make_unique<peer::Connection>(static_cast<peer::ConnectionOwner&>(*this)));
@@ -229,9 +231,9 @@ void Bootstrap::on_frame(peer::Connection& connection, peer::Frame& frame) {
     return;
   }
   const group::MembersReply response{.cluster = ClusterId(1),  // there is none yet, but the format needs one
-                                    .configuration = {},
-                                    .join_status = JoinStatus::no_data,
-                                    .listed_urls = urls_of(servers_, question)};
+                                     .configuration = {},
+                                     .join_status = JoinStatus::no_data,
+                                     .listed_urls = urls_of(servers_, question)};
   connection.send(peer::FrameType::members, Incarnation(1), std::string(group::encode_members_reply(response).view()));
 }
 

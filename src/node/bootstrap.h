@@ -1,18 +1,19 @@
 #pragma once
-// The first start of a server that an operator has only listed in a file (server_list.h). An empty server cannot know
-// whether it founds a cluster with the others, or whether they have data and it joins them. It asks them.
+// Bootstraps a server that is configured only by a server list (server_list.h). An empty server cannot know whether to
+// create a new cluster with the others, or to join their existing cluster. So it queries them.
 //
-//   a server has data                          -> wait until it has added this one (auto_join.h), and join
-//   all others are empty too                   -> found the cluster
-//   nobody has data, but some do not answer    -> found it after ten election timeouts: a late server finds it later
+//   a server has data                          -> wait until it has added this server (auto_join.h), then join
+//   all others are empty too                   -> bootstrap the cluster
+//   none has data, but some do not respond     -> bootstrap after ten election timeouts; late servers join later
 //
-// Each round first asks for the URLs under which the others list this server. All founders need the same ones.
-// While it asks, this server answers the same questions of the others. Otherwise all would wait for each other.
+// Each round first asks for the URLs under which the others list this server. All initial members must agree on them.
+// Meanwhile this server responds to the same queries from the others. Otherwise all would wait for each other.
 //
 // A server that had a link to an earlier disk with some id refuses every other disk with that id forever. So the
-// offered id must be unused (is_unused()). If that cannot be known, this server waits, and the leader makes a new id.
+// offered id must be unused (is_unused()). If that cannot be known, this server waits, and the leader assigns a new id.
 //
-// A server whose member was removed asks too, but not to be added: it waits until somebody has added it again.
+// A server whose member was removed also queries the others, but does not ask to be added: it waits until an operator
+// adds it again.
 // Owned by `server` or `sim`, on a loop.
 
 #include <cstdint>
@@ -29,27 +30,28 @@
 #include "group/host/member_url_table.h"
 #include "net/peer/connection.h"
 #include "net/peer/members_query.h"
-#include "node/server_list.h"
 #include "node/node_context.h"
+#include "node/server_list.h"
 
 namespace quorate::node {
 
-/// The end of a first start.
+/// The result of the bootstrap.
 struct BootstrapResult {
   std::string own_urls;  ///< this server's URLs in the lists of the other servers
-  /// The answer of a member of the cluster that this server joins. None: it founds a cluster.
-  /// With JoinStatus::unknown that cluster adds no servers by itself, and may lack this one.
+  /// The response from a member of the cluster that this server joins. None: it bootstraps a new cluster.
+  /// With JoinStatus::unknown that cluster does not add servers automatically, and may not have this server as a
+  /// member.
   std::optional<peer::MembersQuery::Outcome> reported;
 };
 
 class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner {
  public:
-  /// `name`: this server, which is in `servers` too. `around.self`: the removed member; none if this server has no
+  /// `name`: this server, which is in `servers` too. `context.self`: the removed member; none if this server has no
   /// data.
-  /// `old_ids`: the members that the removed one knew. A server that is behind may still report one of these ids.
+  /// `old_ids`: the members that the removed member knew. A server that is behind may still report one of these ids.
   /// `ended` is called once, on the loop. The caller lets this object accept the connections of other servers.
   Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
-             env::Transport& transport, std::function<void(BootstrapResult)> ended);
+            env::Transport& transport, std::function<void(BootstrapResult)> ended);
   Bootstrap(const Bootstrap&) = delete;
   Bootstrap& operator=(const Bootstrap&) = delete;
 
@@ -57,7 +59,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   struct PeerResponse {
     const peer::MembersQuery::Outcome* outcome = nullptr;
     group::JoinStatus join_status = group::JoinStatus::unknown;
-    NodeId member;            ///< the member at this server's URLs
+    NodeId member;                   ///< the member at this server's URLs
     bool is_initial_member = false;  ///< `member` has a vote, and did not get it as a learner
     std::size_t voters = 0;
     std::vector<std::string> other_members{};  ///< addresses of the other members
@@ -68,7 +70,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   void on_urls_responses(std::uint64_t);
   void on_members_responses(std::uint64_t);
   [[nodiscard]] std::vector<PeerResponse> read_responses();
-  /// Returns nothing if the servers must be asked again.
+  /// Returns nothing if the servers must be queried again.
   [[nodiscard]] std::optional<BootstrapResult> decide(const std::vector<PeerResponse>& responses);
   [[nodiscard]] std::optional<BootstrapResult> decide_as_removed(const std::vector<PeerResponse>& responses) const;
   void note_old_ids(const std::vector<PeerResponse>& responses);
@@ -76,7 +78,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   [[nodiscard]] bool has_queried_for(int election_timeouts) const;
   void report(const PeerResponse& reported);
 
-  // The questions of other servers.
+  // Queries from other servers.
   env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
   void on_connected(peer::Connection& /*connection*/) override {}
   void on_bytes_received(peer::Connection& /*connection*/, std::size_t /*bytes*/) override {}
@@ -87,17 +89,17 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   const std::string name_;
   const ServerList servers_;
   std::set<NodeId> old_ids_;    ///< members that may be older than this object
-  bool knows_old_ids_ = false;  ///< a majority has answered in one round, so all other ids are newer
+  bool knows_old_ids_ = false;  ///< a majority has responded in one round, so all other ids are newer
   env::Transport& transport_;
   const std::function<void(BootstrapResult)> ended_;
   const Instant began_;
   Instant round_began_;
   std::vector<std::string> addresses_;  ///< the other servers' addresses
   std::string own_urls_;
-  bool knows_own_urls_ = false;          ///< another server has answered the question for this server's URLs
-  std::set<std::string> empty_servers_;  ///< servers that have said that they have no data
+  bool knows_own_urls_ = false;          ///< another server has responded to the query for this server's URLs
+  std::set<std::string> empty_servers_;  ///< servers that have reported having no data
   bool has_data_ = false;                ///< another server has data
-  std::string silent_;                   ///< the servers without an answer in the last round, and why
+  std::string silent_;                   ///< the servers that did not respond in the last round, and why
   /// By server address: the member that had a link to that server from this server's URLs, as last reported.
   std::map<std::string, NodeId> met_;
   std::string reported_;

@@ -21,7 +21,7 @@ const std::string kOwnUrls = "http://own:1";
 
 std::string address_of_server(std::uint64_t number) { return "other" + std::to_string(number) + ":1"; }
 
-/// Gives the same answer to every question.
+/// Sends the same response to every query.
 class OtherServer final : public env::AcceptEvents, private peer::ConnectionOwner {
  public:
   group::MembersReply response;
@@ -35,14 +35,15 @@ class OtherServer final : public env::AcceptEvents, private peer::ConnectionOwne
   void on_connected(peer::Connection& /*connection*/) override {}
   void on_bytes_received(peer::Connection& /*connection*/, std::size_t /*bytes*/) override {}
   void on_frame(peer::Connection& connection, peer::Frame& /*frame*/) override {
-    connection.send(peer::FrameType::members, Incarnation(1), std::string(group::encode_members_reply(response).view()));
+    connection.send(peer::FrameType::members, Incarnation(1),
+                    std::string(group::encode_members_reply(response).view()));
   }
   void on_lost(peer::Connection& /*connection*/, const peer::Loss& /*loss*/) override {}
 
   std::vector<std::unique_ptr<peer::Connection>> connections_;
 };
 
-/// An empty server, and the four voters of a cluster with data. They are down until they get an answer to give.
+/// An empty server, and the four voters of a cluster with data. They are down until the test sets their response.
 class EmptyServer : public testing::Test {
  protected:
   enum class As : std::uint8_t { learner, promoted, initial_member };
@@ -55,10 +56,10 @@ class EmptyServer : public testing::Test {
     }
     const Notify notify = [this](const Notice& notice) { advice_ = notice.fields.back().second; };
     bootstrap_.emplace(NodeContext{NodeId(), kElectionTimeout, loop_, loop_, notify}, "own", servers,
-                         std::set<NodeId>(), network_, [this](const BootstrapResult&) { has_joined_ = true; });
+                       std::set<NodeId>(), network_, [this](const BootstrapResult&) { has_joined_ = true; });
   }
 
-  /// `member` is at the URLs of the empty server. With JoinStatus::awaited these servers have met it.
+  /// `member` is at the URLs of the empty server. With JoinStatus::awaited these servers have had a link to it.
   void respond(Servers servers, JoinStatus join_status, NodeId member, As as = As::learner) {
     consensus::Configuration reported;
     for (std::uint64_t number = 1; number <= kOthers; ++number) {

@@ -8,7 +8,7 @@
 
 namespace quorate::node {
 
-/// Reports the recovery of the log, with the first few unreadable places.
+/// Reports the recovery of the log, with the first few unreadable locations.
 void report_damage(const wal::Recovery& recovery, const Notify& notify);
 /// Reports the group if it has lost data that it once had, and waits for its repair.
 void report_loss(GroupId group, const consensus::CoreStatus& status, const Notify& notify);

@@ -23,7 +23,7 @@ std::string what_to_do(const std::string& advice_for_copy) {
 
 }  // namespace
 
-/// It names cluster and directory, so it does not apply after --force-new-cluster or a restore.
+/// The record names the cluster and the data directory id, so it does not apply after --force-new-cluster or a restore.
 std::string DuplicateGuard::record() const {
   return "cluster " + hex(mesh_.cluster.value()) + "\nbirth " + hex(mesh_.instance.data_dir_id) + "\n";
 }
@@ -45,10 +45,11 @@ Status DuplicateGuard::check_start() const {
 
 void DuplicateGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(context_.clock.now()); }
 
-/// The original can get the same refusal, from a peer that it could not reach when the copy came. It must not stop.
+/// The original can get the same refusal, from a peer that it could not reach when the copy connected. It must not
+/// stop.
 Status DuplicateGuard::on_peer_rejected(NodeId peer, std::string_view reason) const {
-  const bool is_established =
-      first_link_at_ && context_.clock.now() - *first_link_at_ >= kElectionTimeoutsAsNewcomer * context_.election_timeout;
+  const bool is_established = first_link_at_ && context_.clock.now() - *first_link_at_ >=
+                                                    kElectionTimeoutsAsNewcomer * context_.election_timeout;
   if (is_established || !peer::is_duplicate_refusal(reason, context_.self, peer)) {
     return {};
   }

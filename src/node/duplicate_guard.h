@@ -1,8 +1,8 @@
 #pragma once
 // Stops a node that runs on a copy of a running member's directory, and keeps it from starting again.
 //
-// The member has made promises that the copy lacks. If a supervisor restarted the copy until the member is away for a
-// moment, the copy would take its place. So the refusal is stored: docs/internals/decisions/copied-disks.md.
+// The member has made promises that the copy lacks. If a supervisor restarted the copy until the member is briefly
+// down, the copy would take its place. So the refusal is stored: docs/internals/decisions/copied-disks.md.
 // Owned by the node, on the loop.
 
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace quorate::node {
 
 class DuplicateGuard {
  public:
-  /// All arguments outlive this object. `advice` ends each error.
+  /// All arguments outlive this object. `advice` is appended to each error.
   DuplicateGuard(const NodeContext& context, const peer::MeshConfig& mesh, env::FileSystem& files,
                  const std::string& advice)
       : context_(context), mesh_(mesh), files_(files), advice_(advice) {}

@@ -15,7 +15,7 @@ std::string_view words_of(group::SnapshotEvent::What what) {
     case What::not_sent: return "snapshot not sent";
     case What::receiving: return "receiving a snapshot";
     case What::received: return "snapshot installed";
-    case What::not_received: return "snapshot not installed; this member keeps its present state";
+    case What::not_received: return "snapshot not installed; this member keeps its current state";
   }
   return "snapshot";
 }
@@ -30,7 +30,8 @@ std::string GroupObserver::names_of(const std::vector<NodeId>& members) const {
   return text.empty() ? "none" : text;
 }
 
-void GroupObserver::emit_notice(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields) const {
+void GroupObserver::emit_notice(std::string_view message,
+                                std::vector<std::pair<std::string_view, std::string>> fields) const {
   fields.emplace(fields.begin(), "group", std::to_string(subject_.group.value()));
   node_.context().notify({.message = message, .fields = std::move(fields)});
 }
@@ -42,10 +43,10 @@ void GroupObserver::on_role_changed(const consensus::RoleChanged& change) {
   }
   if (!subject_.is_quiet) {
     emit_notice("role changed", {{"from", std::string(name_of(change.from))},
-                          {"to", std::string(name_of(change.to))},
-                          {"term", std::to_string(change.term.value())},
-                          {"leader", change.leader.is_none() ? "none" : node_.name_of(change.leader)},
-                          {"why", std::string(change.reason)}});
+                                 {"to", std::string(name_of(change.to))},
+                                 {"term", std::to_string(change.term.value())},
+                                 {"leader", change.leader.is_none() ? "none" : node_.name_of(change.leader)},
+                                 {"why", std::string(change.reason)}});
   }
   service_.on_role_changed(change);
 }
@@ -59,10 +60,10 @@ void GroupObserver::on_configuration_changed(const consensus::ConfigurationChang
   }
   if (!subject_.is_quiet) {
     emit_notice(change.committed ? "membership committed" : "membership in use",
-         {{"voters", names_of(members.voters)},
-          {"leaving", names_of(members.outgoing_voters)},
-          {"learners", names_of(members.learners)},
-          {"index", std::to_string(change.id.index.value())}});
+                {{"voters", names_of(members.voters)},
+                 {"leaving", names_of(members.outgoing_voters)},
+                 {"learners", names_of(members.learners)},
+                 {"index", std::to_string(change.id.index.value())}});
   }
   service_.on_configuration_changed(change);
   if (subject_.on_members_restored && change.committed && change.id.index <= state_machine_.applied()) {
@@ -87,15 +88,16 @@ void GroupObserver::on_snapshot_event(const group::SnapshotEvent& event) {
   snapshots_.count(event);
   const std::string peer = node_.name_of(event.peer);
   if (subject_.history != nullptr && event.what != What::sending && event.what != What::receiving) {
-    subject_.history->add(history::EventKind::snapshot, std::string(words_of(event.what)) + ", peer " + peer +
-                                                            (event.reason.empty() ? "" : ": " + std::string(event.reason)));
+    subject_.history->add(history::EventKind::snapshot,
+                          std::string(words_of(event.what)) + ", peer " + peer +
+                              (event.reason.empty() ? "" : ": " + std::string(event.reason)));
   }
   emit_notice(words_of(event.what), {{"peer", peer},
-                             {"index", std::to_string(event.index.value())},
-                             {"records", std::to_string(event.records)},
-                             {"bytes", std::to_string(event.bytes)},
-                             {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
-                             {"why", std::string(event.reason)}});
+                                     {"index", std::to_string(event.index.value())},
+                                     {"records", std::to_string(event.records)},
+                                     {"bytes", std::to_string(event.bytes)},
+                                     {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
+                                     {"why", std::string(event.reason)}});
   service_.on_snapshot_event(event);
 }
 

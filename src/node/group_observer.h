@@ -1,6 +1,5 @@
 #pragma once
-// Passes a group's events to its service. On the way it counts them, and tells the operator of roles, members and
-// snapshots.
+// Passes a group's events to its service. It also counts them, and logs role changes, membership changes and snapshots.
 //
 // Owned by the node, on its loop. The service outlives it.
 
@@ -24,12 +23,13 @@ class GroupObserver final : public group::GroupEvents {
   struct Subject {
     GroupId group;
     bool is_quiet = true;                         ///< see GroupSpec
-    history::NodeHistory* history = nullptr;      ///< null: the history is not about this group
-    std::function<void()> on_members_restored{};  ///< a snapshot has brought a membership; may be null
-    StopCheck* stop_check = nullptr;              ///< gets its messages; null: they use another group
+    history::NodeHistory* history = nullptr;      ///< null: the history does not track this group
+    std::function<void()> on_members_restored{};  ///< called when a snapshot has restored a membership; may be null
+    StopCheck* stop_check = nullptr;              ///< receives stop check messages; null: they use another group
   };
 
-  GroupObserver(const Node& node, Subject subject, const group::StateMachine& state_machine, group::GroupEvents& service)
+  GroupObserver(const Node& node, Subject subject, const group::StateMachine& state_machine,
+                group::GroupEvents& service)
       : node_(node), subject_(std::move(subject)), state_machine_(state_machine), service_(service) {}
 
   void on_role_changed(const consensus::RoleChanged& change) override;

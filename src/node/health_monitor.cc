@@ -45,7 +45,7 @@ void HealthMonitor::on_tick(std::uint64_t) {
   const Instant now = context_.clock.now();
   timer_.arm(now + kTickInterval);
   history::Reading reading = owner_.read_syncs();
-  if (has_begun_) {  // the syncs of the start do not count
+  if (has_begun_) {  // syncs during startup do not count
     trends_.note_sync(now, reading.longest_sync);
   }
   const health::NodeReport state = report();

@@ -1,6 +1,6 @@
 #pragma once
-// Makes the node's report about its health (health/README.md). Once a second it tells the operator of the conditions
-// that began or ended. The node's history gets them too, with measurements.
+// Builds the node's health report (health/README.md). Once a second it logs the conditions that began or ended, and
+// records them in the node's history, along with measurements.
 //
 // Owned by the node, on the loop, while it runs.
 
@@ -12,8 +12,8 @@
 #include "env/timer.h"
 #include "node/health/conditions.h"
 #include "node/health/trends.h"
-#include "node/service.h"
 #include "node/node_context.h"
+#include "node/service.h"
 
 namespace quorate::node {
 
@@ -28,7 +28,7 @@ class HealthMonitor {
   void on_ready(const Service& service) { ready_.insert(&service); }
   /// A service that has no group at the moment is left out.
   [[nodiscard]] health::NodeReport report();
-  /// One line for each announced condition that continues, except those that the list of members and alarms shows.
+  /// One line for each logged condition that still holds, except those that the member list or the alarm list shows.
   [[nodiscard]] std::vector<std::string> warnings() const;
 
  private:
@@ -43,7 +43,7 @@ class HealthMonitor {
   health::Trends trends_;
   health::Conditions conditions_;
   std::set<const Service*> ready_;
-  bool has_begun_ = false;  ///< until the first majority, the publisher says "waiting for a majority" instead
+  bool has_begun_ = false;  ///< until the first majority, the publisher logs "waiting for a majority" instead
   env::Timer timer_{context_.loop, Callback<>::to<&HealthMonitor::on_tick>(this)};
 };
 

@@ -41,8 +41,8 @@ std::vector<consensus::MemberUrls> ClusterIdentity::member_urls() const {
   return urls;
 }
 
-ClusterIdentity bootstrapped_identity(std::span<const BootstrapMember> initial_members, std::string_view own_name, std::string_view token,
-                                 IdHash hash) {
+ClusterIdentity bootstrapped_identity(std::span<const BootstrapMember> initial_members, std::string_view own_name,
+                                      std::string_view token, IdHash hash) {
   ClusterIdentity identity;
   for (const BootstrapMember& initial_member : initial_members) {
     std::vector<std::string> urls = initial_member.peer_urls;
@@ -73,8 +73,11 @@ ClusterIdentity bootstrapped_identity(std::span<const BootstrapMember> initial_m
 }
 
 ClusterIdentity joined_identity(const group::MembersReply& response, std::string_view own_name, const NameAt& name_at) {
-  ClusterIdentity identity{
-      .cluster = response.cluster, .self = {}, .members = {}, .quorum_sizes = response.quorum_sizes, .bootstrapped = false};
+  ClusterIdentity identity{.cluster = response.cluster,
+                           .self = {},
+                           .members = {},
+                           .quorum_sizes = response.quorum_sizes,
+                           .bootstrapped = false};
   for (const consensus::MemberUrls& member : response.configuration.member_urls) {
     if (response.configuration.membership.contains(member.node)) {
       std::vector<std::string> urls = copies_of(split_items(member.urls));
@@ -88,13 +91,16 @@ ClusterIdentity joined_identity(const group::MembersReply& response, std::string
   return identity;
 }
 
-ClusterIdentity choose_identity(const ClusterIdentity& as_initial_member, const std::optional<ClusterIdentity>& reported,
+ClusterIdentity choose_identity(const ClusterIdentity& as_initial_member,
+                                const std::optional<ClusterIdentity>& reported,
                                 const std::optional<ClusterIdentity>& before) {
   if (!reported) {
-    return before && !before->bootstrapped ? *before : as_initial_member;  // a node that has joined never founds another cluster
+    // A node that has joined never bootstraps another cluster.
+    return before && !before->bootstrapped ? *before : as_initial_member;
   }
-  // A founder that starts late keeps its founder identity, so it has the same first members as the others.
-  return reported->cluster == as_initial_member.cluster && reported->self == as_initial_member.self ? as_initial_member : *reported;
+  // An initial member that starts late keeps its bootstrap identity, so it has the same initial members as the others.
+  return reported->cluster == as_initial_member.cluster && reported->self == as_initial_member.self ? as_initial_member
+                                                                                                    : *reported;
 }
 
 }  // namespace quorate::node

@@ -1,8 +1,9 @@
 #pragma once
 // The identity of a node: its cluster, its own id, and the members that it knew at its first start.
 //
-// The ids of a new cluster follow from peer URLs and token, as in etcd. So all founders compute the same ids without a
-// message. The cluster's id also depends on the votes and weights. Founders that disagree about them refuse each other.
+// The ids of a new cluster are derived from the peer URLs and the token, as in etcd. So all initial members compute the
+// same ids without communicating. The cluster's id also depends on the votes and weights. Initial members that disagree
+// about them refuse each other.
 // Values and pure functions.
 
 #include <cstdint>
@@ -25,22 +26,23 @@ struct MemberIdentity {
   NodeId id;
   std::string name;  ///< as this node's configuration has it; empty: it has no such member
   std::vector<std::string> peer_urls;
-  bool votes = true;  ///< True if it was a voter at the founding. Unknown if this node joined later
+  bool votes = true;  ///< True if it was a voter at bootstrap. Unknown if this node joined later
 };
 
 struct ClusterIdentity {
   ClusterId cluster;
   NodeId self;
-  /// Sorted by id. For a node that has joined: the members at the time when it asked.
+  /// Sorted by id. For a node that has joined: the members at the time of its join request.
   std::vector<MemberIdentity> members;
   quorum::PhaseSizes quorum_sizes{};  ///< fixed for the cluster's lifetime
-  /// The weights of the first voters, for the groups that use weights. Empty: majorities decide in all groups.
+  /// The weights of the initial voters, for the groups that use weights. Empty: majorities decide in all groups.
   std::vector<quorum::VoterWeight> weights{};
-  bool bootstrapped = true;  ///< true: the cluster was created with exactly these members; false: this node joined it later
+  /// True: the cluster was created with exactly these members; false: this node joined it later.
+  bool bootstrapped = true;
 
-  /// Null if `members` has none.
+  /// Null if `id` is not in `members`.
   [[nodiscard]] const MemberIdentity* find(NodeId id) const;
-  /// The members with which each group begins. Empty for a node that has joined: it learns them from the log.
+  /// The initial members of each group. Empty for a node that has joined: it learns them from the log.
   [[nodiscard]] consensus::Membership first_membership() const;
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const;
 };
@@ -54,23 +56,23 @@ struct BootstrapMember {
   std::uint32_t weight = 0;  ///< 0: none
 };
 
-/// Makes an id from bytes. All members must use the same function.
+/// Derives an id from bytes. All members must use the same function.
 using IdHash = std::uint64_t (*)(ByteView bytes);
 
-/// The identity of the founder `own_name`, with majorities as quorums. No two founders may have a peer URL in common.
-[[nodiscard]] ClusterIdentity bootstrapped_identity(std::span<const BootstrapMember> initial_members, std::string_view own_name,
-                                               std::string_view token, IdHash hash);
+/// The identity of the initial member `own_name`, with majority quorums. No two initial members may share a peer URL.
+[[nodiscard]] ClusterIdentity bootstrapped_identity(std::span<const BootstrapMember> initial_members,
+                                                    std::string_view own_name, std::string_view token, IdHash hash);
 
 /// The name that this node's configuration has for the member at these URLs; empty if it has none.
 using NameAt = std::function<std::string(const std::vector<std::string>& peer_urls)>;
 
-/// The identity that follows from the answer of a running cluster. `self` is none if that cluster lacks `own_name`.
+/// The identity derived from the response of a running cluster. `self` is none if that cluster lacks `own_name`.
 [[nodiscard]] ClusterIdentity joined_identity(const group::MembersReply& response, std::string_view own_name,
                                               const NameAt& name_at);
 
-/// Chooses the identity at the end of a first start (bootstrap.h). `as_initial_member`: the identity from the operator's
-/// list. `reported`: the identity from a cluster with data, if one has answered. `before`: the identity from an earlier
-/// start that got no data.
+/// Chooses the identity at the end of the bootstrap (bootstrap.h). `as_initial_member`: the identity from the
+/// operator's list. `reported`: the identity from a cluster with data, if one has responded. `before`: the identity
+/// from an earlier start that got no data.
 [[nodiscard]] ClusterIdentity choose_identity(const ClusterIdentity& as_initial_member,
                                               const std::optional<ClusterIdentity>& reported,
                                               const std::optional<ClusterIdentity>& before);

@@ -69,7 +69,8 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
       const bool is_same = has_common_url(line->urls, std::string_view(member.urls).substr(0, member.urls.find(',')));
       add(is_same ? std::string(address) : listed_address(*line));
     } else if (!published.contains(member.node)) {
-      // After a crash its name may be only in entries that wait for a leader. The handshake tells which line is right.
+      // After a crash its name may be only in entries that wait for a leader. The handshake shows which list entry is
+      // right.
       for (const ListedServer& server : list) {
         if (std::ranges::find(members, &server, line_of) == members.end()) {
           add(listed_address(server));
@@ -86,7 +87,7 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
   return candidates;
 }
 
-/// Links that are down connect many times a second, so the file is not read each time.
+/// Links that are down reconnect many times a second, so the list is cached.
 const ServerList& ListedTransport::others() {
   const NodeContext& context = node_.context();
   if (context.clock.now() >= read_again_at_) {
@@ -116,8 +117,8 @@ bool ListedTransport::is_listed_alone() {
   if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
     return false;
   }
-  // A cluster may have grown without a change of the file. Its only line is then that of the first start, or the one
-  // that this server got while it was still alone. The cluster has stored that address.
+  // A cluster may have grown without a change to the file. Its only entry is then the one from the bootstrap, or the
+  // one that this server got while it was still alone. The cluster has stored that address.
   const auto is_own_line = [&](const consensus::MemberUrls& one) {
     return one.node == identity.self && has_common_url(one.urls, config.own_urls);
   };

@@ -1,8 +1,9 @@
 #pragma once
-// The connections of a server from an operator's list (server_list.h). They go only where the list leads.
+// A transport that connects only to the addresses in the operator's server list (server_list.h).
 //
 // A copy of a disk has stored the addresses of the original cluster, and must never use them. So a connection to a
-// member's stored address goes to the address of its line. A member without a line must connect from its side.
+// member's stored address is redirected to the address in its list entry. A member without an entry must open the
+// connection itself.
 // Reasons and limits: docs/internals/decisions/copied-disks.md.
 // Owned by the node, on the loop.
 
@@ -32,15 +33,16 @@ class ListedTransport final : public env::Transport {
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
   [[nodiscard]] env::Transport& inner() const { return inner_; }
 
-  /// True if the list has an address for each member, and these data know none of them: all servers have moved.
+  /// True if the list has an address for each member, and none of them is stored in the data directory: all servers
+  /// have moved.
   [[nodiscard]] bool has_only_new_addresses();
-  /// True if the list says that this server runs alone, although its data have other members.
+  /// True if the list says that this server runs alone, although its stored membership has other members.
   [[nodiscard]] bool is_listed_alone();
 
  private:
   /// The servers of the list except this one.
   [[nodiscard]] const ServerList& others();
-  /// True if another server has a line with an address that a member had when this directory was created.
+  /// True if another server has a list entry with an address that a member had when this directory was created.
   [[nodiscard]] bool has_first_address();
   /// The addresses that are tried in turn in place of `address`.
   [[nodiscard]] std::vector<std::string> candidates_for(std::string_view address);

@@ -1,16 +1,17 @@
 #pragma once
 // Keeps the members of a following group equal to the cluster's members. When a member joins, gets a vote or leaves in
-// the deciding group, the following group makes the same change.
+// the membership group, the following group makes the same change.
 //
 // The leader of the following group plans each change (MemberChange::Kind::follow). This class requests changes until
 // the memberships are equal. So it needs no stored state, and the work continues after a restart or under a new leader.
 //
 // The leaders of both groups send requests, because either may be unable to. The following group's leader may have been
-// removed, and then cannot know the present members. The deciding group's leader may not be in the following group yet.
+// removed, and then cannot know the current members. The membership group's leader may not be in the following group
+// yet.
 //
-// Invariant: a member asks only for a membership that a read round has confirmed. So a node that is behind never brings
+// Invariant: a member only requests a membership that a read round has confirmed. So a node that is behind never brings
 // back a former member.
-// Owned by the roster, on the node's loop.
+// Owned by MemberSync, on the node's loop.
 
 #include <cstdint>
 #include <string>
@@ -23,7 +24,7 @@
 
 namespace quorate::node {
 
-/// A service in a group of its own. Its objects outlive the follower.
+/// A service with a separate group. The referenced objects outlive the follower.
 struct FollowingService {
   GroupId group;
   std::string name;

@@ -16,7 +16,7 @@ constexpr std::uint8_t kListCommand = 2;
 MemberGroup::MemberGroup(Node& node)
     : node_(node),
       context_(node.options().service, kGroup, node.identity().self, node.options().host.mesh.instance.incarnation,
-             node.environment().clock, node.environment().loop, node.environment().traces, *this),
+               node.environment().clock, node.environment().loop, node.environment().traces, *this),
       state_machine_(kGroup, node.environment().records, *this) {}
 
 Status MemberGroup::open() {
@@ -30,7 +30,7 @@ health::ServiceReport MemberGroup::health() const { return {.quorum_sizes = cont
 
 Ticket MemberGroup::change(service::MemberChange wanted, Instant deadline, service::ResponseCallback to) {
   return has_started(context_.self) ? engine_.change_members(std::move(wanted), deadline, to)
-                                  : engine_.refuse(service::Outcome::catching_up, {}, to);
+                                    : engine_.refuse(service::Outcome::catching_up, {}, to);
 }
 
 Ticket MemberGroup::confirm(Instant deadline, service::ResponseCallback to) {
@@ -41,7 +41,8 @@ Ticket MemberGroup::publish(const service::PublishedMember& member, Instant dead
   const ClusterIdentity& identity = node_.identity();
   const auto initial_members = identity.bootstrapped ? identity.member_urls() : std::vector<consensus::MemberUrls>();
   return engine_.write(kPublishCommand,
-                       MemberTable::publication(context_.self, context_.replica->version(), member, initial_members), deadline, to,
+                       MemberTable::publication(context_.self, context_.replica->version(), member, initial_members),
+                       deadline, to,
                        /*while_behind=*/true);
 }
 
@@ -96,7 +97,7 @@ void MemberGroup::report_version() {
   if (context_.replica == nullptr) {
     return;  // the log is being replayed
   }
-  // A program may begin with a version, if none of its members can have an older one.
+  // A program may configure an initial cluster version, if none of its members can be older.
   const Version version = std::max(state_machine_.table().version(), node_.options().host.mesh.cluster_version);
   if (version > context_.replica->version()) {
     node_.stop_with({ErrorCode::newer_format, "all members had version " + std::to_string(version) +

@@ -1,9 +1,9 @@
 #pragma once
-// The group that decides about the cluster's members and version, on a node where no service's group does that.
-// It also lists groups that begin while the cluster runs, so that all members agree on their first members.
+// The membership group of a node on which no service owns the cluster's membership and version.
+// It also lists groups that are created while the cluster runs, so that all members agree on their initial members.
 //
-// Invariant: a node asks for a change of the members only after it has published itself. So the table knows the
-// founders before the first change. Owned by the node, on its loop.
+// Invariant: a node requests a membership change only after it has published itself. So the table knows the initial
+// members before the first change. Owned by the node, on its loop.
 
 #include <functional>
 #include <optional>
@@ -37,10 +37,10 @@ class MemberGroup final : public Service,
   void shut_down() override { engine_.shut_down(); }
 
   [[nodiscard]] const ListedGroups& listed_groups() const { return state_machine_.table().groups(); }
-  /// Proposes to list `group`, with the present members as its first ones. Only listed_groups() tells the result: the
-  /// members may have changed meanwhile. May be repeated.
+  /// Proposes to list `group`, with the current members as its initial members. Only listed_groups() shows the result:
+  /// the members may have changed meanwhile. May be repeated.
   Ticket list_group(GroupId group, Instant deadline, service::ResponseCallback to);
-  /// On the leader: true while a command that is not executed yet may list a group.
+  /// On the leader: true while a command that is not applied yet may list a group.
   [[nodiscard]] bool may_list_more() const;
   /// `changed` is called after each change of the table, inside the state machine.
   void watch(std::function<void()> changed) { changed_ = std::move(changed); }
@@ -60,7 +60,9 @@ class MemberGroup final : public Service,
   // ServiceState
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
-  [[nodiscard]] bool has_started(NodeId member) const override { return state_machine_.table().published().contains(member); }
+  [[nodiscard]] bool has_started(NodeId member) const override {
+    return state_machine_.table().published().contains(member);
+  }
 
   // MemberStateMachine::Observer
   void on_command_applied(const group::RequestOrigin& origin) override;

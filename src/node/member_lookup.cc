@@ -51,8 +51,10 @@ void MemberLookup::send_query() {
       addresses.insert(group::address_of({NodeId(), server.urls}));
     }
   }
-  members_query_ = std::make_unique<peer::MembersQuery>(context_.loop, context_.clock, transport_, [this] { on_server_reported(); });
-  members_query_->send_query({addresses.begin(), addresses.end()}, (kElectionTimeoutsBetweenTicks - 1) * context_.election_timeout);
+  members_query_ =
+      std::make_unique<peer::MembersQuery>(context_.loop, context_.clock, transport_, [this] { on_server_reported(); });
+  members_query_->send_query({addresses.begin(), addresses.end()},
+                             (kElectionTimeoutsBetweenTicks - 1) * context_.election_timeout);
 }
 
 void MemberLookup::on_server_reported() {

@@ -1,8 +1,8 @@
 #pragma once
-// Finds members that were added while this node was away. A node refuses links from unknown nodes, and learns of new
+// Finds members that were added while this node was down. A node refuses links from unknown nodes, and learns of new
 // members only from the leader. So if a new member leads, or must be elected, this node would wait forever.
 //
-// While it has no leader, it asks the nodes that it knows for their members. The answers only add links. Votes and
+// While it has no leader, it queries the nodes that it knows for their members. The responses only add links. Votes and
 // members still come from the log alone.
 // Owned by `server` or `sim`, on the node's loop.
 
@@ -16,15 +16,16 @@
 #include "env/transport.h"
 #include "group/host/host.h"
 #include "net/peer/members_query.h"
-#include "node/server_list.h"
 #include "node/node_context.h"
+#include "node/server_list.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
 
 class MemberLookup {
  public:
-  /// `read_list`: more servers to ask; may be null. `transport` leads to members. All must outlive this object.
+  /// `read_list`: more servers to query; may be null. `transport` connects to other members. All must outlive this
+  /// object.
   MemberLookup(NodeContext context, ClusterId cluster, const service::ClusterMembers& members, group::Host& host,
                env::Transport& transport, std::function<ServerList()> read_list);
   MemberLookup(const MemberLookup&) = delete;

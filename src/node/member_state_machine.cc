@@ -22,7 +22,7 @@ Buffer table_key_in(const group::RecordSpace& space) {
 }  // namespace
 
 void MemberStateMachine::put_record(const group::RecordSpace& space, LogIndex index, const MemberTable& table,
-                               env::RecordBatch& batch) {
+                                    env::RecordBatch& batch) {
   codec::Writer out;
   out.u8(kTableFormat);
   out.u64(index.value());
@@ -56,8 +56,8 @@ Result<LogIndex> MemberStateMachine::recover(Generation generation) {
 }
 
 group::WorkStatus MemberStateMachine::apply(const EntryId& id, const Buffer& command, group::Work& work,
-                                      Callback<> /*ready*/) {
-  QUORATE_ASSERT(id.index > live_.index, "an entry is executed once", id.index, live_.index);
+                                            Callback<> /*ready*/) {
+  QUORATE_ASSERT(id.index > live_.index, "an entry is applied once", id.index, live_.index);
   live_.index = id.index;
   work.spend(1);
   if (const Result<group::Command> decoded = group::decode_command(command.view())) {
@@ -79,7 +79,7 @@ void MemberStateMachine::apply_command(Buffer command, const group::RequestOrigi
   observer_.on_command_applied(origin);
 }
 
-/// A second table executes the same commands later. This gives the table at `durable`.
+/// A second table applies the same commands later. This gives the table at `durable`.
 LogIndex MemberStateMachine::collect(LogIndex durable, env::RecordBatch& batch) {
   for (; !unsaved_.empty() && unsaved_.front().first <= durable; unsaved_.pop_front()) {
     saved_.table.apply(unsaved_.front().second.view());
@@ -96,7 +96,8 @@ void MemberStateMachine::begin_restore(Generation generation) {
 
 Status MemberStateMachine::restore(ByteView key, ByteView record) {
   if (key != kTableKey) {
-    return fail(ErrorCode::corrupt, "the snapshot of group " + std::to_string(group_.value()) + " is no member table");
+    return fail(ErrorCode::corrupt,
+                "the snapshot of group " + std::to_string(group_.value()) + " is not a member table");
   }
   Result<State> state = decode(record);
   QUORATE_TRY(state);

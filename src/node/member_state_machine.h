@@ -22,7 +22,7 @@ class MemberStateMachine final : public group::StateMachine {
   class Observer {
    public:
     virtual ~Observer() = default;
-    /// `origin` is empty for a change of the membership.
+    /// `origin` is empty for a membership change.
     virtual void on_command_applied(const group::RequestOrigin& origin) = 0;
     /// A snapshot has replaced the table.
     virtual void on_replaced() = 0;
@@ -39,7 +39,7 @@ class MemberStateMachine final : public group::StateMachine {
 
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
-                                       Callback<> ready) override;
+                                        Callback<> ready) override;
   void skip(LogIndex index) override { live_.index = index; }
   void configure(LogIndex index, const group::Members& members) override;
   [[nodiscard]] LogIndex applied() const override { return live_.index; }
@@ -68,7 +68,7 @@ class MemberStateMachine final : public group::StateMachine {
   Generation generation_ = group::kFirstGeneration;
   State live_;
   State saved_;                                      ///< the state in the last collected record
-  std::deque<std::pair<LogIndex, Buffer>> unsaved_;  ///< commands that `saved_` has not executed
+  std::deque<std::pair<LogIndex, Buffer>> unsaved_;  ///< commands that `saved_` has not applied
   Generation restored_generation_;
   std::optional<State> restored_;
 };

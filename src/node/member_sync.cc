@@ -80,7 +80,7 @@ std::optional<std::string> MemberSync::missing_vote() const {
   }
   const consensus::CoreStatus cluster = members_->status();
   if (!has_committed_vote(cluster, context_.self)) {
-    return "the cluster has not given it a vote yet";
+    return "the cluster has not promoted it to voter yet";
   }
   const auto is_gone = [&](NodeId voter) { return !cluster.membership.contains(voter) && !members_->is_linked(voter); };
   for (const auto& one : followers_) {
@@ -89,7 +89,7 @@ std::optional<std::string> MemberSync::missing_vote() const {
         has_committed_vote(group, context_.self) && std::ranges::none_of(group.membership.voters, is_gone);
     if (!votes && !service::is_in_step(group, cluster.membership)) {
       return "the service " + one->follower().name +
-             (group.leader.is_none() ? " has no leader" : " has not given it a vote yet");
+             (group.leader.is_none() ? " has no leader" : " has not promoted it to voter yet");
     }
   }
   return std::nullopt;
@@ -108,8 +108,8 @@ void MemberSync::on_tick(std::uint64_t) {
   if (now >= next_notice_) {
     next_notice_ = now + kElectionTimeoutsBetweenNotices * context_.election_timeout;
     context_.notify({.severity = Severity::warning,
-                    .message = "this member serves when it has all its votes",
-                    .fields = {{"why", *missing}, {"next", "until then do not stop or replace another member"}}});
+                     .message = "this member will serve once it is a voter in all services",
+                     .fields = {{"why", *missing}, {"next", "until then do not stop or replace another member"}}});
   }
   timer_.arm(now + context_.election_timeout / kTicksPerElectionTimeout);
 }

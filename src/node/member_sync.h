@@ -1,14 +1,16 @@
 #pragma once
-// The members of all groups of a node. One group decides about them (service/cluster_members.h), and the others follow.
+// Keeps the membership of all groups of a node in sync. The membership group owns it (service/cluster_members.h), and
+// the others follow.
 //
 // A script that replaces servers moves to the next one as soon as the new server reports that it is ready. So a member
-// must not report that before it has its votes. Otherwise a group could lose its majority forever with the next disk.
+// must not report that before it has its votes. Otherwise a group could lose its majority permanently when the next
+// disk is replaced.
 //
 // Invariants:
 //   1. A new member lacks votes until every group has committed its vote and no longer depends on a former member that
-//      is gone. A learner that will not be promoted never lacks votes.
-//   2. A member that starts with its votes never lacks them. So a restart waits for no change of members.
-// Owned by the node, on its loop. It outlives the services; call close() before they end.
+//      is unreachable. A learner that will not be promoted never lacks votes.
+//   2. A member that starts with its votes never lacks them. So a restart never waits for a membership change.
+// Owned by the node, on its loop. It outlives the services; call close() before they are destroyed.
 
 #include <cstdint>
 #include <functional>
@@ -35,13 +37,14 @@ class MemberSync final : public service::NodeGroups {
   /// Not called if the members are fixed.
   void set_members(service::ClusterMembers& members) { members_ = &members; }
   using Needs = std::function<std::optional<std::string>(NodeId member)>;
-  /// `needs` answers for all services of the node.
+  /// `needs` covers all services of the node.
   void set_needs(Needs needs) { needs_ = std::move(needs); }
   /// After set_members(). From now on the service's group follows the cluster's members.
   void add(FollowingService service);
   /// Does nothing if the group does not follow.
   void remove(GroupId group);
-  /// Call it when all groups are added. `joined` is called once, when is_joining() is false; at once for an old member.
+  /// Call it when all groups are added. `joined` is called once, when is_joining() is false; immediately for an old
+  /// member.
   void start(std::function<void()> joined);
   /// Ends all use of the services and their replicas.
   void close();

@@ -114,8 +114,8 @@ bool MemberTable::is_member(NodeId node) const {
   return found != urls_.end() && !found->second.view().starts_with(' ');
 }
 
-/// The log has no entry for the founding. So the first publication brings the founders, and only a member that has
-/// published can change the membership.
+/// The log has no entry for the bootstrap. So the first publication carries the initial members, and only a member that
+/// has published can change the membership.
 void MemberTable::apply(ByteView command) {
   const bool is_first = urls_.empty();
   std::set<NodeId> staying;

@@ -4,9 +4,9 @@
 //
 // Invariants:
 //   1. A removed member keeps its entry in urls(), so its id is never used again.
-//   2. The version is the greatest that all members had published at one time. It never falls.
-//   3. A listed group never changes. Its first members were exactly the cluster's members when it was listed.
-// A value. docs/internals/formats/member_table.md has the bytes.
+//   2. The version is the highest that all members had published at the same time. It never decreases.
+//   3. A listed group never changes. Its initial members were exactly the cluster's members when it was listed.
+// A value type. Format: docs/internals/formats/member_table.md.
 
 #include <map>
 #include <set>
@@ -20,15 +20,15 @@
 
 namespace quorate::node {
 
-/// The first members of each group.
+/// The initial members of each group.
 using ListedGroups = std::map<GroupId, consensus::Membership>;
 
 class MemberTable {
  public:
-  /// The command with which `node` publishes itself. `founders`: empty if it has joined later.
+  /// The command with which `node` publishes itself. `initial_members`: empty if it joined later.
   [[nodiscard]] static Buffer publication(NodeId node, Version version, const service::PublishedMember& member,
                                           std::span<const consensus::MemberUrls> initial_members);
-  /// The command for a change of the membership; see group::StateMachine::configure().
+  /// The command for a membership change; see group::StateMachine::configure().
   [[nodiscard]] static Buffer command_of(std::span<const NodeId> members, std::span<const group::MemberWithUrls> urls);
   /// The command that lists a group. It does nothing if the group is listed, or if `first` are not the members.
   [[nodiscard]] static Buffer listing(GroupId group, const consensus::Membership& first);

@@ -46,7 +46,7 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
                    environment.traces},
       events_(events),
       context_{options_.identity.self, options_.core.election_timeout, environment.clock, environment.loop,
-              [&events](const Notice& notice) { events.on_notice(notice); }},
+               [&events](const Notice& notice) { events.on_notice(notice); }},
       duplicate_guard_(context_, options_.host.mesh, environment.files, options_.advice_for_copy),
       history_(environment.clock),
       member_sync_(context_) {
@@ -81,9 +81,10 @@ Node::~Node() {
 
 Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   services_ = std::move(services);
-  const bool needs_own_group = options_.cores.keeps_log() && (services_.empty() || !services_.front()->owns_membership());
+  const bool needs_own_group =
+      options_.cores.keeps_log() && (services_.empty() || !services_.front()->owns_membership());
   if (needs_own_group) {
-    options_.host.mesh.consensus += "+members";  // so links refuse a node that keeps the members in another group
+    options_.host.mesh.consensus += "+members";  // so links refuse a node with a different membership group
   }
   QUORATE_TRY(records_->open());
   Result<std::unique_ptr<group::Host>> host = group::Host::open(options_.host, environment_, *this);
@@ -108,9 +109,10 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   const bool is_member = learn_members();
   if (listed) {
     AutoJoinConfig config = *listed;
-    // Otherwise copies with a list of their own would tell clients the addresses of the originals.
+    // Otherwise copied servers with a separate list would give clients the addresses of the originals.
     config.list_decides_addresses = config.list_decides_addresses || listed_transport_->has_only_new_addresses();
-    auto_join_ = std::make_unique<AutoJoin>(context_, std::move(config), member_sync_, *host_, listed_transport_->inner());
+    auto_join_ =
+        std::make_unique<AutoJoin>(context_, std::move(config), member_sync_, *host_, listed_transport_->inner());
   }
   if (is_member) {
     return {};
@@ -118,12 +120,12 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   if (!listed) {
     return std::unexpected(removal_error());
   }
-  on_removed("its data say so");  // a listed server may be added again
+  on_removed("its data directory records the removal");  // a listed server may be added again
   return {};
 }
 
-/// Refuses data in which another group decided about the members. A second deciding group would begin with the
-/// founders, and so bring back former members.
+/// Refuses data in which another group owned the membership. A second membership group would start with the initial
+/// members, and so bring back former members.
 Status Node::check_membership_owner(bool is_own_group) const {
   const std::vector<GroupId> stored = host_->absent_groups();
   const GroupId other = is_own_group ? kFirstGroup : MemberGroup::kGroup;
@@ -131,8 +133,8 @@ Status Node::check_membership_owner(bool is_own_group) const {
     return {};
   }
   return fail(ErrorCode::foreign, "group " + std::to_string(other.value()) +
-                                      " decides about the members of this cluster, and this program does not run it; "
-                                      "use the program that made these data");
+                                      " owns the membership of this cluster, and this program does not run it; "
+                                      "use the program that created this data directory");
 }
 
 void Node::report_recovery() const {
@@ -215,7 +217,7 @@ Status Node::start_group(const Service& owner, const GroupSpec& group, group::St
                          group::GroupEvents& events) {
   GroupObserver::Subject subject{.group = group.id, .is_quiet = group.is_quiet};
   if (group.members != nullptr) {
-    QUORATE_ASSERT(membership_group_.is_none() && owner.owns_membership(), "one group decides about members", group.id);
+    QUORATE_ASSERT(membership_group_.is_none() && owner.owns_membership(), "one group owns the membership", group.id);
     membership_group_ = group.id;
     member_sync_.set_members(*group.members);
     subject.history = &history_;
@@ -239,7 +241,8 @@ Status Node::start_following_group(const Service& owner, const GroupSpec& group,
   return {};
 }
 
-Status Node::start_cells(const Service& owner, GroupId group, group::CellStateMachine& state_machine, group::CellEvents& events) {
+Status Node::start_cells(const Service& owner, GroupId group, group::CellStateMachine& state_machine,
+                         group::CellEvents& events) {
   QUORATE_TRY(host_->add_cells(config_of({.id = group}), state_machine, events));
   groups_[group] = {.owner = &owner};
   return {};
@@ -247,7 +250,7 @@ Status Node::start_cells(const Service& owner, GroupId group, group::CellStateMa
 
 Status Node::remove_group(GroupId group, Callback<> removed) {
   if (group == membership_group_) {
-    return fail(ErrorCode::invalid, "group " + std::to_string(group.value()) + " decides about the cluster's members");
+    return fail(ErrorCode::invalid, "group " + std::to_string(group.value()) + " owns the cluster's membership");
   }
   member_sync_.remove(group);
   QUORATE_TRY(host_->remove_group(group, Callback<>::to<&Node::on_group_removed>(this, group.value())));
@@ -326,13 +329,13 @@ void Node::on_link_event(NodeId peer, peer::LinkEvent event) {
 
 group::JoinResponse Node::on_join_request(std::string_view question) {
   if (is_stopping_ && options_.auto_join) {
-    return {.join_status = group::JoinStatus::awaited};  // another server will answer
+    return {.join_status = group::JoinStatus::awaited};  // another server will handle it
   }
   return auto_join_ == nullptr ? events_.on_join_request(question) : auto_join_->consider(question);
 }
 
-/// A member may have moved while this node was away, or hosts may be renamed in a zoo.cfg. The stored URLs are old
-/// then.
+/// A member may have moved while this node was down, or hosts may have been renamed in zoo.cfg. The stored URLs are
+/// then stale.
 std::vector<peer::MemberNames> Node::member_names() {
   std::vector<peer::MemberNames> names;
   if (auto_join_ != nullptr) {

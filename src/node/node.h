@@ -1,15 +1,16 @@
 #pragma once
-// One member of a cluster: it hosts the groups of its services, and keeps their members in step. It knows no product.
+// One member of a cluster: it hosts the groups of its services, and keeps their memberships in sync. It is independent
+// of any product.
 //
 //   Node node(options, environment, events);
 //   QUORATE_TRY(node.open(services));   recovers the log and the groups
 //   QUORATE_TRY(node.start());          connects to the peers; then run the loop
 //
 // Invariants:
-//   1. With a log, one group decides about the cluster's members and version. It is that of the first service, or else
-//      a group of the node's own (member_group.h).
+//   1. With a log, one group, the membership group, owns the cluster's members and version. It is the first service's
+//      group, or else a dedicated group (member_group.h).
 //   2. The node is ready when the cluster has committed its start, it has all its votes, and each service is ready.
-//   3. A removed member stays while one of its groups still counts it.
+//   3. A removed member keeps running while it is still a member of one of its groups.
 // Pure: the server and the simulator run the same object. Owned by them, on the loop.
 
 #include <cstddef>
@@ -30,8 +31,8 @@
 #include "node/history/node_history.h"
 #include "node/identity.h"
 #include "node/member_lookup.h"
-#include "node/publishing/publisher.h"
 #include "node/member_sync.h"
+#include "node/publishing/publisher.h"
 #include "node/service.h"
 #include "service/replicated_service.h"
 #include "service/request_budget.h"
@@ -49,15 +50,15 @@ struct NodeOptions {
   ClusterIdentity identity;
   service::PublishedMember published;  ///< this member's name and the URLs for its clients
   consensus::CoreFactory cores;        ///< the cluster's protocol
-  /// In `host`, `core` and `service`, the node fills in the fields that follow from `identity`.
+  /// In `host`, `core` and `service`, the node fills in the fields derived from `identity`.
   group::HostConfig host;
   consensus::CoreConfig core;
   service::ServiceConfig service;
   std::size_t cache_bytes = 96U << 20;  ///< for the cached records of all state machines together
-  /// Set if the servers of an operator's list add each other. Otherwise only operators add members.
+  /// Set if the servers in the operator's list join automatically. Otherwise only operators add members.
   std::optional<AutoJoinConfig> auto_join{};
-  std::string advice_after_removal{};  ///< ends the error of a removed member that is started again
-  /// Ends the error of a node that runs on a copy of a running member's directory.
+  std::string advice_after_removal{};  ///< appended to the error when a removed member is restarted
+  /// Appended to the error when a node runs on a copy of a running member's directory.
   std::string advice_for_copy = "delete it, or begin a separate cluster from a backup";
 };
 
@@ -68,7 +69,7 @@ class NodeEvents {
 
   virtual void on_notice(const Notice& notice) = 0;
   virtual void on_ready() {}
-  /// The node must not go on. It is still running: destroy it later.
+  /// The node has hit a fatal error. It is still running: destroy it later.
   virtual void on_failed(const Error& reason) = 0;
   /// This node is no longer a member. Called once.
   virtual void on_removed(std::string_view reason) = 0;
@@ -77,7 +78,7 @@ class NodeEvents {
   virtual group::JoinResponse on_join_request(std::string_view /*urls*/) { return {}; }
 
   [[nodiscard]] virtual health::DiskReport disk_space() const { return {}; }
-  /// The syncs of the log. Called once a second; the node adds the other measurements.
+  /// Statistics of the log's fsyncs. Called once a second; the node adds the other measurements.
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
   /// The name of the service that has data in `group` but does not run, and how to start it.
   [[nodiscard]] virtual health::ServiceReport describe_absent(GroupId group) const;
@@ -86,11 +87,11 @@ class NodeEvents {
 struct GroupSpec {
   GroupId id;
   std::optional<consensus::CoreFactory> cores{};  ///< none: the cluster's protocol
-  bool has_weights = false;                       ///< the group's first voters have ClusterIdentity::weights
-  bool is_quiet = true;                           ///< no notices of roles and members: many groups would flood the log
-  /// Only for the group that decides about the cluster's members. It outlives the group.
+  bool has_weights = false;                       ///< the group's initial voters have ClusterIdentity::weights
+  bool is_quiet = true;  ///< logs no role or membership changes: many groups would flood the log
+  /// Only for the membership group. It outlives the group.
   service::ClusterMembers* members = nullptr;
-  /// The members with which the group begins; the same on all nodes (member_group.h). None: the cluster's founders.
+  /// The group's initial members, the same on all nodes (member_group.h). None: the cluster's initial members.
   std::optional<consensus::Membership> first_members{};
 };
 
@@ -102,20 +103,20 @@ class Node final : private group::HostEvents {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  /// Blocking. ErrorCode::foreign: the data are those of a removed member, or of other services.
+  /// Blocking. ErrorCode::foreign: the data belongs to a removed member, or to other services.
   [[nodiscard]] Status open(std::vector<std::unique_ptr<Service>> services);
-  /// After open(): true if the operator's list has only this server, and the data have other members. The owner then
-  /// opens another node instead, with HostConfig::force_new_cluster and a new cluster id.
+  /// After open(): true if the operator's list has only this server, and the stored membership has other members. The
+  /// owner then opens another node instead, with HostConfig::force_new_cluster and a new cluster id.
   [[nodiscard]] bool must_separate() const;
   /// Listens for peers, and starts the groups and the services. ErrorCode::foreign: see duplicate_guard.h.
   [[nodiscard]] Status start();
-  /// The first step of an orderly stop: other members get the leadership of this one's groups.
+  /// The first step of a graceful stop: transfers the leadership of this node's groups to other members.
   void begin_graceful_stop();
-  /// True while a service has not answered all requests.
+  /// True while a service has pending requests.
   [[nodiscard]] bool has_pending_requests() const;
   /// True while this node leads a group that another member could lead.
   [[nodiscard]] bool leads_others() const;
-  /// The second step: the services answer their remaining requests with `stopped`.
+  /// The second step: the services complete their remaining requests with `stopped`.
   void shut_down();
 
   // ---- for services, in Service::open() or at any later time. Errors and lifetimes: see group::Host::add_group().
@@ -123,7 +124,7 @@ class Node final : private group::HostEvents {
   /// The objects from which a service for start_following_group() is made.
   [[nodiscard]] service::GroupContext group_context_of(const GroupSpec& group);
   /// Starts a group that follows the cluster's members, and attaches `service` to its replica. It gets a leader only
-  /// if a majority of its first members start it too.
+  /// if a majority of its initial members start it too.
   [[nodiscard]] Status start_following_group(const Service& owner, const GroupSpec& group,
                                              service::ReplicatedService& service);
   /// Starts a group that changes its members itself, or never.
@@ -132,10 +133,10 @@ class Node final : private group::HostEvents {
   /// Like start_group(), for a protocol without a log.
   [[nodiscard]] Status start_cells(const Service& owner, GroupId group, group::CellStateMachine& state_machine,
                                    group::CellEvents& events);
-  /// Stops this node's replica and deletes its data; see group::Host::remove_group(). ErrorCode::invalid: the group
-  /// decides about the members.
+  /// Stops this node's replica and deletes its data; see group::Host::remove_group(). ErrorCode::invalid: it is the
+  /// membership group.
   [[nodiscard]] Status remove_group(GroupId group, Callback<> removed);
-  /// A service has found that this node must not go on.
+  /// Reports a fatal error that a service has detected.
   void stop_with(const Error& reason) { events_.on_failed(reason); }
 
   // ---- for services and observers
@@ -147,7 +148,7 @@ class Node final : private group::HostEvents {
   [[nodiscard]] const NodeContext& context() const { return context_; }
   [[nodiscard]] group::Host& host() const { return *host_; }
   [[nodiscard]] const MemberSync& member_sync() const { return member_sync_; }
-  /// From the services' open() on. Null if a service keeps the members, or if they are fixed.
+  /// From the services' open() on. Null if a service owns the membership, or if the membership is fixed.
   [[nodiscard]] MemberGroup* member_group() const { return member_group_; }
   [[nodiscard]] history::NodeHistory& history() { return history_; }
   [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
@@ -165,7 +166,7 @@ class Node final : private group::HostEvents {
   /// After start(): may `member` stop now? See StopCheck::start_check().
   void check_stop(NodeId member, StopCheck::Done done);
 
-  /// True once the roster and every service have reported that they are ready, until the node stops.
+  /// True once member sync and every service have reported that they are ready, until the node stops.
   [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
   [[nodiscard]] bool is_stopping() const { return is_stopping_ || is_removed_; }
   /// After start().
@@ -192,7 +193,7 @@ class Node final : private group::HostEvents {
 
   [[nodiscard]] group::GroupConfig config_of(const GroupSpec& group) const;
   [[nodiscard]] Status check_membership_owner(bool is_own_group) const;
-  /// Gives the host the members that the deciding group has stored. False if this node has left all groups.
+  /// Reports to the host the members that the membership group has stored. False if this node has left all groups.
   [[nodiscard]] bool learn_members();
   void on_members_restored();
   [[nodiscard]] Error removal_error() const;
@@ -218,12 +219,12 @@ class Node final : private group::HostEvents {
   std::map<GroupId, Group> groups_;
   GroupId membership_group_;  ///< none: the members are fixed
   std::unique_ptr<group::Host> host_;
-  std::unique_ptr<AutoJoin> auto_join_;  ///< null: only operators add members
+  std::unique_ptr<AutoJoin> auto_join_;   ///< null: only operators add members
   std::unique_ptr<MemberLookup> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<HealthMonitor> health_;
   std::unique_ptr<StopCheck> stop_check_;  ///< null if no group has a log
-  std::size_t waits_for_ = 1;              ///< number of parts (roster, services) that are not ready yet
+  std::size_t waits_for_ = 1;              ///< number of parts (member sync, services) that are not ready yet
   bool is_stopping_ = false;
   bool is_removed_ = false;
 };

@@ -17,7 +17,7 @@ namespace quorate::node {
 
 enum class Severity : std::uint8_t { info, warning, error };
 
-/// A line for the operator.
+/// A log message for the operator.
 struct Notice {
   Severity severity = Severity::info;
   std::string_view message;

@@ -2,7 +2,7 @@
 // The servers that an operator has listed in a file, such as the lines server.N of a zoo.cfg.
 //
 // A server is identified by its name. Its address may differ between files: its own file often has 0.0.0.0, and other
-// files may be old.
+// files may be stale.
 // Pure functions.
 
 #include <string>
@@ -21,9 +21,9 @@ using ServerList = std::vector<ListedServer>;
 
 /// True if two lists of URLs have a host and port in common. Schemes do not count, since a cluster may change to TLS.
 [[nodiscard]] bool has_common_url(std::string_view one, std::string_view other);
-/// True if the first URL means all addresses of a machine. Nobody can connect to it.
+/// True if the first URL is a wildcard address, which peers cannot connect to.
 [[nodiscard]] bool is_wildcard(std::string_view urls);
-/// True if the question is a name. An empty server asks with its name to learn its URLs, or with its URLs to be added.
+/// True if a join request carries a name. An empty server sends its name to learn its URLs, or its URLs to be added.
 [[nodiscard]] bool is_name(std::string_view question);
 
 /// Null if there is none.

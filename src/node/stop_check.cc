@@ -23,18 +23,18 @@ constexpr int kEvaluationsPerElectionTimeout = 50;
 StopCheck::StopCheck(Node& node, GroupId carrier)
     : node_(node), carrier_(carrier), timer_(node.context().loop, Callback<>::to<&StopCheck::on_tick>(this)) {}
 
-// ---- the node that asks -------------------------------------------------------------------------------------
+// ---- the requesting node ------------------------------------------------------------------------------------
 
 void StopCheck::start_check(NodeId member, Done done) {
   if (waiting_.size() >= kMaxWaitingChecks) {
-    done(std::to_string(kMaxWaitingChecks) + " checks are waiting already; try again");
+    done(std::to_string(kMaxWaitingChecks) + " checks are already pending; try again");
   } else {
     waiting_.emplace_back(member, std::move(done));
     schedule_tick(Duration());
   }
 }
 
-/// A caller that comes later waits for the next check, so that no answer is older than its question.
+/// A caller that comes later waits for the next check, so that no result predates its request.
 void StopCheck::begin_check() {
   Check& check = check_.emplace(Check{});
   check.findings.member = waiting_.front().first;
@@ -100,21 +100,21 @@ std::string StopCheck::conclude(const Check& check) const {
     return findings.blocker;
   }
   if (!findings.alive.contains(node_.identity().self)) {
-    return "the asked member is stopping; ask another one";
+    return "this member is stopping; try another member";
   }
   if (!check.awaited.empty()) {
-    return node_.name_of(*check.awaited.begin()) + " has not answered";
+    return node_.name_of(*check.awaited.begin()) + " has not responded";
   }
   for (const GroupId group : findings.held) {
     if (!findings.led.contains(group)) {
-      return node_.name_of(group) + " has no leader that answers";
+      return node_.name_of(group) + " has no reachable leader";
     }
   }
   // A group whose voters are all down is known only to its service.
   return node_.member_sync().needs(findings.member).value_or("");
 }
 
-// ---- the nodes that answer ----------------------------------------------------------------------------------
+// ---- the responding nodes - ----------------------------------------------------------------------------------
 
 void StopCheck::on_request(NodeId from, Message request) {
   request.is_response = true;
@@ -125,8 +125,8 @@ void StopCheck::on_request(NodeId from, Message request) {
   }
   const NodeContext& context = node_.context();
   evaluations_[from] = {.response = std::move(request),
-                       .unseen = node_.host().groups(),
-                       .deadline = context.clock.now() + context.election_timeout};
+                        .unseen = node_.host().groups(),
+                        .deadline = context.clock.now() + context.election_timeout};
   schedule_tick(Duration());
 }
 
@@ -167,10 +167,10 @@ bool StopCheck::evaluate(Evaluation& evaluation) const {
       const auto explain = [&](NodeId voter) {
         return node_.name_of(voter) + (is_alive(voter) ? " lacks data" : " does not answer");
       };
-      response.blocker = is_changing
-                             ? node_.name_of(group) + " is changing its members; try again"
-                             : node_.name_of(group) + " would have no quorum without " + node_.name_of(response.member) +
-                                   (missing->empty() ? "" : ": " + join(*missing, ", ", explain));
+      response.blocker = is_changing ? node_.name_of(group) + " is changing its members; try again"
+                                     : node_.name_of(group) + " would have no quorum without " +
+                                           node_.name_of(response.member) +
+                                           (missing->empty() ? "" : ": " + join(*missing, ", ", explain));
       return true;
     }
     evaluation.unmet.erase(group);
@@ -178,7 +178,7 @@ bool StopCheck::evaluate(Evaluation& evaluation) const {
   return evaluation.unmet.empty();
 }
 
-/// A change of the members that is not committed may be undone. Then the former voters would count.
+/// An uncommitted membership change may be undone. Then the former voters would count.
 std::optional<std::vector<NodeId>> StopCheck::missing_voters(GroupId group, LogIndex index,
                                                              const Message& request) const {
   const service::FollowingGroup evaluated{node_.host().status(group), node_.quorum_sizes_of(group)};

@@ -1,12 +1,12 @@
 #pragma once
-// Answers whether a member may stop now, or lose its disk, for all groups of all services. Each check asks anew:
+// Checks whether a member can safely stop now, or lose its disk, for all groups of all services. Nothing is cached:
 //
-//   1. A roll call finds the members that answer now and are not stopping.
-//   2. Each of them judges the groups that it leads. The voters that have answered, without the member, must be a
-//      quorum, and must have the whole log that the leader had when it was asked.
+//   1. A ping round finds the members that respond and are not stopping.
+//   2. Each of them evaluates the groups that it leads. The voters that responded, excluding the member, must be a
+//      quorum, and must have the whole log that the leader had when the request arrived.
 //   3. Each of them lists the groups in which the member may vote. Each of these must have a leader.
 //
-// Invariant: whatever is unknown counts against the stop. Messages: docs/internals/formats/health.md.
+// Invariant: anything unknown blocks the stop. Messages: docs/internals/formats/health.md.
 // Owned by the node, on its loop.
 
 #include <cstdint>
@@ -29,14 +29,14 @@ class Node;
 
 class StopCheck {
  public:
-  /// `objection` is empty if the member may stop.
+  /// `blocker` is empty if the member may stop.
   using Done = std::function<void(const std::string& blocker)>;
 
   /// The messages use the service channel of `carrier`, a group with a log that all members run.
   StopCheck(Node& node, GroupId carrier);
 
   /// Calls `done` once, unless the node is destroyed first. A check takes three election timeouts at most, and checks
-  /// of different members wait for each other. The answer reserves nothing: stop one member at a time.
+  /// of different members run one at a time. The result is not a lock: stop one member at a time.
   void start_check(NodeId member, Done done);
 
   [[nodiscard]] static bool is_message(ByteView bytes);
@@ -45,15 +45,15 @@ class StopCheck {
  private:
   struct Message {
     bool is_response = false;
-    std::uint64_t process = 0;  ///< of the node that asks
+    std::uint64_t process = 0;  ///< identifies the requesting process
     std::uint64_t round = 0;
     NodeId member{};
-    std::set<NodeId> alive{};  ///< empty in the roll call
+    std::set<NodeId> alive{};  ///< empty in the ping round
     std::string blocker{};
     std::set<GroupId> led{};
     std::set<GroupId> held{};  ///< the member may be a voter of these
   };
-  /// The check that this node is making.
+  /// The check that this node is running.
   struct Check {
     Message findings{};
     std::set<NodeId> awaited{};
@@ -75,7 +75,7 @@ class StopCheck {
   [[nodiscard]] std::string conclude(const Check& check) const;
   void on_request(NodeId from, Message request);
   void on_response(NodeId from, Message response);
-  /// True if the answer is complete.
+  /// True if the evaluation is complete.
   [[nodiscard]] bool evaluate(Evaluation& evaluation) const;
   /// The other voters that do not count; nothing if the group can do without the member.
   [[nodiscard]] std::optional<std::vector<NodeId>> missing_voters(GroupId group, LogIndex index,
@@ -88,7 +88,7 @@ class StopCheck {
   const GroupId carrier_;
   std::deque<std::pair<NodeId, Done>> waiting_;
   std::optional<Check> check_;
-  std::map<NodeId, Evaluation> evaluations_;  ///< by the node that asks
+  std::map<NodeId, Evaluation> evaluations_;  ///< keyed by the requesting node
   std::uint64_t rounds_ = 0;
   env::Timer timer_;
 };

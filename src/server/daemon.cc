@@ -11,32 +11,32 @@
 #include "server/data/disk_space.h"
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
-#include "server/members/join.h"
-#include "server/members/server_file_bootstrap.h"
-#include "server/members/members_port.h"
 #include "server/members/can_stop.h"
+#include "server/members/join.h"
+#include "server/members/members_port.h"
+#include "server/members/server_file_bootstrap.h"
 #include "server/metrics/node_metrics.h"
 
 namespace quorate::server {
 namespace {
 
 constexpr const char* kEngineDirectory = "engine";
-// The name of a damaged record store. The number of the start that found the damage is appended.
+// Name prefix of a quarantined record store. The suffix is the incarnation that found the damage.
 const std::string kQuarantined = "engine.damaged-";
 constexpr Duration kConnectTime = std::chrono::seconds(1);              // added to an election timeout, as in etcd
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
-constexpr Duration kStopStep = std::chrono::milliseconds(10);           // between two checks during an orderly stop
-constexpr Duration kTransferTimeout = std::chrono::seconds(2);          // time for another member to become leader
-constexpr Duration kDrainTimeout = std::chrono::seconds(5);            // time for requests that have begun
-constexpr Duration kCloseTimeout = std::chrono::seconds(1);  // time for clients without requests to close connections
-constexpr Duration kFlushTime = std::chrono::milliseconds(100);  // time to write the last answers
+constexpr Duration kStopStep = std::chrono::milliseconds(10);           // polling interval during a graceful stop
+constexpr Duration kTransferTimeout = std::chrono::seconds(2);          // limit for the leadership transfer
+constexpr Duration kDrainTimeout = std::chrono::seconds(5);             // limit for in-flight requests
+constexpr Duration kCloseTimeout = std::chrono::seconds(1);             // limit for idle clients to disconnect
+constexpr Duration kFlushTime = std::chrono::milliseconds(100);         // time to write the last responses
 
-// Exists while the last start had --force-new-cluster. It names the cluster, so it does not apply after a restore.
+// Exists if the last start used --force-new-cluster. Contains the cluster id, so it does not apply after a restore.
 constexpr std::string_view kForcedStartFile = "forced_start";
 
 std::string forced_start_record(ClusterId cluster) { return "cluster " + hex(cluster.value()) + "\n"; }
 
-/// True if the flag is left over from the start that made `cluster`. A start without the flag removes the record.
+/// True if --force-new-cluster is left over from the start that created `cluster`. Otherwise removes the record.
 Result<bool> repeats_forced_start(env::FileSystem& files, ClusterId cluster, bool has_flag) {
   const Result<std::unique_ptr<env::File>> file = files.open(kForcedStartFile, env::OpenMode::existing);
   if (!file && file.error().code == ErrorCode::not_found) {
@@ -88,26 +88,26 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   Result<ClusterIdentity> identity = find_identity(options, **protocol, log);
   QUORATE_TRY(identity);
   if (!identity->bootstrapped && !(*protocol)->keeps_log()) {
-    return fail(ErrorCode::invalid, "the members of a cluster of " + std::string((*protocol)->name()) +
-                                        " are fixed when it is created: a node cannot join later; create a new cluster "
-                                        "with all of them in --initial-cluster");
+    return fail(ErrorCode::invalid, "the members of a " + std::string((*protocol)->name()) +
+                                        " cluster are fixed at bootstrap, so a node cannot join later; create a new "
+                                        "cluster with all members in --initial-cluster");
   }
   Result<NodeResources> resources = open_node_resources(options.member, *identity, **protocol, log);
   QUORATE_TRY(resources);
   const bool is_forced = options.member.force_new_cluster;
   const Result<bool> is_repeated = repeats_forced_start(*resources->files, resources->directory->cluster(), is_forced);
   QUORATE_TRY(is_repeated);
-  if (*is_repeated) {  // members may have been added since, and they would go on without this one
+  if (*is_repeated) {  // members may have been added since, and forcing again would abandon them
     forces_new_cluster = false;
-    log.warn("--force-new-cluster is ignored, because the last start had it too",
-             {{"next", "remove the flag; to leave the other members again, delete '" + options.member.data_dir + "/" +
+    log.warn("--force-new-cluster is ignored because the previous start already used it",
+             {{"next", "remove the flag; to force a new cluster again, delete '" + options.member.data_dir + "/" +
                            std::string(kForcedStartFile) + "' and restart with the flag"}});
   }
   if (forces_new_cluster) {
     identity->cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
   }
   std::unique_ptr<Daemon> daemon(new Daemon(options, products, **protocol, *identity, std::move(*resources), log));
-  daemon->separates_ = forces_new_cluster;
+  daemon->forces_new_cluster_ = forces_new_cluster;
   Status opened = daemon->open_node();
   if (!opened && daemon->can_replace_records()) {
     QUORATE_TRY(daemon->quarantine_records(opened.error()));
@@ -121,15 +121,16 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   for (ServiceFrontend* front : daemon->frontends_) {
     QUORATE_TRY(front->listen());
   }
-  if (forces_new_cluster) {  // as late as possible: after a failed start the member can still return to the others
+  if (forces_new_cluster) {  // as late as possible, so that the member can still rejoin its peers after a failed start
     QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
-    log.warn(is_forced ? "--force-new-cluster: this is the only member now"
-                       : "zoo.cfg names no other server: this is the only member now",
+    log.warn(is_forced ? "--force-new-cluster: this is now the only member"
+                       : "zoo.cfg lists no other server: this is now the only member",
              {{"cluster", hex(identity->cluster.value())},
-              {"means", "the cluster has a new id, so the former members refuse this one"},
-              {"next", is_forced ? "remove the flag; a former member can join only without its old data"
-                                 : "nothing; to return to the others, restore their lines and delete '" +
-                                       options.member.data_dir + "'"}});
+              {"means", "the cluster has a new ID, so the former members reject this member"},
+              {"next",
+               is_forced ? "remove the flag; a former member can rejoin only with an empty data directory"
+                         : "no action needed; to rejoin the other servers, restore their zoo.cfg entries and delete '" +
+                               options.member.data_dir + "'"}});
   }
   QUORATE_TRY(daemon->node_->start());
   log.info("listening",
@@ -164,13 +165,13 @@ Result<node::NodeOptions> Daemon::node_options() {
   options.identity = identity_;
   options.cores = protocol_.cores;
   options.host.mesh.instance = resources_.instance;
-  options.host.force_new_cluster = separates_;
+  options.host.force_new_cluster = forces_new_cluster_;
   options.host.records_quarantined =
       std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
   if (const MemberOptions& member = options_.member; member.server_file) {
     const auto restart_bootstrap = [this] {
       if (queries_peers_before_bootstrap(options_.member) && is_unused(options_.member.data_dir)) {
-        log_.info("this server has no data, and another one refuses it: it asks again who it is");
+        log_.info("this server has no data and was rejected by a peer; restarting bootstrap");
         next_action_ = NextAction::restart_bootstrap;
       }
     };
@@ -184,13 +185,16 @@ Result<node::NodeOptions> Daemon::node_options() {
 }
 
 Status Daemon::open_records() {
-  if (options_.replication.engine == "memory" || !protocol_.keeps_log()) {  // without a log, everything is in the cells
+  // A protocol without a log keeps all state in cells.
+  if (options_.replication.engine == "memory" || !protocol_.keeps_log()) {
     records_ = std::make_unique<env::MemoryRecordStore>(memory_records_, loop_, loop_, entropy_);
     return {};
   }
   const env::EngineOptions engine{.has_scattered_writes = options_.replication.has_scattered_writes};
   env::EngineHooks hooks;
-  hooks.post = [task_runner = loop_.shared_task_runner()](std::function<void()> work) { task_runner->post(std::move(work)); };
+  hooks.post = [task_runner = loop_.shared_task_runner()](std::function<void()> work) {
+    task_runner->post(std::move(work));
+  };
   hooks.failed = [this](const Error& reason) {
     read_damaged_records_ = reason.code == ErrorCode::corrupt;
     on_failed(reason);
@@ -251,7 +255,7 @@ Status Daemon::open_services() {
   return node_->open(std::move(services));
 }
 
-/// The only voter cannot replace its records: members without a vote cannot elect a leader to restore its state.
+/// The sole voter cannot replace its records: learners cannot elect a leader that would send it a snapshot.
 bool Daemon::can_replace_records() const {
   return (read_damaged_records_ || (node_ != nullptr && node_->found_damaged_records())) &&
          identity_.first_membership().voters != std::vector<NodeId>{identity_.self};
@@ -266,8 +270,8 @@ Status Daemon::quarantine_records(const Error& reason) {
   log_.error("the record store is damaged", {{"where", reason.text},
                                              {"laid_aside_as", aside},
                                              {"do",
-                                              "the other members send the data; check the disk, and remove the old "
-                                              "record store when this member is repaired"}});
+                                              "the other members will send a snapshot; check the disk, and delete the "
+                                              "old record store once this member is repaired"}});
   return {};
 }
 
@@ -286,16 +290,16 @@ Status Daemon::run() {
   if (ended_) {
     log_.info("stopped");
   } else if (can_replace_records()) {
-    QUORATE_TRY(quarantine_records(ended_.error()));  // so that the next start gets the state from the other members
+    QUORATE_TRY(quarantine_records(ended_.error()));  // so that the next start fetches the state from other members
   }
   return ended_;
 }
 
 void Daemon::on_ready() {
-  // Not earlier: a forced start that ends before the new membership is committed must be repeated.
-  if (separates_ && options_.member.force_new_cluster) {
+  // Record this only now: a forced start that stops before the new membership is committed must be repeated.
+  if (forces_new_cluster_ && options_.member.force_new_cluster) {
     if (const Status recorded = record_forced_start(*resources_.files, identity_.cluster); !recorded) {
-      log_.warn("the use of --force-new-cluster was not recorded",
+      log_.warn("failed to record the use of --force-new-cluster",
                 {{"error", recorded.error().text}, {"next", "remove the flag before the next start"}});
     }
   }
@@ -308,12 +312,12 @@ void Daemon::on_ready() {
 }
 
 void Daemon::on_failed(const Error& reason) {
-  log_.error("this node cannot go on", {{"error", reason.text}});
+  log_.error("this node cannot continue", {{"error", reason.text}});
   ended_ = std::unexpected(reason);
   loop_.stop();
 }
 
-/// Scripts wait for these texts of etcd: docs/operating/monitoring.md#log-lines-for-scripts.
+/// Scripts wait for these etcd log messages: docs/operating/monitoring.md#log-lines-for-scripts.
 void Daemon::on_link_event(NodeId peer, peer::LinkEvent update) {
   const Field self{"local-member-id", hex(identity_.self.value())};
   const Field other{"remote-peer-id", hex(peer.value())};
@@ -329,7 +333,7 @@ void Daemon::on_link_event(NodeId peer, peer::LinkEvent update) {
   }
 }
 
-/// A listed server keeps running if clients may add it again, as in ZooKeeper. It also keeps running if it was started
+/// A server listed in a ServerFile keeps running if clients can add it again, as in ZooKeeper, or if it was started
 /// after its removal.
 void Daemon::on_removed(std::string_view reason) {
   const MemberOptions& member = options_.member;
@@ -339,7 +343,7 @@ void Daemon::on_removed(std::string_view reason) {
              {"cluster", hex(identity_.cluster.value())},
              {"error", "the member has been permanently removed from the cluster"},
              {"why", std::string(reason)},
-             {"next", "to use this machine again, remove '" + member.data_dir +
+             {"next", "to reuse this machine, delete '" + member.data_dir +
                           "' and add it as a new member (etcdctl member add, or quorate member add)"}});
   if (queries_peers_before_bootstrap(member) && (member.server_file->clients_change_members || !was_ready_)) {
     next_action_ = NextAction::wait_until_added;
@@ -369,18 +373,18 @@ std::string Daemon::load_report() const {
   return load_as_json(ProcessUsage::read(), services);
 }
 
-/// At most one line a second; the metric counts all.
+/// Logs at most one line per second. The metric counts every eviction.
 void Daemon::log_evicted_client(std::string_view remote, std::size_t bytes) {
   if (loop_.now() < next_eviction_log_) {
     return;
   }
   next_eviction_log_ = loop_.now() + std::chrono::seconds(1);
   log_.warn(
-      "closed the connection that held the most memory, because all clients together exceeded the limit",
+      "client memory limit exceeded; closed the connection that held the most memory",
       {{"remote", std::string(remote)},
        {"held bytes", std::to_string(bytes)},
        {"limit bytes", std::to_string(client_memory_.limit_bytes())},
-       {"next", "find out why this client sends so much or reads so slowly, or raise --max-client-memory-bytes"}});
+       {"next", "find out why this client sends so much data or reads so slowly, or raise --max-client-memory-bytes"}});
 }
 
 std::string Daemon::metrics_text() const {
@@ -390,7 +394,7 @@ std::string Daemon::metrics_text() const {
   }
   for (const health::ServiceReport& service : node_->health().report().services) {
     if (service.is_hosted && service.needs_leader) {
-      metrics.gauge("quorate_service_has_leader", "1 if this member knows a leader for each group of the service.",
+      metrics.gauge("quorate_service_has_leader", "1 if this member knows the leader of every group of the service.",
                     service.leader.is_none() ? 0 : 1, {{"service", service.name}});
     }
   }
@@ -414,7 +418,7 @@ std::string Daemon::metrics_text() const {
 
 // ---- stop -----------------------------------------------------------------------------------------------
 
-/// A signal handler may do almost nothing: it only sets a flag, which the loop checks.
+/// Polls the flag that the signal handler sets, since a handler cannot safely do more.
 void Daemon::watch_for_stop(std::uint64_t) {
   if (stop_requested_ || is_removed_ || next_action_ != NextAction::exit) {
     begin_graceful_stop();
@@ -425,7 +429,7 @@ void Daemon::watch_for_stop(std::uint64_t) {
 
 void Daemon::begin_graceful_stop() {
   const bool exits = next_action() == NextAction::exit;
-  log_.info("stopping", {{"why", is_removed_ ? "removed from the cluster" : exits ? "signal" : "to begin again"}});
+  log_.info("stopping", {{"why", is_removed_ ? "removed from the cluster" : exits ? "signal" : "restart"}});
   if (exits) {
     resources_.systemd->stopping();
   }
@@ -437,13 +441,13 @@ void Daemon::begin_graceful_stop() {
   end_when_drained(0);
 }
 
-/// A client closes its connection after its last answer. Before that, requests may arrive that it sent before it read
-/// GOAWAY.
+/// Clients close their connections after their last response. Until then, requests that they sent before reading GOAWAY
+/// may still arrive.
 void Daemon::end_when_drained(std::uint64_t) {
   const Duration passed = loop_.now() - stop_began_;
   const bool has_clients = std::ranges::any_of(frontends_, &ServiceFrontend::has_clients);
-  if ((node_->leads_others() && passed < kTransferTimeout) || (node_->has_pending_requests() && passed < kDrainTimeout) ||
-      (has_clients && passed < kCloseTimeout)) {
+  if ((node_->leads_others() && passed < kTransferTimeout) ||
+      (node_->has_pending_requests() && passed < kDrainTimeout) || (has_clients && passed < kCloseTimeout)) {
     (void)loop_.arm(loop_.now() + kStopStep, Callback<>::to<&Daemon::end_when_drained>(this));
     return;
   }

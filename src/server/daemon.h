@@ -1,8 +1,8 @@
 #pragma once
-// Runs one node (node/node.h) in a process. It connects the node to the data directory, RocksDB, the network, the log
-// and systemd, and stops it in order.
+// Runs one node (node/node.h) in a process. Connects the node to the data directory, RocksDB, the network, logging and
+// systemd, and stops it gracefully.
 //
-// Order of a start: identity and lock, files, record store, the node with its services, their ports, links to peers.
+// Startup order: identity and lock, files, record store, the node and its services, client ports, peer links.
 // Everything runs on the thread that calls run().
 
 #include <atomic>
@@ -32,24 +32,24 @@ class Daemon final : private node::NodeEvents, private TraceSink {
 
   /// Serves until stop(). Returns an error if the node could not continue.
   [[nodiscard]] Status run();
-  /// Begins an orderly stop. May be called on any thread and in a signal handler.
+  /// Requests a graceful stop. Thread-safe and async-signal-safe.
   void stop() noexcept { stop_requested_ = true; }
-  /// Destroys a daemon after run(). Returns true if the process must open another one. A removed server of a ServerFile
-  /// blocks here until it is added again.
+  /// Destroys a daemon after run(). Returns true if the process must open a new one. If the node is listed in a
+  /// ServerFile and was removed from the cluster, blocks until it is added again.
   [[nodiscard]] static Result<bool> finish(std::unique_ptr<Daemon> daemon);
 
  private:
-  /// The next step of the process after run().
+  /// The action that the process takes after run().
   enum class NextAction : std::uint8_t {
     exit,
-    restart_bootstrap,       ///< this listed server has no data, and must ask the others again who it is
-    wait_until_added,  ///< this listed server was removed, and may be added again
+    restart_bootstrap,  ///< this listed server has no data, and must query its peers for its identity again
+    wait_until_added,   ///< this listed server was removed, and may be added again
   };
 
   Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
          ClusterIdentity identity, NodeResources resources, EventLog& log);
 
-  /// `separates`: this member leaves the others for good, and begins a cluster with a new id.
+  /// If `forces_new_cluster`, this member permanently leaves its peers and starts a cluster with a new id.
   [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
                                                             std::span<Product* const> products, EventLog& log,
                                                             bool forces_new_cluster);
@@ -70,16 +70,16 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   [[nodiscard]] Status open_records();
   [[nodiscard]] Status open_services();
   [[nodiscard]] Result<node::NodeOptions> node_options();
-  /// True if damaged records are the reason why the node has failed, and other members can send their state.
+  /// True if the node failed because of damaged records, and other members can send it a snapshot.
   [[nodiscard]] bool can_replace_records() const;
-  /// Renames the record store's directory, so that the next one to be opened is empty.
+  /// Renames the record store's directory, so that the next open creates an empty store.
   [[nodiscard]] Status quarantine_records(const Error& reason);
   void close();
 
   [[nodiscard]] NextAction next_action() const { return stop_requested_ ? NextAction::exit : next_action_; }
   void watch_for_stop(std::uint64_t);
-  /// The steps of an orderly stop. First clients get GOAWAY and another member gets the leadership, while requests in
-  /// progress are answered. Then the connections end, then the loop.
+  /// The steps of a graceful stop. First, clients get GOAWAY and leadership is transferred, while in-flight requests
+  /// complete. Then the connections are closed and the loop stops.
   void begin_graceful_stop();
   void end_when_drained(std::uint64_t);
   void leave_loop(std::uint64_t) { loop_.stop(); }
@@ -92,20 +92,21 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   const consensus::Protocol& protocol_;
   const ClusterIdentity identity_;
   EventLog& log_;
-  // The next members are constructed in this order, and destroyed in the reverse order.
+  // The following members are constructed in this order, and destroyed in reverse order.
   NodeResources resources_;
   posix::EventLoop& loop_;
   posix::SystemEntropy entropy_;
   TraceCounts traces_;
-  rpc::ClientMemory client_memory_{options_.clients.max_memory_bytes,
-                                   [this](std::string_view remote, std::size_t bytes) { log_evicted_client(remote, bytes); }};
+  rpc::ClientMemory client_memory_{
+      options_.clients.max_memory_bytes,
+      [this](std::string_view remote, std::size_t bytes) { log_evicted_client(remote, bytes); }};
   env::MemoryRecords memory_records_;
   std::unique_ptr<env::RecordStore> records_;
   std::unique_ptr<posix::TcpTransport> transport_;
-  std::unique_ptr<tls::TlsTransport> peers_;  ///< on top of `transport_`
-  std::unique_ptr<FaultFile> faults_;         ///< null, except in nodes of `quorate dev`
+  std::unique_ptr<tls::TlsTransport> peers_;  ///< wraps `transport_`
+  std::unique_ptr<FaultFile> faults_;         ///< null, except in `quorate dev` nodes
   std::unique_ptr<node::Node> node_;
-  std::unique_ptr<ServiceFrontend> members_port_;  ///< null: a product serves the client URLs
+  std::unique_ptr<ServiceFrontend> members_port_;  ///< null if a product serves the client URLs
   std::vector<ServiceFrontend*> frontends_;
 
   Status ended_;
@@ -113,10 +114,10 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   Instant stop_began_{};
   Instant next_eviction_log_{};
   NextAction next_action_ = NextAction::exit;
-  bool separates_ = false;
+  bool forces_new_cluster_ = false;
   bool was_ready_ = false;
   bool is_removed_ = false;
-  bool read_damaged_records_ = false;  ///< records could not be read, which ended the node
+  bool read_damaged_records_ = false;  ///< the node failed because its records were unreadable
 };
 
 }  // namespace quorate::server

@@ -1,9 +1,9 @@
 #pragma once
-// A service as the server sees it: the node's part (node/service.h), and a front end with ports, metrics and a part of
-// the cluster's page.
+// The server's view of a service: a node::Service (node/service.h) plus a frontend with ports, metrics and web UI
+// handlers.
 //
-// Order: open(), listen(), start(); then begin_graceful_stop(), shut_down() and close(), which ends the front end. Owned by
-// the node, on its loop.
+// Call order: open(), listen(), start(); then begin_graceful_stop(), shut_down() and close(), which destroys the
+// frontend. Owned by the node; runs on its loop.
 
 #include <functional>
 #include <string>
@@ -22,7 +22,7 @@
 
 namespace quorate::server {
 
-/// The objects that the server gives to its services. They outlive the services.
+/// The dependencies that the server provides to its services. They outlive the services.
 struct ServiceContext {
   node::Node& node;
   const consensus::Protocol& protocol;  ///< the cluster's protocol
@@ -33,23 +33,23 @@ struct ServiceContext {
   EventLog& log;
   rpc::ClientMemory& client_memory;
   std::function<std::string()> metrics;                    ///< the text of /metrics
-  std::function<ui::ApiHandlers()> ui_handlers;                   ///< what all services add to the page
-  std::function<service::OperatorCalls()> operator_calls;  ///< those of all services
+  std::function<ui::ApiHandlers()> ui_handlers;            ///< the web UI handlers of all services
+  std::function<service::OperatorCalls()> operator_calls;  ///< the operator calls of all services
 };
 
-/// The side of a service that its clients see.
+/// The client-facing side of a service.
 class ServiceFrontend {
  public:
   virtual ~ServiceFrontend() = default;
 
   [[nodiscard]] virtual Status listen() = 0;
-  /// Accepts no more connections, and asks the clients to leave.
+  /// Stops accepting connections, and asks connected clients to disconnect.
   virtual void begin_graceful_stop() = 0;
   [[nodiscard]] virtual bool has_clients() const = 0;
   virtual void add_metrics(Metrics& metrics) const = 0;
   virtual void add_load(std::vector<ServiceLoad>& /*services*/) const {}
   virtual void add_ui_handlers(ui::ApiHandlers& /*parts*/) const {}
-  /// Called after open(). The member serves them on its client port.
+  /// Called after open(). The member serves the calls on its client port.
   virtual void add_operator_calls(service::OperatorCalls& /*calls*/) {}
 };
 

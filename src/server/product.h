@@ -1,5 +1,5 @@
 #pragma once
-// A product plugs into the server: it brings flags, the options that they set, and a service.
+// A product plugs into the server. It provides flags, the options that they set, and a service.
 //
 // The server calls flags(), complete(), prepare() and make_service() in this order. A product outlives its services.
 // Owned by the program.
@@ -22,12 +22,12 @@ class Product {
 
   /// The product's flags. They may also set options in `server`, which outlives them.
   [[nodiscard]] virtual Flags flags(ServerOptions& /*server*/) { return {}; }
-  /// Called when all flags are read. Checks them, and sets the server options that follow from them. The data
-  /// directory's name is already set. After ErrorCode::not_found it is called again.
+  /// Called after all flags are parsed. Validates them, and sets the server options derived from them. The data
+  /// directory path is already set. Called again if it returns ErrorCode::not_found.
   [[nodiscard]] virtual Status complete(ServerOptions& /*server*/, EventLog& /*log*/) { return {}; }
-  /// The product's own settings that have no effect, for the warning about such flags.
+  /// The product's settings that were given but have no effect. They are included in the warning about such flags.
   [[nodiscard]] virtual std::vector<std::string> without_effect() const { return {}; }
-  /// Blocking work before the data directory is opened. `all`: the program's products, with this one.
+  /// Does blocking work before the data directory is opened. `all`: the program's products, including this one.
   [[nodiscard]] virtual Status prepare(const ServerOptions& /*server*/, std::span<Product* const> /*all*/,
                                        EventLog& /*log*/) {
     return {};
@@ -35,13 +35,13 @@ class Product {
   /// Null if the product does not run on this node.
   [[nodiscard]] virtual Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) = 0;
 
-  /// True if it is to run beside the product that keeps the cluster's members.
+  /// True if this product is configured to run alongside the product that owns the membership.
   [[nodiscard]] virtual bool is_wanted() const { return false; }
-  /// The name of its service and how to start it, if `group` belongs to it.
+  /// If `group` belongs to this product, returns the name of its service and how to enable it.
   [[nodiscard]] virtual std::optional<health::ServiceReport> describe(GroupId /*group*/) const { return std::nullopt; }
 };
 
-/// The answer of the first product that knows the group.
+/// Returns the report of the first product that recognizes `group`.
 [[nodiscard]] inline std::optional<health::ServiceReport> describe(GroupId group, std::span<Product* const> products) {
   for (const Product* product : products) {
     if (std::optional<health::ServiceReport> report = product->describe(group)) {

@@ -27,7 +27,7 @@ void on_signal(int) {
   if (Daemon* daemon = g_daemon.load(); daemon != nullptr) {
     daemon->stop();
   } else {
-    std::_Exit(0);  // no node is running at the moment
+    std::_Exit(0);  // no node is running
   }
 }
 
@@ -38,7 +38,7 @@ int print_error(const Error& error, int code) {
 
 /// Scripts that read the log wait for the level `fatal`.
 int end_with(const Error& error, EventLog& log) {
-  log.write(Level::fatal, "this node ends", {{"error", error.text}});
+  log.write(Level::fatal, "this node is exiting", {{"error", error.text}});
   return print_error(error, 1);
 }
 
@@ -51,20 +51,21 @@ void log_flag_warnings(ParsedFlags parsed, const Program& program, const ClientO
   for (const Product* product : program.products) {
     std::ranges::copy(product->without_effect(), std::back_inserter(parsed.without_effect));
   }
-  warn("flags without effect here", "flags", parsed.without_effect);
+  warn("some flags have no effect in Quorate", "flags", parsed.without_effect);
   warn("unknown " + std::string(program.variable_prefix) + "* variables are ignored", "variables",
        parsed.unknown_variables);
-  warn("unknown keys of the configuration file are ignored", "keys", parsed.unknown_keys);
-  warn("ignored, since a configuration file is given", "flags", parsed.overridden);
+  warn("unknown keys in the configuration file are ignored", "keys", parsed.unknown_keys);
+  warn("flags are ignored because a configuration file is given", "flags", parsed.overridden);
   for (const Url& url : clients.advertise_urls) {
     if (url.is_wildcard()) {
-      log.warn("clients on other machines cannot connect to an advertised URL",
-               {{"url", url.text()}, {"next", "--advertise-client-urls with this machine's name or address"}});
+      log.warn(
+          "clients on other machines cannot connect to an advertised URL",
+          {{"url", url.text()}, {"next", "set --advertise-client-urls to this machine's host name or IP address"}});
     }
   }
 }
 
-/// In a container, a node may start before the name server knows its name. etcd waits for the same time.
+/// In a container, a node may start before its host name is in DNS. etcd retries for the same duration.
 Status complete_with_retries(const Program& program, ServerOptions& options, EventLog& log) {
   constexpr int kMaxAttempts = 30;
   if (options.member.data_dir.empty()) {
@@ -78,15 +79,15 @@ Status complete_with_retries(const Program& program, ServerOptions& options, Eve
   };
   Status completed = complete();
   for (int i = 1; i < kMaxAttempts && !completed && completed.error().code == ErrorCode::not_found; ++i) {
-    log.warn("waiting for a host name", {{"why", completed.error().text}});
+    log.warn("waiting for a host name to resolve", {{"why", completed.error().text}});
     ::sleep(1);
     completed = complete();
   }
   return completed;
 }
 
-/// File errors contain names relative to the data directory, so this adds the directory. Errors about wrong flags or
-/// used ports do not need it.
+/// File errors contain paths relative to the data directory, so this appends the directory. Errors about invalid flags
+/// or ports in use are unchanged.
 Error with_directory(Error error, const std::string& directory) {
   const bool is_of_files = error.code != ErrorCode::busy && error.code != ErrorCode::invalid;
   if (is_of_files && error.text.find(directory) == std::string::npos) {
@@ -95,7 +96,7 @@ Error with_directory(Error error, const std::string& directory) {
   return error;
 }
 
-/// Opens a node and runs it. Returns true if the process goes on with another one.
+/// Opens a node and runs it. Returns true if the process must then open another one.
 Result<bool> run_node(const Program& program, const ServerOptions& options, EventLog& log) {
   Result<std::unique_ptr<Daemon>> daemon = Daemon::open(options, program.products, log);
   QUORATE_TRY(daemon);
@@ -110,10 +111,10 @@ Result<bool> run_node(const Program& program, const ServerOptions& options, Even
 }
 
 int serve(const Program& program, const ServerOptions& options, EventLog& log) {
-  if (::getpid() == 1) {  // in a container: without a handler the kernel ignores the signal, and opening may take long
+  if (::getpid() == 1) {  // as PID 1, the process ignores unhandled signals, and startup may be slow
     std::signal(SIGTERM, [](int) { std::_Exit(0); });
   }
-  // The first product may replace the data directory. So it comes last, after the others could refuse the start.
+  // The first product may replace the data directory, so it runs last, after the others had a chance to fail.
   for (Product* product : std::views::reverse(program.products)) {
     if (const Status prepared = product->prepare(options, program.products, log); !prepared) {
       return end_with(prepared.error(), log);

@@ -2,8 +2,8 @@
 // Reports the state of the process to systemd, for units with Type=notify: READY=1, STOPPING=1, and WATCHDOG=1 twice in
 // each interval of WatchdogSec=. The protocol is that of sd_notify(3): datagrams to the socket in $NOTIFY_SOCKET.
 //
-// The watchdog messages are sent from the loop, so systemd restarts a process whose loop hangs. Without $NOTIFY_SOCKET
-// nothing is sent. A message that cannot be sent is dropped, as sd_notify(3) advises. Owned by the node, on the loop.
+// Watchdog messages are sent from the event loop, so systemd restarts a process whose loop hangs. Nothing is sent
+// without $NOTIFY_SOCKET. Send errors are ignored, as sd_notify(3) advises. Owned by the node; runs on the loop.
 
 #include <functional>
 #include <string>
@@ -21,9 +21,9 @@ class SystemdNotifier {
   /// `variable` returns the value of an environment variable, or null.
   SystemdNotifier(const std::function<const char*(const char*)>& variable, env::Loop& loop, const env::Clock& clock);
 
-  /// The member serves clients. Called once.
+  /// Reports that the member is serving clients. Called once.
   void ready() const { send("READY=1\n"); }
-  /// An orderly stop has begun.
+  /// Reports that a graceful stop has begun.
   void stopping() const { send("STOPPING=1\n"); }
 
  private:

@@ -1,4 +1,4 @@
-// The messages that systemd gets, on a socket of the test.
+// Checks the messages sent to systemd, using a socket that the test owns.
 
 #include "server/systemd_notifier.h"
 

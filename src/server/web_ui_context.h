@@ -1,6 +1,6 @@
 #pragma once
-// The page of a running cluster at /ui. The program provides it (src/server/ui), because the page asks all members as a
-// client does.
+// The inputs of the web UI at /ui (src/server/ui). The program creates the web UI, because it queries all members as a
+// client.
 
 #include <functional>
 #include <memory>
@@ -15,7 +15,7 @@
 
 namespace quorate::server {
 
-/// The data that a page shows only about its own member.
+/// The part of the web UI that concerns only the local member.
 struct MemberView {
   ui::ApiHandlers parts;
   bool may_write = false;  ///< --ui-write
@@ -24,9 +24,9 @@ struct MemberView {
 struct WebUiContext {
   posix::EventLoop& loop;
   std::string endpoint;            ///< host:port of this node's client port
-  client::Security security;       ///< to connect to the members; without a user
-  std::vector<std::string> hosts;  ///< names of this node that a browser may use
-  rpc::HttpHandler& next;          ///< gets the requests for other paths
+  client::Security security;       ///< for connections to the members; has no login
+  std::vector<std::string> hosts;  ///< this node's host names that a browser may use
+  rpc::HttpHandler& next;          ///< handles requests for other paths
   MemberView member;
 };
 
@@ -34,6 +34,6 @@ using WebUiFactory = std::function<std::unique_ptr<rpc::HttpHandler>(WebUiContex
 
 /// `options` must be complete. The members trust this node's certificate, as they do for etcd's gateway.
 [[nodiscard]] WebUiContext make_web_ui_context(const ClientOptions& options, posix::EventLoop& loop,
-                                        rpc::HttpHandler& next, MemberView member);
+                                               rpc::HttpHandler& next, MemberView member);
 
 }  // namespace quorate::server

@@ -1,16 +1,16 @@
 #pragma once
-// Whether this member may answer clients from its own state, without the leader: serializable reads, watches, Status.
+// Decides whether this member may serve serializable reads, watches and Status from its local state.
 //
-// A restarted member executes its log again, but the log does not say how much of it was committed. So at first its
-// state may be older than what it showed before the restart. Either of these ends the catch-up:
+// A restarted member replays its log, but the log does not record how much of it was committed. So at first its state
+// may be older than the state that it served before the restart. Either of these ends the catch-up:
 //   - The first linearizable read after the start. Its read index covers everything that was committed before, and so
-//     everything that any member has ever shown (Ongaro's thesis, 6.4).
-//   - The first write of this incarnation that is executed here.
+//     everything that any member has ever served (Ongaro's thesis, 6.4).
+//   - The first write of this incarnation that is applied here.
 // Nothing is written to the log for it. The same rule holds for a member that joins or replaces another.
 //
 // Invariants:
-//   1. Once done, it stays done: execution only goes forward.
-//   2. Requests wait for it until `waits_until` at the latest. Later ones are refused at once, so that clients ask
+//   1. Once done, it stays done: the applied index never decreases.
+//   2. Requests wait for it until `waits_until` at the latest. Later ones are refused immediately, so that clients try
 //      another member.
 // Owned by the group's service, on the loop.
 

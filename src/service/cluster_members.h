@@ -1,5 +1,5 @@
 #pragma once
-// The members of the cluster, and its version. One group decides about them, and all other groups of a node follow it
+// The members of the cluster, and its version. The membership group owns them, and all other groups of a node follow it
 // (node/member_sync.h).
 //
 // Implemented by the service of that group. On the node's loop.
@@ -12,12 +12,12 @@
 
 #include "consensus/contract/core.h"
 #include "group/host/host.h"
-#include "service/response.h"
 #include "service/members/change.h"
+#include "service/response.h"
 
 namespace quorate::service {
 
-/// A member tells this to the cluster at each start.
+/// The attributes that a member publishes at each start.
 struct PublishedMember {
   std::string name;
   std::vector<std::string> client_urls{};
@@ -25,35 +25,36 @@ struct PublishedMember {
 using PublishedMembers = std::map<NodeId, PublishedMember>;
 
 /// The URLs that a state machine has stored, as consensus::member_urls_text(). The text of a removed member is empty,
-/// or begins with a space. Founders may be missing.
+/// or begins with a space. Initial members may be missing.
 using StoredUrls = std::map<NodeId, Buffer>;
 
-/// Gives the host the present and former members. False if `self` is a former one.
+/// Reports the current and removed members to the host. Returns false if `self` was removed.
 [[nodiscard]] bool report_members(const StoredUrls& stored, NodeId self, group::Host& host);
 
 class ClusterMembers {
  public:
   virtual ~ClusterMembers() = default;
 
-  /// Changes the members; on any node. See service/members/member_changer.h for the meaning of success.
+  /// Changes the membership. May be called on any node. See service/members/member_changer.h for the meaning of
+  /// success.
   virtual Ticket change(MemberChange wanted, Instant deadline, ResponseCallback to) = 0;
-  /// A read round. After its success status() has every change that was committed before this call.
+  /// Runs a read round. After it succeeds, status() reflects every change that was committed before this call.
   virtual Ticket confirm(Instant deadline, ResponseCallback to) = 0;
   /// Stores `member` for this node, with its running version. The cluster's version rises when all members
   /// have published a newer one (base/version.h).
   virtual Ticket publish(const PublishedMember& member, Instant deadline, ResponseCallback to) = 0;
-  /// No answer will be given.
+  /// The callback will not be called.
   virtual void abandon(Ticket ticket) = 0;
 
-  /// The status of this node's replica of the deciding group.
+  /// The status of this node's replica of the membership group.
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
-  /// The URLs of the present members.
+  /// The URLs of the current members.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> urls() const = 0;
-  /// Like published(), this shows only the changes that this node has executed.
+  /// Like published(), this shows only the changes that this node has applied.
   [[nodiscard]] virtual const StoredUrls& stored_urls() const = 0;
-  /// The present members that have started.
+  /// The current members that have started.
   [[nodiscard]] virtual PublishedMembers published() const = 0;
-  /// True if the link of this node to `member` works. Always true for itself.
+  /// True if this node is connected to `member`. Always true for this node itself.
   [[nodiscard]] virtual bool is_linked(NodeId member) const = 0;
 
   /// The ids of stored_urls().

@@ -10,7 +10,7 @@ namespace quorate::service {
 void EngineContext::finish(Request& request, Response response) {
   response.term = leadership.term();
   if (!request.origin.is_none()) {
-    // Only a successful answer helps the asking node. After a refusal it tries again until its deadline.
+    // Only a successful response helps the forwarding node. After a refusal it retries until its deadline.
     const bool is_response = response.outcome == Outcome::ok;
     const Item item{.kind = is_response ? ItemKind::response : ItemKind::refuse,
                     .detail = is_response ? std::uint8_t{0} : static_cast<std::uint8_t>(Refusal::not_leader),
@@ -26,7 +26,8 @@ void EngineContext::finish(Request& request, Response response) {
   responses.add(request);
 }
 
-/// A node whose forwarded question is refused tries again. First it checks its own state, which will soon refuse too.
+/// A node retries a forwarded query that is refused. It first checks the caller against its own state, which will soon
+/// refuse the caller too.
 bool EngineContext::refuse_if_unauthorized(Request& request) {
   const std::optional<FailureCode> failure = state.check_caller(request);
   if (failure) {
@@ -36,7 +37,7 @@ bool EngineContext::refuse_if_unauthorized(Request& request) {
 }
 
 Request* EngineContext::accept_query(RequestKind kind, NodeId from, Incarnation from_incarnation, const Item& item,
-                              const Buffer& message) {
+                                     const Buffer& message) {
   const Instant now = clock.now();
   Request* added = requests.add(kind, message.slice_of(item.bytes), now, now + config.request_timeout, false);
   if (added != nullptr) {
@@ -77,7 +78,7 @@ Instant EngineContext::response_deadline(Instant deadline, bool waits_for_catch_
 
 Ticket EngineContext::respond(ResponseCallback to, Response response) {
   Request* request = requests.add(RequestKind::barrier, Buffer(), Instant(), Instant::max(), true);
-  QUORATE_ASSERT(request != nullptr, "one loop iteration has fewer answers than there are slots", requests.size());
+  QUORATE_ASSERT(request != nullptr, "one loop iteration has fewer responses than there are slots", requests.size());
   request->to = to;
   const Ticket ticket = request->number;
   finish(*request, std::move(response));

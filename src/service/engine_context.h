@@ -1,9 +1,9 @@
 #pragma once
 // Shared by the classes of one group's service: configuration, clock, loop, replica and the known leader. The waiting
-// requests and their answers are here too, but only the request engine's classes can use them.
+// requests and their responses are here too, but only the request engine's classes can use them.
 //
-// Invariant: every answer goes through finish(), and the answer queue then frees the request's slot. So each request is
-// answered once.
+// Invariant: every response goes through finish(), and the response queue then frees the request's slot. So each
+// request is completed once.
 // Owned by the group's service, which outlives the classes that use it; on the loop.
 
 #include <utility>
@@ -13,10 +13,10 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "group/replica/replica.h"
-#include "service/response_queue.h"
 #include "service/catch_up.h"
 #include "service/leadership.h"
 #include "service/requests.h"
+#include "service/response_queue.h"
 #include "service/service_config.h"
 #include "service/service_message.h"
 #include "service/service_state.h"
@@ -28,7 +28,7 @@ class Forwarder;
 
 struct EngineContext {
   EngineContext(ServiceConfig the_config, GroupId the_group, NodeId the_self, Incarnation the_incarnation,
-        const env::Clock& the_clock, env::Loop& the_loop, TraceSink& the_traces, ServiceState& the_state)
+                const env::Clock& the_clock, env::Loop& the_loop, TraceSink& the_traces, ServiceState& the_state)
       : config(the_config),
         group(the_group),
         self(the_self),
@@ -46,10 +46,10 @@ struct EngineContext {
     traces.trace({consensus::trace_name<kTracePrefix>(point), a, b});
   }
 
-  /// Answers `request` at the end of the loop iteration and frees its slot.
+  /// Completes `request` at the end of the loop iteration and frees its slot.
   void finish(Request& request, Response response);
   void finish(Request& request, Outcome outcome) { finish(request, Response{.outcome = outcome}); }
-  /// True if programs of this version can execute the command.
+  /// True if binaries of this version can apply the command.
   [[nodiscard]] bool knows_command(std::uint8_t kind, ByteView request, Version version) const {
     const std::optional<Version> first = state.first_version_of(kind, request);
     return first && *first <= version;
@@ -60,7 +60,7 @@ struct EngineContext {
       replica->note_local_read();
     }
   }
-  /// `ok`, or the reason why this member does not show its own state yet.
+  /// `ok`, or the reason why this member does not serve its local state yet.
   [[nodiscard]] Outcome catch_up_state() const;
 
   const ServiceConfig config;
@@ -84,22 +84,22 @@ struct EngineContext {
   friend class RequestEngine;
   friend class Writes;
 
-  /// Answers the request and returns true if ServiceState::check_caller() refuses it.
+  /// Fails the request and returns true if ServiceState::check_caller() refuses it.
   [[nodiscard]] bool refuse_if_unauthorized(Request& request);
-  /// Adds a request that another node's service forwarded here. Null if there is no room.
+  /// Adds a request that another node's service forwarded here. Null if the request table is full.
   [[nodiscard]] Request* accept_query(RequestKind kind, NodeId from, Incarnation from_incarnation, const Item& item,
-                                       const Buffer& message);
-  /// Tells that service that nothing was done.
+                                      const Buffer& message);
+  /// Notifies the forwarding service that its query had no effect.
   void refuse_query(NodeId from, Incarnation from_incarnation, const Item& item, Refusal reason);
-  /// Answers a request that is not even begun. The ticket can be used to abandon it.
+  /// Completes a request without starting it. The ticket can be used to abandon it.
   Ticket respond(ResponseCallback to, Response response);
-  /// True if this member has been catching up for so long that a request for its newest state would time out: after a
-  /// start, or while it receives a snapshot because it fell behind.
+  /// True if this member has been catching up for so long that a linearizable request would time out: after a start, or
+  /// while it receives a snapshot because it fell behind.
   [[nodiscard]] bool is_far_behind() const;
-  /// The latest time at which a request that came now with this deadline is answered.
+  /// The effective deadline of a request that arrives now with the client's `deadline`.
   [[nodiscard]] Instant response_deadline(Instant deadline, bool waits_for_catch_up) const;
 
-  Forwarder* forwarder = nullptr;  ///< for answers to requests of other nodes
+  Forwarder* forwarder = nullptr;  ///< for responses to requests of other nodes
   RequestTable requests;
   ResponseQueue responses;
   CatchUp catch_up;

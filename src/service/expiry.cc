@@ -9,10 +9,10 @@ namespace quorate::service {
 namespace {
 
 /// A read round waits until the committed commands are applied, and one command may take longer than a TTL. A client
-/// may send nothing more until it has its answer. So each check renews the ids whose renewals wait, also forwarded
+/// may send nothing more until it has its response. So each check renews the ids whose renewals wait, also forwarded
 /// ones. If such a renewal times out, its client has nearly a full TTL to send another one.
 ///
-/// This needs no confirmed leadership: it answers nobody, and only gives more time.
+/// This needs no confirmed leadership: it sends no response and only extends the TTL.
 void renew_waiting(const RequestTable& requests, const ServiceState& state, ExpiryTimes& times, Instant now) {
   for (const Ticket number : requests.all()) {
     const Request& request = *requests.find(number);
@@ -27,7 +27,7 @@ void renew_waiting(const RequestTable& requests, const ServiceState& state, Expi
 
 }  // namespace
 
-// ---- renewals and questions -----------------------------------------------------------------------------------
+// ---- renewals and TTL queries ---------------------------------------------------------------------------------
 
 Ticket Expiry::submit(RequestKind kind, Buffer bytes, Instant deadline, ResponseCallback to) {
   const Instant now = context_.clock.now();
@@ -68,7 +68,7 @@ void Expiry::route(Request& request) {
     return;
   }
   if (!request.origin.is_none()) {
-    context_.finish(request, Outcome::no_leader);  // a question is forwarded only once
+    context_.finish(request, Outcome::no_leader);  // a query is forwarded only once
     return;
   }
   if (leader.is_none() || leader == context_.self || !forwarder_.can_send(leader)) {
@@ -97,7 +97,7 @@ void Expiry::leave_outside(Request& request, Stage stage) {
 }
 
 void Expiry::retry() {
-  // Asking twice is harmless: a late renewal only gives more time.
+  // Duplicate queries are harmless: a late renewal only extends the TTL.
   const Instant now = context_.clock.now();
   const Instant old = now - context_.config.election_timeout / 2;
   for (const Ticket number : std::exchange(outside_, {})) {
@@ -139,7 +139,8 @@ void Expiry::on_confirmed(Request& request) {
     return;
   }
   context_.stats.renewals += renews && times.state == ExpiryTimes::State::live ? 1 : 0;
-  context_.finish(request, Response{.revision = request.revision, .body = context_.state.describe(request, *id, times)});
+  context_.finish(request,
+                  Response{.revision = request.revision, .body = context_.state.describe(request, *id, times)});
 }
 
 void Expiry::on_deadline(Request& request) {
@@ -158,7 +159,8 @@ void Expiry::on_query(NodeId from, Incarnation incarnation, const Item& item, co
   const bool renews = item.detail == static_cast<std::uint8_t>(QueryKind::renew);
   Request* added = nullptr;
   if (context_.state.id_in(item.bytes)) {
-    added = context_.accept_query(renews ? RequestKind::renew : RequestKind::time_to_live, from, incarnation, item, message);
+    added = context_.accept_query(renews ? RequestKind::renew : RequestKind::time_to_live, from, incarnation, item,
+                                  message);
   }
   if (added == nullptr) {
     context_.refuse_query(from, incarnation, item, Refusal::busy);
@@ -225,7 +227,7 @@ void Expiry::check(std::uint64_t) {
   const Instant now = context_.clock.now();
   const Duration late = now - check_timer_.deadline();
   if (late > context_.config.expiry_check_interval) {
-    // This process was suspended, and has not read the renewals that came meanwhile.
+    // This process was suspended, and has not read the renewals that arrived meanwhile.
     context_.trace(TracePoint::expiry_check_late, static_cast<std::uint64_t>(late.count()));
     times_.extend_after_pause(now, late);
   }

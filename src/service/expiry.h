@@ -1,13 +1,13 @@
 #pragma once
-// Handles a group's leases or sessions, which expire unless their clients renew them. Renewals and questions go to the
-// leader. It answers from memory after a read round has confirmed that it still leads. A command in the log ends each
-// lease or session that has expired.
+// Handles a group's leases or sessions, which expire unless their clients renew them. Renewals and TTL queries go to
+// the leader. It responds from memory after a read round has confirmed its leadership. An expired lease or session is
+// revoked by a command in the log.
 //
 // Invariants:
-//   1. A renewal succeeds only on a node that a majority accepted as leader after the renewal came. Any later leader
+//   1. A renewal succeeds only on a node that a majority accepted as leader after the renewal arrived. Any later leader
 //      gives the full TTL again (E-03 to E-05 in docs/internals/scenarios.md).
-//   2. For each id at most one command that ends it is in progress. That command has an effect only in the term of the
-//      leader that saw the id expire.
+//   2. For each id at most one revoke command is in progress. That command has an effect only in the term of the leader
+//      that saw the id expire.
 //   3. The number of these commands in progress is bounded.
 // Owned by the group's request engine, on the loop.
 
@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "env/timer.h"
+#include "service/engine_context.h"
 #include "service/expiry_times.h"
 #include "service/forwarder.h"
-#include "service/engine_context.h"
 #include "service/reads.h"
 #include "service/writes.h"
 
@@ -29,22 +29,22 @@ class Expiry {
   Expiry(EngineContext& context, Forwarder& forwarder, Reads& reads, Writes& writes)
       : context_(context), forwarder_(forwarder), reads_(reads), writes_(writes) {}
 
-  /// `kind`: renew or look. `bytes`: the service's own question, which names the id.
+  /// `kind`: renew or time_to_live. `bytes`: the service-specific query, which names the id.
   Ticket submit(RequestKind kind, Buffer bytes, Instant deadline, ResponseCallback to);
   /// On the leader: all ids in order of their expiry. Nothing on other nodes.
   [[nodiscard]] std::optional<std::vector<std::int64_t>> by_expiry() const;
   /// On the leader: the time until `id` expires. Nothing on other nodes.
   [[nodiscard]] std::optional<std::chrono::milliseconds> remaining(std::int64_t id) const;
 
-  /// The state machine created or removed something that expires.
+  /// The state machine created or removed a lease or session.
   void on_created(const Expiring& lease);
   void on_removed(std::int64_t id) { times_.remove(id); }
 
-  /// The read round of a question succeeded.
+  /// The read round of a query succeeded.
   void on_confirmed(Request& request);
   void on_deadline(Request& request);
   void on_role_changed();
-  /// Sends questions again that found no leader, or got no answer for a while.
+  /// Retries the queries that found no leader or have had no response for a while.
   void retry();
   [[nodiscard]] bool has_waiting() const { return !outside_.empty(); }
   void shut_down() { check_timer_.cancel(); }
@@ -67,11 +67,11 @@ class Expiry {
   Reads& reads_;
   Writes& writes_;
   ExpiryTimes times_;
-  bool is_primary_ = false;  ///< this node leads
+  bool is_primary_ = false;  ///< this node is the leader and tracks the expiry times
   Term primary_term_;
-  std::set<std::int64_t> revoking_;  ///< commands in progress, begun in this term or an earlier one
+  std::set<std::int64_t> revoking_;  ///< ids with a revoke command in progress, from this term or an earlier one
   env::Timer check_timer_{context_.loop, Callback<>::to<&Expiry::check>(this)};
-  std::vector<Ticket> outside_;  ///< questions that wait, or were forwarded to another node
+  std::vector<Ticket> outside_;  ///< queries that are waiting or were forwarded to another node
 };
 
 }  // namespace quorate::service

@@ -8,7 +8,7 @@
 namespace quorate::service {
 namespace {
 
-/// With a longer time the monotonic clock would overflow.
+/// A longer TTL would overflow the monotonic clock.
 constexpr std::chrono::milliseconds kForever = std::chrono::seconds(3'000'000'000);
 
 Instant due_after(Instant now, std::chrono::milliseconds ttl) { return now + std::min(ttl, kForever); }
@@ -29,7 +29,7 @@ void ExpiryTimes::start(std::span<const Expiring> leases, Instant now, Duration 
   std::ranges::make_heap(heap_, std::greater<>());
 }
 
-/// Moves expiries to later times, never to earlier ones, until there is enough time between neighbours.
+/// Moves expiries to later times, never to earlier ones, until there is enough time between neighbors.
 void ExpiryTimes::spread() {
   constexpr Duration kApart = std::chrono::nanoseconds(std::chrono::seconds(1)) / kExpiriesPerSecond;
   std::ranges::sort(heap_);

@@ -18,7 +18,7 @@
 
 namespace quorate::service {
 
-/// Something that expires unless its client renews it.
+/// A lease or session, which expires unless its client renews it.
 struct Expiring {
   std::int64_t id = 0;
   std::chrono::milliseconds ttl{};  ///< time to live
@@ -29,7 +29,7 @@ class ExpiryTimes {
   static constexpr std::size_t kMany = 1000;
   static constexpr std::int64_t kExpiriesPerSecond = 750;
 
-  /// Nodes send the numbers to each other.
+  /// The numeric values are sent between nodes.
   enum class State : std::uint8_t { unknown = 0, live = 1, expiring = 2 };
   struct View {
     State state = State::unknown;
@@ -37,8 +37,8 @@ class ExpiryTimes {
     std::chrono::milliseconds remaining{};  ///< not negative
   };
 
-  /// Call it when this node becomes leader: everything gets its full TTL plus `grace`. The times are spread so that at
-  /// most kExpiriesPerSecond expire in any second. Otherwise all that were created together would expire together.
+  /// Call it when this node becomes leader: every lease gets its full TTL plus `grace`. The times are spread so that at
+  /// most kExpiriesPerSecond expire in any second. Otherwise leases that were created together would expire together.
   void start(std::span<const Expiring> leases, Instant now, Duration grace);
   void stop();
 
@@ -51,10 +51,10 @@ class ExpiryTimes {
 
   /// Appends up to `max` expired ids and marks them as expiring, the longest overdue first.
   void take_expired(Instant now, std::size_t max, std::vector<std::int64_t>& ids);
-  /// The attempt to end `id` failed, so take_expired() may return it again.
+  /// The attempt to revoke `id` failed, so take_expired() may return it again.
   void requeue(std::int64_t id);
-  /// This process was suspended for `lost`, and has not read the renewals that clients sent meanwhile. Ids that expired
-  /// in that time get that time again.
+  /// This process was suspended for `lost`, and has not read the renewals that clients sent meanwhile. Leases that
+  /// expired during the pause are extended by `lost`.
   void extend_after_pause(Instant now, Duration lost);
 
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
@@ -79,7 +79,7 @@ class ExpiryTimes {
   [[nodiscard]] Lease* pop_due(Instant now, std::int64_t& id);
 
   std::map<std::int64_t, Lease> leases_;
-  std::vector<Due> heap_;  ///< the earliest on top; an entry may be earlier than the `due` of its thing, never later
+  std::vector<Due> heap_;  ///< the earliest on top; an entry may be earlier than the `due` of its lease, never later
 };
 
 }  // namespace quorate::service

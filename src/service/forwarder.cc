@@ -166,10 +166,10 @@ void Forwarder::on_message(NodeId from, const Buffer& message) {
   }
   if (head.to != context_.incarnation) {
     context_.trace(head.to.is_none() ? TracePoint::greeting_received : TracePoint::message_to_earlier_incarnation,
-                 from.value());
+                   from.value());
     reply_to_hello(from, session);
     if (!session.knows_terms) {
-      send_hello(from, session);  // the answer says which items the node understands
+      send_hello(from, session);  // the response says which items the node understands
     }
     return;
   }

@@ -2,10 +2,10 @@
 // Carries items between the services of one group. The items of a loop iteration for one node go in one message.
 //
 // Invariants:
-//   1. Nothing is sent to a node before it has told its incarnation in a greeting. So a message that is repeated later
-//      is refused by a newer incarnation.
+//   1. Nothing is sent to a node until its incarnation is known from a hello exchange. So a delayed duplicate is
+//      refused by a newer incarnation.
 //   2. Each message is accepted at most once.
-//   3. If the links did not take a message, its items are reported by on_not_sent, in order.
+//   3. If the link did not accept a message, its items are reported by on_not_sent, in order.
 // Owned by the group's service, on the loop.
 
 #include <map>
@@ -32,20 +32,21 @@ class ForwarderEvents {
 
 class Forwarder {
  public:
-  static constexpr std::size_t kMaxBatchBytes = 1U << 20;  ///< a message that is larger takes no more items
+  static constexpr std::size_t kMaxBatchBytes = 1U << 20;  ///< no items are added to a message beyond this size
 
   Forwarder(EngineContext& context, ForwarderEvents& events) : context_(context), events_(events) {}
 
-  /// True if items may be sent to `node`. Otherwise greets it; on_reachable may follow.
+  /// True if items may be sent to `node`. Otherwise sends it a hello; on_reachable may follow.
   [[nodiscard]] bool can_send(NodeId node);
   /// True if `node` understands writes that are valid in one term only. Members of earlier versions do not.
   [[nodiscard]] bool knows_terms(NodeId node) const;
-  /// Adds an item to the message of this loop iteration. Only if can_send().
+  /// Adds an item to the message of this loop iteration. Requires can_send().
   void send(NodeId to, const Item& item);
-  /// Answers a node that asked in its incarnation `incarnation`. The answer is dropped if the node has restarted since.
-  /// While that node's incarnation is unknown, a refusal is kept: it lets the node send the request elsewhere.
+  /// Responds to a request from the given incarnation of a node. The response is dropped if the node has restarted.
+  /// While that node's incarnation is unknown, a refusal is held for later delivery, so that the node can retry
+  /// elsewhere.
   void reply(NodeId to, Incarnation incarnation, const Item& item);
-  /// Tries again to reach the nodes for which refusals are held.
+  /// Resends the hello to each node for which refusals are held.
   void retry();
   [[nodiscard]] bool has_waiting() const { return held_count_ > 0; }
 
@@ -62,7 +63,7 @@ class Forwarder {
     codec::Writer batch;
     std::vector<Item> items;  ///< the items in `batch`, without their bytes
     bool is_queued = false;
-    Instant greeted;         ///< time of the last greeting, which is not repeated at once
+    Instant greeted;         ///< time of the last hello, for rate limiting
     std::vector<Item> held;  ///< refusals for the incarnation `held_for`
     Incarnation held_for;
     Instant held_since;
@@ -75,8 +76,8 @@ class Forwarder {
   void flush_all(std::uint64_t);
   void hold(NodeId to, Session& session, Incarnation incarnation, const Item& refusal);
   void drop_held(Session& session);
-  /// Notes the incarnation of `from`. The message's first item may say which kinds of items it understands. False if a
-  /// newer incarnation of that node is known.
+  /// Records the incarnation of `from`. The message's first item may say which kinds of items it understands. False if
+  /// a newer incarnation of that node is known.
   [[nodiscard]] bool note_incarnation(NodeId from, Session& session, Incarnation incarnation, codec::Reader items);
 
   EngineContext& context_;

@@ -18,7 +18,7 @@ void Leadership::on_role_changed(const consensus::RoleChanged& change, Instant n
   term_ = change.term;
   set_leader(change.leader, now);
   if (change.reason == consensus::kLeaderSuspected) {
-    // At least a quarter of the time-out has passed. Clients get their errors no sooner than without the suspicion.
+    // At least a quarter of the timeout has passed. Suspecting the leader early must not make requests fail sooner.
     lost_ = now + 3 * election_timeout_ / 4;
   }
 }

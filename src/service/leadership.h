@@ -1,5 +1,5 @@
 #pragma once
-// This node's knowledge about its group's leader. It also chooses the time-out error that tells a client the most.
+// Tracks the group's leader as this node sees it, and chooses the most informative timeout error for a client.
 //
 // Invariant: safety does not depend on it. The core protects writes, and the read round protects reads.
 // Owned by the group's service, on the loop.
@@ -34,7 +34,7 @@ class Leadership {
   [[nodiscard]] Term term() const { return term_; }
   /// True if this node has no vote.
   [[nodiscard]] bool is_learner() const { return role_ == consensus::Role::learner; }
-  /// True if no link to `node` has ended and no leader was elected after `since`.
+  /// True if the link to `node` has not gone down and no leader was elected after `since`.
   [[nodiscard]] bool is_quiet_since(NodeId node, Instant since) const {
     return elected_ <= since && !was_down_since(node, since);
   }

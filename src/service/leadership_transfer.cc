@@ -17,7 +17,7 @@ Ticket LeadershipTransfer::submit(NodeId to, Instant deadline, ResponseCallback 
   }
   const Instant now = context_.clock.now();
   Request* request = context_.requests.add(RequestKind::transfer_leadership, Buffer(), now,
-                                         std::min(deadline, now + context_.config.request_timeout), false);
+                                           std::min(deadline, now + context_.config.request_timeout), false);
   if (request == nullptr) {
     return context_.respond(to_whom, {.outcome = Outcome::too_many_requests});
   }
@@ -39,7 +39,7 @@ void LeadershipTransfer::on_role_changed() {
       context_.finish(*request, Outcome::ok);
       return true;
     }
-    return request == nullptr;  // the request was answered at its deadline, or abandoned
+    return request == nullptr;  // the request timed out or was abandoned
   });
 }
 

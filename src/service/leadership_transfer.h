@@ -1,11 +1,10 @@
 #pragma once
-// Leadership transfers that an operator requested (MoveLeader). Only the leader can do one, and it answers when the
-// transfer has happened.
+// Leadership transfers that an operator requested (MoveLeader). Only the leader can start one, and it responds when the
+// transfer is complete.
 //
 // Invariants:
-//   1. A request is answered with success only when its target leads.
-//   2. A leader asks its core once for each request. Whether the transfer succeeds in time is not known before (thesis
-//      3.10).
+//   1. A request succeeds only when its target is the leader.
+//   2. The leader calls its core once for each request. A transfer is not guaranteed to succeed in time (thesis 3.10).
 // Owned by the group's service, on the loop.
 
 #include <vector>

@@ -1,5 +1,5 @@
 #pragma once
-// In tests of upgrades every leader uses a command of the next version once, as soon as the cluster has that version
+// For upgrade tests: every leader proposes a command of the next version once, as soon as the cluster has that version
 // (base/version.h).
 //
 // Owned by a group's service, on the loop.

@@ -23,11 +23,11 @@ class NodeGroups {
   virtual ~NodeGroups() = default;
 
   [[nodiscard]] virtual std::vector<FollowingGroup> following() const = 0;
-  /// True while this member waits for its vote in some group. Once false, it stays false.
+  /// True while this member is waiting to become a voter in some group. Once false, it stays false.
   [[nodiscard]] virtual bool lacks_votes() const = 0;
   /// True if it lacks votes, and had none at its start. So it is a new member, and not an old one with a new service.
   [[nodiscard]] virtual bool is_joining() const = 0;
-  /// Why a service of this node cannot do without that member now.
+  /// The reason why a service of this node still needs `member`, if any.
   [[nodiscard]] virtual std::optional<std::string> needs(NodeId member) const = 0;
 };
 

@@ -28,8 +28,9 @@ void serve_operator_request(const OperatorCalls& calls, const Buffer& message, b
 
 std::string encode_operator_response(const Result<std::string>& response) {
   codec::FieldWriter message;
-  return response ? message.bytes(1, *response).take()
-                : message.number(2, std::to_underlying(response.error().code) + 1U).bytes(3, response.error().text).take();
+  return response
+             ? message.bytes(1, *response).take()
+             : message.number(2, std::to_underlying(response.error().code) + 1U).bytes(3, response.error().text).take();
 }
 
 Result<std::string> decode_operator_response(ByteView message) {
@@ -37,7 +38,7 @@ Result<std::string> decode_operator_response(ByteView message) {
   std::uint8_t code = 0;
   ByteView reason;
   if (!codec::read_fields<1, 2, 3>(message, response, code, reason)) {
-    return fail(ErrorCode::invalid, "the member's answer is malformed");
+    return fail(ErrorCode::invalid, "the member's response is malformed");
   }
   return code == 0 ? Result<std::string>(response) : fail(static_cast<ErrorCode>(code - 1), std::string(reason));
 }

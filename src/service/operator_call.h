@@ -1,8 +1,8 @@
 #pragma once
-// The calls that a service offers to operators' commands. They share the cluster's client port, with its certificates
-// and users. So a service needs no port and no users of its own for them.
+// The RPCs that a service offers to admin commands. They share the cluster's client port, with its certificates and
+// users. So a service needs no separate port or user database.
 //
-// Values. Layout: docs/internals/formats/operator_calls.md.
+// Wire format: docs/internals/formats/operator_calls.md.
 
 #include <functional>
 #include <map>
@@ -19,13 +19,14 @@ inline constexpr std::string_view kInspectMethod = "/quorate.v1.Operator/Inspect
 inline constexpr std::string_view kCommandMethod = "/quorate.v1.Operator/Command";
 
 struct OperatorCall {
-  /// Call it at most once, on the loop. If it is destroyed before, the client learns that the member stops.
+  /// Call it at most once, on the loop. If it is destroyed without being called, the client is told that the member is
+  /// stopping.
   using Done = std::function<void(const Result<std::string>&)>;
 
   bool needs_root = true;
   std::function<void(Buffer request, Done done)> serve{};
 };
-/// By their names, such as "ranges/list".
+/// Keyed by name, such as "ranges/list".
 using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
 
 [[nodiscard]] std::string encode_operator_request(std::string_view name, ByteView request);

@@ -1,13 +1,13 @@
 #pragma once
-// A table of calls that a component has accepted and not answered yet. Each call has a ticket, the component's state, a
-// completion callback and a deadline. One timer sweeps the table, and runs only while calls wait.
+// A table of calls that a component has accepted and not yet completed. Each call has a ticket, the component's state,
+// a completion callback and a deadline. One timer sweeps the table, and runs only while calls wait.
 //
-//   add() --> pending --finish()--> answered --end of the loop iteration--> callback
+//   add() --> pending --finish()--> complete --end of the loop iteration--> callback
 //                +------pass()--------------------------------------------> callback
 //
 // Invariants:
 //   1. A callback is called at most once, and never after abandon().
-//   2. The owner ends every call. The table tells it when a call has timed out, exceeds a limit, or meets a shutdown.
+//   2. The owner ends every call. The table notifies it of a timeout, an exceeded limit or a shutdown.
 //   3. A call stays at its address until it leaves the table.
 // Owned by its component, on the loop. After finish() it must outlive the loop iteration, or the loop must end with it.
 
@@ -26,8 +26,8 @@
 #include "base/time.h"
 #include "env/clock.h"
 #include "env/timer.h"
-#include "service/response.h"
 #include "service/request_budget.h"
+#include "service/response.h"
 
 namespace quorate::service {
 
@@ -83,7 +83,7 @@ class CallRegistry {
 struct CallOptions {
   const env::Clock& clock;
   env::Loop& loop;
-  std::optional<Duration> timeout{};  ///< shortens the deadlines that are later
+  std::optional<Duration> timeout{};  ///< caps each call's deadline
   Duration sweep_interval{};          ///< 0: only sweep_at() starts the timer
   /// True: a call times out in the last sweep before its deadline. False: in the first sweep at or after it.
   bool times_out_early = false;
@@ -91,7 +91,7 @@ struct CallOptions {
   std::size_t max_bytes = SIZE_MAX;
   RequestBudget* budget = nullptr;  ///< a further limit, shared with other tables
   CallRegistry* registry = nullptr;
-  bool delays_stop = false;  ///< an orderly stop waits for these calls: CallRegistry::delays_stop()
+  bool delays_stop = false;  ///< a graceful stop waits for these calls: CallRegistry::delays_stop()
 };
 
 enum class CallStatus : std::uint8_t {
@@ -101,7 +101,7 @@ enum class CallStatus : std::uint8_t {
   stopped,   ///< the table is shut down
 };
 
-/// `To` is called with a `const Answer&`. It may be empty.
+/// `To` is called with a `const Response&`. It may be empty.
 template <class State, class Response, class To = Callback<const Response&>>
 class PendingCalls final : public CallRegistry::Table {
  public:
@@ -121,7 +121,7 @@ class PendingCalls final : public CallRegistry::Table {
   using OnAbandon = Callback<Call&>;
 
   /// `on_sweep` gets each pending call in each sweep, the oldest first. It also gets a call that add() does not accept,
-  /// and must end that one. Without `on_abandon`, an abandoned call is erased. With it, the owner ends the call.
+  /// and must end that call. Without `on_abandon`, an abandoned call is erased. With it, the owner ends the call.
   PendingCalls(const CallOptions& options, OnSweep on_sweep, OnAbandon on_abandon = {})
       : options_(options),
         on_sweep_(on_sweep),
@@ -160,13 +160,13 @@ class PendingCalls final : public CallRegistry::Table {
     sweep_later(call.began);
     return {ticket, &call};
   }
-  /// Answers a call that is not begun, at the end of this loop iteration.
+  /// Completes a call without starting it, at the end of this loop iteration.
   Ticket refuse(To to, Response response) {
     Call& call = insert(State(), Instant::max(), std::move(to));
     finish(call, std::move(response));
     return call.ticket;
   }
-  /// Counts more memory for the call, without a check of the limits.
+  /// Charges more memory to the call, without checking the limits.
   void add_bytes(Call& call, std::size_t bytes) {
     call.bytes += bytes;
     bytes_ += bytes;
@@ -191,7 +191,7 @@ class PendingCalls final : public CallRegistry::Table {
   [[nodiscard]] bool any_of(Predicate is_so) const {
     return std::ranges::any_of(calls_, [&](const auto& one) { return !one.second.is_complete && is_so(one.second); });
   }
-  /// The oldest first. `visit` may end any call, and may add calls; those are not visited.
+  /// Visits the oldest call first. `visit` may end any call, and may add calls; those are not visited.
   template <class Visit>
   void for_each(Visit visit) {
     const Ticket last = last_ticket_;
@@ -204,15 +204,15 @@ class PendingCalls final : public CallRegistry::Table {
       one = removals == removals_ ? std::next(one) : calls_.upper_bound(ticket);
     }
   }
-  /// These two include the calls whose answers wait for the end of the loop iteration.
+  /// These two include the calls whose responses wait for the end of the loop iteration.
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] bool has_undelivered_responses() const { return !responses_.empty(); }
   [[nodiscard]] bool delays_stop() const override { return options_.delays_stop && !calls_.empty(); }
 
-  // ---- the end of a call. Each function does nothing if the call has ended.
+  // ---- ending a call. Each function does nothing if the call has ended.
 
-  /// Answers at the end of this loop iteration, so never inside the caller's own call. Answers keep their order.
+  /// Runs the callback at the end of this loop iteration, so never reentrantly. Responses keep their order.
   void finish(Call& call, Response response) {
     if (!std::exchange(call.is_complete, true)) {
       if (responses_.empty()) {
@@ -221,13 +221,13 @@ class PendingCalls final : public CallRegistry::Table {
       responses_.emplace_back(call.ticket, std::move(response));
     }
   }
-  /// Answers at once. Only where the caller's own call cannot be running, or where the caller allows that.
+  /// Runs the callback immediately. Use it only if the caller is not on the stack, or allows reentrancy.
   void pass(Ticket ticket, const Response& response) {
     if (const auto found = calls_.find(ticket); found != calls_.end() && !found->second.is_complete) {
       call_back(found, response);
     }
   }
-  /// The caller went away: its callback will not be called, even if its answer waits already.
+  /// Cancels the call: its callback will not run, even if the response is already queued.
   void abandon(Ticket ticket) override {
     if (Call* call = on_abandon_ ? find(ticket) : nullptr; call != nullptr) {
       call->to = To();
@@ -236,13 +236,13 @@ class PendingCalls final : public CallRegistry::Table {
       erase(ticket);
     }
   }
-  /// Removes the call without an answer.
+  /// Removes the call without a response.
   void erase(Ticket ticket) {
     if (const auto found = calls_.find(ticket); found != calls_.end()) {
       extract(found);
     }
   }
-  /// Sweeps with CallStatus::stopped, and gives all answers now. No call is accepted afterwards.
+  /// Sweeps with CallStatus::stopped, and delivers all responses now. No call is accepted afterwards.
   void shut_down() override {
     is_stopped_ = true;
     sweep();

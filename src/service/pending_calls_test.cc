@@ -41,10 +41,12 @@ class PendingCallsTest : public ::testing::Test {
     }
   }
   void on_abandoned(std::uint64_t, Table::Call& call) { responses_.push_back(call.name + " abandoned"); }
-  [[nodiscard]] Table::OnAbandon abandon_callback() { return Table::OnAbandon::to<&PendingCallsTest::on_abandoned>(this); }
+  [[nodiscard]] Table::OnAbandon abandon_callback() {
+    return Table::OnAbandon::to<&PendingCallsTest::on_abandoned>(this);
+  }
 
   fakes::TestLoop loop_;
-  Table* table_ = nullptr;  ///< the one of the last add()
+  Table* table_ = nullptr;  ///< the table used by the last add()
   Texts responses_;
 };
 

@@ -1,13 +1,12 @@
 #pragma once
-// Reads. All linearizable reads of a loop iteration share one read-index round. Local reads are served at once, but
-// they too wait for a round until this member has caught up (catch_up.h). On the leader, renewals and questions about
-// expiries use the same rounds.
+// Reads. All linearizable reads of a loop iteration share one read-index round. Local reads are served immediately, but
+// they too wait for a round until this member has caught up (catch_up.h). On the leader, renewals and TTL queries use
+// the same rounds.
 //
 // Invariants:
-//   1. A linearizable read is served from a state that includes everything that was committed when the read came. Its
-//      round begins after that (thesis 6.4).
-//   2. A round that was dropped or not answered in time is started again until the requests' deadlines. Reading twice
-//      does no harm.
+//   1. A linearizable read is served from a state that includes everything that was committed when the read arrived.
+//      Its round begins after that (thesis 6.4).
+//   2. A round that was dropped or timed out is retried until the requests' deadlines. Reads are idempotent.
 // Owned by the group's service, on the loop.
 
 #include <deque>
@@ -24,14 +23,14 @@ class Reads {
 
   /// Joins the round of this loop iteration, unless this member may serve the read without one.
   void add(Request& request);
-  /// Reads the executed state as it is now. The answer leaves at the end of the loop iteration.
+  /// Reads the current applied state. The response is delivered at the end of the loop iteration.
   void serve(Request& request);
 
-  /// False if `request_id` is not that of a round.
+  /// False if `request_id` does not belong to a round.
   bool on_ready(RequestId request_id);
   bool on_dropped(RequestId request_id);
-  /// Starts rounds again that were dropped or have waited too long. Does nothing without a leader, because the core
-  /// would drop the round at once.
+  /// Retries the rounds that were dropped or have waited too long. Does nothing without a leader, because the core
+  /// would drop the round immediately.
   void retry();
   [[nodiscard]] bool has_waiting() const { return !next_.empty() || !dropped_.empty() || !rounds_.empty(); }
 

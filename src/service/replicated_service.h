@@ -1,6 +1,6 @@
 #pragma once
-// The interface of a service in one group, whatever its state is. Through it, the node runs the group and changes its
-// members.
+// The interface of a service in one group, independent of its state machine. Through it, the node runs the group and
+// changes its members.
 //
 // Owned by `server` or `sim`, on the node's loop.
 
@@ -12,8 +12,8 @@
 #include "env/loop.h"
 #include "env/record_store.h"
 #include "group/host/host.h"
-#include "service/response.h"
 #include "service/members/change.h"
+#include "service/response.h"
 #include "service/service_config.h"
 
 namespace quorate::service {
@@ -23,18 +23,18 @@ class ReplicatedService {
   virtual ~ReplicatedService() = default;
 
   [[nodiscard]] virtual group::StateMachine& state_machine() = 0;
-  /// Must get the events of the group's replica.
+  /// Must receive the events of the group's replica.
   [[nodiscard]] virtual group::GroupEvents& events() = 0;
   /// Connects the service to its replica. Call before Host::start().
   virtual void attach(group::Replica& replica) = 0;
 
   /// As KvService::change_members().
   virtual Ticket change_members(MemberChange change, Instant deadline, ResponseCallback to) = 0;
-  /// The client went away: no answer will be given.
+  /// Cancels the request: its callback will not be called.
   virtual void abandon(Ticket ticket) = 0;
-  /// Requests that wait for an answer.
+  /// The number of pending requests.
   [[nodiscard]] virtual std::size_t pending() const = 0;
-  /// Answers all waiting requests with `stopped`, and refuses new ones.
+  /// Completes all waiting requests with `stopped`, and refuses new ones.
   virtual void shut_down() = 0;
 };
 

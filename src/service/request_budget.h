@@ -1,5 +1,5 @@
 #pragma once
-// The memory of the waiting requests of all groups of a node.
+// The memory budget for the pending requests of all groups of a node.
 //
 // A group is refused only if the node is over the limit and the group has more than an even share. So a flooded group
 // does not lock out the others, and all together stay below twice the limit.

@@ -8,7 +8,8 @@
 namespace quorate::service {
 namespace {
 
-/// The interval at which requests without a leader, link or room are tried again, if no event triggers it earlier.
+/// The interval at which requests without a leader, link or capacity are retried, unless an event triggers a retry
+/// earlier.
 Duration retry_interval(const ServiceConfig& config) { return config.election_timeout / 20; }
 
 }  // namespace
@@ -31,12 +32,12 @@ void RequestEngine::attach(group::Replica& replica) {
   begin_catch_up();
 }
 
-/// The answer itself is not needed. It matters only that the read was served.
+/// The response is ignored: it only matters that the read round succeeded.
 void RequestEngine::begin_catch_up() {
   if (context_.catch_up.must_query(context_.leadership.has_leader())) {
-    Request* request =
-        context_.requests.add(RequestKind::barrier, Buffer(), context_.clock.now(), Instant::max(), /*is_internal=*/true);
-    QUORATE_ASSERT(request != nullptr, "there is always room for the service's own", context_.group);
+    Request* request = context_.requests.add(RequestKind::barrier, Buffer(), context_.clock.now(), Instant::max(),
+                                             /*is_internal=*/true);
+    QUORATE_ASSERT(request != nullptr, "internal requests are always accepted", context_.group);
     reads_.add(*request);
     arm_timers();
   }
@@ -48,7 +49,8 @@ Ticket RequestEngine::refuse(Outcome outcome, FailureCode failure, ResponseCallb
   return context_.respond(to, Response{.outcome = outcome, .failure = failure});
 }
 
-Ticket RequestEngine::write(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to, bool while_behind) {
+Ticket RequestEngine::write(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to,
+                            bool while_behind) {
   if (context_.is_stopped) {
     return refuse(Outcome::stopped, {}, to);
   }
@@ -98,8 +100,10 @@ Ticket RequestEngine::add_read(RequestKind kind, std::uint8_t operation, Buffer 
 
 /// A new member serves no linearizable read before it has its votes. Health checks are such reads, and after a
 /// successful one an operator may stop the next member.
-Ticket RequestEngine::read(std::uint8_t kind, Buffer request, ReadConsistency from, Instant deadline, ResponseCallback to) {
-  if (from == ReadConsistency::linearizable && context_.config.node_groups != nullptr && context_.config.node_groups->is_joining()) {
+Ticket RequestEngine::read(std::uint8_t kind, Buffer request, ReadConsistency from, Instant deadline,
+                           ResponseCallback to) {
+  if (from == ReadConsistency::linearizable && context_.config.node_groups != nullptr &&
+      context_.config.node_groups->is_joining()) {
     return refuse(Outcome::catching_up, {}, to);
   }
   if (from == ReadConsistency::serializable && !context_.is_stopped) {
@@ -122,13 +126,13 @@ Ticket RequestEngine::query_expiry(RequestKind how, Buffer query, Instant deadli
 }
 
 Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to) {
-  const bool can_all_read_it = context_.replica->cluster_version() >= 1;  // version 1 has added the question
+  const bool can_all_read_it = context_.replica->cluster_version() >= 1;  // version 1 added this query
   if (context_.is_stopped || !can_all_read_it || !forwarder_.can_send(member)) {
     return refuse(Outcome::timed_out_connection, {}, to);
   }
   Request* added =
       context_.requests.add(RequestKind::read, std::move(query), context_.clock.now(), deadline, /*is_internal=*/true);
-  QUORATE_ASSERT(added != nullptr, "there is always room for the service's own", context_.group);
+  QUORATE_ASSERT(added != nullptr, "internal requests are always accepted", context_.group);
   added->to = to;
   added->is_local = true;
   added->stage = Stage::forwarded;
@@ -144,10 +148,11 @@ Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline
   return ticket;
 }
 
-/// A member that is still catching up shows its state to nobody.
+/// A member that is still catching up does not expose its state.
 void RequestEngine::on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message) {
-  Request* added =
-      context_.catch_up.is_done() ? context_.accept_query(RequestKind::read, from, incarnation, item, message) : nullptr;
+  Request* added = context_.catch_up.is_done()
+                       ? context_.accept_query(RequestKind::read, from, incarnation, item, message)
+                       : nullptr;
   if (added == nullptr) {
     context_.refuse_query(from, incarnation, item, Refusal::busy);
     return;
@@ -229,7 +234,7 @@ RequestStats RequestEngine::stats() const {
   return stats;
 }
 
-// ---- execution ----------------------------------------------------------------------------------------------
+// ---- applying -----------------------------------------------------------------------------------------------
 
 bool RequestEngine::wants_reply(const group::RequestOrigin& origin) const {
   if (origin.origin != context_.self || origin.incarnation != context_.incarnation) {
@@ -243,7 +248,7 @@ Request* RequestEngine::on_applied(const group::RequestOrigin& origin) {
   if (!wants_reply(origin)) {
     return nullptr;
   }
-  context_.catch_up.finish();  // this write's entry comes after everything that was shown before the restart
+  context_.catch_up.finish();  // this write's entry comes after everything that was served before the restart
   Request* waiting = context_.requests.find_waiting(origin.number);
   return waiting != nullptr && waiting->kind == RequestKind::write ? waiting : nullptr;
 }
@@ -256,7 +261,7 @@ void RequestEngine::on_role_changed(const consensus::RoleChanged& change) {
   }
   context_.leadership.on_role_changed(change, context_.clock.now());
   if (context_.leadership.has_leader() && !context_.leadership.is_leader()) {
-    static_cast<void>(forwarder_.can_send(context_.leadership.leader()));  // greets the leader before the first write
+    static_cast<void>(forwarder_.can_send(context_.leadership.leader()));  // says hello before the first write
   }
   begin_catch_up();
   writes_.on_role_changed();
@@ -269,7 +274,8 @@ void RequestEngine::on_role_changed(const consensus::RoleChanged& change) {
 }
 
 void RequestEngine::on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) {
-  if (!context_.is_stopped && !writes_.on_dropped(request_id, outcome) && !member_changer_.on_dropped(request_id, outcome)) {
+  if (!context_.is_stopped && !writes_.on_dropped(request_id, outcome) &&
+      !member_changer_.on_dropped(request_id, outcome)) {
     reads_.on_dropped(request_id);
   }
   arm_timers();
@@ -343,13 +349,14 @@ void RequestEngine::on_item(NodeId from, Incarnation incarnation, const Item& it
     return;
   }
   if (request->kind == RequestKind::member_change) {
-    item.kind == ItemKind::refuse ? member_changer_.on_refused(*request, item) : member_changer_.on_response(*request, item);
+    item.kind == ItemKind::refuse ? member_changer_.on_refused(*request, item)
+                                  : member_changer_.on_response(*request, item);
     return;
   }
-  if (request->kind == RequestKind::read) {  // a question to this one member
+  if (request->kind == RequestKind::read) {  // a query to one specific member
     if (request->attempt == item.attempt) {
       context_.finish(*request, item.kind == ItemKind::refuse ? Response{.outcome = Outcome::failed}
-                                                            : Response{.body = message.slice_of(item.bytes)});
+                                                              : Response{.body = message.slice_of(item.bytes)});
     }
     return;
   }
@@ -371,7 +378,8 @@ void RequestEngine::on_reachable(NodeId node) {
 
 void RequestEngine::on_not_sent(NodeId to, const Item& item) {
   Request* request = context_.requests.find_waiting(item.number);
-  if (request == nullptr || request->sent_to != to || (item.kind == ItemKind::refuse || item.kind == ItemKind::response)) {
+  if (request == nullptr || request->sent_to != to ||
+      (item.kind == ItemKind::refuse || item.kind == ItemKind::response)) {
     return;
   }
   if (request->kind == RequestKind::member_change) {
@@ -419,8 +427,8 @@ void RequestEngine::on_deadline_timer(std::uint64_t) {
       case RequestKind::read:
       case RequestKind::barrier:
         context_.trace(TracePoint::read_timed_out, number);
-        context_.finish(*request,
-                      request->is_local && !context_.catch_up.is_done() ? context_.catch_up_state() : Outcome::timed_out);
+        context_.finish(*request, request->is_local && !context_.catch_up.is_done() ? context_.catch_up_state()
+                                                                                    : Outcome::timed_out);
     }
   }
   arm_timers();

@@ -1,17 +1,17 @@
 #pragma once
-// Serves the requests of one group's service on one node, whatever its state machine is.
+// Serves the requests of one group's service on one node, independent of its state machine.
 //
-//   - Writes go to the leader: proposed here if this node leads, otherwise forwarded once. They are answered when THIS
-//     node has executed them.
-//   - Linearizable reads take a read-index round. Local reads are answered at once.
+//   - Writes go to the leader: proposed here if this node leads, otherwise forwarded once. They complete when THIS node
+//     has applied them.
+//   - Linearizable reads take a read-index round. Serializable reads are served immediately.
 //   - Leases and sessions are renewed at the leader, without a log entry.
 //   - Membership changes are planned and appended by the leader.
-// A write that may have been appended is never sent again. Its outcome is unknown, and the answer says so
+// A write that may have been appended is never sent again. Its outcome is unknown, and the response says so
 // (Response::may_be_appended).
 //
 // Invariants:
-//   1. Every accepted request is answered exactly once, by its deadline at the latest, and never inside the call.
-//   2. A write is answered with success only after this replica executed it.
+//   1. Every accepted request is completed exactly once, by its deadline at the latest, and never reentrantly.
+//   2. A write succeeds only after this replica has applied it.
 //   3. Queues are bounded; when they are full, requests get `too_many_requests`.
 // Timers run only while something waits, so an idle group costs nothing.
 // Owned by the group's service, on the node's loop.
@@ -22,11 +22,11 @@
 #include "env/timer.h"
 #include "group/host/host.h"
 #include "group/state_machine/command.h"
+#include "service/engine_context.h"
 #include "service/expiry.h"
 #include "service/forwarder.h"
 #include "service/leadership_transfer.h"
 #include "service/members/member_changer.h"
-#include "service/engine_context.h"
 #include "service/reads.h"
 #include "service/writes.h"
 
@@ -34,10 +34,10 @@ namespace quorate::service {
 
 class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
  public:
-  /// Where a read is answered from.
+  /// The state that a read is served from.
   enum class ReadConsistency : std::uint8_t {
-    linearizable,  ///< a state that has everything committed before the read came (linearizable)
-    serializable,  ///< this member's own state, once it has caught up (serializable)
+    linearizable,  ///< a state that includes everything committed before the read arrived
+    serializable,  ///< this member's local state, once it has caught up
   };
 
   explicit RequestEngine(EngineContext& context);
@@ -51,24 +51,25 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   // ---- requests. `kind` is the service's own kind of command or read.
   /// `while_behind`: accepted even while this member is far behind the others.
   Ticket write(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to, bool while_behind = false);
-  /// A write of the service itself, which is always accepted.
+  /// An internal write of the service, which is always accepted.
   void write_internal(std::uint8_t kind, Buffer request, ResponseCallback to);
   Ticket read(std::uint8_t kind, Buffer request, ReadConsistency from, Instant deadline, ResponseCallback to);
-  /// `how`: RequestKind::renew or look. See ServiceState::id_in.
+  /// `how`: RequestKind::renew or time_to_live. See ServiceState::id_in.
   Ticket query_expiry(RequestKind how, Buffer query, Instant deadline, ResponseCallback to);
-  /// Asks `member` about its own state. Fails at once if this node has no session with it yet.
+  /// Queries the local state of `member`. Fails immediately if this node has no session with it yet.
   Ticket query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to);
-  /// True if this node has a session with `member`. Otherwise it asks for one.
+  /// True if this node has a session with `member`. Otherwise starts to open one.
   [[nodiscard]] bool can_query(NodeId member) { return forwarder_.can_send(member); }
   /// A read round without a read.
   Ticket barrier_read(ReadConsistency from, Instant deadline, ResponseCallback to);
   Ticket move_leader(NodeId to, Instant deadline, ResponseCallback to_whom);
   Ticket change_members(MemberChange change, Instant deadline, ResponseCallback to);
-  /// Answers a request that is not begun.
+  /// Fails a request without starting it.
   Ticket refuse(Outcome outcome, FailureCode failure, ResponseCallback to);
-  /// The client went away: no answer will be given. Returns Response::may_be_appended; false for an unknown ticket.
+  /// Cancels the request: its callback will not be called. Returns Response::may_be_appended; false for an unknown
+  /// ticket.
   bool abandon(Ticket ticket);
-  /// Answers all waiting requests with `stopped`, and refuses new ones.
+  /// Completes all waiting requests with `stopped`, and refuses new ones.
   void shut_down();
 
   [[nodiscard]] RequestStats stats() const;
@@ -80,14 +81,14 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   /// command is idempotent may abandon it and write it again.
   [[nodiscard]] bool may_be_lost(Ticket ticket) const;
 
-  // ---- the state machine tells what it has executed
+  // ---- called by the state machine as it applies commands
   /// True if a request here waits for the result of this command.
   [[nodiscard]] bool wants_reply(const group::RequestOrigin& origin) const;
-  /// The command was executed. Returns the request that waits for its answer; null: none. The service then calls
+  /// Call when a command was applied. Returns the request that waits for its result, or null. The service then calls
   /// complete(), now or later.
   [[nodiscard]] Request* on_applied(const group::RequestOrigin& origin);
   void complete(Request& request, Response response) { writes_.on_applied(request, std::move(response)); }
-  /// For a read that the service answers later. Null if it has been answered or abandoned meanwhile.
+  /// For a read that the service completes later. Null if it has been completed or abandoned meanwhile.
   [[nodiscard]] Request* find_waiting(Ticket ticket) { return context_.requests.find_waiting(ticket); }
   void on_state_replaced() { writes_.on_state_replaced(); }
   [[nodiscard]] Expiry& expiry() { return expiry_; }
@@ -138,7 +139,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   MemberChanger member_changer_;
   env::Timer deadline_timer_{context_.loop, Callback<>::to<&RequestEngine::on_deadline_timer>(this)};
   env::Timer retry_timer_{context_.loop, Callback<>::to<&RequestEngine::on_retry_timer>(this)};
-  std::vector<Ticket> due_;  ///< kept for its memory
+  std::vector<Ticket> due_;  ///< a member, to reuse its allocation
 };
 
 }  // namespace quorate::service

@@ -85,7 +85,8 @@ Request* RequestTable::find_waiting(Ticket number) {
 }
 
 void RequestTable::settle(Request& request) {
-  QUORATE_ASSERT(request.number != 0 && request.stage != Stage::completed, "a request is answered once", request.number);
+  QUORATE_ASSERT(request.number != 0 && request.stage != Stage::completed, "a request is completed once",
+                 request.number);
   unlink(slot_of(request.number));
   request.stage = Stage::completed;
   bytes_ -= request.bytes.size();
@@ -153,7 +154,7 @@ void RequestTable::unlink(std::uint32_t slot) {
 }
 
 void RequestTable::take_due(Instant now, std::vector<Ticket>& due) {
-  const std::int64_t until = tick_of(now);  // only buckets whose ticks are completely over
+  const std::int64_t until = tick_of(now);  // only buckets whose ticks have fully elapsed
   const std::int64_t rounds = std::min<std::int64_t>(until - checked_until_, kBuckets);
   for (std::int64_t i = 0; i < rounds && timed_ > 0; ++i) {
     const std::size_t first = due.size();

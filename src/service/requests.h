@@ -1,13 +1,12 @@
 #pragma once
-// The requests that wait for an answer. Their slots are reused and found by number without a search. Their deadlines
-// are in a timer wheel.
+// The table of pending requests. Their slots are reused and found by number without a search. Their deadlines are in a
+// timer wheel.
 //
 // This is the request engine's private table; other components use PendingCalls (pending_calls.h). Every request of
 // etcd and ZooKeeper passes through here, so it avoids that table's allocation, tree search and sweep over all calls.
 //
 // Invariants:
-//   1. A number is used once in an incarnation of the service. So an answer for an earlier user of a slot finds
-//      nothing.
+//   1. A number is used once in an incarnation of the service. So a late response cannot match a reused slot.
 //   2. The number of requests and their bytes are bounded.
 //   3. take_due() returns a request at most kBucket after its deadline, never before.
 // Owned by the group's service, on the loop.
@@ -21,33 +20,33 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "service/response.h"
 #include "service/request_budget.h"
+#include "service/response.h"
 
 namespace quorate::service {
 
 /// The kind of a request; it decides which class handles it.
 enum class RequestKind : std::uint8_t {
   write,                ///< goes through the log
-  read,                 ///< answered from the state after a read round, or at once if it is local
+  read,                 ///< served from the state after a read round, or immediately if it is local
   barrier,              ///< a read round without a read
   renew,                ///< renews a lease or session; on the leader
-  time_to_live,                 ///< asks when a lease or session expires; on the leader
+  time_to_live,         ///< queries the TTL of a lease or session; on the leader
   transfer_leadership,  ///< the target is the node `sent_to`
   member_change,        ///< on the leader
 };
 
 enum class Stage : std::uint8_t {
   free,
-  waiting,    ///< waits for a leader, a link or room; nothing was appended
+  waiting,    ///< waits for a leader, a link or capacity; nothing was appended
   proposed,   ///< given to this replica's core
   forwarded,  ///< sent to the leader's service; it may be appended
-  unknown,    ///< the command may have been appended; only its execution or the deadline ends the wait
+  unknown,    ///< the command may have been appended; waits until it is applied or times out
   reading,    ///< waits for a read round
   fetching,   ///< the state machine reads records from the engine
-  scanning,    ///< a large read that takes several loop iterations
-  applied,    ///< a write or a change of members that the service answers later
-  completed,   ///< the answer leaves at the end of the loop iteration
+  scanning,   ///< a large read that takes several loop iterations
+  applied,    ///< a write or a membership change that the service completes later
+  completed,  ///< the response is delivered at the end of the loop iteration
 };
 
 struct Request {
@@ -55,20 +54,20 @@ struct Request {
   RequestKind kind = RequestKind::write;
   Stage stage = Stage::free;
   std::uint8_t operation = 0;  ///< the kind of write or read, as the service defines it
-  bool local_only = false;     ///< a write that only this leader may propose: it ends an expired lease or session
-  bool is_internal = false;         ///< a write of the service itself, which has checked the cluster's version
+  bool local_only = false;     ///< a write that only this leader may propose: it revokes an expired lease or session
+  bool is_internal = false;    ///< an internal write; the service has checked the cluster's version
   bool was_busy = false;       ///< the last refusal was `busy`
   bool is_local = false;       ///< a read that needs no leader once this member has caught up
   bool had_happened = false;   ///< a member change: the membership already matched it before it was forwarded
   bool is_queued = false;      ///< in a list of waiting requests, where it stays until that list is checked
   Buffer bytes;                ///< the client's message
-  ResponseCallback to;                 ///< none for another node's request
+  ResponseCallback to;         ///< none for another node's request
   Instant began;
   Instant deadline;
-  std::int64_t revision = 0;  ///< the revision at which work of several steps began
+  std::int64_t revision = 0;  ///< the revision at which a multi-step request began
   RequestId request_id;       ///< identifies the current proposal
-  std::uint64_t attempt = 0;  ///< number of the forwarding attempt; answers to earlier ones are ignored
-  NodeId sent_to;               ///< the leader to which it was forwarded; `tried` says when
+  std::uint64_t attempt = 0;  ///< number of the forwarding attempt; responses to earlier ones are ignored
+  NodeId sent_to;             ///< the leader to which it was forwarded; `tried` says when
   Instant tried;
   Term term;          ///< local_only: the only term in which it may be proposed
   Term forwarded_in;  ///< a forwarded write: the only term in which it can be appended; none: not known
@@ -103,12 +102,12 @@ class RequestTable {
   RequestTable(const RequestTable&) = delete;
   RequestTable& operator=(const RequestTable&) = delete;
 
-  /// Takes a slot; null if there is no room. `is_internal`: a request of the service itself, which is always accepted.
+  /// Allocates a slot; null if a limit is reached. Internal requests of the service are exempt from the limits.
   /// With the deadline Instant::max() it never times out. The pointer stays valid until release().
   [[nodiscard]] Request* add(RequestKind kind, Buffer bytes, Instant began, Instant deadline, bool is_internal);
   [[nodiscard]] Request* find(Ticket number);
   [[nodiscard]] const Request* find(Ticket number) const;
-  /// Like find(), but null if the request has its answer already.
+  /// Like find(), but null if the request is already completed.
   [[nodiscard]] Request* find_waiting(Ticket number);
   /// The request whose current proposal has this id.
   [[nodiscard]] Request* find_proposal(RequestId request_id);
@@ -126,7 +125,7 @@ class RequestTable {
 
   /// Appends the numbers of requests whose deadline has passed, in order of their buckets.
   void take_due(Instant now, std::vector<Ticket>& due);
-  /// When take_due() must be called next, or earlier; none if no request has a deadline.
+  /// A lower bound for the time of the next take_due() call; none if no request has a deadline.
   [[nodiscard]] std::optional<Instant> next_due() const {
     return timed_ == 0 ? std::nullopt : std::optional<Instant>(earliest_);
   }
@@ -140,7 +139,7 @@ class RequestTable {
   [[nodiscard]] std::uint32_t slot_of(std::uint64_t number) const { return number & ((1U << kSlotBits) - 1); }
   [[nodiscard]] static std::int64_t tick_of(Instant time) { return time.time_since_epoch() / kBucket; }
   [[nodiscard]] Instant first_bucket_end() const;
-  /// The bytes that count for the budget.
+  /// The bytes that count toward the budget.
   [[nodiscard]] std::size_t memory() const { return bytes_ + live_ * sizeof(Request); }
   void release_bytes(std::size_t bytes);
   void link(std::uint32_t slot);
@@ -157,7 +156,7 @@ class RequestTable {
   std::uint64_t last_attempt_ = 0;
   std::vector<std::uint32_t> buckets_;  ///< first slot of each; allocated with the first request
   std::size_t timed_ = 0;               ///< requests in buckets
-  std::int64_t checked_until_ = 0;       ///< all ticks before this one are checked
+  std::int64_t checked_until_ = 0;      ///< all ticks before this one are checked
   Instant earliest_ = Instant::max();   ///< no bucket is due earlier
 };
 

@@ -1,5 +1,5 @@
 #pragma once
-// The answer of a service to a front end.
+// A service's response to a frontend.
 
 #include <cstdint>
 #include <memory>
@@ -13,8 +13,8 @@
 
 namespace quorate::service {
 
-/// Why a service could not answer. A front end maps it to the codes and texts of its own protocol. Nodes send the
-/// numbers to each other, so they never change.
+/// The status of a response. A frontend maps it to the codes and texts of its own protocol. The numeric values are sent
+/// between nodes and must never change.
 enum class Outcome : std::uint8_t {
   ok = 0,
   failed = 1,                 ///< refused by the state machine or by validation; see Response::failure
@@ -43,11 +43,11 @@ enum class Outcome : std::uint8_t {
   quorums_do_not_fit = 24,  ///< ServiceConfig::quorum_sizes do not fit this number of voters
   waits_for_leader = 25,    ///< this member has not caught up since its start (catch_up.h), and there is no leader
   catching_up = 26,         ///< this member has a leader, but still fetches or applies committed entries
-  member_is_needed = 27,    ///< a service cannot do without that member now; Response::body says why
+  member_is_needed = 27,    ///< a service still needs that member; Response::body says why
 };
 inline constexpr Outcome kLastOutcome = Outcome::member_is_needed;
 
-/// The reason for Outcome::failed: a value of an enumeration of the service's own, in which 0 means none.
+/// The reason for Outcome::failed: a value of a service-specific enum, in which 0 means none.
 class FailureCode {
  public:
   constexpr FailureCode() = default;
@@ -72,15 +72,15 @@ class FailureCode {
 struct Response {
   Outcome outcome = Outcome::ok;
   FailureCode failure;
-  std::int64_t revision = 0;  ///< the revision of the state that answered, if the service has revisions
+  std::int64_t revision = 0;  ///< the revision of the state that served the request, if the service has revisions
   Term term;                  ///< for the response header
   Buffer body;                ///< the encoded response, without its header
-  Duration took{};            ///< time since the request came; the clock is read once per loop iteration
+  Duration took{};            ///< time since the request arrived; the clock is read once per loop iteration
   bool is_read = false;       ///< nothing went through the log
   /// Only for a write. False: its command is in no log and never will be, so a failed write may be sent again.
   /// True for a write that timed out or was stopped: its outcome is unknown.
   bool may_be_appended = false;
-  /// Only for a large response: it makes the response piece by piece, and `body` is empty
+  /// Only for a large response: produces the response in chunks, and `body` is empty.
   std::shared_ptr<group::StreamedReply> streamed_reply;
 };
 

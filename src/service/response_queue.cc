@@ -22,7 +22,7 @@ void ResponseQueue::deliver(std::uint64_t) {
     if (request == nullptr) {
       continue;  // abandoned
     }
-    const Duration took = request->began == Instant() ? Duration() : now - request->began;  // 0 if refused at once
+    const Duration took = request->began == Instant() ? Duration() : now - request->began;  // 0 if refused immediately
     stats_.on_response(*request, took);
     const ResponseCallback to = request->to;
     Response response = std::move(request->result);

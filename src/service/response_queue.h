@@ -1,10 +1,10 @@
 #pragma once
-// Answers that wait for the end of the loop iteration. They are never given inside the call that made them.
+// Holds responses until the end of the loop iteration, so that callbacks never run reentrantly.
 //
 // Invariants:
-//   1. Answers leave in the order in which they were made.
-//   2. An abandoned request is not answered.
-//   3. If giving an answer makes further answers, those leave in the same delivery.
+//   1. Responses are delivered in the order in which they were added.
+//   2. An abandoned request gets no response.
+//   3. Responses that a callback adds are delivered in the same loop iteration.
 // Owned by the group's service, on the loop.
 
 #include <vector>
@@ -20,9 +20,9 @@ class ResponseQueue {
   ResponseQueue(const env::Clock& clock, env::Loop& loop, RequestTable& requests, RequestStats& stats)
       : clock_(clock), loop_(loop), requests_(requests), stats_(stats) {}
 
-  /// `request` holds its answer. Its slot is freed when the answer was given or the request abandoned.
+  /// `request` holds its response. Its slot is freed when the response is delivered or the request is abandoned.
   void add(Request& request);
-  /// Gives all answers now: at the end of the loop iteration, and when the service shuts down.
+  /// Delivers all responses now. Called at the end of the loop iteration, and when the service shuts down.
   void deliver(std::uint64_t);
 
  private:
@@ -31,7 +31,7 @@ class ResponseQueue {
   RequestTable& requests_;
   RequestStats& stats_;
   std::vector<Ticket> leaving_;
-  std::vector<Ticket> spare_;  ///< kept for its memory
+  std::vector<Ticket> spare_;  ///< kept to reuse its allocation
   bool is_scheduled_ = false;
 };
 

@@ -21,7 +21,7 @@ struct ServiceConfig {
   std::size_t max_pending_requests = 20'000;
   std::size_t max_pending_bytes = 256U << 20;
   RequestBudget* request_budget = nullptr;  ///< shared by all groups of the node; null: this group is alone
-  /// With more committed but unexecuted entries, writes are slowed or refused.
+  /// With more committed but unapplied entries, writes are slowed or refused.
   std::uint64_t max_unapplied_entries = 5'000;
   quorum::PhaseSizes quorum_sizes;  ///< must equal those of CoreConfig
   /// Refuse a membership change that could leave the group without a quorum (etcd's --strict-reconfig-check).

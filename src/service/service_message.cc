@@ -7,7 +7,7 @@ namespace quorate::service {
 namespace {
 
 constexpr std::uint8_t kMessageVersion = 1;
-/// In the byte of the kind: added fields follow the item, after their size. Later versions set it.
+/// A flag in the kind byte: length-prefixed added fields follow the item. Later versions set it.
 constexpr std::uint8_t kAddedFieldsFollow = 0x80;
 
 bool is_known(const Item& item) {

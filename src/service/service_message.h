@@ -1,10 +1,10 @@
 #pragma once
-// Messages between the services of one group's nodes: writes for the leader, its refusals, and questions
-// that only the leader can answer. One message holds all items of a loop iteration for one node.
+// Messages between the services of one group's nodes: writes for the leader, its refusals, and queries that only the
+// leader can serve. One message holds all items of a loop iteration for one node.
 //
 // Invariants:
 //   1. A message names the incarnations of both sides, and has a sequence number that is unique for that pair. So the
-//      receiver can refuse a repeated message, or one of another incarnation.
+//      receiver can refuse a duplicate message, or one meant for another incarnation.
 //   2. Decoding reads only inside the message.
 //   3. Items of later versions have the same shape, so that a reader skips those that it does not know.
 // Format, to the byte: docs/internals/formats/service_message.md. Pure functions, used on the loop.
@@ -21,18 +21,18 @@ namespace quorate::service {
 
 struct MessageHead {
   Incarnation from;  ///< the sender's incarnation
-  Incarnation to;    ///< the receiver's; none: a greeting, which has no requests
+  Incarnation to;    ///< the receiver's; none: a hello message, which has no requests
   std::uint64_t sequence = 0;
 };
 
 enum class ItemKind : std::uint8_t {
   propose = 1,          ///< to the leader: append this write
   refuse = 2,           ///< from the leader: the write was not appended, and never will be
-  query = 3,            ///< to the leader: a renewal, a question about an expiry, or a membership change;
-                        ///< to any member: a question about its own state
-  response = 4,           ///< from the node that was asked
+  query = 3,            ///< to the leader: a renewal, a TTL query, or a membership change;
+                        ///< to any member: a query of its local state
+  response = 4,         ///< the response to a query
   propose_in_term = 5,  ///< to the leader: append this write, but only as the leader of `term`
-  hello = 6,            ///< first in a greeting and its answer: the sender understands all kinds up to this one
+  hello = 6,            ///< opens a hello and its reply: the sender knows all kinds up to this one
 };
 
 enum class Refusal : std::uint8_t { not_leader = 1, busy = 2 };
@@ -41,13 +41,13 @@ enum class QueryKind : std::uint8_t { renew = 1, time_to_live = 2, member_change
 /// One item. `kind` decides which fields are used.
 struct Item {
   ItemKind kind = ItemKind::propose;
-  std::uint8_t detail = 0;  ///< a write: the command's kind; refuse: the Refusal; ask: the Question; else 0
+  std::uint8_t detail = 0;  ///< a write: the command's kind; refuse: the Refusal; query: the QueryKind; else 0
   bool is_unknown = false;  ///< the kind, the detail or a critical field comes from a later version: ignore the item
   std::uint64_t unknown_field = 0;  ///< the number of that field; 0: there is none
-  std::uint64_t number = 0;         ///< the request's number on the node that the client asked
+  std::uint64_t number = 0;         ///< the request's number on the node that received it from the client
   std::uint64_t attempt = 0;        ///< number of the forwarding attempt
   Term term;                        ///< only for propose_in_term
-  ByteView bytes;                   ///< request or answer; empty for refuse
+  ByteView bytes;                   ///< request or response; empty for refuse
 };
 
 inline constexpr std::size_t kMaxItemHead = 2 + 4 * codec::kMaxVarintBytes;
@@ -64,7 +64,7 @@ void write_item(codec::Writer& writer, const Item& item);
 /// within a window of 64.
 class SequenceWindow {
  public:
-  /// True for a new number. False for a repeated one, and for one too old to tell.
+  /// True for a new number. False for a duplicate, and for a number older than the window.
   [[nodiscard]] bool accept(std::uint64_t sequence);
 
  private:

@@ -1,4 +1,4 @@
-// The messages between services, and that each is accepted once.
+// Tests the encoding of messages between services, and duplicate detection.
 
 #include "service/service_message.h"
 

@@ -11,15 +11,15 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/version.h"
-#include "service/response.h"
 #include "service/expiry_times.h"
 #include "service/requests.h"
+#include "service/response.h"
 
 namespace quorate::service {
 
 class ServiceState {
  public:
-  /// A command of the service itself.
+  /// A command that the service issues itself, not a client.
   struct InternalCommand {
     std::uint8_t kind = 0;
     Buffer request;
@@ -27,55 +27,57 @@ class ServiceState {
 
   virtual ~ServiceState() = default;
 
-  /// The revision of the executed state, for response headers. 0 if the service counts none.
+  /// The revision of the applied state, for response headers. 0 if the service has no revisions.
   [[nodiscard]] virtual std::int64_t revision() const { return 0; }
 
-  /// Answers a read, whose read round has succeeded: calls EngineContext::finish() now or later. A service that never calls
-  /// RequestEngine::read() does not need it.
+  /// Serves a read whose read round has succeeded: calls EngineContext::finish() now or later. A service that never
+  /// calls RequestEngine::read() does not need it.
   virtual void serve(Request& read) { QUORATE_UNREACHABLE("this service has no reads", read.number); }
 
-  /// Answers another member's question about the state of this one: calls EngineContext::finish() now or later. False if there
-  /// are no such questions.
+  /// Serves another member's query of this member's state: calls EngineContext::finish() now or later. False if the
+  /// service has no such queries.
   virtual bool handle_member_query(Request& /*query*/) { return false; }
 
-  /// The first version that can execute this command (base/version.h). Nothing: no version that this program knows. A
+  /// The first version that can apply this command (base/version.h); nothing if this binary does not know it. A
   /// client's write waits until the cluster has that version.
   [[nodiscard]] virtual std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const = 0;
   /// The failure of a client's write whose deadline passes before the cluster has the needed version.
   [[nodiscard]] virtual FailureCode members_too_old() const { return {}; }
   /// `ok`, or the reason why a client's write must not be appended now, such as a quota.
   [[nodiscard]] virtual Outcome check_write(std::uint8_t /*kind*/, ByteView /*request*/) { return Outcome::ok; }
-  /// True if the service takes fewer requests from its clients while execution is far behind the commit index.
+  /// True if the service throttles its clients while the applied index is far behind the commit index.
   /// If false, RequestEngine refuses writes in that state (ServiceConfig::max_unapplied_entries).
   [[nodiscard]] virtual bool slows_clients() const { return false; }
   /// Called on the leader when it appends a command. Returns a value that all replicas use instead of their own
   /// settings (CommandHeader::decided).
   [[nodiscard]] virtual std::uint64_t decide(std::uint8_t /*kind*/, ByteView /*request*/) const { return 0; }
 
-  /// Checks the client's rights for a membership change, a renewal or an expiry question, in the executed state.
-  /// Returns the failure, if any. The asked node calls it before it forwards the request, and the leader before it
+  /// Checks the client's permissions for a membership change, a renewal or a TTL query, against the applied state.
+  /// Returns the failure, if any. The receiving node calls it before it forwards the request, and the leader before it
   /// acts.
   [[nodiscard]] virtual std::optional<FailureCode> check_caller(const Request& /*request*/) const {
     return std::nullopt;
   }
 
-  /// True if this member has been running since it was added.
+  /// True if this member has started at least once since it was added.
   [[nodiscard]] virtual bool has_started(NodeId /*member*/) const { return true; }
 
   /// This node became the leader or lost its leader, or the membership changed.
   virtual void on_group_changed() {}
 
-  // ---- things that expire unless their clients renew them (expiry.h); by default there are none
+  // ---- leases or sessions (expiry.h); by default there are none
   [[nodiscard]] virtual std::vector<Expiring> expiring() const { return {}; }
-  /// The id that a question (to renew or to look) names. Nothing if malformed.
+  /// The id that a renewal or TTL query names. Nothing if malformed.
   [[nodiscard]] virtual std::optional<std::int64_t> id_in(ByteView /*query*/) const { return std::nullopt; }
-  /// The answer to a question, by the leader's times.
+  /// The response to a renewal or TTL query, based on the leader's expiry times.
   [[nodiscard]] virtual Buffer describe(const Request& query, std::int64_t /*id*/,
                                         const ExpiryTimes::View& /*times*/) const {
     QUORATE_UNREACHABLE("nothing expires here", query.number);
   }
-  /// The command that ends an expired lease or session.
-  [[nodiscard]] virtual InternalCommand revoke_command(std::int64_t id) const { QUORATE_UNREACHABLE("nothing expires here", id); }
+  /// The command that revokes an expired lease or session.
+  [[nodiscard]] virtual InternalCommand revoke_command(std::int64_t id) const {
+    QUORATE_UNREACHABLE("nothing expires here", id);
+  }
 };
 
 }  // namespace quorate::service

@@ -13,7 +13,7 @@ inline constexpr std::string_view kTracePrefix = "service.";
 /// In each comment, "a:" and "b:" describe the two numbers that the event carries.
 QUORATE_TRACE_POINTS(
     TracePoint,
-    write_waits,              ///< the write waits for a leader, a link or room; a: the leader, if known
+    write_waits,              ///< the write waits for a leader, a link or capacity; a: the leader, if known
     write_forwarded,          ///< a: the leader
     write_dropped,            ///< the write had no effect; a: the request id
     write_never_appended,     ///< the deadline passed, and the write will never be appended; a: the request
@@ -25,17 +25,17 @@ QUORATE_TRACE_POINTS(
     write_refused_to_origin,  ///< a: the forwarding node, b: the reason
     round_began,              ///< a: number of reads in the round
     round_dropped,            ///< a: number of reads in the round
-    round_without_response,       ///< a: number of reads in the round
+    round_without_response,   ///< a: number of reads in the round
     read_timed_out,           ///< a: the request
     batch_sent,               ///< a: number of items, b: size in bytes
-    batch_not_sent,           ///< a: number of items that the link did not take
-    greeted,                  ///< a: the greeted node, whose incarnation is not known
+    batch_not_sent,           ///< a: number of items that the link did not accept
+    greeted,                  ///< a: the node that is sent a hello because its incarnation is unknown
     greeting_received,        ///< a: the sender
     message_repeated,         ///< the message is ignored; a: the sender, b: the sequence number
     expiry_begins,            ///< this node leads now; a: number of leases or sessions
     expired,                  ///< a: the id of a lease or session
     expiry_check_late,        ///< the process was suspended; a: delay in nanoseconds
-    question_forwarded,       ///< a renewal or a question about an expiry was forwarded; a: the leader
+    question_forwarded,       ///< a renewal or a TTL query was forwarded; a: the leader
     watcher_sink_full,        ///< a: the watcher
     watcher_caught_up,        ///< a: the watcher
     watcher_compacted,        ///< a watcher ends because its next revision was compacted; a: the watcher
@@ -48,9 +48,9 @@ QUORATE_TRACE_POINTS(
     read_fetches,                      ///< a read waits for records; a: the request
     watcher_fetches,                   ///< a watcher waits for records; a: the watcher
     write_unknown,                     ///< dropped, but may have effect; a: the request id
-    unknown_applied,                  ///< a write with an unknown outcome took effect; a: the request
-    renewal_waits,                     ///< a: the id that is being ended, because it has expired
-    expiry_failed,                     ///< a: the id that could not be ended; it will be tried again
+    unknown_applied,                   ///< a write with an unknown outcome took effect; a: the request
+    renewal_waits,                     ///< a: the id, which has expired and is being revoked
+    expiry_failed,                     ///< a: the id that could not be revoked; it will be retried
     question_after_term,               ///< this node no longer leads, or leads in a later term; a: the request
     message_to_earlier_incarnation,    ///< a: the sender
     message_from_earlier_incarnation,  ///< a: the sender
@@ -59,11 +59,11 @@ QUORATE_TRACE_POINTS(
     critical_field_unknown,            ///< a: the sender, which runs a later version, b: field number
     write_refused,                     ///< before anything was done; a: the Outcome
     no_space_raised,                   ///< a: bytes in the store
-    pushed_back,                       ///< the replica has no room
+    pushed_back,                       ///< the replica applies backpressure
     abandoned,                         ///< a: the Stage
     watchers_resynced,                 ///< a snapshot replaced the state; a: number of watchers
     member_change_forwarded,           ///< a: the leader
-    member_change_seen,                ///< the change is committed, but its leader never answered; a: that leader
+    member_change_seen,                ///< the change is committed, but its leader never responded; a: that leader
     member_change_proposed,            ///< a: the request
     member_change_refused,             ///< a: the Outcome
     refused_before_caught_up,          ///< a: the RequestKind

@@ -22,7 +22,7 @@ Ticket Writes::submit(std::uint8_t kind, Buffer request, Instant deadline, Respo
   Request* added = nullptr;
   if (refused == Outcome::ok) {
     added = context_.requests.add(RequestKind::write, std::move(request), now,
-                                std::min(deadline, now + context_.config.request_timeout), false);
+                                  std::min(deadline, now + context_.config.request_timeout), false);
     refused = added == nullptr ? Outcome::too_many_requests : Outcome::ok;
   }
   if (added == nullptr) {
@@ -200,7 +200,7 @@ bool Writes::on_dropped(RequestId request_id, Dropped::Outcome outcome) {
     }
     context_.trace(TracePoint::write_dropped, request_id.value());
     request->stage = Stage::waiting;
-    // Does not propose it again at once: the core might drop it again immediately, for the same reason.
+    // Does not retry immediately: the core might drop the proposal again for the same reason.
     request->local_only ? context_.finish(*request, Outcome::no_leader) : wait(*request);
     return true;
   }
@@ -219,7 +219,7 @@ bool Writes::on_dropped(RequestId request_id, Dropped::Outcome outcome) {
 void Writes::on_deadline(Request& request) {
   const bool was_busy = request.stage == Stage::waiting && request.was_busy;
   context_.trace(request.stage == Stage::waiting ? TracePoint::write_never_appended : TracePoint::write_timed_out,
-               request.number);
+                 request.number);
   if (request.stage == Stage::waiting && is_too_early(request)) {
     context_.finish(request, Response{.outcome = Outcome::failed, .failure = context_.state.members_too_old()});
     return;
@@ -256,10 +256,11 @@ void Writes::on_forwarded(NodeId from, Incarnation incarnation, const Item& item
 }
 
 void Writes::drop_old_forwarded_writes(Instant now) {
-  // Forgets old forwarded writes. If one is dropped later, no refusal is sent. By then its origin has answered the
+  // Forgets old forwarded writes. If one is dropped later, no refusal is sent. By then its origin has responded to the
   // client.
   const Instant old = now - context_.config.request_timeout;
-  while (!forwarded_writes_.empty() && (forwarded_writes_.size() >= kMaxForwardedWrites || forwarded_writes_.front().proposed < old)) {
+  while (!forwarded_writes_.empty() &&
+         (forwarded_writes_.size() >= kMaxForwardedWrites || forwarded_writes_.front().proposed < old)) {
     forwarded_writes_.pop_front();
   }
 }
@@ -280,7 +281,7 @@ void Writes::on_refused(Request& request, const Item& item) {
     context_.leadership.on_term(context_.replica->status());
     wait(request);
     if (context_.leadership.has_leader() && context_.leadership.leader() != request.sent_to) {
-      retry_waiting();  // a former leader refused it; the current one was not asked yet
+      retry_waiting();  // a former leader refused it; the current one was not tried yet
     }
   }
 }

@@ -1,10 +1,10 @@
 #pragma once
 // Writes on their way through the log. They are proposed here if this replica leads, otherwise forwarded to the
-// leader's service. They are answered when this replica has executed them.
+// leader's service. They complete when this replica has applied them.
 //
-//             leader, room                       executed here
-//   waiting ----------------> proposed ----------------------------> answered
-//      |  ^ link, room           | dropped: unknown                      ^
+//             leader, capacity                   applied here
+//   waiting ----------------> proposed ----------------------------> completed
+//      |  ^ link, capacity       | dropped: unknown                      ^
 //      |  +--- dropped: never ---+----------------> unknown -------------+ (or the deadline)
 //      |  +--- refused, not sent, a later term began ---+
 //      +----------------> forwarded --------------------+
@@ -13,7 +13,7 @@
 // Invariants:
 //   1. A write is given to a core or to another node a second time only if it was certainly not appended and never will
 //      be.
-//   2. A write is answered with success only after this replica executed it.
+//   2. A write succeeds only after this replica has applied it.
 //   3. A forwarded write is proposed at most once here, and never forwarded again.
 // "A later term began": a write is forwarded for one term, and the leader of any other term refuses it. When this
 // replica has applied an entry of a later term, the write is not in the log and can never get there. So when a leader
@@ -23,8 +23,8 @@
 #include <deque>
 #include <vector>
 
-#include "service/forwarder.h"
 #include "service/engine_context.h"
+#include "service/forwarder.h"
 
 namespace quorate::service {
 
@@ -32,15 +32,15 @@ class Writes {
  public:
   Writes(EngineContext& context, Forwarder& forwarder) : context_(context), forwarder_(forwarder) {}
 
-  /// A client's validated write. If it cannot be appended, the answer is queued at once.
+  /// A client's validated write. If it cannot be appended, the response is queued immediately.
   Ticket submit(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to);
-  /// A write of the service itself, which is always accepted. If `term` is set, it is proposed only here, only in this
-  /// term, and has no deadline.
+  /// An internal write of the service, which is always accepted. If `term` is set, it is proposed only here, only in
+  /// this term, and has no deadline.
   void submit_internal(std::uint8_t kind, Buffer request, Instant deadline, Term term, ResponseCallback to);
 
-  /// This replica executed the write `request`.
+  /// This replica has applied the write `request`.
   void on_applied(Request& request, Response response);
-  /// False if `request_id` is not that of a write.
+  /// False if `request_id` does not belong to a write.
   bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
   void on_role_changed();
   /// See GroupEvents.
@@ -48,7 +48,7 @@ class Writes {
   /// A snapshot replaced the state. It may contain writes that wait here.
   void on_state_replaced();
   void on_deadline(Request& request);
-  /// Tries all waiting writes again: there may be a leader, a link or room now.
+  /// Retries all waiting writes: there may be a leader, a link or capacity now.
   void retry_waiting();
   [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
 
@@ -69,7 +69,7 @@ class Writes {
   };
   static constexpr std::size_t kMaxForwardedWrites = 65'536;
 
-  /// True if this node's execution is too far behind to accept client writes (etcd's gap of 5,000 entries).
+  /// True if this node's applied index is too far behind to accept client writes (etcd's gap of 5,000 entries).
   [[nodiscard]] bool is_behind() const;
   [[nodiscard]] bool is_too_early(const Request& request) const;
   void route(Request& request);
@@ -81,8 +81,8 @@ class Writes {
 
   EngineContext& context_;
   Forwarder& forwarder_;
-  std::vector<Ticket> waiting_;  ///< in order of arrival; may contain requests that have ended
-  std::deque<ForwardedWrite> forwarded_writes_;  ///< rising request_ids
+  std::vector<Ticket> waiting_;                  ///< in order of arrival; may contain requests that have ended
+  std::deque<ForwardedWrite> forwarded_writes_;  ///< sorted by request_id
 };
 
 }  // namespace quorate::service

@@ -23,7 +23,7 @@ namespace quorate::wal {
 class CrashStates {
  public:
   static constexpr std::size_t kSectorBytes = 512;
-  /// Zeros that prepare a file differ only in the file's length, so larger pieces are enough.
+  /// Zeros that prepare a file differ only in the file's length, so larger chunks are enough.
   static constexpr std::size_t kZerosBytes = 4096;
 
   explicit CrashStates(const fakes::TestDisk& disk) : disk_(disk) {
@@ -58,7 +58,8 @@ class CrashStates {
       if (choice.kind == Choice::Kind::created) {
         after.files[choice.path].durable = disk_.files.at(choice.path).durable;
       } else if (choice.kind == Choice::Kind::brought_back) {
-        after.files.try_emplace(choice.path, fakes::TestDisk::Content{.durable = disk_.removed.at(choice.path).durable});
+        after.files.try_emplace(choice.path,
+                                fakes::TestDisk::Content{.durable = disk_.removed.at(choice.path).durable});
       }
     }
     for (std::size_t i = 0; i < choices_.size(); ++i) {
@@ -107,7 +108,7 @@ class CrashStates {
     }
   }
 
-  /// No choice, all, all up to or from some point, and random subsets of three densities.
+  /// Samples: no choices, all choices, prefixes, suffixes, and random subsets of three densities.
   [[nodiscard]] bool happens(std::uint64_t number, std::size_t choice, std::mt19937_64& random) const {
     switch (number % 7) {
       case 0: return number != 0 && random() % 16 == 0;

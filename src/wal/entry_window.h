@@ -34,7 +34,7 @@ struct EntrySlot {
 class EntryWindow {
  public:
   /// Maximum gap between entries; no protocol leaves a larger one. Smaller gaps occur during recovery: entries that
-  /// were moved to a newer segment are read long before or after their neighbours.
+  /// were moved to a newer segment are read long before or after their neighbors.
   static constexpr std::uint64_t kLargestGap = 1ULL << 22;
 
   [[nodiscard]] bool empty() const { return slots_ == nullptr; }
@@ -62,7 +62,7 @@ class EntryWindow {
   }
 
   /// Returns the slot of `index`, for which is_far_above() and is_far_below() must be false. If `index` is outside the
-  /// window, the window grows. The new slot is a hole, and the caller must fill it at once.
+  /// window, the window grows. The new slot is a hole, and the caller must fill it immediately.
   [[nodiscard]] EntrySlot& at(LogIndex index) {
     if (empty()) {
       slots_ = std::make_unique<std::deque<EntrySlot>>(1);

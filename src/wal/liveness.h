@@ -1,12 +1,12 @@
 #pragma once
-// Counts which segments of the log still contain records that are needed.
+// Tracks which segments of the log still contain live records.
 //
-// Every frame has a serial number, which rises in the order of append. A record (an entry, a state, a base, a cell)
-// belongs to the frame that wrote it last.
+// Every frame has a serial number, assigned in append order. A record (an entry, a state, a base, a cell) belongs to
+// the frame that wrote it last.
 // Invariants:
 // 1. A segment counts exactly the live records of its frames.
 // 2. Frames are placed in segments in the order of their serials.
-// 3. Segments are dropped only from the oldest on.
+// 3. Segments are dropped oldest first.
 // Owned by the log, on its loop.
 
 #include <cstddef>
@@ -33,12 +33,12 @@ class Liveness {
     unappended_.emplace_back();
     return next_serial_++;
   }
-  /// The frame wrote a record of about `bytes` bytes.
+  /// Counts a record of about `bytes` bytes that frame `serial` wrote.
   void add(std::uint64_t serial, std::size_t bytes);
-  /// The record was overwritten or removed.
+  /// Uncounts a record that was overwritten or removed.
   void remove(std::uint64_t serial, std::size_t bytes);
 
-  /// From now on frames are placed in this segment.
+  /// Starts a new segment, in which all later frames are placed.
   void open_segment(std::uint64_t sequence) {
     segments_.push_back({.sequence = sequence, .first_serial = first_unappended(), .live = {}});
   }

@@ -3,9 +3,9 @@
 //
 // Invariants:
 // 1. One Persist is one frame. After a crash a group has a prefix of its Persists that contains every confirmed one.
-// 2. Everything appended while a sync runs is the next batch: one write, one sync.
+// 2. Everything appended while a sync runs forms the next batch: one write, one sync.
 // 3. A frame's checksum covers log, segment and offset, so old bytes in a recycled segment are never valid.
-// 4. A failed write is never retried: on_log_failed is called, and nothing is confirmed any more.
+// 4. A failed write is never retried: on_log_failed is called, and no further frame is confirmed.
 // 5. A segment is recycled only if nothing in it is needed.
 // Owned by the node's host, on the loop. Format: docs/internals/formats/log.md.
 
@@ -29,28 +29,28 @@
 
 namespace quorate::wal {
 
-/// One entry of the log. The caller defines `kind`: storage knows no protocol.
+/// One entry of the log. The caller defines `kind`: the WAL is independent of the consensus protocol.
 struct LogEntry {
   EntryId id;
   std::uint8_t kind = 0;
   Buffer payload;
 };
 
-/// One operation of a frame. It mirrors consensus::PersistOp, because storage must not include the consensus headers.
+/// One operation of a frame. It mirrors consensus::PersistOp, because the WAL must not include the consensus headers.
 struct LogOp {
   enum class Kind : std::uint8_t {
     set_state = 1,      ///< uses `blob`
     put = 2,            ///< uses `entry`
     truncate_from = 3,  ///< uses `entry.id.index`
-    /// The log starts after `entry.id`. `blob` has the caller's bytes (the membership). If `generation` is none, the
+    /// The log starts after `entry.id`. `blob` is opaque caller data (the membership). If `generation` is none, the
     /// group keeps its generation.
     discard_below = 4,
-    reset_to = 5,  ///< uses `entry.id`, `generation`, and `blob` (the caller's bytes: the membership)
+    reset_to = 5,  ///< uses `entry.id`, `generation`, and `blob` (opaque caller data: the membership)
     set_cell = 6,  ///< uses `key` and `blob`
     /// Like reset_to, but keeps the entries; only the log writes it, when it moves old records.
     restore_base = 7,
     // 8 is reserved for the operations of later versions.
-    /// Removes everything of the group, and must be alone in its frame. For `generation`, see
+    /// Removes all data of the group, and must be the only operation in its frame. For `generation`, see
     /// RecoveredGroup::is_removed.
     remove_group = 9,
   };
@@ -66,15 +66,15 @@ struct RecoveredGroup {
   GroupId group;
   Buffer state;
   EntryId discarded;              ///< last discarded entry; none: the log begins at its first entry
-  Buffer discarded_blob;          ///< the caller's bytes in that discard or reset
+  Buffer discarded_blob;          ///< the `blob` of that discard or reset
   Generation generation;          ///< none: the log was never reset
-  std::vector<LogEntry> entries;  ///< rising indexes; see LogOptions::recovered_kind for their payloads
+  std::vector<LogEntry> entries;  ///< ascending indexes; see LogOptions::recovered_kind for their payloads
   std::vector<std::pair<Buffer, Buffer>> cells;
-  /// The indexes of the `entries` whose payload is damaged, and so is empty here.
+  /// The indexes of the `entries` whose payload is damaged, and therefore left empty.
   std::vector<LogIndex> unreadable;
   /// Lost frames may have belonged to the group. Then `entries` is empty, and `discarded` may be out of date.
   bool log_lost = false;
-  bool state_lost = false;  ///< a later state and later cells may be lost
+  bool state_lost = false;  ///< a newer state and newer cells may have been lost
   EntryId lost_end;         ///< if log_lost is set: the latest entry that is known to have existed
   /// The group was removed with a `generation`, so records of earlier generations may still exist. All other fields are
   /// empty. A group that was removed without a generation is not reported at all.
@@ -83,15 +83,15 @@ struct RecoveredGroup {
 
 struct Recovery {
   std::vector<RecoveredGroup> groups;  ///< by group id
-  /// The last batch was written completely but is damaged, so it may have been confirmed. Replicas must ask the other
-  /// members. Every recovery reports this again until tail_settled().
+  /// The last batch was written completely but is damaged, so it may have been confirmed. Replicas must check with the
+  /// other members. Every recovery reports this again until tail_settled().
   bool uncertain_tail = false;
   std::uint64_t frames = 0;
-  std::uint64_t torn_bytes = 0;  ///< cut from the end of the log: an incomplete last frame
+  std::uint64_t torn_bytes = 0;  ///< truncated from the end of the log: an incomplete last frame
   /// Damage below the durable end, as text for log lines: file, offset, what is wrong. The damaged groups are marked
   /// too.
   std::vector<std::string> damage;
-  /// True if an earlier run of this node has repaired `damage`, so no group lacks anything that it needs.
+  /// True if an earlier run of this node has repaired `damage`, so no group is missing data.
   bool damage_is_repaired = false;
   /// Some frames could not be read. So a group that is missing in `groups` may have been lost completely.
   bool lost_frames = false;
@@ -101,20 +101,20 @@ struct LogOptions {
   std::uint64_t segment_bytes = 64ULL << 20;
   std::uint32_t spare_segments = 1;            ///< number of spare segments that are prepared in advance
   std::uint32_t kept_segments = 4;             ///< maximum number of spares kept for reuse; others are deleted
-  std::uint64_t kept_bytes = 256ULL << 20;     ///< maximum size of all spares; spare_segments + 1 may always stay
+  std::uint64_t kept_bytes = 256ULL << 20;     ///< maximum size of all spares; spare_segments + 1 are always allowed
   std::uint64_t max_batch_bytes = 8ULL << 20;  ///< limits one write; further frames wait for the next
   std::uint64_t cache_bytes = 64ULL << 20;     ///< payloads kept in memory; older ones are read from the segments
   /// Recovery returns all payloads of this kind. It returns other payloads only as far as they fit into the cache,
   /// because the log may be larger than memory. If not set, recovery returns all payloads.
   std::optional<std::uint8_t> recovered_kind;
-  /// With at least this many live segments, the log moves the last few records of the oldest segment to its end. If
-  /// that segment is almost empty, the log starts one segment earlier.
+  /// With at least this many live segments, the log moves the few remaining live records of the oldest segment to the
+  /// tail. If that segment is almost empty, the threshold is one segment lower.
   std::uint32_t rewrite_from_segments = 4;
   /// After this idle time the log writes a mark: an empty batch, which proves to recovery that the last batch was
   /// durable.
   Duration idle_mark_after = std::chrono::milliseconds(200);
-  /// Open a log that is damaged below its durable end, because replicas can be repaired from other members. If false,
-  /// opening fails.
+  /// Whether to open a log that is damaged below its durable end, so that its replicas can be repaired from other
+  /// members. If false, opening fails.
   bool open_damaged = true;
 };
 
@@ -154,12 +154,12 @@ class Log {
   virtual void set_events(LogEvents* events) = 0;
 
   /// Adds one frame. It is written at the end of this loop iteration or, while a sync runs, in the next batch. A frame
-  /// that removes a group ends all fetches of that group; their callbacks run in the next loop iteration. The log moves
-  /// the content out of the operations, but the caller keeps the vector's memory.
+  /// that removes a group cancels all fetches of that group; their callbacks run in the next loop iteration. The log
+  /// moves the content out of the operations, but the caller keeps the vector's memory.
   virtual void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) = 0;
 
-  /// Later frames are not written together with the frame that has this number (see added_frames()). So an uncertain
-  /// tail that has one of them does not have that frame.
+  /// Ends the batch that contains frame number `frame` (see added_frames()). So an uncertain tail that contains a later
+  /// frame cannot contain this one.
   virtual void end_batch_of(std::uint64_t frame) = 0;
 
   /// The last state of the group, durable or not; empty if there is none.
@@ -178,25 +178,25 @@ class Log {
                                     std::vector<LogEntry>& out) const = 0;
   /// Reads entries from `first` on (at most `max_bytes`) back into memory, then calls `done` on the loop.
   virtual void fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes, Callback<Status> done) = 0;
-  /// Ends all fetches of the group. Their callbacks run in the next loop iteration.
+  /// Cancels all fetches of the group. Their callbacks run in the next loop iteration.
   virtual void end_fetches(GroupId group) = 0;
 
   /// True if the log has this entry, and `payload` has the recorded size and checksum.
   [[nodiscard]] virtual bool is_payload_of(GroupId group, EntryId id, ByteView payload) const = 0;
 
-  /// Slowly reads all payloads on disk again and compares their checksums, then calls `done` on the loop.
-  /// ErrorCode::corrupt names the damaged place. Only one call at a time.
+  /// Slowly rereads all payloads on disk and verifies their checksums, then calls `done` on the loop. An
+  /// ErrorCode::corrupt error says where the damage is. Only one call at a time.
   virtual void verify(Callback<Status> done) = 0;
 
   /// Call it when every replica has resolved the uncertain tail with the other members. Later recoveries do not report
   /// the tail again.
   virtual void tail_settled() = 0;
-  /// The losses that recovery reported are recorded in the log, so the damaged segments may be deleted. Until this call
-  /// every segment from the first damaged one on stays unchanged: after a crash the next recovery must find the same
-  /// damage.
+  /// Call it once the losses that recovery reported are recorded in the log, so that the damaged segments may be
+  /// deleted. Until then all segments from the first damaged one on are kept, because recovery after a crash must find
+  /// the same damage.
   virtual void damage_recorded() = 0;
 
-  /// Number of all frames, including those that recovery read. The first durable_frames() of them are durable.
+  /// The total number of frames, including those that recovery read. The first durable_frames() of them are durable.
   [[nodiscard]] virtual std::uint64_t added_frames() const = 0;
   [[nodiscard]] virtual std::uint64_t durable_frames() const = 0;
   /// Bytes queued but not durable. The host refuses proposals above a limit.

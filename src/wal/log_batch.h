@@ -56,7 +56,7 @@ class LogBatch {
   [[nodiscard]] const std::vector<PutRef>& puts() const { return puts_; }
   [[nodiscard]] std::uint64_t last_serial() const { return frames_.empty() ? 0 : frames_.back().serial; }
 
-  // After place():
+  // Valid only after place():
   [[nodiscard]] std::span<const ByteView> parts() const { return parts_; }
   [[nodiscard]] std::uint64_t start() const { return start_; }
   /// Where the next batch begins: directly after the end frame. It overwrites the terminator.

@@ -21,9 +21,9 @@
 namespace quorate::wal {
 namespace {
 
-constexpr std::size_t kAllUpTo = 10;    // up to so many choices, every combination of a crash is checked
+constexpr std::size_t kAllUpTo = 10;    // with up to this many choices, all combinations are checked
 constexpr std::size_t kFewUpTo = 4;     // the same for crashes in the middle of a recovery
-constexpr std::size_t kViolations = 3;  // stop after so many
+constexpr std::size_t kViolations = 3;  // stop after this many
 
 using Groups = std::map<GroupId, GroupModel>;
 
@@ -43,16 +43,16 @@ struct Moment {
 
 struct Counts {
   std::uint64_t moments = 0;
-  std::uint64_t states = 0;       ///< different ones
+  std::uint64_t states = 0;       ///< distinct states
   std::uint64_t torn = 0;         ///< recovery cut an incomplete tail
   std::uint64_t uncertain = 0;    ///< recovery could not tell whether the tail was confirmed
   std::uint64_t in_recovery = 0;  ///< states of crashes in the middle of a recovery
 };
 
 /// Recovers from crash states and collects the violations.
-class Examiner {
+class Checker {
  public:
-  Examiner(const LogOptions& options, const std::map<GroupId, LogNode::History>& histories, std::uint64_t seed)
+  Checker(const LogOptions& options, const std::map<GroupId, LogNode::History>& histories, std::uint64_t seed)
       : options_(options), histories_(histories), random_(seed) {}
 
   /// Checks all states of all moments. For each `every`-th state it also checks crashes during the recovery.
@@ -65,7 +65,7 @@ class Examiner {
           examine_state(disk, counts.states % every == 0);
         }
       });
-      // A killed process leaves the page cache. The next process must make its data durable before it uses them.
+      // The page cache survives a killed process. The next process must make that data durable before using it.
       examine_state(moment.disk, counts.moments % 8 == 0);
       if (violations.size() >= kViolations) {
         return;
@@ -123,7 +123,8 @@ class Examiner {
     });
   }
 
-  std::optional<Outcome> recover(const fakes::TestDisk& disk, std::vector<fakes::TestDisk>* steps, fakes::TestDisk* after) {
+  std::optional<Outcome> recover(const fakes::TestDisk& disk, std::vector<fakes::TestDisk>* steps,
+                                 fakes::TestDisk* after) {
     LogNode node(options_);
     node.disk = disk;
     if (steps != nullptr) {
@@ -269,8 +270,9 @@ LogOptions tiny_log() {
   return {.segment_bytes = 8U << 10, .spare_segments = 1, .cache_bytes = 1U << 10, .rewrite_from_segments = 3};
 }
 
-/// Everything that a log does, in few writes: batches of several groups, a new segment, moved records of an idle group,
-/// recycled segments, marks, restarts. False if an incarnation did not start. Ends early if the log has failed.
+/// Exercises every feature of the log in a few writes: batches of several groups, a new segment, moved records of an
+/// idle group, recycled segments, marks, restarts. False if an incarnation did not start. Ends early if the log has
+/// failed.
 bool live_a_small_incarnation(Workload& log) {
   log.append(2, {state_op("idle"), cell_op("k", "v")});
   log.append(3, {reset_op(9, 2, 1, "members"), put_op(10, 2, "idle")});
@@ -307,13 +309,13 @@ bool live_a_small_incarnation(Workload& log) {
   return true;
 }
 
-void report(const char* what, const Examiner& examiner) {
-  const Counts& counts = examiner.counts;
+void report(const char* what, const Checker& checker) {
+  const Counts& counts = checker.counts;
   std::printf("%s: %llu moments, %llu crash states (%llu torn, %llu uncertain), %llu in a recovery\n", what,
               static_cast<unsigned long long>(counts.moments), static_cast<unsigned long long>(counts.states),
               static_cast<unsigned long long>(counts.torn), static_cast<unsigned long long>(counts.uncertain),
               static_cast<unsigned long long>(counts.in_recovery));
-  for (const std::string& violation : examiner.violations) {
+  for (const std::string& violation : checker.violations) {
     ADD_FAILURE() << violation;
   }
 }
@@ -324,12 +326,12 @@ TEST(LogCrashStates, EveryCrashStateOfAShortRunRecovers) {  // C-01 C-05 C-10, F
   ASSERT_TRUE(live_a_small_incarnation(log));
   ASSERT_GT(log.node().log->stats().recycled_segments, 0U);
   ASSERT_GT(log.node().log->stats().rewritten_bytes, 0U);
-  Examiner examiner(tiny_log(), log.node().histories, 1);
-  examiner.examine(log.moments(), kAllUpTo, 1U << kAllUpTo, 193);
-  report("a short run", examiner);
-  EXPECT_GT(examiner.counts.states, 2000U);
-  EXPECT_GT(examiner.counts.torn, 500U);
-  EXPECT_GT(examiner.counts.in_recovery, 1000U);
+  Checker checker(tiny_log(), log.node().histories, 1);
+  checker.examine(log.moments(), kAllUpTo, 1U << kAllUpTo, 193);
+  report("a short run", checker);
+  EXPECT_GT(checker.counts.states, 2000U);
+  EXPECT_GT(checker.counts.torn, 500U);
+  EXPECT_GT(checker.counts.in_recovery, 1000U);
 }
 
 /// The entries of an idle group are moved in several frames, with a crash at every moment between them.
@@ -347,10 +349,10 @@ TEST(LogCrashStates, CrashesWhileAGroupIsMovedLoseNothing) {
   log.settle();
   ASSERT_GT(log.node().log->stats().recycled_segments, 0U);
   ASSERT_GT(log.node().log->stats().rewritten_bytes, 800U);
-  Examiner examiner(tiny_log(), log.node().histories, 1);
-  examiner.examine(log.moments(), 6, 24, 97);
-  report("a moved group", examiner);
-  EXPECT_GT(examiner.counts.states, 300U);
+  Checker checker(tiny_log(), log.node().histories, 1);
+  checker.examine(log.moments(), 6, 24, 97);
+  report("a moved group", checker);
+  EXPECT_GT(checker.counts.states, 300U);
 }
 
 TEST(LogCrashStates, SampledCrashStatesOfLongerRunsRecover) {  // F-D1 F-D2 F-D3, F-P4, I-51 I-52
@@ -373,10 +375,10 @@ TEST(LogCrashStates, SampledCrashStatesOfLongerRunsRecover) {  // F-D1 F-D2 F-D3
         ASSERT_TRUE(log.restart());
       }
     }
-    Examiner examiner(options, log.node().histories, seed);
-    examiner.examine(log.moments(), 3, 6, 97);
-    report("a longer run", examiner);
-    EXPECT_GT(examiner.counts.states, 300U);
+    Checker checker(options, log.node().histories, seed);
+    checker.examine(log.moments(), 3, 6, 97);
+    report("a longer run", checker);
+    EXPECT_GT(checker.counts.states, 300U);
   }
 }
 
@@ -388,9 +390,9 @@ std::size_t violations_with_a_liar(bool names, bool writes) {
   if (!log.start() || !live_a_small_incarnation(log)) {
     return 0;
   }
-  Examiner examiner(tiny_log(), log.node().histories, 1);
-  examiner.examine(log.moments(), 4, 16, 1000);
-  return examiner.violations.size();
+  Checker checker(tiny_log(), log.node().histories, 1);
+  checker.examine(log.moments(), 4, 16, 1000);
+  return checker.violations.size();
 }
 
 TEST(LogCrashStates, ADiskWhoseSyncsDoNothingIsFound) {  // proves that the test can fail
@@ -415,9 +417,9 @@ AfterFailure fail_one_call(const fakes::TestFailure& failure) {
   }
   node.failure_to_come = {};
   log.end();
-  Examiner examiner(tiny_log(), node.histories, failure.at);
-  examiner.examine({log.moments().back()}, 6, 12, 50);
-  for (const std::string& violation : examiner.violations) {
+  Checker checker(tiny_log(), node.histories, failure.at);
+  checker.examine({log.moments().back()}, 6, 12, 50);
+  for (const std::string& violation : checker.violations) {
     ADD_FAILURE() << violation;
   }
   if (!reached) {

@@ -14,7 +14,7 @@
 namespace quorate::wal {
 namespace {
 
-/// The parts of an unsynced write that survive, in the ways in which disks fail.
+/// Chooses the parts of an unsynced write that survive, following the ways in which disks fail.
 fakes::TestDisk::Ranges random_survivors(const fakes::TestDisk::Write& write, std::mt19937_64& random) {
   const std::size_t size = write.bytes.size();
   switch (random() % 5) {

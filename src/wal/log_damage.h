@@ -1,12 +1,12 @@
 #pragma once
-// Decides what recovery can trust of each group when parts of the log cannot be read.
+// Decides which data of each group recovery can trust when parts of the log are unreadable.
 //
 // A damaged payload affects one known entry. A frame with a damaged head or description is worse: it may have changed
 // any group. It may have replaced or removed earlier records, or added entries that no later frame mentions. So a
 // group's log is trusted only if a later frame emptied it (reset_to).
 // Invariants:
 // 1. Recovery returns the last content of a group, or marks the group as lost.
-// 2. A group that was written again after the damage is complete, so a repaired log stays repaired.
+// 2. A group that was completely rewritten after the damage is complete, so a repaired log stays repaired.
 // Owned by recovery.
 
 #include <algorithm>
@@ -21,12 +21,12 @@ namespace quorate::wal {
 
 class LogDamage {
  public:
-  /// Adds a line for the operator: what is wrong, and where.
+  /// Adds a line for the operator: a description of the damage and its location.
   void note(std::uint64_t segment, std::string what) {
     first_segment_ = notes_.empty() ? segment : std::min(first_segment_, segment);
     notes_.push_back(std::move(what));
   }
-  /// Frames of unknown groups were lost here. `next_serial`: the serial of the next readable frame.
+  /// Records that frames of unknown groups were lost. `next_serial`: the serial of the next readable frame.
   void on_lost(std::uint64_t next_serial) { serial_after_loss_ = next_serial; }
 
   [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }

@@ -1,9 +1,9 @@
 #pragma once
-// The bytes of a log segment: header, frames, batches. docs/internals/formats/log.md describes each of them.
+// The on-disk format of a log segment: header, frames, batches. docs/internals/formats/log.md describes each of them.
 //
 // Invariants:
 // 1. A frame's checksum includes log, segment and offset, so it is valid in one place only.
-// 2. Each payload has its own checksum in the frame's description. No byte is summed twice.
+// 2. Each payload has its own checksum in the frame's description. No byte is checksummed twice.
 // 3. A batch begins where the previous one ends, and is written only after that one is durable. So `batch_start` in a
 //    frame tells what was durable when it was written.
 // 4. Every batch ends with an end frame. Damage before a readable end frame is therefore not an incomplete write.
@@ -30,11 +30,11 @@ inline constexpr std::uint64_t kHeaderSecondCopyAt = 2048;
 /// Identifies a segment. Durable before the segment's first frame is written.
 struct SegmentHeader {
   std::uint64_t log_id = 0;           ///< random, the same in all segments of a log
-  std::uint64_t sequence = 0;         ///< 1, 2, 3, ... in the order of use; never used again
-  std::uint64_t first_live = 0;       ///< segments below it were not needed any more when this was written
+  std::uint64_t sequence = 0;         ///< 1, 2, 3, ... in the order of use; never reused
+  std::uint64_t first_live = 0;       ///< earlier segments were obsolete when this header was written
   std::uint64_t capacity = 0;         ///< size of the file when it was created; a shorter file is damaged
-  std::uint64_t previous_cut_at = 0;  ///< not 0: recovery has cut the previous segment at this offset
-  bool uncertain_tail = false;        ///< the part that was cut may have been confirmed
+  std::uint64_t previous_cut_at = 0;  ///< if not 0, recovery truncated the previous segment at this offset
+  bool uncertain_tail = false;        ///< the truncated part may have been confirmed
   friend bool operator==(const SegmentHeader&, const SegmentHeader&) = default;
 };
 
@@ -58,9 +58,9 @@ enum class FrameKind : std::uint8_t {
 
 inline constexpr std::size_t kFrameHeadBytes = 16;
 inline constexpr std::size_t kTerminatorBytes = 8;  ///< zeros after a batch; no frame begins with them
-/// Room for an end frame and its terminator.
+/// Space for an end frame and its terminator.
 inline constexpr std::size_t kEndRoom = kFrameHeadBytes + 16 + kTerminatorBytes;
-/// Upper limit for frames and batches, whatever the options say.
+/// Hard limit on the size of frames and batches, regardless of the options.
 inline constexpr std::uint64_t kMaxFrameBytes = 1ULL << 30;
 
 /// The fixed part of a frame. Its description (`meta`) follows, then the payloads.
@@ -80,7 +80,7 @@ void seal_frame(std::string& bytes, std::size_t head_at, FrameHead head, const S
 
 /// The contents of an end frame.
 struct EndFrame {
-  std::uint64_t first_live = 0;  ///< segments below it are not needed once this frame is durable
+  std::uint64_t first_live = 0;  ///< earlier segments are obsolete once this frame is durable
   bool uncertain_tail = false;   ///< an uncertain tail was found, and is not settled yet
 };
 

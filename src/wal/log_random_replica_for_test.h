@@ -1,6 +1,6 @@
 #pragma once
 // Appends random but legal operations of a replica to a log: entries, rewritten tails, discards, resets, states, cells,
-// and, if asked to, the group's removal and a new beginning.
+// and, optionally, the group's removal and re-creation.
 //
 // The same seed appends the same operations. For the log's tests only.
 

@@ -20,7 +20,7 @@ constexpr std::uint64_t kFirstSegmentBytes = 4U << 20;
 /// frame would show that the log continues there.
 constexpr std::uint64_t kFirstFrameBytes = 1U << 20;
 constexpr std::string_view kAdvice =
-    ". This node must not go on with it: remove its data directory and let it rejoin as a new member, or restore the "
+    ". This node must not use it: remove its data directory and let it rejoin as a new member, or restore the "
     "directory from a copy taken while it was stopped.";
 
 std::unexpected<Error> damaged(const std::string& path, std::uint64_t offset, const std::string& what) {
@@ -137,11 +137,11 @@ class LogRecovery {
   [[nodiscard]] Status choose_segments();
   [[nodiscard]] Status replay_segments();
   [[nodiscard]] Status handle_scan_end(std::uint64_t sequence, const ScanEnd& end);
-  [[nodiscard]] Result<bool> goes_on_behind(std::uint64_t sequence);
+  [[nodiscard]] Result<bool> continues_after(std::uint64_t sequence);
   [[nodiscard]] Status check_log_ends(std::uint64_t sequence);
   [[nodiscard]] Status make_durable(SegmentFile& segment, ByteView bytes, const ScanEnd& end);
   [[nodiscard]] Status continue_tail();
-  [[nodiscard]] Status start_behind_cut(std::uint64_t cut_at);
+  [[nodiscard]] Status start_after_cut(std::uint64_t cut_at);
   void note_missing_entries();
   [[nodiscard]] Result<std::string> read_whole(SegmentFile& segment) {
     return segment.file->read(0, static_cast<std::size_t>(segment.size));
@@ -163,7 +163,7 @@ class LogRecovery {
   Replay replay_;
 
   std::map<std::uint64_t, SegmentFile> by_sequence_;  ///< files with a readable header
-  std::vector<SegmentFile> unused_;                   ///< files without a readable header, or not needed any more
+  std::vector<SegmentFile> unused_;                   ///< files without a readable header, or obsolete
   std::uint64_t log_id_ = 0;
   std::uint64_t start_ = 0;  ///< the first segment that is read
   std::uint64_t tail_ = 0;   ///< the segment in which the log ends
@@ -244,7 +244,7 @@ Status LogRecovery::sort_in(SegmentFile segment) {
 }
 
 /// Two files claim to be the same segment. That is harmless if one of them was only prepared: a later start may have
-/// prepared another file for the same segment. `kept` stays in the table.
+/// prepared another file for the same segment. The chosen file is left in `kept`.
 Status LogRecovery::choose_one(SegmentFile& kept, SegmentFile other) {
   const SegmentIdentity identity{log_id_, other.header.sequence};
   const Result<std::string> kept_bytes = read_whole(kept);
@@ -290,7 +290,7 @@ Status LogRecovery::create(env::Entropy& entropy) {
   return {};
 }
 
-/// Reads the newest segments without a gap, beginning with the first that their headers say is needed.
+/// Selects the segments to replay: the newest run without a gap, starting at the first that the headers mark as live.
 Status LogRecovery::choose_segments() {
   for (const auto& [sequence, segment] : by_sequence_) {
     first_live_ = std::max(first_live_, segment.header.first_live);
@@ -314,16 +314,16 @@ Status LogRecovery::replay_segments() {
     auto& [sequence, segment] = *at;
     const std::string path = segments_.path_of(segment.number);
     if (segment.size < segment.header.capacity) {
-      return damaged(
-          path, segment.size,
-          "the file is shorter than the " + std::to_string(segment.header.capacity) + " bytes that it was made with");
+      return damaged(path, segment.size,
+                     "the file is shorter than the " + std::to_string(segment.header.capacity) +
+                         " bytes that it was created with");
     }
     const Result<std::string> bytes = read_whole(segment);
     if (!bytes.has_value()) {
       return std::unexpected(bytes.error());
     }
     const auto next = std::next(at);
-    const Result<bool> goes_on = goes_on_behind(sequence);
+    const Result<bool> goes_on = continues_after(sequence);
     if (!goes_on.has_value()) {
       return std::unexpected(goes_on.error());
     }
@@ -351,7 +351,7 @@ Status LogRecovery::replay_segments() {
     QUORATE_TRY(handle_scan_end(sequence, end));
     QUORATE_TRY(make_durable(segment, *bytes, end));
   }
-  // If frames were lost, a missing segment is no error: a lost frame may have said that it is not needed.
+  // If frames were lost, a missing segment is not an error: a lost frame may have marked it as obsolete.
   if (first_live_ < start_ && !damage_.lost_frames()) {
     return damaged(directory_, 0, "segment " + std::to_string(start_ - 1) + " is missing or its header is damaged");
   }
@@ -360,7 +360,7 @@ Status LogRecovery::replay_segments() {
 
 /// The content of the segment may exist only in the page cache: the process was killed before its sync, or the sync
 /// failed. After a failed sync the kernel regards the pages as written, and no further sync writes them. So the header
-/// and the last batch are written again. Everything before was durable before the last batch began.
+/// and the last batch are rewritten. Everything before was durable before the last batch began.
 Status LogRecovery::make_durable(SegmentFile& segment, ByteView bytes, const ScanEnd& end) {
   if (!QUORATE_INJECTED_BUG(page_cache_trusted)) {
     QUORATE_TRY(segment.file->write(0, bytes.substr(0, kSegmentHeaderBytes)));
@@ -370,7 +370,7 @@ Status LogRecovery::make_durable(SegmentFile& segment, ByteView bytes, const Sca
   return segment.file->sync();
 }
 
-/// Decides what the end of a segment means, by looking at the later segments.
+/// Interprets the end of a segment's scan, taking the later segments into account.
 Status LogRecovery::handle_scan_end(std::uint64_t sequence, const ScanEnd& end) {
   SegmentFile& segment = by_sequence_.at(sequence);
   const std::string path = segments_.path_of(segment.number);
@@ -402,7 +402,7 @@ Status LogRecovery::handle_scan_end(std::uint64_t sequence, const ScanEnd& end) 
 }
 
 /// True if a later segment was in use. Then the log does not end in this one, even if the rest of it is unreadable.
-Result<bool> LogRecovery::goes_on_behind(std::uint64_t sequence) {
+Result<bool> LogRecovery::continues_after(std::uint64_t sequence) {
   for (auto later = by_sequence_.upper_bound(sequence); later != by_sequence_.end(); ++later) {
     const Result<std::string> bytes = read_beginning(later->second);
     if (!bytes.has_value()) {
@@ -415,7 +415,7 @@ Result<bool> LogRecovery::goes_on_behind(std::uint64_t sequence) {
   return false;
 }
 
-/// The log ends in this segment, unless the next one has lost its header.
+/// Fails if the log actually continues in a next segment whose header was lost.
 Status LogRecovery::check_log_ends(std::uint64_t sequence) {
   for (SegmentFile& segment : unused_) {
     const Result<std::string> bytes = read_beginning(segment);
@@ -436,7 +436,7 @@ Status LogRecovery::continue_tail() {
     if (sequence <= tail_) {
       segments_.adopt_live(std::move(segment));
     } else {
-      // This segment lies after the end of the log. Its header is out of date, and must be written again before use.
+      // This segment lies after the end of the log. Its header is out of date, and must be rewritten before use.
       unused_.insert(unused_.begin(), std::move(segment));
     }
   }
@@ -445,7 +445,7 @@ Status LogRecovery::continue_tail() {
   }
   recovery_.torn_bytes = tail_end_.torn_bytes;
   uncertain_ = uncertain_ || tail_end_.kind == ScanEnd::Kind::uncertain;
-  return start_behind_cut(tail_end_.offset);
+  return start_after_cut(tail_end_.offset);
 }
 
 /// A group may have a gap in its entries although every frame is readable. It is unknown which segment held the missing
@@ -459,7 +459,7 @@ void LogRecovery::note_missing_entries() {
 }
 
 /// Starts the next segment. Its header records where the previous one ends.
-Status LogRecovery::start_behind_cut(std::uint64_t cut_at) {
+Status LogRecovery::start_after_cut(std::uint64_t cut_at) {
   const auto usable = std::ranges::find_if(unused_, [this](const SegmentFile& segment) {
     return segment.size >= options_.segment_bytes || segment.header.sequence == tail_ + 1;
   });

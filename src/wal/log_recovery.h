@@ -2,11 +2,11 @@
 // Opens the log: finds and reads its segments, decides where it ends, and prepares it for appending.
 //
 // Invariants:
-// 1. Recovering twice gives the same result, even after a crash in between. A cut is recorded in the next segment's
-//    header, and nothing in the cut segment is overwritten.
+// 1. Recovering twice gives the same result, even after a crash in between. A truncation (cut) is recorded in the next
+//    segment's header, and nothing in the truncated segment is overwritten.
 // 2. Everything that recovery reports is durable when it returns.
-// 3. Damage that cannot be an incomplete write is reported with segment and offset. LogDamage tells which groups it
-//    affects.
+// 3. Damage that cannot be an incomplete write is reported with segment and offset. LogDamage determines which groups
+//    it affects.
 // If no part of the log can be trusted, the error says what to do. Blocking; runs before the node serves requests.
 
 #include <cstdint>
@@ -24,7 +24,7 @@ namespace quorate::wal {
 
 /// Where appending continues.
 struct LogTail {
-  std::uint64_t first_live = 1;     ///< the oldest segment that is needed, as the last batch says
+  std::uint64_t first_live = 1;     ///< the oldest segment that is needed, according to the last batch
   std::uint64_t kept_from = 1;      ///< the oldest segment that is needed even if that batch is damaged later
   bool uncertain = false;           ///< the uncertain tail is not settled yet
   std::uint64_t first_damaged = 0;  ///< the oldest damaged segment; 0: none

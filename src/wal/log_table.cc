@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kEntryOverhead = 16;  // approximate size of an entry in the log without its payload
 constexpr std::size_t kBaseOverhead = 24;
-constexpr std::size_t kLargestFetch = 4U << 20;  // limit for one read, with its gaps
+constexpr std::size_t kLargestFetch = 4U << 20;  // limit for one read, including gaps
 
 std::size_t live_bytes(const EntrySlot& slot) { return slot.size + kEntryOverhead; }
 
@@ -112,8 +112,8 @@ void LogTable::set_base(Group& group, const LogOp& op, std::uint64_t serial) {
   set_record(group.base, op.blob, kBaseOverhead, serial);
 }
 
-/// Entries that are very far apart are never needed together, so the lower ones are dropped. Recovery can meet such
-/// entries in two cases. A lost frame had emptied the log between them, or the older entry was moved and a later frame
+/// Entries that are very far apart are never needed together, so the lower ones are dropped. Recovery encounters such
+/// entries in two cases: a lost frame emptied the log between them, or the older entry was moved and a later frame
 /// discards it.
 void LogTable::put(GroupId id, Group& group, LogEntry& entry, std::uint64_t serial, std::uint32_t checksum) {
   if (group.entries.is_far_above(entry.id.index)) {
@@ -373,8 +373,8 @@ std::optional<RewritePlan> LogTable::plan_rewrite(std::pair<GroupId, LogIndex> f
   return std::nullopt;
 }
 
-/// The group's first plan contains all its records except entries and cells. A crash between two plans does no harm:
-/// the old segment stays until all its records are written again.
+/// The group's first plan contains all its records except entries and cells. A crash between two plans is harmless: the
+/// old segment stays until all its records are rewritten.
 RewritePlan LogTable::plan_group(GroupId id, const Group& group, LogIndex from, std::uint64_t serial,
                                  std::uint64_t max_bytes) {
   using Kind = LogOp::Kind;

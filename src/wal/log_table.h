@@ -1,5 +1,5 @@
 #pragma once
-// The content of the log for every group, in memory. Recovery rebuilds the same table that appending has built.
+// The in-memory index of the log's content for every group. Recovery rebuilds the same table that appending built.
 //
 // Invariants:
 // 1. Applying all frames of the log in order gives this table.
@@ -41,8 +41,7 @@ struct FetchPlan {
   bool damaged = false;     ///< nothing to read: the first entry's payload is known to be damaged
 };
 
-/// Records of one group that must be written again at the end of the log. A group with many records needs several
-/// plans.
+/// Records of one group that must be rewritten at the tail of the log. A group with many records needs several plans.
 struct RewritePlan {
   GroupId group;
   std::vector<LogOp> ops;
@@ -59,9 +58,9 @@ class LogTable {
   void apply(GroupId group, std::vector<LogOp>& ops, std::uint64_t serial, std::span<const std::uint32_t> checksums);
   /// Sets the offset of this put's payload in its segment.
   void place(GroupId group, LogIndex index, std::uint64_t serial, std::uint32_t offset);
-  /// This put's payload is damaged: drops it. It is never returned.
+  /// Marks this put's payload as damaged and drops it, so that it is never returned.
   void mark_damaged(GroupId group, LogIndex index, std::uint64_t serial);
-  /// Drops the oldest payloads above the cache's limit, but only of frames up to `durable`.
+  /// Evicts the oldest payloads while the cache is over its limit, but only those of frames up to `durable`.
   void evict(std::uint64_t durable, std::optional<std::uint8_t> kept_kind = std::nullopt);
 
   [[nodiscard]] Generation generation_of(GroupId group) const;
@@ -109,7 +108,7 @@ class LogTable {
   };
   struct Group {
     Record state;
-    Record base;  ///< the caller's bytes of the last discard or reset
+    Record base;  ///< the `blob` of the last discard or reset
     EntryId base_id;
     /// The serial of the last frame that emptied the log, if that is still in effect; else 0.
     std::uint64_t reset_serial = 0;
@@ -125,7 +124,7 @@ class LogTable {
     std::uint64_t serial = 0;
   };
 
-  /// Null if the table has nothing of the group.
+  /// Null if the group is not in the table.
   [[nodiscard]] Group* find(GroupId id) const;
   [[nodiscard]] Group& find_or_add(GroupId id);
   void remove(GroupId id, Generation generation, std::uint64_t serial);
@@ -136,7 +135,7 @@ class LogTable {
   void forget(const EntrySlot& slot);
   void remember(GroupId group, LogIndex index, const EntrySlot& slot);
   [[nodiscard]] EntrySlot* find(GroupId group, LogIndex index, std::uint64_t serial);
-  /// False if the slot is too far away to be read in the same piece, and was not added.
+  /// Adds the slot to the plan. Returns false without adding it if it does not fit in the same read.
   [[nodiscard]] bool add_to(FetchPlan& plan, std::uint64_t& high, LogIndex index, const EntrySlot& slot,
                             std::size_t max_bytes) const;
   [[nodiscard]] static RewritePlan plan_group(GroupId id, const Group& group, LogIndex from, std::uint64_t serial,
@@ -145,7 +144,7 @@ class LogTable {
   Liveness& liveness_;
   const std::uint64_t cache_bytes_;
   std::map<GroupId, Group> groups_;
-  std::unordered_map<std::uint64_t, Group*> by_id_;  ///< the same groups; only for lookups, which each write needs
+  std::unordered_map<std::uint64_t, Group*> by_id_;  ///< index of `groups_` for the lookup in each write
   std::uint64_t groups_with_entries_ = 0;
   std::deque<Cached> cached_;  ///< payloads in memory, oldest first; may also list removed ones
   std::uint64_t cached_bytes_ = 0;

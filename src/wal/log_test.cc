@@ -291,7 +291,7 @@ TEST(Log, SegmentsThatAreReleasedTogetherAreUsedAgain) {
   ASSERT_TRUE(node.open().has_value());
   std::vector<std::string> names;
   for (std::uint64_t round = 1; round <= 10; ++round) {
-    for (std::uint64_t i = 1; i <= 200; ++i) {  // some four segments
+    for (std::uint64_t i = 1; i <= 200; ++i) {  // about four segments
       node.append(1, {put_op((200 * round) + i, 1, std::string(200, 'x'))});
       node.settle();
     }
@@ -310,7 +310,7 @@ TEST(Log, SegmentsThatAreReleasedTogetherAreUsedAgain) {
   }
 }
 
-/// Fills some six segments and releases them. Returns the bytes of the log's files.
+/// Fills about six segments and releases them. Returns the bytes of the log's files.
 std::uint64_t bytes_after_a_release(LogNode& node) {
   const std::string payload(node.options.segment_bytes / 40, 'x');
   std::uint64_t index = node.last_write_seq.value();
@@ -398,7 +398,8 @@ TEST(Log, ALogOfSteadySizeNeedsThreeFiles) {
   node.check_recovered();
 }
 
-/// A member is away, so an idle group keeps a tail that fills most of the oldest segment, and another group goes on.
+/// A member is down, so an idle group keeps a tail that fills most of the oldest segment, while another group keeps
+/// writing.
 TEST(Log, AnIdleGroupWithManyEntriesDoesNotPinTheLog) {
   LogNode node(small_log());
   ASSERT_TRUE(node.open().has_value());
@@ -431,7 +432,7 @@ TEST(Log, AnIdleGroupWithManyEntriesDoesNotPinTheLog) {
   }
 }
 
-/// All entries are needed, so moving them would make no room.
+/// All entries are needed, so moving them would free no space.
 TEST(Log, AFullLogIsNotMoved) {
   LogOptions options = small_log();
   options.segment_bytes = 64U << 10;

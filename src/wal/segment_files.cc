@@ -107,12 +107,11 @@ void SegmentFiles::prepare(std::uint64_t first_live, bool needed) {
 
 /// True if an old segment will probably become free in time to be the next one. A log of steady size frees its oldest
 /// segment soon after it begins a new one. Waiting for that saves creating a file and filling it with zeros. A log with
-/// more segments is growing, so it must prepare its next file at once.
+/// more segments is growing, so it must prepare its next file immediately.
 bool SegmentFiles::expects_spare() const {
   constexpr std::size_t kMinSegments = 3;
   const SegmentFile& active = *live_.back();
-  return live_.size() >= kMinSegments && live_.size() <= options_.rewrite_from_segments &&
-         active.end < active.size / 4;
+  return live_.size() >= kMinSegments && live_.size() <= options_.rewrite_from_segments && active.end < active.size / 4;
 }
 
 void SegmentFiles::write_next_header(std::uint64_t first_live) {

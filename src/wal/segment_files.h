@@ -1,8 +1,8 @@
 #pragma once
 // The files of the log: live segments, the next one, and spares.
 //
-// A file is never renamed: its header says which segment it is. So a change to the next segment needs no sync of the
-// directory.
+// A file is never renamed: its header says which segment it is. So switching to the next segment needs no directory
+// sync.
 // Invariants:
 // 1. The next segment's header is durable before its first frame.
 // 2. A header is written only over a file that no live segment uses.
@@ -32,7 +32,7 @@ struct SegmentFile {
   std::uint64_t size = 0;                   ///< prepared bytes
   SegmentHeader header;                     ///< set for a live segment and for the next one
   std::uint64_t end = kSegmentHeaderBytes;  ///< where the next batch begins
-  std::uint32_t reads = 0;                  ///< running reads: the file must stay open
+  std::uint32_t reads = 0;                  ///< reads in progress; the file must stay open
 };
 
 class SegmentFiles {
@@ -61,12 +61,12 @@ class SegmentFiles {
   [[nodiscard]] bool header_failed() const { return header_failed_; }
 
   /// Prepares the next segment and the spares if they are missing. `first_live` goes into new headers, and must already
-  /// be durable. `needed` means that the log is waiting for the next segment. Without it, the call does not retry after
-  /// a failure (disk full), and creates no file if an old one will probably be free soon.
+  /// be durable. `needed` means that the log is waiting for the next segment. Without `needed`, the call does not retry
+  /// after a failure (disk full), and creates no file if an old one will probably be free soon.
   void prepare(std::uint64_t first_live, bool needed = false);
-  /// The next segment, which must be ready, becomes the active one.
+  /// Activates the next segment, which must be ready.
   void activate_next();
-  /// Makes spares of the segments below `sequence`, which nothing durable needs. Returns their number.
+  /// Recycles the segments below `sequence`, which must be durably obsolete, as spares. Returns how many were released.
   std::size_t release_below(std::uint64_t sequence);
 
  private:
@@ -79,7 +79,7 @@ class SegmentFiles {
   const std::string directory_;
   const LogOptions& options_;
   const Callback<Status> changed_;
-  /// The bytes of the running header write. Declared before the files, whose destructors wait for that write.
+  /// The bytes of the header write in progress. Declared before the files, whose destructors wait for that write.
   std::string header_bytes_;
   ByteView header_part_;
   std::deque<std::unique_ptr<SegmentFile>> live_;  ///< oldest first; the last is active

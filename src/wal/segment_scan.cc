@@ -114,7 +114,7 @@ class Scan {
     const FrameHead head = read_frame_head(segment_.substr(end_.offset));
     const ByteView bytes = segment_.substr(end_.offset, head.size);
     std::optional<Frame> frame = decode_frame(bytes, &end_.unknown);
-    if (!frame.has_value() || (head.batch_start != batch_start_ && !behind_gap_)) {
+    if (!frame.has_value() || (head.batch_start != batch_start_ && !after_gap_)) {
       // The checksum is valid, so these bytes were written on purpose, but not by this program.
       end_.kind = ScanEnd::Kind::foreign;
       return false;
@@ -122,7 +122,7 @@ class Scan {
     if (!check_payloads(*frame, bytes) && !is_damage()) {
       return false;
     }
-    behind_gap_ = false;
+    after_gap_ = false;
     batch_start_ = end_.last_batch = head.batch_start;
     visitor_.visit(end_.offset, *frame, bytes);
     end_.offset += head.size;
@@ -145,7 +145,7 @@ class Scan {
     std::uint64_t budget = 16 * segment_.size();
     const std::uint64_t next = std::min(limit, next_valid_head(segment_, identity_, end_.offset + 1, budget));
     visitor_.lost(end_.offset, next, proof_ == 0 ? limit : proof_);
-    behind_gap_ = true;
+    after_gap_ = true;
     if (next < limit || bounds_.cut_at != 0) {
       end_.offset = next;
       return true;
@@ -154,7 +154,8 @@ class Scan {
     return false;
   }
 
-  /// True if these bytes were once written completely, so they are damaged. Otherwise the scan ends, and end_ says how.
+  /// True if the unreadable bytes are damage rather than an incomplete write. Otherwise the scan ends, and end_ says
+  /// how.
   bool is_damage() {
     if (bounds_.cut_at != 0 || bounds_.has_later_frames) {
       return true;
@@ -174,7 +175,7 @@ class Scan {
   ScanEnd end_;
   std::uint64_t batch_start_ = kSegmentHeaderBytes;
   std::uint64_t proof_ = 0;
-  bool behind_gap_ = false;  ///< the start of the present batch is unknown
+  bool after_gap_ = false;  ///< the start of the current batch is unknown
 };
 
 }  // namespace

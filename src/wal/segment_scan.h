@@ -1,11 +1,11 @@
 #pragma once
-// Reads a segment up to the end of its frames, and decides what kind of end that is.
+// Scans a segment up to the end of its frames, and classifies that end.
 //
 // Invariants:
-// 1. The visitor gets the frames in order, and is told of every damaged payload and every damaged gap.
-// 2. Confirmed frames are never taken for an incomplete write, unless their end frame is lost too: see
+// 1. The visitor gets the frames in order, and is notified of every damaged payload and every damaged gap.
+// 2. Confirmed frames are never mistaken for an incomplete write, unless their end frame is lost too: see
 //    docs/internals/formats/log.md, "The end of the log".
-// 3. The work is at most a fixed multiple of the segment's size, whatever the bytes are.
+// 3. The work is linear in the segment's size, for any content.
 // Pure; used by recovery.
 
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace quorate::wal {
 struct ScanEnd {
   enum class Kind : std::uint8_t {
     closed,     ///< after a segment_end frame: the log continues in the next segment
-    cut,        ///< at the offset where an earlier recovery cut the segment
+    cut,        ///< at the offset where an earlier recovery truncated the segment
     clean,      ///< after a complete batch; no later frame of this segment exists
     torn,       ///< the last batch is incomplete, so it was never confirmed
     uncertain,  ///< the last batch was written completely, but is damaged
@@ -34,7 +34,8 @@ struct ScanEnd {
 
 /// Facts about this segment that are known from other segments.
 struct SegmentBounds {
-  std::uint64_t cut_at = 0;  ///< not 0: the next segment's header says that recovery has cut this one here
+  /// If not 0, the offset at which recovery truncated this segment, according to the next segment's header.
+  std::uint64_t cut_at = 0;
   bool has_later_frames = false;  ///< later segments contain frames, so an unreadable end of this one is damage
 };
 
@@ -51,7 +52,7 @@ class FrameVisitor {
 [[nodiscard]] ScanEnd scan_segment(ByteView segment, const SegmentIdentity& identity, const SegmentBounds& bounds,
                                    FrameVisitor& visitor);
 
-/// True if the segment contains a valid frame of its own anywhere.
+/// True if the segment contains a valid frame with this identity at any offset.
 [[nodiscard]] bool holds_frames(ByteView segment, const SegmentIdentity& identity);
 
 }  // namespace quorate::wal

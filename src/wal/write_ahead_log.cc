@@ -77,7 +77,7 @@ void WriteAheadLog::set_events(LogEvents* events) {
 
 void WriteAheadLog::append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) {
   if (failure_.has_value()) {
-    return;  // nothing is confirmed any more
+    return;  // the log has failed
   }
   std::uint64_t bytes = kFrameHeadBytes;
   Generation generation = index_.generation_of(group);
@@ -130,7 +130,7 @@ void WriteAheadLog::end_batch_of(std::uint64_t frame) {
   }
 }
 
-/// Writes into the newest batch which segments are needed after it. Call it before any frame of a later batch is
+/// Records in the newest batch's end frame which segments are still live. Call it before any frame of a later batch is
 /// applied.
 void WriteAheadLog::seal_newest() {
   std::uint64_t needed = std::min(liveness_.first_needed(), pinned_from_);
@@ -147,8 +147,8 @@ void WriteAheadLog::schedule(bool gives_way) {
   }
 }
 
-/// With `gives_way`, this function defers itself once more, so that the iteration's messages leave before the disk
-/// write starts. The followers' disks take longer to reach than the local one (thesis 10.2.1).
+/// With `gives_way`, this function defers itself once more, so that the iteration's messages are sent before the disk
+/// write starts. The followers' disks take longer to reach than the local one (Ongaro's thesis, section 10.2.1).
 void WriteAheadLog::on_iteration_end(std::uint64_t gives_way) {
   if (gives_way != 0) {
     loop_.defer(Callback<>::to<&WriteAheadLog::on_iteration_end>(this, 0));
@@ -225,7 +225,7 @@ void WriteAheadLog::on_written(std::uint64_t, Status status) {
     durable_serial_ = batch->last_serial();
     index_.evict(durable_serial_);
   }
-  // A batch without frames is a mark: it only records what is durable. So it needs no mark of its own.
+  // A batch without frames is a mark: it only records what is durable. So it does not need another mark.
   marked_ = !batch->has_frames() && batch->end().uncertain_tail == uncertain_;
   if (batch->end_kind() == FrameKind::segment_end) {
     segments_.activate_next();
@@ -284,7 +284,7 @@ void WriteAheadLog::on_segments_changed(std::uint64_t, Status status) {
     segments_.prepare(kept_from_, true);
     return;
   }
-  // A full disk is no failure while the active segment has room: another segment may become free in time.
+  // A full disk is not fatal while the active segment has space: another segment may become free in time.
   if (!status.has_value() && (waiting_ || segments_.header_failed())) {
     fail_log(status.error());
   } else if (status.has_value() && waiting_) {
@@ -306,7 +306,7 @@ void WriteAheadLog::note_activity() {
 /// not arm it.
 void WriteAheadLog::on_quiet(std::uint64_t) {
   if (failure_.has_value() || marked_ || writing_ != nullptr || !queue_.empty()) {
-    return;  // the end of the write arms the timer
+    return;  // the write's completion arms the timer
   }
   const Instant due = last_activity_ + options_.idle_mark_after;
   if (clock_.now() < due) {
@@ -391,8 +391,8 @@ void WriteAheadLog::on_fetched(std::uint64_t token, Result<Buffer> bytes) {
     --segment->reads;
   }
   if (fetch.done) {
-    index_.evict(durable_serial_);  // before the new payloads are added, so that they stay
-  }  // without a caller, the payloads are moved at once and need not stay in the cache
+    index_.evict(durable_serial_);  // evict first, so that the new payloads are not evicted
+  }  // an internal fetch needs no eviction, because its payloads are moved immediately
   const Status status = install(fetch, bytes);
   if (fetch.done) {
     fetch.done(status);
@@ -436,7 +436,7 @@ Status WriteAheadLog::check(const FetchPlan& plan, const Result<Buffer>& bytes) 
   return {};
 }
 
-// ---- reading everything again -----------------------------------------------------------------------------------
+// ---- verification -----------------------------------------------------------------------------------------
 
 void WriteAheadLog::verify(Callback<Status> done) {
   QUORATE_ASSERT(!verification_, "the log is verified once at a time");
@@ -476,7 +476,7 @@ void WriteAheadLog::end_verification(const Status& status) {
   done(status);
 }
 
-// ---- segments that are not needed any more ------------------------------------------------------------------
+// ---- recycling segments -----------------------------------------------------------------------------------
 
 /// When a batch replaces a segment's last records, the segment is released only after one more batch is durable.
 /// Otherwise damage to the last batch would destroy the only copy of old records, and recovery could not detect that.
@@ -511,7 +511,7 @@ std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   return oldest->live.bytes <= few ? std::optional(segments.size() - count) : std::nullopt;
 }
 
-/// Writes live records of the oldest segments again, so that idle groups do not keep old segments alive. Each write
+/// Rewrites the live records of the oldest segments, so that idle groups do not keep old segments alive. Each write
 /// moves some of them, until move_budget_ for the active segment is used up.
 void WriteAheadLog::move_old_records() {
   const std::uint64_t at_once = std::max<std::uint64_t>(batch_bytes_ / kMovesPerBatch, 1);

@@ -59,14 +59,14 @@ class WriteAheadLog final : public Log {
   struct Fetch {
     GroupId group;
     FetchPlan plan;
-    Callback<Status> done;  ///< not set if the log fetches for itself
+    Callback<Status> done;  ///< not set for the log's internal fetches
   };
 
   /// Progress of verify().
   struct Verification {
     Callback<Status> done;
     std::pair<GroupId, LogIndex> last_checked;
-    FetchPlan read;  ///< the running read
+    FetchPlan read;  ///< the read in progress
   };
 
   // Verifying.
@@ -93,7 +93,7 @@ class WriteAheadLog final : public Log {
   void note_activity();
   void on_quiet(std::uint64_t);
 
-  // Segments that are not needed any more, or only for a few records.
+  // Recycling segments, and moving old records.
   void release_segments();
   void move_old_records();
   [[nodiscard]] std::optional<std::size_t> oldest_to_empty() const;
@@ -102,7 +102,7 @@ class WriteAheadLog final : public Log {
   void on_unwanted(std::uint64_t, Status) {}
   void on_fetched(std::uint64_t token, Result<Buffer> bytes);
   [[nodiscard]] Status install(const Fetch& fetch, const Result<Buffer>& bytes);
-  /// Checks the checksums of what was read.
+  /// Verifies the checksums of the payloads that were read.
   [[nodiscard]] static Status check(const FetchPlan& plan, const Result<Buffer>& bytes);
 
   env::Loop& loop_;
@@ -120,10 +120,10 @@ class WriteAheadLog final : public Log {
   /// Must be declared after `writing_`: a file's destructor waits for the write that reads from it.
   SegmentFiles segments_;
   bool scheduled_ = false;
-  std::optional<Error> failure_;  ///< set: nothing is written or confirmed after it
+  std::optional<Error> failure_;  ///< once set, nothing is written or confirmed
   bool waiting_ = false;          ///< the queue waits for the next segment
   bool uncertain_ = false;
-  std::uint64_t first_live_ = 1;            ///< the oldest segment that is needed, as the last durable batch says
+  std::uint64_t first_live_ = 1;            ///< the oldest segment that is needed, according to the last durable batch
   std::uint64_t kept_from_ = 1;             ///< the oldest segment that is needed even if that batch is damaged
   std::uint64_t pinned_from_ = kNoSegment;  ///< the first damaged segment, until damage_recorded()
   std::uint64_t durable_serial_ = 0;
@@ -140,10 +140,10 @@ class WriteAheadLog final : public Log {
 
   // Moving old records.
   std::uint64_t move_budget_ = 0;           ///< the bytes that may still be moved into the active segment
-  std::uint64_t moved_ = 0;                 ///< bytes moved since the last write ended
-  std::uint64_t emptied_ = 0;               ///< the segment whose records are moved
+  std::uint64_t moved_ = 0;                 ///< bytes moved since the last write completed
+  std::uint64_t emptied_ = 0;               ///< the segment whose records are being moved
   std::pair<GroupId, LogIndex> move_from_;  ///< the records of that segment before this group and index were moved
-  bool moving_ = false;                     ///< payloads that must be moved are being read
+  bool moving_ = false;                     ///< a fetch of payloads to move is in progress
 };
 
 }  // namespace quorate::wal

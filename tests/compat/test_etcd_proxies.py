@@ -16,7 +16,7 @@ pytestmark = pytest.mark.parametrize("command", ["grpc-proxy", "gateway"])
 def test_the_refusal_names_the_way(tmp_path, command):
     (tmp_path / "etcd").symlink_to(BINARY)
     result = subprocess.run([tmp_path / "etcd", command, "start"], capture_output=True, text=True, timeout=30)
-    assert result.returncode == 1 and f"no `{command}`. etcd's own works in front of Quorate" in result.stderr
+    assert result.returncode == 1 and f"does not implement `{command}`. etcd's version works in front of Quorate" in result.stderr
 
 
 def test_etcds_own_works_in_front_of_quorate(tmp_path, command):

@@ -76,7 +76,7 @@ def test_the_tree_and_its_sessions_go_on(tmp_path):
         converse(server.port, 5)
         fill(client, server.port)
         before, session = everything(client), client.client_id
-        assert "ZooKeeper still runs" in run_import(server.data, f"--data-dir={tmp_path / 'new'}", code=1)
+        assert "ZooKeeper is still running" in run_import(server.data, f"--data-dir={tmp_path / 'new'}", code=1)
         server.kill()
 
         with Cluster(tmp_path / "cluster") as cluster:
@@ -85,7 +85,7 @@ def test_the_tree_and_its_sessions_go_on(tmp_path):
             cluster.nodes[0].extra_flags[0] = f"--zookeeper-listen=127.0.0.1:{server.port}"
             for node in cluster.nodes:
                 said = run_import(server.data, *member_flags(cluster, node), *tree.protocol)
-                assert re.search(r"\d\d nodes, .* digest 0x", said) and "another digest" not in said, said
+                assert re.search(r"\d\d nodes, .* digest 0x", said) and "a different digest" not in said, said
             cluster.start()
             wait_for(lambda: client.connected, 60, "the client has connected again")
             assert client.client_id == session
@@ -165,7 +165,7 @@ def test_sessions_of_server_255_are_refused(tmp_path):
         assert "server.255" in run_import(f"--from=127.0.0.1:{old[0].port}", f"--data-dir={tmp_path / 'new'}", code=1)
         link = Link(old[1].port)
     link.socket.close()
-    assert "1 sessions began on server.255" in run_import(old[1].data, f"--data-dir={tmp_path / 'new'}", code=1)
+    assert "1 sessions were created on server.255" in run_import(old[1].data, f"--data-dir={tmp_path / 'new'}", code=1)
 
 
 def test_a_member_tries_its_directories_before_it_follows(tmp_path):
@@ -191,7 +191,7 @@ def test_snapshots_may_be_compressed_and_logs_elsewhere(tmp_path, method):
     assert "--zookeeper-log-dir" in run_import(server.data, f"--data-dir={tmp_path / 'new'}", code=1)
     (logs / "version-2" / "log.1").unlink()  # so a snapshot is needed
     said = run_import(server.data, f"--zookeeper-log-dir={logs}", f"--data-dir={tmp_path / 'new'}")
-    assert "another digest" not in said
+    assert "a different digest" not in said
     assert digest_in(run_import(f"--zookeeper-config={server.config}")) == digest_in(said)
     for snapshot in (server.data / "version-2").glob(f"snapshot.*.{method}"):
         snapshot.write_bytes(snapshot.read_bytes()[:50_000])
@@ -233,7 +233,7 @@ def test_damaged_and_incomplete_logs_are_refused(tmp_path):
     said = run_import(server.data, f"--data-dir={tmp_path / 'new'}", code=1)
     assert f"'{logs[2]}': offset 16: transactions are missing" in said, said
     shutil.rmtree(files)
-    assert "has no snapshot of ZooKeeper" in run_import(server.data, f"--data-dir={tmp_path / 'new'}", code=1)
+    assert "has no ZooKeeper snapshot" in run_import(server.data, f"--data-dir={tmp_path / 'new'}", code=1)
     assert not (tmp_path / "new").exists()
 
 
@@ -254,7 +254,7 @@ def test_zookeeper_starts_from_an_exported_tree(tmp_path):
         done = subprocess.run([BINARY, "export", "zookeeper", *(node.data_dir for node in cluster.nodes), f"--to={server.data}"],
                               capture_output=True, text=True, timeout=60)
         assert done.returncode == 0, done.stderr
-        assert re.search(r"time to live: \d+. Start all servers of ZooKeeper with extendedTypesEnabled=true", done.stderr)
+        assert re.search(r"with a TTL: \d+. Start all ZooKeeper servers with extendedTypesEnabled=true", done.stderr)
     with running(server), connected(server.port) as client:
         assert everything(client) == before
         client.create("/kept/more", b"x")
@@ -301,7 +301,7 @@ def test_a_new_cluster_begins_with_an_exported_tree(tmp_path):
             fill(client, tree.ports[0])
             client.delete("/kept/alive")
             before = everything(client)
-        assert "not the 11 nodes of ZooKeeper's tree" in save_keys()
+        assert "not the 11 nodes of the ZooKeeper tree" in save_keys()
         [node] = cluster.nodes
         node.stop()
         exported = subprocess.run([BINARY, "export", "zookeeper", node.data_dir, f"--to={tmp_path / 'backup'}"],
@@ -312,7 +312,7 @@ def test_a_new_cluster_begins_with_an_exported_tree(tmp_path):
         words = [tmp_path / "backup", *member_flags(cluster, node), *tree.protocol]
         epoch = tmp_path / "backup" / "version-2" / "currentEpoch"
         epoch.write_text("1")
-        assert "has no log of ZooKeeper" in run_import(*words, code=1), "a server wrote here: its log is elsewhere"
+        assert "has no ZooKeeper log" in run_import(*words, code=1), "a server wrote here: its log is elsewhere"
         epoch.unlink()
         said = run_import(*words)
         assert digest_in(said) == digest_in(exported)

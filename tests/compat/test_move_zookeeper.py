@@ -82,7 +82,7 @@ def pause_old_follower(old, servers):
     follower = next(server for server in reversed(old) if "Mode: follower" in server.ask("srvr"))
     follower.process.send_signal(signal.SIGSTOP)
     try:
-        assert f"127.0.0.1:{follower.port} runs but does not answer" in take_over(servers, code=1)
+        assert f"127.0.0.1:{follower.port} is running but does not respond" in take_over(servers, code=1)
     finally:
         follower.process.send_signal(signal.SIGCONT)
 
@@ -118,7 +118,7 @@ def test_an_ensemble_is_taken_over_under_load(tmp_path, capsys):
             lose_old_leader(old, writers)
             direct = KazooClient(f"127.0.0.1:{old[0].port}")
             direct.start(timeout=60)
-            assert f"1 clients are still connected to 127.0.0.1:{old[0].port} itself" in take_over(servers, code=1)
+            assert f"1 clients are still connected to 127.0.0.1:{old[0].port} directly" in take_over(servers, code=1)
             stop_halfway(direct, writers)
             direct.stop()
             direct.close()

@@ -213,7 +213,7 @@ def test_an_etcd_that_was_started_by_mistake_does_not_replace_the_data(node, sta
     make_bad(node)
     start_etcd(node.data_dir, free_ports(1)[0], *FAST_ETCD)
     start_etcd.kill()
-    run_advice(r"To keep Quorate's data, run: (.*)\. To take", refusal(node))
+    run_advice(r"To keep Quorate's data, run: (.*)\. To import", refusal(node))
     node.cluster.start()
     assert value(node) == b"bad"
 

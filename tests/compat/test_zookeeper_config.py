@@ -69,7 +69,7 @@ def test_three_files_make_a_cluster(tmp_path, start):
     settings = ask(third.port, "conf")
     assert "\nserverId=3\ninitLimit=10\nsyncLimit=5\nelectionAlg=3\n" in settings
     assert all(f"\n{line}:participant\n" in settings for line in lines.split()), settings
-    assert first.log().count("settings of ZooKeeper without effect here") == 1 and "initLimit, syncLimit" in first.log()
+    assert first.log().count("ignoring ZooKeeper settings that have no effect") == 1 and "initLimit, syncLimit" in first.log()
 
     with contextlib.ExitStack() as links:
         for _ in range(3):
@@ -304,7 +304,7 @@ def test_our_commands_reach_the_socket_of_a_server(tmp_path, start):
         shutil.rmtree(folder)
     long = Server(tmp_path / ("x" * 100), free_ports(1)[0], "")
     start(long)
-    assert "etcd's API is off, because the path of its socket is too long" in long.log()
+    assert "the etcd API is disabled because its socket path is too long" in long.log()
 
 
 def key_stores(folder, authority, kind):
@@ -709,7 +709,7 @@ def test_a_new_server_takes_over_a_weight(tmp_path, start):
     def finds_removed_voter():
         """None if the doctor could not examine the cluster."""
         done = subprocess.run([BINARY, "doctor", f"--endpoints={etcd}"], capture_output=True, text=True, timeout=60)
-        finding = "was removed, and still votes for ZooKeeper's tree: weight 1 in group 0"
+        finding = "was removed, but still votes for the ZooKeeper tree: weight 1 in group 0"
         return finding in done.stdout if done.returncode in (0, 1) else None
     wait_for(lambda: "ready to serve" in servers[2].log(), 60, "the members know the third one's name")
     weights = {"server.1": "weight 2 in group 0", "server.2": "weight 1 in group 0"}

@@ -1,8 +1,8 @@
-// Hostile bytes on the client port: HTTP/1.1, HTTP/2 and gRPC, complete, truncated and slow. The server must not crash
-// or exceed its memory limits, and must still serve a normal client on another connection.
+// Malicious input on the client port: HTTP/1.1, HTTP/2 and gRPC, complete, truncated and slow. The server must not
+// crash or exceed its memory limits, and must still serve a normal client on another connection.
 //
 // Input: mode, chunk size, then bytes. Mode bit 0: the bytes become frames with valid lengths after a preface; else
-// they are sent as they are. Bit 1: waiting calls of the handler are answered in between.
+// they are sent as they are. Bit 1: the handler completes pending calls between chunks.
 #include <cstddef>
 #include <cstdint>
 #include <string>

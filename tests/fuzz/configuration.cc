@@ -1,4 +1,4 @@
-// Reads any text as zoo.cfg with the flags of the JVM, as a JAAS file, as java.env, and as the values of our own flags.
+// Parses arbitrary text as zoo.cfg with JVM flags, as a JAAS file, as java.env, and as the values of Quorate's flags.
 
 #include <netdb.h>
 
@@ -13,7 +13,7 @@
 #include "zookeeper/config/jaas_config.h"
 #include "zookeeper/config/shell_script.h"
 
-/// No name server is asked for the names that the fuzzer invents.
+/// Prevents DNS lookups for the names that the fuzzer invents.
 extern "C" int getaddrinfo(const char*, const char*, const addrinfo*, addrinfo**) { return EAI_NONAME; }
 
 namespace quorate::fuzz::configuration {
@@ -26,7 +26,7 @@ void run(ByteView input) {
   ServerOptions options;
   zookeeper::ZookeeperSettings settings;
   (void)zookeeper::apply_zookeeper_config(write_file("zoo.cfg", text(input) + "\n\ndataDir=" + data_dir), input,
-                               {options, settings});
+                                          {options, settings});
   (void)zookeeper::parse_jaas_config(input, "Server");
   (void)zookeeper::run_assignments(input, {}, [](const std::string& name) { return std::optional(name); });
   (void)parse_duration(input);

@@ -1,7 +1,7 @@
-// Reads any bytes as a key store, as a token, and as the response of a login with SASL.
+// Parses arbitrary bytes as a key store, as a token, and as a SASL response.
 //
 // Input: parts. The target also signs the first part as a JKS file, and the first two as a JSON Web Token, because
-// nothing is parsed before such a check.
+// nothing is parsed until the signature is verified.
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -40,7 +40,7 @@ std::string signed_token(ByteView header, ByteView claims) {
   return content + "." + base64_url(signature);
 }
 
-/// With the empty password.
+/// Signs with the empty password.
 std::string signed_key_store(ByteView content) {
   std::string summed = "Mighty Aphrodite" + text(content);
   std::string sum(SHA_DIGEST_LENGTH, '\0');
@@ -51,8 +51,7 @@ std::string signed_key_store(ByteView content) {
 void run(ByteView input) {
   static const fakes::TestLoop clock;
   static const auto jwt =
-      etcd::Jwt::open({.is_jwt = true, .method = "HS256", .private_key = write_file("secret", kSecret)}, clock)
-          .value();
+      etcd::Jwt::open({.is_jwt = true, .method = "HS256", .private_key = write_file("secret", kSecret)}, clock).value();
   (void)jwt->verify(input);
   if (const std::vector<Buffer> parts = split(input); parts.size() == 2) {
     (void)jwt->verify(signed_token(parts[0].view(), parts[1].view()));
@@ -67,7 +66,7 @@ void run(ByteView input) {
   (void)login.respond(input, users);
 }
 
-/// One authority, and one key that cannot be decrypted.
+/// One CA certificate, and one key that cannot be decrypted.
 std::string key_store() {
   const tls::KeyAndCertificate made = tls::make_certificate({.common_name = "a"}).value();
   std::string der(static_cast<std::size_t>(i2d_X509(made.certificate.get(), nullptr)), '\0');

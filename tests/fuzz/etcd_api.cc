@@ -1,5 +1,5 @@
-// Hostile messages to etcd's API. Any message to any method gets an answer or an error, and leaves nothing behind when
-// the client goes. Input: the method, then messages, each after its length in one byte.
+// Malicious messages to the etcd API. Any message to any method gets a response or an error, and nothing leaks when the
+// client disconnects. Input: the method, then messages, each with a one-byte length prefix.
 #include <cstddef>
 #include <cstdint>
 #include <string>

@@ -1,14 +1,14 @@
-// Imports any bytes as etcd's database, which is also the format of backups, and as a file of its log.
+// Imports arbitrary bytes as an etcd database (which is also the backup format), and as an etcd WAL file.
 //
-// Input: one byte that selects; then a whole database, or the buckets and items of one, or the records of a log. The
-// target writes the checksums of a log, which a mutation cannot guess.
+// Input: a selector byte; then a whole database, or the buckets and items of one, or the records of a log. The
+// target computes the log's checksums, which a mutation cannot guess.
 
 #include "codec/crc32c.h"
 #include "codec/field_writer.h"
 #include "codec/writer.h"
 #include "etcd/files/backup/command.h"
-#include "etcd/files/backup/importer.h"
 #include "etcd/files/backup/etcd_wal.h"
+#include "etcd/files/backup/importer.h"
 #include "etcd/files/bbolt/writer.h"
 #include "etcd/store/store_world_for_test.h"
 #include "target.h"
@@ -46,7 +46,7 @@ void import_database(ByteView bytes) {
   if (reader && reader->walk(importer) && importer.finish()) {
     etcd::store::test::World world;
     (void)world.records.write(std::move(records.batch));
-    world.start();  // a member starts from whatever the import accepts
+    world.start();  // a member must start from whatever the import accepts
     world.range({.key = "a", .range_end = "z"});
   }
 }
@@ -73,7 +73,7 @@ std::string database_of(const std::vector<Buffer>& parts) {
   return writer.take();
 }
 
-/// Each record is its type in one byte, and its data.
+/// Each record is a one-byte type followed by its data.
 std::string log_of(const std::vector<Buffer>& records) {
   codec::Writer file;
   std::uint32_t checksum = 0;

@@ -1,7 +1,7 @@
-// Executes any requests that pass the service's checks on etcd's store. Every member executes them, so one failed
-// assertion would stop all. After a restart the store must have the same state.
+// Applies arbitrary requests that pass the service's checks to the etcd store. Every member applies them, so one failed
+// assertion would stop the whole cluster. After a restart the store must have the same state.
 //
-// Input: requests, each after a byte with its etcd::store::CommandKind; 0 is a RangeRequest.
+// Input: requests, each prefixed by a byte with its etcd::store::CommandKind; 0 is a RangeRequest.
 
 #include "etcd/auth/auth_state.h"
 #include "etcd/store/store_world_for_test.h"
@@ -44,7 +44,8 @@ void apply_command(etcd::store::test::World& world, CommandKind kind, ByteView r
     world.revoke(revoke.id);
   } else if (kind == CommandKind::auth && etcd::store::first_version_of(std::to_underlying(kind), request)) {
     world.run(kind, request);
-  } else if (etcd::store::validate_range(request) == etcd::store::Failure::none && etcd::wire::read_request(request, range)) {
+  } else if (etcd::store::validate_range(request) == etcd::store::Failure::none &&
+             etcd::wire::read_request(request, range)) {
     world.range(range);
   }
 }
@@ -70,19 +71,26 @@ Seeds seeds() {
   const etcd::wire::PutRequest put{.key = "a", .value = "1", .lease = 7, .prev_kv = true};
   const etcd::wire::RangeRequest range{.key = "a", .range_end = "z", .limit = 1, .revision = 2};
   const etcd::wire::DeleteRangeRequest erase{.key = "b", .range_end = "z", .prev_kv = true};
-  const etcd::store::test::TxnBuilder nested = etcd::store::test::TxnBuilder().compare_value(0, "a", "1").range(true, range);
-  const std::string txn =
-      etcd::store::test::TxnBuilder().compare(0, 1, "a", 0, "c").put(true, put).txn(true, nested).erase(false, erase).bytes;
+  const etcd::store::test::TxnBuilder nested =
+      etcd::store::test::TxnBuilder().compare_value(0, "a", "1").range(true, range);
+  const std::string txn = etcd::store::test::TxnBuilder()
+                              .compare(0, 1, "a", 0, "c")
+                              .put(true, put)
+                              .txn(true, nested)
+                              .erase(false, erase)
+                              .bytes;
   const auto of_user = [](etcd::auth::Operation operation) {
     return tagged(std::to_underlying(CommandKind::auth),
-                  tagged(std::to_underlying(operation), etcd::store::test::field(1, "root") + etcd::store::test::field(2, "root")));
+                  tagged(std::to_underlying(operation),
+                         etcd::store::test::field(1, "root") + etcd::store::test::field(2, "root")));
   };
-  return {join({of(CommandKind::lease_grant, etcd::wire::LeaseGrantRequest{.ttl = 5, .id = 7}), of(CommandKind::put, put),
-                of(CommandKind::put, etcd::wire::PutRequest{.key = "b"}), tagged(std::to_underlying(CommandKind::txn), txn),
-                of(CommandKind{}, range), of(CommandKind::delete_range, erase),
-                of(CommandKind::compact, etcd::wire::CompactionRequest{.revision = 3}),
-                of(CommandKind::lease_revoke, etcd::wire::LeaseRevokeRequest{.id = 7})}),
-          join({of_user(etcd::auth::Operation::user_add), of_user(etcd::auth::Operation::role_add)})};
+  return {
+      join({of(CommandKind::lease_grant, etcd::wire::LeaseGrantRequest{.ttl = 5, .id = 7}), of(CommandKind::put, put),
+            of(CommandKind::put, etcd::wire::PutRequest{.key = "b"}), tagged(std::to_underlying(CommandKind::txn), txn),
+            of(CommandKind{}, range), of(CommandKind::delete_range, erase),
+            of(CommandKind::compact, etcd::wire::CompactionRequest{.revision = 3}),
+            of(CommandKind::lease_revoke, etcd::wire::LeaseRevokeRequest{.id = 7})}),
+      join({of_user(etcd::auth::Operation::user_add), of_user(etcd::auth::Operation::role_add)})};
 }
 
 const Target kTarget("etcd_store", seeds, run);

@@ -1,4 +1,4 @@
-// Reads any text as the body of a request to etcd's JSON gateway, and writes the message as JSON again.
+// Parses arbitrary text as the body of a request to etcd's JSON gateway, and writes the message as JSON again.
 
 #include "etcd/gateway/json_values.h"
 #include "etcd/gateway/translate.h"
@@ -9,7 +9,8 @@ namespace quorate::fuzz::gateway_json {
 
 void run(ByteView input) {
   const google::protobuf::Descriptor& type = *etcdserverpb::TxnRequest::descriptor();
-  for (std::optional<etcd::gateway::JsonValue> value; (value = etcd::gateway::next_json_value(input)) && value->error.empty();) {
+  for (std::optional<etcd::gateway::JsonValue> value;
+       (value = etcd::gateway::next_json_value(input)) && value->error.empty();) {
     std::string error;
     if (const std::optional<Buffer> message = etcd::gateway::message_from_json(type, value->text, error)) {
       (void)etcd::gateway::json_from_message(type, message->view());

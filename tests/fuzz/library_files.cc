@@ -1,5 +1,5 @@
-// Reads any bytes as the library's files: its records, a saved state, and a log entry. Each is read as it is, and again
-// with the checksums that a mutation cannot guess.
+// Parses arbitrary bytes as the library's files: its records, a saved state, and a log entry. Each is read as it is,
+// and again with valid checksums, which a mutation cannot guess.
 
 #include "codec/crc32c.h"
 #include "library/service/entry.h"

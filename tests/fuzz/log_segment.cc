@@ -1,4 +1,4 @@
-// Gives arbitrary bytes to the log's recovery. It must return a result or refuse them, and a second recovery must
+// Gives arbitrary bytes to WAL recovery. It must return a result or refuse them, and a second recovery must
 // return the same.
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// quorate-fuzz: all fuzz targets in one program. libFuzzer has main(), and leaves flags with two dashes to us.
+// quorate-fuzz: all fuzz targets in one program. libFuzzer provides main(), and ignores flags with two dashes.
 //
 //   quorate-fuzz                                       lists the targets
 //   quorate-fuzz --target=NAME --seeds=FOLDER FOLDER   writes the target's seeds to the folder, and fuzzes from there

@@ -1,6 +1,6 @@
 // Gives the input to the decoder of each message between nodes, and of each small stored record.
 //
-// A well-formed message is not handled: a peer is authenticated, and the protocols believe what it says.
+// A well-formed message is not handled: a peer is authenticated, and the protocols trust its messages.
 
 #include <sstream>
 
@@ -10,8 +10,8 @@
 #include "consensus/multipaxos/wire.h"
 #include "consensus/paxos/cell.h"
 #include "consensus/paxos/wire.h"
-#include "consensus/replicated_log/hard_state.h"
 #include "consensus/raft/wire.h"
+#include "consensus/replicated_log/hard_state.h"
 #include "consensus/zab/wire.h"
 #include "etcd/service/lease_messages.h"
 #include "etcd/store/command.h"

@@ -1,4 +1,4 @@
-// Gives the input to the decoders of operators' calls and of their answers, and draws the map that it asks for.
+// Gives the input to the decoders of admin calls and their responses, and renders the requested map.
 
 #include "node/health/report.h"
 #include "ranges/admin/key_text.h"
@@ -47,7 +47,8 @@ Seeds seeds() {
           encode_call(AdminCommand(RecoverCommand{RangeId(2), {NodeId(1)}})),
           encode_call(RecoveryPlan{RangeId(2), {{.start = "a", .node = NodeId(1)}}}),
           encode_call(LoadPiece{.upload = 1, .bytes = encode_pairs(pairs)}),
-          encode_call(TransactionsReport{.reason = "why", .service_safe_points = {ServiceSafePoint{}}, .old_locks = {OldLock{}}}),
+          encode_call(TransactionsReport{
+              .reason = "why", .service_safe_points = {ServiceSafePoint{}}, .old_locks = {OldLock{}}}),
           health::encode_report({}),
           service::encode_operator_request("ranges/list", "request"),
           "a\\x00b"};

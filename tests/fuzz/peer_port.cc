@@ -1,7 +1,7 @@
-// Sends to a mesh what a hostile peer could send: raw bytes before and after a handshake, and frames with valid
+// Sends to a mesh what a malicious peer could send: raw bytes before and after a handshake, and frames with valid
 // checksums, so that the fuzzer gets past them.
 //
-// The first byte selects: bit 0 handshake first, bit 1 wrap each piece as a frame, bits 2-7 the size of the pieces.
+// The first byte selects: bit 0 handshake first, bit 1 wrap each chunk as a frame, bits 2-7 the chunk size.
 // The mesh must not crash, leak, deliver an incomplete message, or allocate memory for lengths that are only claimed.
 
 #include <algorithm>

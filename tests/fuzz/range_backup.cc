@@ -1,6 +1,6 @@
-// Reads any bytes as the file of `quorate range backup`.
+// Parses arbitrary bytes as a file written by `quorate range backup`.
 //
-// Input: frames, each its kind in one byte and its content. The target writes their checksums.
+// Input: frames, each a one-byte kind followed by its content. The target computes their checksums.
 
 #include "codec/crc32c.h"
 #include "codec/field_writer.h"

@@ -1,4 +1,5 @@
-// Executes any requests of clients on a range. Every replica executes them, so one failed assertion would stop all.
+// Applies arbitrary client requests to a range. Every replica applies them, so one failed assertion would stop them
+// all.
 // After a restart the range must pass through the same states.
 //
 // Input: one byte, whose lowest bit chooses a transactional range; then encoded requests.
@@ -10,7 +11,7 @@ namespace quorate::fuzz::range_store {
 
 using namespace ranges;  // NOLINT(google-build-using-namespace)
 
-/// The key space itself makes all others, and only where their conditions hold.
+/// All other requests are internal: the key space issues them only when their preconditions hold.
 bool is_of_a_client(const Request& request) {
   const Operation& operation = request.operation;
   const auto is = [&operation]<class... Kinds>() { return (std::holds_alternative<Kinds>(operation) || ...); };

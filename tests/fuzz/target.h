@@ -1,8 +1,8 @@
 #pragma once
-// A fuzz target: a function that takes any bytes, and valid inputs from which libFuzzer starts.
+// A fuzz target: a function that takes arbitrary bytes, plus valid seed inputs for libFuzzer.
 //
-// The seeds are made by today's encoders, so they follow each change of a format. A target fails by an assertion, a
-// failed check of GoogleTest, or a sanitizer's report.
+// The current encoders generate the seeds, so they track format changes. A target fails on an assertion, a failed
+// GoogleTest check, or a sanitizer report.
 
 #include <initializer_list>
 #include <optional>
@@ -17,7 +17,7 @@ namespace quorate::fuzz {
 
 using Seeds = std::vector<std::string>;
 
-/// A global of this type adds itself to the program.
+/// A global of this type registers itself as a target.
 struct Target {
   Target(std::string_view the_name, Seeds (*the_seeds)(), void (*the_run)(ByteView input));
 
@@ -26,8 +26,8 @@ struct Target {
   void (*run)(ByteView input);  ///< `input` is not empty
 };
 
-/// Cuts an input into parts, none of them empty. Unlike a length, a separator survives the insertion of bytes. Each
-/// part has an allocation of its own, so that a read after its end is reported.
+/// Splits an input into non-empty parts. Unlike a length prefix, a separator survives the insertion of bytes. Each
+/// part is allocated separately, so that an out-of-bounds read is detected.
 [[nodiscard]] std::vector<Buffer> split(ByteView input);
 [[nodiscard]] std::string join(std::initializer_list<std::string> parts);
 
@@ -39,11 +39,12 @@ std::string write_file(std::string_view name, ByteView content);
 [[nodiscard]] inline std::string text(const std::string& bytes) { return bytes; }
 [[nodiscard]] inline std::string text(const Buffer& bytes) { return text(bytes.view()); }
 [[nodiscard]] std::string text(const std::vector<Buffer>& parts);
-/// `bytes` after one byte that selects something.
+/// Prefixes `bytes` with a one-byte selector.
 [[nodiscard]] std::string tagged(unsigned tag, ByteView bytes);
 [[nodiscard]] inline unsigned tag_of(ByteView input) { return static_cast<unsigned char>(input.front()); }
 
-/// If `decode` accepts the input, it must accept the result's encoding too, and that must not change again.
+/// If `decode` accepts the input, it must also accept the re-encoded result, and a second round trip must give the same
+/// bytes.
 void check_round_trip(ByteView input, auto decode, auto encode) {
   const auto decoded = [&decode](const Buffer& bytes) {
     if constexpr (requires { decode(bytes.view()); }) {

@@ -1,6 +1,6 @@
-// Hostile messages to the ports for TiKV's clients. Any message to any method gets an answer or an error, whatever the
-// ranges reply, and leaves nothing behind when the client goes. Input: the port and the method, then for each
-// message a reply, its length in one byte, and the message.
+// Malicious messages to the TiKV client ports. Any message to any method gets a response or an error, whatever the
+// ranges reply, and nothing leaks when the client disconnects. Input: the port and the method, then for each message a
+// reply, its length in one byte, and the message.
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -34,7 +34,8 @@ std::shared_ptr<const ranges::mvcc::Reply> reply_with(unsigned bits) {
 }
 
 void run(ByteView input) {
-  ranges::tikv::testing::FakeNode node(tag_of(input) < 128 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional);
+  ranges::tikv::testing::FakeNode node(tag_of(input) < 128 ? ranges::KeySpaceKind::raw
+                                                           : ranges::KeySpaceKind::transactional);
   node.ranges.add(2, "g", "k");  // leaves a gap, as after a split
   const auto& methods = node.api.methods();
   const rpc::Method& method =

@@ -1,7 +1,7 @@
-// Hostile frames of a WebSocket. The reader must not crash or exceed its limit, and must find the same events however
-// the bytes are cut into pieces.
+// Malicious WebSocket frames. The reader must not crash or exceed its limit, and must find the same events however
+// the bytes are split into chunks.
 //
-// Input: the size of the pieces, then bytes.
+// Input: the chunk size, then bytes.
 #include <cstddef>
 #include <cstdint>
 #include <string>

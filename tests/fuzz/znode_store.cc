@@ -1,7 +1,7 @@
-// Executes any requests of a client on ZooKeeper's tree. Every server executes them, so one failed assertion would stop
-// all. After a restart the tree must have the same state.
+// Applies arbitrary client requests to the ZooKeeper tree. Every server applies them, so one failed assertion would
+// stop the whole cluster. After a restart the tree must have the same state.
 //
-// Input: requests, each after a byte with its operation. With the highest bit set, it is one of ClickHouse's, from 500.
+// Input: requests, each prefixed by an operation byte. The highest bit selects ClickHouse's operations (500 and up).
 
 #include "target.h"
 #include "zookeeper/tree/store_world_for_test.h"
@@ -19,8 +19,8 @@ void run(ByteView input) {
     const std::int32_t number = tag < 128 ? tag : tag - 128 + 500;
     const ByteView body = part.view().substr(1);
     if (zookeeper::tree::is_read(number)) {
-      (void)execute_read(world.store->tree(), static_cast<Operation>(number), body, zookeeper::tree::Caller(client.identities),
-                         client.session);
+      (void)execute_read(world.store->tree(), static_cast<Operation>(number), body,
+                         zookeeper::tree::Caller(client.identities), client.session);
     } else {
       world.write(client, static_cast<Operation>(number), body, /*decided=*/3);  // with TTL nodes and quotas
     }

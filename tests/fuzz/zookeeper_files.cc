@@ -1,4 +1,4 @@
-// Imports any bytes as ZooKeeper's snapshot, and as transactions of its log after it. A running ZooKeeper sends the
+// Imports arbitrary bytes as a ZooKeeper snapshot and the transactions that follow it. A running ZooKeeper sends the
 // same to `quorate import zookeeper`.
 //
 // Input: a snapshot without its header and checksums, then transactions.
@@ -23,7 +23,7 @@ void read_whole_files(ByteView input) {
   }
 }
 
-/// A server starts from whatever the import accepts.
+/// A server must start from whatever the import accepts.
 void start_from(const ServerState& state) {
   zookeeper::tree::test::World world;
   env::RecordBatch batch;
@@ -101,8 +101,10 @@ Seeds seeds() {
   });
   return {file, log_of(creation(1, "/a", false)),
           join({file.substr(kSnapshotHeaderBytes), creation(2, "/a/b", true),
-                transaction_of(3, zookeeper::tree::Operation::set_data, zookeeper::tree::test::set_data_body("/a", "new", 1)),
-                transaction_of(INT64_MIN, zookeeper::tree::Operation::set_data, zookeeper::tree::test::set_data_body("/a", "new", 2)),
+                transaction_of(3, zookeeper::tree::Operation::set_data,
+                               zookeeper::tree::test::set_data_body("/a", "new", 1)),
+                transaction_of(INT64_MIN, zookeeper::tree::Operation::set_data,
+                               zookeeper::tree::test::set_data_body("/a", "new", 2)),
                 transaction_of(4, zookeeper::tree::Operation::erase, zookeeper::tree::test::erase_body("/a/b")),
                 transaction_of(5, zookeeper::tree::Operation::close_session, "")})};
 }

@@ -1,8 +1,8 @@
-// Hostile bytes on ZooKeeper's client port, whole, cut and slow, over a service that answers some requests. The server
-// must not crash or exceed its limits, and must still serve a normal client.
+// Malicious input on the ZooKeeper client port: complete, truncated and slow. A fake service responds to some requests.
+// The server must not crash or exceed its limits, and must still serve a normal client.
 //
-// Input: mode, chunk size, then bytes. Mode bit 0: a valid ConnectRequest comes first. Bit 1: each request is answered
-// in between. Bit 2: the client does not read. Bit 3: the bytes become frames with valid lengths.
+// Input: mode, chunk size, then bytes. Mode bit 0: a valid ConnectRequest comes first. Bit 1: the service responds
+// between chunks. Bit 2: the client does not read. Bit 3: the bytes become frames with valid lengths.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

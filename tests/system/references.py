@@ -13,12 +13,12 @@ import library_reference  # noqa: E402
 from processes import BINARY, ROOT, Cluster, free_ports  # noqa: E402
 
 FOLDER = ROOT / "docs/reference"
-GENERATED = "<!-- Written from the program by `./dev fix references`. -->"
+GENERATED = "<!-- Generated from the binary by `./dev fix references`. -->"
 CONNECTION = re.compile(r"^\nConnection flags:\n(?: .*\n)*", re.M)
 COMMON = re.compile(r"^\nCommon flags:\n(?: .*\n)*", re.M)
-#: The title of each part of the metrics, and how their names begin. The last part has all others.
-METRIC_PARTS = {"Quorate's own": ("quorate_",), "With etcd's names": ("etcd_", "grpc_"),
-                "The process": ("process_", "go_", "os_", "promhttp_"), "With ZooKeeper's names": ("",)}
+#: The title of each metrics section, and its name prefixes. The last section takes all remaining metrics.
+METRIC_PARTS = {"Quorate metrics": ("quorate_",), "etcd-compatible metrics": ("etcd_", "grpc_"),
+                "Process metrics": ("process_", "go_", "os_", "promhttp_"), "ZooKeeper-compatible metrics": ("",)}
 
 
 def output_of(*words):
@@ -48,11 +48,11 @@ def helps_of(command):
 
 def commands():
     (_, overview), *helps = helps_of([])
-    parts = [block(overview), "A command also takes the flags of the command above it. `man quorate` has the same texts.", "## Connection flags",
-             "Commands that connect to a cluster take these flags of `etcdctl`, or its variables.",
+    parts = [block(overview), "Subcommands also accept the flags of their parent command. `man quorate` contains the same information.", "## Connection flags",
+             "Commands that connect to a cluster accept these `etcdctl` flags and the corresponding environment variables.",
              block(CONNECTION.search(output_of("status", "--help"))[0])]
     for command, text in helps:
-        text = CONNECTION.sub("" if COMMON.search(text) else "\nIt takes the connection flags.\n", text)
+        text = CONNECTION.sub("" if COMMON.search(text) else "\nThis command also accepts the connection flags.\n", text)
         parts += ["#" * (len(command) + 1) + " quorate " + " ".join(command), block(COMMON.sub("", text))]
     return page("Commands", *parts)
 
@@ -65,13 +65,13 @@ def flags():
         return [[f"`{name}`", default and f"`{default}`", meaning] for name, default, meaning in found]
 
     return page("Flags of `quorate serve`",
-                "Each flag is also a variable and a key of the YAML file: see [configuration.md](configuration.md).",
-                "## Flags that act", table(["flag", "default", "what it does"], rows(acting)),
-                "## Accepted without effect",
-                "They only tune etcd. A value that is not the default is named in one warning when the node starts.",
-                table(["flag", "default", "here"], rows(no_effect)),
-                "## Refused", "Ignoring them would cost security or data. With a value that is not the default the node does not start.",
-                table(["flag", "default", "why, and what to do"], rows(refused)))
+                "Each flag can also be set as an environment variable or in the YAML configuration file. See [configuration.md](configuration.md).",
+                "## Supported flags", table(["flag", "default", "description"], rows(acting)),
+                "## Ignored flags",
+                "These flags only tune etcd internals. They are accepted, and non-default values are listed in one warning at startup.",
+                table(["flag", "default", "behavior in Quorate"], rows(no_effect)),
+                "## Refused", "Ignoring these flags would put security or data at risk, so the node refuses to start if one has a non-default value.",
+                table(["flag", "default", "reason and alternative"], rows(refused)))
 
 
 def metrics():
@@ -88,14 +88,14 @@ def metrics():
     parts = []
     for title, prefixes in METRIC_PARTS.items():
         names = [name for name in left if name.startswith(prefixes)]
-        parts += [f"## {title}", table(["metric", "type", "meaning"], [[f"`{name}`", left.pop(name), meanings[name]] for name in names])]
-    return page("Metrics", "`/metrics` of a healthy member has these; some need ZooKeeper's API, ranges, the register, `--metrics=extensive` or traces.\n"
-                "A few measure something else than in [etcd](../operating/monitoring.md#metrics-and-alerts) or in\n"
+        parts += [f"## {title}", table(["metric", "type", "description"], [[f"`{name}`", left.pop(name), meanings[name]] for name in names])]
+    return page("Metrics", "A healthy member exports these metrics at `/metrics`. Some require the ZooKeeper API, ranges, the register, `--metrics=extensive` or tracing.\n"
+                "A few have a different meaning than in [etcd](../operating/monitoring.md#metrics-and-alerts) or in\n"
                 "[ZooKeeper](../zookeeper/monitoring.md#metrics).", *parts)
 
 
 def library():
-    return page("The library", "All names are in the namespace `quorate`. Begin with the [tutorial](../library/README.md).",
+    return page("Library API reference", "All names are in the `quorate` namespace. To get started, see the [tutorial](../library/README.md).",
                 *library_reference.parts())
 
 

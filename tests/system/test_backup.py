@@ -133,7 +133,7 @@ def test_one_flag_raises_the_revision(saved, tmp_path):
         hashes = {Client(node.endpoint).hash_kv(now).hash for node in new.wait_healthy().nodes}
         assert len(hashes) == 1
     node = Cluster(tmp_path / "other").nodes[0]
-    assert "--mark-compacted go together" in restore(saved, node, "--bump-revision=5", code=2)
+    assert "--mark-compacted must be used together" in restore(saved, node, "--bump-revision=5", code=2)
 
 
 def test_a_forced_new_cluster_has_no_old_members(cluster, tmp_path):
@@ -214,7 +214,7 @@ def test_refuses_to_overwrite_data_and_damaged_files(saved, tmp_path):
     whole = saved.read_bytes()
     other = cluster.nodes[1]
     for name, content, words in (
-            ("flipped", whole[:50_000] + bytes([whole[50_000] ^ 1]) + whole[50_001:], "does not have the SHA-256"),
+            ("flipped", whole[:50_000] + bytes([whole[50_000] ^ 1]) + whole[50_001:], "does not match the SHA-256"),
             ("cut", whole[:-40], "no SHA-256"),
             ("short", whole[:3000], "no SHA-256"),
             ("empty", b"", "no SHA-256")):

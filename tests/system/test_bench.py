@@ -36,13 +36,13 @@ def test_measures_given_endpoints(cluster):
     done = bench("--total", "50", "--value-bytes", "10", "--endpoints", ",".join(endpoints))
     assert done.returncode == 0, done.stderr
     first, second = done.stdout.splitlines()
-    assert first == f"50 puts of 10 bytes, one after the other, through the leader {cluster.leader().endpoint}"
-    assert re.fullmatch(r"mean \d+ us, p50 \d+, p99 \d+, worst \d+: \d+ puts a second", second)
+    assert first == f"50 sequential puts of 10 bytes to the leader {cluster.leader().endpoint}"
+    assert re.fullmatch(r"mean \d+ us, p50 \d+, p99 \d+, max \d+: \d+ puts/s", second)
 
 
 def test_says_what_is_missing(cluster):
     follower = next(node for node in cluster.nodes if node is not cluster.leader())
     done = bench("--endpoints", follower.endpoint)
-    assert (done.returncode, done.stderr) == (1, "quorate bench: none of the endpoints is the leader: name all members\n")
+    assert (done.returncode, done.stderr) == (1, "quorate bench: none of the endpoints is the leader: list all members in --endpoints\n")
     done = bench("--endpoints", "nowhere")
     assert (done.returncode, done.stderr) == (2, "quorate bench: endpoint `nowhere`: must be host:port, as in 127.0.0.1:2379, or unix:PATH\n")

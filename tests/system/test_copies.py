@@ -46,7 +46,7 @@ def test_a_node_that_replaces_another_is_ready_only_after_the_repairs(tmp_path):
         assert cluster.member("can-stop", "n1", "--wait", 60).returncode == 0
         for old in cluster.nodes[:2]:
             new = cluster.replace(old)
-            signs = ((new, lambda: new.get(READY)[0] == 200), (cluster.running[0], lambda: "all is well" in status(cluster)))
+            signs = ((new, lambda: new.get(READY)[0] == 200), (cluster.running[0], lambda: "cluster is healthy" in status(cluster)))
             wait_for(lambda: new.get("/livez")[0] == 200, 60, "the new node answers")
             sign = wait_for(lambda: [node for node, is_good in signs if is_good()], 60, "a good sign")
             ranges = wait_for(lambda: cluster.ask("list", at=sign[:1]), 60, "a list")
@@ -61,8 +61,8 @@ def test_a_voter_without_the_data_is_no_copy(tmp_path):
         wait_for(lambda: n1.get("/can-stop", 10) == (200, "ok\n"), 60, "n1 may stop")
         n3.kill()
         refused = wait_for(lambda: "does not answer" in (ended := cluster.member("can-stop", "n1")).stdout and ended, 60, "a refusal")
-        assert refused.returncode == 1 and "n1 must not stop now" in refused.stdout
-        assert cluster.member("can-stop", "n3", "--wait", 60).stdout == "n3 may stop now\n"
+        assert refused.returncode == 1 and "n1 is not safe to stop" in refused.stdout
+        assert cluster.member("can-stop", "n3", "--wait", 60).stdout == "n3 is safe to stop\n"
 
         cluster.range("split", "--hex", "80")
         discard_logs(cluster)

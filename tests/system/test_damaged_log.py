@@ -167,7 +167,7 @@ def test_the_scrub_finds_damage_under_a_running_node(tmp_path, what):
             damage_table(victim)
         wait_for(lambda: not victim.alive, 30, f"it stops; its log ends:\n{victim.log()[-1500:]}")
         text = victim.log()[victim.log_start:]
-        assert "this node cannot go on" in text
+        assert "this node cannot continue" in text
         assert ("has a wrong checksum" if what == "log" else "the record store is damaged") in text
         third.start()
         wait_for(third.ready, 20, "a majority")

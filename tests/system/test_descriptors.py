@@ -24,7 +24,7 @@ def test_a_node_without_descriptors_stops_cleanly(tmp_path):
                 break
         wait_for(lambda: not victim.alive, 20, f"it stops; its log ends:\n{victim.log()[-1500:]}")
         assert victim.process.returncode == 1, victim.log()[-1500:]
-        assert "this node cannot go on" in victim.log() and "Too many open files" in victim.log(), victim.log()[-1500:]
+        assert "this node cannot continue" in victim.log() and "Too many open files" in victim.log(), victim.log()[-1500:]
         Client(endpoint).put(b"the others", b"go on")
         victim.start()
         cluster.wait_healthy()

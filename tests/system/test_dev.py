@@ -90,7 +90,7 @@ def test_up_down_and_up_again_keeps_the_data(directory):
 def test_the_page_play_runs_beside_the_nodes(directory):
     def address():
         output = dev(directory, "up").stdout
-        found = re.search(r"Learn and play consensus: +(http://127.0.0.1:\d+/)\n", output)
+        found = re.search(r"Lessons and playground: +(http://127.0.0.1:\d+/)\n", output)
         assert found, output
         return found[1]
 
@@ -124,12 +124,12 @@ def test_each_fault_shows_what_it_promises_and_heal_ends_it(directory):
     def break_it(*words):
         """Returns the broken node, and another one."""
         done = dev(directory, "break", *words)
-        assert done.returncode == 0 and "Watch:" in done.stdout and " heal\n" in done.stdout, done
+        assert done.returncode == 0 and "What to expect:" in done.stdout and " heal\n" in done.stdout, done
         return done.stdout[:2], next(name for name in nodes if name != done.stdout[:2])
 
     def heal(value):
         done = dev(directory, "heal")
-        assert done.returncode == 0 and "broken" not in done.stdout, done
+        assert done.returncode == 0 and "active fault" not in done.stdout, done
         assert {read(name) for name in nodes} == {value}
 
     killed, other = break_it("leader")
@@ -139,7 +139,7 @@ def test_each_fault_shows_what_it_promises_and_heal_ends_it(directory):
     heal(b"1")
 
     cut, other = break_it("link")
-    assert f"broken: the link of {cut}" in dev(directory, "status").stdout
+    assert f"active fault: link on {cut}" in dev(directory, "status").stdout
     write(other, b"2")
     assert not succeeds(lambda: Client(nodes[cut][2]).range(b"k", timeout=1))
     assert read(cut, serializable=True) == b"1"
@@ -164,7 +164,7 @@ def test_a_cluster_keeps_the_ports_that_were_chosen(directory):
     up = dev(directory, "up", "--port", "9300")  # below those of free_ports()
     assert up.returncode == 0, up.stderr
     assert "ETCDCTL_API" not in up.stdout + dev(directory, "env").stdout, "newer versions of etcdctl warn of it"
-    assert "the cluster keeps its ports, and n1 has 9300" in dev(directory, "up", "--port", "9400").stderr
+    assert "ports cannot be changed, and n1 uses 9300" in dev(directory, "up", "--port", "9400").stderr
     grown = rows(dev(directory, "up", "--nodes", "4").stdout)
     assert [row[2] for row in grown.values()] == [f"127.0.0.1:{port}" for port in (9300, 9310, 9320, 9330)]
     wait_for(lambda: "Mode: " in answer_to_srvr("127.0.0.1:9312"), 60, "ZooKeeper's API of n2")
@@ -209,7 +209,7 @@ def test_logs_are_merged_by_time(running):
     times = [json.loads(line)["ts"] for line in lines]
     assert set(names) == {"n1", "n2", "n3"} and times == sorted(times)
     assert {line[:3] for line in dev(running[0], "logs", "n2").stdout.splitlines()} == {"n2 "}
-    assert "no node is called `n9`" in dev(running[0], "logs", "n9").stderr
+    assert "no node is named `n9`" in dev(running[0], "logs", "n9").stderr
 
 
 def test_logs_follow_whole_lines(directory, tmp_path):
@@ -232,10 +232,10 @@ def test_doctor_takes_the_folder_of_the_cluster(directory):
     assert dev(directory, "up").returncode == 0
     doctor = [BINARY, "doctor", "--data-dir", directory]
     said = subprocess.run(doctor, capture_output=True, text=True).stdout
-    assert "election timeout in force: n1 " in said, said
+    assert "effective election timeout: n1 " in said, said
     assert dev(directory, "down").returncode == 0
     said = subprocess.run(doctor, capture_output=True, text=True).stdout
-    assert f"nothing is wrong with the data in '{directory}/n1', '{directory}/n2', '{directory}/n3'" in said
+    assert f"no problems found in the data in '{directory}/n1', '{directory}/n2', '{directory}/n3'" in said
 
 
 @pytest.mark.parametrize("endpoint, words", [
@@ -275,12 +275,12 @@ def test_a_killed_node_stays_down_until_asked(directory):
     other = next(row[2] for other, row in status(directory).items() if other != name)
     Client(other).put(b"x", b"while it was down")
     started = dev(directory, "start", name)
-    assert started.returncode == 0 and f"{name} runs, pid " in started.stdout
+    assert started.returncode == 0 and f"{name} started, pid " in started.stdout
     wait_for(lambda: status(directory)[name][1] == "follower", 20, "the node follows again")
     assert Client(endpoint).range(b"x").kvs[0].value == b"while it was down"
     assert f"{name} stopped" in dev(directory, "stop", name).stdout
     assert f"{name} was not running" in dev(directory, "stop", name).stdout
-    assert "no node is called `n9`; there are n1, n2, n3" in dev(directory, "start", "n9").stderr
+    assert "no node is named `n9`; available nodes: n1, n2, n3" in dev(directory, "start", "n9").stderr
 
 
 def test_reset_asks(directory):
@@ -296,7 +296,7 @@ def test_commands_that_only_read_create_no_files(directory):
     for words in (["status"], ["stop", "n1"], ["start", "n1"], ["env"], ["logs"]):
         result = dev(directory, *words)
         assert result.returncode == 1
-        assert f"there is no cluster in {directory}. `quorate dev up` starts one" in result.stderr
+        assert f"there is no cluster in {directory}. Start one with `quorate dev up`" in result.stderr
     for words in (["down"], ["reset", "--yes"]):
         result = dev(directory, *words)
         assert result.returncode == 0
@@ -310,7 +310,7 @@ def test_refuses_a_folder_with_other_files(directory):
     for words in (["up"], []):
         result = dev(directory, *words)
         assert result.returncode == 1
-        assert f"'{directory}' holds files that are not of `quorate dev`: notes.txt." in result.stderr
+        assert f"'{directory}' contains files that `quorate dev` did not create: notes.txt." in result.stderr
     assert "nothing to do" in dev(directory, "reset", "--yes").stdout
     assert [path.name for path in directory.iterdir()] == ["notes.txt"]
 
@@ -384,7 +384,7 @@ def test_start_reports_a_node_that_ends_at_once(directory):
     identity.write_text("quorate-data 99\n")
     result = dev(directory, "start", "n2")
     assert result.returncode == 1
-    assert "n2 ended at once: " in result.stderr and "format version 99" in result.stderr
+    assert "n2 exited during startup: " in result.stderr and "format version 99" in result.stderr
     assert status(directory)["n2"][1] == "down"
 
 
@@ -422,7 +422,7 @@ def test_other_ports_if_the_usual_ones_are_taken(directory):
     with taken:
         result = dev(directory, "up")
         assert result.returncode == 0, result.stderr
-        assert "ports 2379/2380 are taken: n1 uses " in result.stdout
+        assert "ports 2379/2380 are in use: n1 uses " in result.stdout
         assert rows(result.stdout)["n1"][2] != "127.0.0.1:2379"
 
 
@@ -432,14 +432,14 @@ def test_foreground_announces_and_ends_all(directory, tmp_path):
         process = subprocess.Popen([BINARY, "dev", "--data-dir", str(directory)], stdout=out, stderr=out,
                                    stdin=subprocess.DEVNULL)
     try:
-        wait_for(lambda: "Ctrl-C ends all three" in output.read_text() or process.poll() is not None, 40,
+        wait_for(lambda: "Ctrl-C to stop all three" in output.read_text() or process.poll() is not None, 40,
                  "three nodes run")
         assert process.poll() is None, output.read_text()
         name = leader_of(directory)
         os.kill(status(directory)[name][0], signal.SIGKILL)
-        wait_for(lambda: f"{name} is down and stays down; start it with: " in output.read_text(), 10,
+        wait_for(lambda: f"{name} is down and will not restart automatically; start it with: " in output.read_text(), 10,
                  "the loss is told")
-        wait_for(lambda: re.search(r"n\d leads now \(pid \d+\)", output.read_text()), 10, "the new leader is told")
+        wait_for(lambda: re.search(r"n\d is now the leader \(pid \d+\)", output.read_text()), 10, "the new leader is told")
         assert dev(directory, "start", name).returncode == 0
         wait_for(lambda: f"{name}: " in output.read_text(), 20, "the return is told")
         process.send_signal(signal.SIGINT)

@@ -52,7 +52,7 @@ def test_running_members(tmp_path):
         cluster.start().wait_linked()
         first, second, third = cluster.nodes
         assert output_when_well("doctor", "--endpoints", first.endpoint).splitlines() == [
-            "nothing is wrong with etcd on n1, n2 and n3", "election timeout in force: n1 1000 ms, n2 1000 ms, n3 1000 ms"]
+            "no problems found in etcd on n1, n2 and n3", "effective election timeout: n1 1000 ms, n2 1000 ms, n3 1000 ms"]
         assert doctor("--endpoints", first.endpoint) == (0, {}, [])
 
         limits = resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE)
@@ -74,7 +74,7 @@ def test_running_members(tmp_path):
         update = [str(BINARY), "member", "--endpoints", first.endpoint, "update", "n2"]
         subprocess.run([*update, "http://127.0.0.1:1"], check=True, capture_output=True)
         found = finds(cluster, ["peer_url_unreachable"])
-        assert "nobody listens there" in found["peer_url_unreachable"]["headline"]
+        assert "connection refused" in found["peer_url_unreachable"]["headline"]
         subprocess.run([*update, second.peer_url], check=True, capture_output=True)
 
         client = Client(first.endpoint)

@@ -27,9 +27,9 @@ def finds_no_fault(endpoints, scope):
         code, said = run("status", endpoints)
         problems = [line for line in said.splitlines() if line.startswith("  ")]
         is_slow = problems and all(line.endswith("the disk is slow") for line in problems)
-        return said if is_slow or (code == 0 and f"all is well with {scope}\n" in said) else None
+        return said if is_slow or (code == 0 and f"cluster is healthy: {scope}\n" in said) else None
 
-    return wait_for(is_well, 60, f"all is well with {scope}")
+    return wait_for(is_well, 60, f"cluster is healthy: {scope}")
 
 
 def test_a_tree_at_its_limit_and_without_its_majority(tmp_path):
@@ -66,7 +66,7 @@ def test_a_tree_at_its_limit_and_without_its_majority(tmp_path):
         for path in ("/livez", "/health", "/readyz?exclude=zookeeper"):
             wait_for(lambda path=path: first.get(path)[0] == 200, 60, f"{path} is as etcd's")
         wait_for(lambda: "zookeeper has no " in first.log(), 60, "the log says so")
-        wait_for(lambda: "zookeeper does not run on n2, although its data are there" in others[0].log(), 60, "and why")
+        wait_for(lambda: "zookeeper does not run on n2, although its data is present" in others[0].log(), 60, "and why")
 
 
 def test_members_that_the_others_refuse(tmp_path):
@@ -96,7 +96,7 @@ def test_a_register(tmp_path):
     with Cluster(tmp_path / "c", consensus="paxos") as cluster:
         first, second, third = cluster.start().nodes
         finds_no_fault(cluster.endpoints, "register on n1, n2 and n3")
-        assert "not looked at: the disks and limits of n2 and n3" in finds_no_fault(first.endpoint, "register on n1")
+        assert "not checked: the disks and limits of n2 and n3" in finds_no_fault(first.endpoint, "register on n1")
         second.kill()
         third.kill()
         says("doctor", first.endpoint, "[now] register has no majority: 1 of 3 members reachable, 2 needed")

@@ -48,7 +48,7 @@ def test_joining_needs_root_and_works_over_tls(tmp_path):
         node = add_joiner(cluster, f"https://{first.endpoint}")
         for user in ("", "guest:secret", "root:wrong"):
             refused = run(*node.arguments(), ETCDCTL_USER=user)
-            assert refused.returncode == 1 and "--join needs the role root" in refused.stderr, refused.stderr
+            assert refused.returncode == 1 and "--join requires the root role" in refused.stderr, refused.stderr
         node.environment = {"ETCDCTL_USER": "root:secret"}
         wait_for(node.start().ready, 30, "it has joined")
         node.kill()

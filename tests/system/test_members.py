@@ -247,7 +247,7 @@ def test_three_replaced_at_once_with_the_leader_killed_between(tmp_path):
         old = [node for node in cluster.nodes if node not in newcomers]
         names = ",".join(node.name for node in newcomers)
         dry = quorate_member(cluster, "set", names, "--dry-run")
-        assert "now:     any 2 of " in dry and "nothing was changed" in dry
+        assert "current: any 2 of " in dry and "nothing was changed" in dry
         leader = cluster.leader()
         setting = subprocess.Popen([str(BINARY), "member", f"--endpoints={cluster.endpoints}", "set", names],
                                    stdout=subprocess.PIPE, text=True)

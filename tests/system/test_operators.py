@@ -29,7 +29,7 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
     with Cluster(tmp_path / "c", extra_flags=["--quota-backend-bytes=100000"]) as cluster:
         cluster.start().wait_linked()
         first, second, third = cluster.nodes
-        assert "all is well" in output_when_well("status", "--endpoints", second.endpoint)
+        assert "cluster is healthy" in output_when_well("status", "--endpoints", second.endpoint)
         for node in cluster.nodes:  # it rises when all members have published themselves
             wait_for(lambda node=node: node.metric("quorate_cluster_version") == 2, 10, f"version 2 on {node.name}")
         assert "cluster version 2\n" in output_when_well("status", "--endpoints", second.endpoint)
@@ -88,7 +88,7 @@ def test_members_by_name(tmp_path):
 
         assert member("add", "n1", node.peer_url, code=1) is None, "that name is taken"
         wrong = quorate("status", "--endpoints", f"{first.endpoint},127.0.0.1:1", code=1)
-        assert "cannot connect to 127.0.0.1:1: nobody listens there" in wrong
+        assert "cannot connect to 127.0.0.1:1: connection refused" in wrong
         added = member("add", "n2", node.peer_url)
         assert [row["id"] for row in added["members"] if row["peer_urls"] == [node.peer_url]] == [added["changed"]]
         assert "never started" in quorate("status", "--endpoints", first.endpoint, code=1)

@@ -46,11 +46,11 @@ def test_a_directory_of_another_protocol_is_refused(tmp_path):
         text = re.sub("protocol .*\n", "protocol pigeons\n", identity.read_text()).rsplit("checksum", 1)[0]
         identity.write_text(f"{text}checksum {checksum(text)}\n")
         line = refusal(node)
-        assert "runs pigeons" in line and "does not have" in line and str(node.data_dir) in line
+        assert "runs pigeons" in line and "does not support" in line and str(node.data_dir) in line
         cluster.consensus = consensus()
         line = refusal(node)
-        assert "runs pigeons" in line and f"--consensus={consensus()} asks for another protocol" in line
-        assert "leave --consensus out" in line
+        assert "runs pigeons" in line and f"--consensus={consensus()} specifies a different protocol" in line
+        assert "omit --consensus" in line
 
 
 def test_members_with_another_protocol_are_refused(tmp_path):

@@ -82,7 +82,7 @@ def test_a_cluster_keeps_its_sizes_and_its_members_must_fit_them(tmp_path):
         cluster.nodes.append(joiner)
         joiner.extra_flags = ["--initial-cluster-state=existing", "--phase-2-quorum=3"]
         line = refusal(joiner)
-        assert "whose quorum sizes are 3 and 2" in line and "--phase-2-quorum=3 asks for others" in line, line
+        assert "whose quorum sizes are 3 and 2" in line and "--phase-2-quorum=3 specifies different sizes" in line, line
         assert not joiner.data_dir.exists()
         cluster.extra_flags = FAST  # nobody needs to be told any more
         joiner.extra_flags = ["--initial-cluster-state=existing"]
@@ -95,7 +95,7 @@ def test_a_cluster_keeps_its_sizes_and_its_members_must_fit_them(tmp_path):
         words = "do not fit so many voters"
         assert words in etcdctl(cluster, "member", "add", "x", "--peer-urls=http://127.0.0.1:1", ok=False)
         etcdctl(cluster, "member", "add", "x", "--learner", "--peer-urls=http://127.0.0.1:1")
-        assert "which do not fit 2 voters" in quorate_member(cluster, "set", "n1,n2", code=1)
+        assert "which do not allow 2 voters" in quorate_member(cluster, "set", "n1,n2", code=1)
         etcdctl(cluster, "member", "remove", id_of(cluster, joiner))
         cluster.nodes.remove(joiner)
         assert words in etcdctl(cluster, "member", "remove", id_of(cluster, cluster.nodes[2]), ok=False)
@@ -106,7 +106,7 @@ def test_a_cluster_keeps_its_sizes_and_its_members_must_fit_them(tmp_path):
         first.extra_flags = sizes(2, 3)
         line = refusal(first)
         assert str(first.data_dir) in line and "3 and 2" in line, line
-        assert "--phase-1-quorum=2 --phase-2-quorum=3 asks for others" in line
+        assert "--phase-1-quorum=2 --phase-2-quorum=3 specifies different sizes" in line
         first.extra_flags = []
         cluster.start()
         assert '"quorums":"3 and 2"' in first.log()[first.log_start:]
@@ -129,11 +129,11 @@ def test_members_with_other_sizes_are_refused(tmp_path):
 
 
 @pytest.mark.parametrize("consensus, flags, words", [
-    ("multipaxos", sizes(3, 2), ["--phase-1-quorum=3 and --phase-2-quorum=2", "more than 5"]),
-    ("multipaxos", ["--phase-2-quorum=2"], ["--phase-1-quorum=0 (a majority, 3)", "more than 5"]),
-    ("multipaxos", sizes(6, 5), ["--phase-1-quorum=6", "more than the 5 members"]),
-    ("paxos", sizes(1, 1), ["--phase-1-quorum=1 and --phase-2-quorum=1", "more than 5"]),
-    ("raft", ["--phase-1-quorum=3"], ["--phase-1-quorum=3", "raft has no phases"]),
+    ("multipaxos", sizes(3, 2), ["--phase-1-quorum=3 and --phase-2-quorum=2", "greater than 5"]),
+    ("multipaxos", ["--phase-2-quorum=2"], ["--phase-1-quorum=0 (a majority, 3)", "greater than 5"]),
+    ("multipaxos", sizes(6, 5), ["--phase-1-quorum=6", "exceeds the 5 members"]),
+    ("paxos", sizes(1, 1), ["--phase-1-quorum=1 and --phase-2-quorum=1", "greater than 5"]),
+    ("raft", ["--phase-1-quorum=3"], ["--phase-1-quorum=3", "raft always uses majority quorums"]),
 ])
 def test_impossible_sizes_are_refused(tmp_path, consensus, flags, words):
     with cluster_of(tmp_path / "c", 5, flags) as cluster:

@@ -148,7 +148,7 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         assert cluster.running[0].metric('quorate_ranges_unwell{problem="no_majority",key_space="raw"}') == 1
         assert cluster.running[0].get("/readyz")[0] == 200, "the other ranges work"
 
-        assert "a voter on n5, which is silent" in refusal(cluster, "recover", "--lost", "n4", "--accept-data-loss")
+        assert "a voter on n5, which is unreachable" in refusal(cluster, "recover", "--lost", "n4", "--accept-data-loss")
         plan = cluster.run_range("recover", "--lost", "n4,n5")
         assert plan.returncode == 1 and "the last writes" in plan.stdout and "--accept-data-loss" in plan.stderr
         assert range_of(cluster, "z")["state"] == "no majority"
@@ -246,7 +246,7 @@ def test_with_authentication_only_root_changes_ranges_and_reads_their_keys(tmp_p
         def certificate(name):
             return [f"--cacert={authority.path('ca')}", f"--cert={authority.path(name)}", f"--key={authority.path(f'{name}-key')}"]
 
-        assert "say who you are with --user" in refusal(cluster, "list")
+        assert "log in with --user" in refusal(cluster, "list")
         for guest in (["--user", f"guest:{PASSWORD}"], certificate("guest")):
             cluster.range(*guest, "list")
             for words in (["split", "a"], ["backup", tmp_path / "stolen"], ["restore", tmp_path / "backup"], ["drain", "n1", "--undo"]):

@@ -85,7 +85,7 @@ def test_the_command_proposes_and_reads(registers):
     registers.nodes[0].kill()
     second = quorate("paxos", "propose", "colour", "blue", endpoints)
     assert (second.returncode, second.stdout) == (3, "red\n"), second
-    assert "decided before" in second.stderr
+    assert "already decided" in second.stderr
     assert quorate("paxos", "learn", "colour", endpoints).stdout == "red\n"
     assert quorate("paxos", "propose", "colour").returncode == 2
 

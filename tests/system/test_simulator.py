@@ -48,7 +48,7 @@ def test_flags_describe_a_smaller_run():
 
 def test_a_clean_run_cannot_be_shrunk():
     result = sim("--seed", "7", "--shrink")
-    assert (result.returncode, result.stdout) == (0, "clean: there is nothing to make smaller\n")
+    assert (result.returncode, result.stdout) == (0, "clean: there is nothing to shrink\n")
 
 
 @pytest.mark.parametrize("words, said", [

@@ -257,7 +257,7 @@ def test_certificates_and_authority_change_under_load(tmp_path):
             only_new.rename(authority.path("ca"))  # and last nobody trusts the old one
             writers.go_on()
         assert writers.failures == []
-        assert "changed certificate files cannot be used" in cluster.nodes[0].log()
+        assert "failed to reload the changed certificate files" in cluster.nodes[0].log()
         restarted = cluster.nodes[2]
         restarted.stop()
         restarted.start()

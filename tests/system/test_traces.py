@@ -155,5 +155,5 @@ def test_a_collector_that_hangs_costs_nothing(tmp_path):
             wait_for(dropped, 20, "spans are dropped")
             for _ in range(100):
                 client.put(b"k", b"v", timeout=5)
-        assert "the collector does not take traces" in node.log()
+        assert "cannot export traces to the collector" in node.log()
         assert node.stop() == 0

@@ -346,7 +346,7 @@ def test_an_operator_changes_keys_and_moves_the_leader(changeable, page):
     page.tab.locator(".editor textarea").fill("blue")
     client.put(b"colour", b"green")  # meanwhile, by somebody else
     page.press("Save")
-    page.waits_for("key-history", "somebody else has changed this key")
+    page.waits_for("key-history", "this key was modified concurrently")
     assert value_of(client, b"colour") == b"green"
     page.press("colour")
     page.waits_for("key-history", "version 2")

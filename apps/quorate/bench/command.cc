@@ -40,7 +40,7 @@ struct BenchOptions {
   std::string consensus;  ///< the protocol of the nodes that the command starts; empty: the default
 };
 
-/// Three nodes in a temporary directory, which is removed when they end.
+/// Three nodes in a temporary directory. The destructor stops them and removes the directory.
 class OwnCluster {
  public:
   OwnCluster() = default;
@@ -59,7 +59,7 @@ class OwnCluster {
   Status start(const std::string& consensus) {
     directory_ = ".quorate-bench-XXXXXX";
     if (::mkdtemp(directory_.data()) == nullptr) {
-      return fail(ErrorCode::io, "cannot make a directory here for the nodes' data");
+      return fail(ErrorCode::io, "cannot create a temporary data directory in the current directory");
     }
     std::vector<std::string> notes;
     std::vector<std::string> flags;
@@ -104,8 +104,7 @@ Result<std::vector<StageStats>> read_stages(const std::vector<client::Endpoint>&
     const std::optional<HttpResult> response = http_get(endpoint, "/metrics", kTimeoutMs);
     if (!response || response->status != 200) {
       const Result<client::Socket> socket = client::connect_to(endpoint, kTimeoutMs);
-      return fail(ErrorCode::io,
-                  socket ? endpoint.text() + " does not answer /metrics as a Quorate node does" : socket.error().text);
+      return fail(ErrorCode::io, socket ? endpoint.text() + " does not serve Quorate's /metrics" : socket.error().text);
     }
     all.push_back(StageStats::parse(response->body));
   }
@@ -144,7 +143,7 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
   QUORATE_TRY(roles);
   const auto leads = std::ranges::find_if(*roles, &StageStats::is_leader);
   if (leads == roles->end()) {
-    return fail(ErrorCode::io, "none of the endpoints is the leader: name all members");
+    return fail(ErrorCode::io, "none of the endpoints is the leader: list all members in --endpoints");
   }
   const auto leader = static_cast<std::size_t>(leads - roles->begin());
   Result<client::Socket> socket = client::connect_to(endpoints[leader], kTimeoutMs);
@@ -158,8 +157,8 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
   if (!before || !took || !after) {
     return std::unexpected(!before ? before.error() : !took ? took.error() : after.error());
   }
-  std::printf("%llu puts of %zu bytes, one after the other, through the leader %s\n",
-              static_cast<unsigned long long>(options.total), options.value_bytes, endpoints[leader].text().c_str());
+  std::printf("%llu sequential puts of %zu bytes to the leader %s\n", static_cast<unsigned long long>(options.total),
+              options.value_bytes, endpoints[leader].text().c_str());
   std::fputs(latency_line(*took).c_str(), stdout);
   if (options.stages) {
     std::fputs(stage_table(*before, *after, leader, *took).c_str(), stdout);
@@ -200,17 +199,17 @@ int run_benchmark(const BenchOptions& options) {
 
 int bench_command(std::span<const std::string> args) {
   BenchOptions options;
-  CLI::App app("how long one client's requests take, and in which stage", "quorate bench");
+  CLI::App app("measure the request latency of one client, broken down by stage", "quorate bench");
   app.require_subcommand(1);
-  CLI::App& put = *app.add_subcommand("put", "one client that puts, one after the other, with random keys of 8 bytes");
-  put.add_flag("--stages", options.stages, "print the time of each stage of a put");
-  put.add_option("--endpoints", options.endpoints, "client endpoints of all members (default: it starts three nodes)")
+  CLI::App& put = *app.add_subcommand("put", "send sequential puts with random 8-byte keys from one client");
+  put.add_flag("--stages", options.stages, "print the latency of each stage of a put");
+  put.add_option("--endpoints", options.endpoints, "client endpoints of all members (default: start three nodes)")
       ->delimiter(',');
   add_security_flags(put, options.security);
-  add_consensus_flag(put, options.consensus, "the protocol, if it starts its own nodes")
+  add_consensus_flag(put, options.consensus, "consensus protocol of the nodes that this command starts")
       ->type_name(join(protocols::ordered(), "|", &consensus::Protocol::name));
-  put.add_option("--total", options.total, "puts that are measured")->check(CLI::Range(1, 100'000'000));
-  put.add_option("--value-bytes", options.value_bytes, "bytes of a value")->check(CLI::Range(0, 1'000'000));
+  put.add_option("--total", options.total, "number of puts to measure")->check(CLI::Range(1, 100'000'000));
+  put.add_option("--value-bytes", options.value_bytes, "value size in bytes")->check(CLI::Range(0, 1'000'000));
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }

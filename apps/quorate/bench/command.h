@@ -1,5 +1,5 @@
 #pragma once
-// `quorate bench put`: measures the puts of one client, and with --stages the stages of a put.
+// `quorate bench put`: measures the put latency of one client. --stages breaks it down by stage.
 
 #include <span>
 #include <string>

@@ -49,13 +49,13 @@ std::string latency_line(std::vector<Duration> took) {
     return static_cast<double>(took[index].count()) / 1e3;
   };
   std::array<char, 160> text{};
-  std::snprintf(text.data(), text.size(), "mean %.0f us, p50 %.0f, p99 %.0f, worst %.0f: %.0f puts a second\n",
-                mean_us(took), at(0.5), at(0.99), at(1), 1e6 / mean_us(took));
+  std::snprintf(text.data(), text.size(), "mean %.0f us, p50 %.0f, p99 %.0f, max %.0f: %.0f puts/s\n", mean_us(took),
+                at(0.5), at(0.99), at(1), 1e6 / mean_us(took));
   return text.data();
 }
 
-std::string stage_table(const std::vector<StageStats>& before, const std::vector<StageStats>& after,
-                        std::size_t leader, const std::vector<Duration>& took) {
+std::string stage_table(const std::vector<StageStats>& before, const std::vector<StageStats>& after, std::size_t leader,
+                        const std::vector<Duration>& took) {
   double followers_sync = 0;
   std::size_t followers = 0;
   for (std::size_t i = 0; i < after.size(); ++i) {
@@ -69,12 +69,11 @@ std::string stage_table(const std::vector<StageStats>& before, const std::vector
   const double receive = mean_us(before[leader].receive, after[leader].receive);
   const double sync = mean_us(before[leader].sync, after[leader].sync);
   const double replication = mean_us(before[leader].replication, after[leader].replication);
-  // A commit waits only for the faster follower. So the mean sync time of all followers can exceed the replication
-  // time.
+  // A commit waits only for the faster follower, so the followers' mean sync time can exceed the replication time.
   followers_sync = std::min(followers_sync, replication);
   const double apply = mean_us(before[leader].apply, after[leader].apply);
   const double travel = replication - followers_sync;
-  std::string text = "stages of a put, microseconds on average:\n";
+  std::string text = "mean latency by stage, in microseconds:\n";
   text += line("receive", receive, "leader: from the parsed request until it is appended to the log");
   text += line("leader's sync", sync, "in parallel with the three below: write and sync");
   if (followers > 0) {

@@ -1,5 +1,5 @@
 #pragma once
-// The output of `quorate bench put`: latencies, and the stages of a put from the nodes' counters before and after.
+// Formats the output of `quorate bench put`: latencies, and a breakdown by stage from the nodes' counters.
 
 #include <array>
 #include <cstdint>
@@ -25,7 +25,7 @@ struct StageStats {
 
 [[nodiscard]] std::string latency_line(std::vector<Duration> took);
 
-/// One line for each stage, in microseconds per put. `leader` is the node that got the puts.
+/// One line per stage, in microseconds per put. `leader` is the index of the node that received the puts.
 [[nodiscard]] std::string stage_table(const std::vector<StageStats>& before, const std::vector<StageStats>& after,
                                       std::size_t leader, const std::vector<Duration>& took);
 

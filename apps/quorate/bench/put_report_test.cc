@@ -13,9 +13,9 @@ TEST(PutReportTest, StagesAddUpAlsoIfOneFollowerIsMuchSlowerThanTheOther) {
   const std::vector<StageStats> before(3);
   // Seconds. The commit took 500 us: it waited for the follower with 300 us only.
   const std::vector<StageStats> after = {stats(10e-6, 400e-6, 500e-6, 20e-6), stats(0, 300e-6, 0, 0),
-                                           stats(0, 900e-6, 0, 0)};
+                                         stats(0, 900e-6, 0, 0)};
   EXPECT_EQ(stage_table(before, after, 0, {std::chrono::microseconds(600)}),
-            "stages of a put, microseconds on average:\n"
+            "mean latency by stage, in microseconds:\n"
             "  receive               10   leader: from the parsed request until it is appended to the log\n"
             "  leader's sync        400   in parallel with the three below: write and sync\n"
             "  send                   0   to the follower: half of the round trip without the sync\n"

@@ -23,13 +23,13 @@ Result<MembershipView> describe(const std::string& endpoint, const client::Secur
   QUORATE_TRY(response);
   std::optional<MembershipView> view = read_membership_view(*response);
   if (!view) {
-    return fail(ErrorCode::invalid, endpoint + " does not answer as a Quorate node");
+    return fail(ErrorCode::invalid, endpoint + " did not respond like a Quorate node");
   }
   return std::move(*view);
 }
 
 std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endpoints, const client::Security& security,
-                                    int timeout_ms, const std::string& request) {
+                                            int timeout_ms, const std::string& request) {
   std::vector<std::future<Result<MembershipView>>> waiting;
   for (const std::string& endpoint : endpoints) {
     waiting.push_back(std::async(std::launch::async, describe, endpoint, security, timeout_ms, request));
@@ -41,12 +41,14 @@ std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endp
   return responses;
 }
 
-/// Endpoints of members that have not answered yet.
+/// The endpoints of members that have not been queried yet.
 std::vector<std::string> remaining_endpoints(const std::vector<NodeResponse>& responses) {
   std::vector<std::string> endpoints;
   const MembershipView* view = best_view(responses);
   for (const v1::MemberDescription& member : view == nullptr ? std::vector<v1::MemberDescription>() : view->members) {
-    const auto knows = [&](const NodeResponse& response) { return response.view && response.view->node.id() == member.id(); };
+    const auto knows = [&](const NodeResponse& response) {
+      return response.view && response.view->node.id() == member.id();
+    };
     if (std::ranges::any_of(responses, knows) || member.client_urls().empty()) {
       continue;
     }
@@ -105,7 +107,7 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
   std::vector<NodeResponse> more = query_in_parallel(remaining_endpoints(responses), security_, timeout_ms_, request);
   std::ranges::move(more, std::back_inserter(responses));
   if (std::chrono::steady_clock::now() - began > kMaxResponseAge) {
-    // A frozen node made us wait, so ask again. The early answers are stale, and may name that node as the leader.
+    // A frozen node delayed us, so query again: the early responses are stale, and may name that node as the leader.
     for (NodeResponse& response : responses) {
       if (response.view) {
         response.view = describe(response.endpoint, security_, timeout_ms_, request);
@@ -113,7 +115,7 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
     }
   }
   if (const MembershipView* best = best_view(responses); best != nullptr && best->members.empty()) {
-    for (NodeResponse& response : responses) {  // members that catch up tell nothing about the cluster
+    for (NodeResponse& response : responses) {  // members that are catching up report no membership
       if (response.view) {
         response.view = fail(ErrorCode::io, response.endpoint + " is not ready: " + response.view->node.not_ready());
       }
@@ -126,7 +128,7 @@ Result<MembershipView> ClusterClient::fetch_view() {
   std::vector<NodeResponse> responses = query_all();
   const MembershipView* best = best_view(responses);
   if (best == nullptr) {
-    std::string reason = responses.empty() ? "no endpoint given" : "no node answers";
+    std::string reason = responses.empty() ? "no endpoint given" : "no node is reachable";
     for (const NodeResponse& response : responses) {
       reason += "; " + response.view.error().text;
     }

@@ -1,7 +1,7 @@
 #pragma once
 // Sends requests to the nodes of a cluster, starting from the endpoints that the user gave.
 //
-// Blocking, with a timeout per node. Used by one thread.
+// Blocking, with a timeout per node. Not thread-safe.
 
 #include <string>
 #include <string_view>
@@ -20,20 +20,20 @@ struct NodeResponse {
 
 class ClusterClient {
  public:
-  /// `endpoints`: "host:port", separated by commas. If one begins with https://, all are used with TLS.
+  /// `endpoints`: comma-separated "host:port". If any starts with https://, all use TLS.
   explicit ClusterClient(std::string_view endpoints, client::Security security = {}, int timeout_ms = 5000);
 
   /// The settings for other connections to the same nodes.
   [[nodiscard]] const client::Security& security() const { return security_; }
   [[nodiscard]] int timeout_ms() const { return timeout_ms_; }  ///< the timeout for each node
-  /// The answers of all nodes at the endpoints, and of the other members that they name.
+  /// Queries the nodes at the endpoints, and the other members that they report.
   [[nodiscard]] std::vector<NodeResponse> query_all(const v1::DescribeRequest& wanted = {});
-  /// Returns the leader's view, or else the view of the best informed node. Fails if no node answered.
+  /// Returns the leader's view, or else that of the most up-to-date node. Fails if no node responded.
   [[nodiscard]] Result<MembershipView> fetch_view();
-  /// Sends a change to one node: the leader, if fetch_view() has found it. Tries the next node only if the first is
-  /// unreachable, because a request that was sent may have been carried out.
+  /// Sends a change to one node: the leader, if fetch_view() has found it. Tries the next node only if the connection
+  /// fails, because a request that was sent may have been applied.
   [[nodiscard]] Result<std::string> change(std::string_view path, const google::protobuf::Message& request);
-  /// Sends an encoded operator call that changes nothing to the first node that answers.
+  /// Sends an encoded read-only operator call to the first node that responds.
   [[nodiscard]] Result<std::string> inspect(const std::string& request);
 
  private:
@@ -42,7 +42,7 @@ class ClusterClient {
   int timeout_ms_;
 };
 
-/// The leader's view, or else the view of the best informed node. Null if no node answered.
+/// The leader's view, or else that of the most up-to-date node. Null if no node responded.
 [[nodiscard]] const MembershipView* best_view(const std::vector<NodeResponse>& responses);
 
 /// "host:port", or "unix:PATH".

@@ -16,7 +16,7 @@ bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endp
                              [&](const std::string& url) { return endpoint_of_url(url) == endpoint; });
 }
 
-/// Builds a report for a node that sent none: it has an older version, or still catches up. Covers only etcd's API.
+/// Builds a report for a node that sent none, because it is older or still catching up. Covers only the etcd API.
 health::NodeReport report_of_older(const MembershipView& view) {
   health::ServiceReport etcd = etcd::etcd_health(view.node.revision());
   etcd.first_group = GroupId(1);
@@ -58,12 +58,12 @@ bool is_foreign(const MembershipView& view, const MembershipView& other) {
   return &view != &other && (view.find(other.node.id()) == nullptr || (ours && its && ours->cluster != its->cluster));
 }
 
-/// True if two processes answer as one member. Clusters that were founded with the same flags have the same ids.
+/// True if two processes claim to be the same member. Clusters bootstrapped with the same flags have the same ids.
 bool are_duplicate_members(const MembershipView& one, const MembershipView& other) {
   return one.node.id() == other.node.id() && one.health && other.health && one.health->process != other.health->process;
 }
 
-/// Returns one report for each member that answered. The report from `view` comes first.
+/// Returns one report for each member that responded. The report from `view` comes first.
 std::vector<health::NodeReport> reports_of(const MembershipView& view, const std::vector<NodeResponse>& responses) {
   std::vector<health::NodeReport> reports;
   for (const bool is_best : {true, false}) {
@@ -82,11 +82,12 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
   return reports;
 }
 
-/// The health rules see only the links between members. This function adds why the member did not answer this command.
+/// The health rules see only the links between members. This adds the reason why this client's query failed.
 void check_silent_member(const v1::MemberDescription& member, const std::vector<NodeResponse>& responses,
                          ClusterHealth& health) {
-  const auto failed = std::ranges::find_if(
-      responses, [&member](const NodeResponse& response) { return !response.view && is_endpoint_of(member, response.endpoint); });
+  const auto failed = std::ranges::find_if(responses, [&member](const NodeResponse& response) {
+    return !response.view && is_endpoint_of(member, response.endpoint);
+  });
   std::string reason;
   if (failed != responses.end()) {
     const std::string& text = failed->view.error().text;
@@ -96,9 +97,9 @@ void check_silent_member(const v1::MemberDescription& member, const std::vector<
   if (health.summary.is_up(NodeId(member.id()))) {
     health.findings.push_back({.kind = "client_url_unreachable",
                                .headline = silent + reason + " (but other members are connected to it)",
-                               .impact = "the member runs, but clients that use this address fail",
+                               .impact = "the member is running, but clients that use this address cannot connect",
                                .advice = "check --advertise-client-urls of " + member.name() +
-                                         ", and the network from here to that address"});
+                                         ", and the network path from here to that address"});
   }
   for (Finding& finding : health.findings) {
     if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != responses.end()) {
@@ -108,16 +109,18 @@ void check_silent_member(const v1::MemberDescription& member, const std::vector<
   }
 }
 
-void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>& responses, const NodeResponse& response,
-                    std::vector<Finding>& findings) {
+void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>& responses,
+                    const NodeResponse& response, std::vector<Finding>& findings) {
   if (!response.view) {
-    const auto is_known = [&](const v1::MemberDescription& member) { return is_endpoint_of(member, response.endpoint); };
+    const auto is_known = [&](const v1::MemberDescription& member) {
+      return is_endpoint_of(member, response.endpoint);
+    };
     if (std::ranges::none_of(view.members, is_known)) {
       findings.push_back({.urgency = Urgency::later,
                           .kind = "wrong_endpoint",
                           // The endpoint may also be another address of a member.
                           .headline = response.view.error().text,
-                          .impact = "clients with this address cannot use it",
+                          .impact = "clients cannot connect to this address",
                           .advice = "correct --endpoints"});
     }
     return;
@@ -127,43 +130,44 @@ void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>&
   if (is_foreign(view, *response.view) && its && view.health && its->cluster == view.health->cluster) {
     findings.push_back({.kind = "former_member",
                         .headline = response.endpoint + " (" + its->name + ") is no longer a member of the cluster",
-                        .impact = "its data are old, and its clients cannot write",
-                        .advice = "take it out of the clients' endpoints. It stops when no service needs it"});
+                        .impact = "its data is stale, and its clients cannot write",
+                        .advice = "remove it from the clients' endpoints. It exits once no service needs it"});
   } else if (is_foreign(view, *response.view)) {
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "foreign_endpoint",
-         .headline = response.endpoint + " is no member of the cluster of " + view.label(view.node.id()),
-         .impact = "clients with all these endpoints write to different clusters, and do not see each other's data",
-         .advice = "if they should be one cluster, each needs the same --initial-cluster, with all members, and the "
-                   "same --initial-cluster-token. Keep the one with the right data, and add the others to it with "
-                   "empty data directories: `quorate member add`. Else correct --endpoints"});
+         .headline = response.endpoint + " does not belong to the same cluster as " + view.label(view.node.id()),
+         .impact = "clients that use all these endpoints write to different clusters, and do not see each other's data",
+         .advice = "to form one cluster, all members need the same --initial-cluster, listing every member, and the "
+                   "same --initial-cluster-token. Keep the cluster with the correct data, and add the other nodes to "
+                   "it with empty data directories: `quorate member add`. Otherwise, correct --endpoints"});
   } else if (are_duplicate_members(*first.view, *response.view)) {
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "same_member",
-         .headline = first.endpoint + " and " + response.endpoint + " are two processes that both answer as member " +
+         .headline = first.endpoint + " and " + response.endpoint + " are two processes that both claim to be member " +
                      view.label(response.view->node.id()),
-         .impact = "one runs on a copy, or each has founded its own cluster. Their clients do not see the same data",
-         .advice = "keep the one with the right data. Add the other to it with an empty data directory, and its own "
-                   "--name and --initial-advertise-peer-urls: `quorate member add`"});
+         .impact = "one is running on a copy, or each bootstrapped its own cluster. Their clients see different data",
+         .advice = "keep the one with the correct data. Add the other as a new member, with an empty data directory "
+                   "and its own --name and --initial-advertise-peer-urls: `quorate member add`"});
   }
   if (its) {
     return;
   }
   for (const std::string& warning : response.view->node.warnings()) {
     findings.push_back({.kind = "warning",
-                        .headline = "member " + view.label(response.view->node.id()) + " says: " + warning,
-                        .impact = "it runs an older version, which explains this only in its log",
-                        .advice = "look at its log"});
+                        .headline = "member " + view.label(response.view->node.id()) + " reports: " + warning,
+                        .impact = "it runs an older version, which gives details only in its log",
+                        .advice = "check its log"});
   }
 }
 
 }  // namespace
 
 const NodeResponse* response_of(const std::vector<NodeResponse>& responses, std::uint64_t member) {
-  const auto found = std::ranges::find_if(
-      responses, [member](const NodeResponse& response) { return response.view && response.view->node.id() == member; });
+  const auto found = std::ranges::find_if(responses, [member](const NodeResponse& response) {
+    return response.view && response.view->node.id() == member;
+  });
   return found == responses.end() ? nullptr : &*found;
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// One blocking HTTP/1.1 GET, with which `quorate dev` and `quorate bench` ask nodes for their state.
+// A blocking HTTP/1.1 GET, which commands use to fetch a node's /metrics and /health.
 
 #include <optional>
 #include <string>
@@ -13,7 +13,8 @@ struct HttpResult {
   std::string body;
 };
 
-/// Returns none if the node does not answer within `timeout_ms`. `headers`: extra header lines, each with its line end.
+/// Returns nullopt if the node does not respond within `timeout_ms`. `headers`: extra header lines, each ending in
+/// CRLF.
 [[nodiscard]] std::optional<HttpResult> http_get(const client::Endpoint& endpoint, const std::string& path,
                                                  int timeout_ms, const std::string& headers = "");
 

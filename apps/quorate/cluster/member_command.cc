@@ -93,8 +93,8 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
   const Result<MembershipView> before = cluster.fetch_view();  // finds the leader
   if (before &&
       std::ranges::find(before->members, options.name, &v1::MemberDescription::name) != before->members.end()) {
-    return print_error(kMemberCommand,
-                    "there is a member " + options.name + " already; choose another name, or remove that member first");
+    return print_error(kMemberCommand, "a member named " + options.name +
+                                           " already exists; choose another name, or remove that member first");
   }
   v1::AddLearnerRequest request;
   for (const std::string_view url : split_items(options.peer_urls)) {
@@ -106,7 +106,7 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
   }
   const Result<MembershipView> view = cluster.fetch_view();
   if (!view) {
-    return print_error(kMemberCommand, "added, but the members are not known now: " + view.error().text);
+    return print_error(kMemberCommand, "added, but cannot fetch the member list: " + view.error().text);
   }
   const std::string& url = request.peer_urls(0);
   std::uint64_t id = 0;
@@ -124,17 +124,18 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
   }
   const bool has_etcd = !view->health || view->health->services.front().name == "etcd";
   std::printf(
-      "added %s (%s) as a learner: it gets the data and does not vote yet. Start it with:\n"
+      "added %s (%s) as a learner (non-voting member). Start it with:\n"
       "  %s serve --name=%s --initial-cluster-state=existing \\\n"
-      "    --initial-cluster=%s \\\n    --initial-advertise-peer-urls=%s --listen-peer-urls=%s \\\n"
+      "    --initial-cluster=%s \\\n"
+      "    --initial-advertise-peer-urls=%s --listen-peer-urls=%s \\\n"
       "    --listen-client-urls=... --advertise-client-urls=...\n"
-      "When it is up to date, let it vote: quorate member promote %s\n",
+      "Once it has caught up, promote it to a voter: quorate member promote %s\n",
       options.name.c_str(), hex(id).c_str(), has_etcd ? "quorate" : "PROGRAM", options.name.c_str(), all.c_str(),
       options.peer_urls.c_str(), options.peer_urls.c_str(), options.name.c_str());
   return 0;
 }
 
-/// Exits with 0 only if the member may stop.
+/// Returns 0 only if the member can be stopped safely.
 int can_stop(ClusterClient& cluster, const MemberOptions& options) {
   const Clock::time_point end = Clock::now() + std::chrono::seconds(options.stop_wait);
   for (;; std::this_thread::sleep_for(kMembershipPollInterval)) {
@@ -155,17 +156,16 @@ int can_stop(ClusterClient& cluster, const MemberOptions& options) {
       return print_error(kMemberCommand, blocker.error().text);
     }
     const std::string name = view->label((*member)->id());
-    const std::string text = blocker->empty() ? name + " may stop now" : name + " must not stop now: " + *blocker;
-    std::puts(
-        (options.is_json()
-             ? json::Object().text("member", name).flag("can_stop", blocker->empty()).text("why", *blocker).done()
-             : text)
-            .c_str());
+    const std::string text = blocker->empty() ? name + " is safe to stop" : name + " is not safe to stop: " + *blocker;
+    std::puts((options.is_json()
+                   ? json::Object().text("member", name).flag("can_stop", blocker->empty()).text("why", *blocker).done()
+                   : text)
+                  .c_str());
     return blocker->empty() ? 0 : 1;
   }
 }
 
-/// Sends one of etcd's changes of a single member. `done`: the word for the result, such as "removed".
+/// Sends one of etcd's single-member changes. `done`: the verb that reports success, such as "removed".
 int change_one(ClusterClient& cluster, const MemberOptions& options, const char* path, const char* done) {
   const Result<MembershipView> before = cluster.fetch_view();
   const Result<const v1::MemberDescription*> member =
@@ -188,13 +188,13 @@ int change_one(ClusterClient& cluster, const MemberOptions& options, const char*
   }
   const Result<MembershipView> view = cluster.fetch_view();
   if (!view) {
-    return print_error(kMemberCommand, std::string(done) + ", but the members are not known now: " + view.error().text);
+    return print_error(kMemberCommand, std::string(done) + ", but cannot fetch the member list: " + view.error().text);
   }
   print_json(*view, id);
   return 0;
 }
 
-/// The ids of the requested voters, in rising order.
+/// The ids of the requested voters, in ascending order.
 Result<std::vector<std::uint64_t>> resolve(const MembershipView& view, const std::string& names) {
   std::vector<std::uint64_t> ids;
   for (const std::string_view name : split_items(names)) {
@@ -207,7 +207,7 @@ Result<std::vector<std::uint64_t>> resolve(const MembershipView& view, const std
   return ids;
 }
 
-/// The requested voters that are too far behind, or an empty text.
+/// Describes the requested voters that lag too far behind. Empty if there are none.
 std::string who_is_behind(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
   std::string text;
   for (const std::uint64_t id : voters) {
@@ -223,7 +223,8 @@ std::string who_is_behind(const MembershipView& view, const std::vector<std::uin
 }
 
 std::string describe_deciders(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
-  return voters.size() == 1 ? view.label(voters.front()) + " decides alone" : describe_quorum(view, voters) + " decide";
+  return voters.size() == 1 ? view.label(voters.front()) + " alone forms a quorum"
+                            : describe_quorum(view, voters) + " form a quorum";
 }
 
 /// Asks for confirmation, but only if stdin is a terminal. `leaving`: the voters that the change removes.
@@ -231,23 +232,23 @@ bool is_confirmed(const std::string& leaving) {
   if (leaving.empty() || ::isatty(STDIN_FILENO) == 0) {
     return true;
   }
-  std::fprintf(stderr, "Remove %s for good? Type yes: ", leaving.c_str());
+  std::fprintf(stderr, "Permanently remove %s? Type yes to confirm: ", leaving.c_str());
   std::string response;
   std::getline(std::cin, response);
   return response == "yes";
 }
 
-/// Prints the planned change, and returns the names of the voters that leave. `out` is stderr if stdout carries JSON.
+/// Prints the planned change, and returns the names of the removed voters. `out` is stderr if stdout carries JSON.
 std::string print_plan(std::FILE* out, const MembershipView& view, const std::vector<std::uint64_t>& voters) {
-  std::fprintf(out, "now:     %s\n", describe_deciders(view, view.voters).c_str());
-  std::fprintf(out, "between: %s, and at the same time %s\n", describe_quorum(view, view.voters).c_str(),
+  std::fprintf(out, "current: %s\n", describe_deciders(view, view.voters).c_str());
+  std::fprintf(out, "joint:   both %s and %s\n", describe_quorum(view, view.voters).c_str(),
                describe_quorum(view, voters).c_str());
-  std::fprintf(out, "then:    %s\n", describe_deciders(view, voters).c_str());
+  std::fprintf(out, "final:   %s\n", describe_deciders(view, voters).c_str());
   std::string leaving;
   for (const v1::MemberDescription& member : view.members) {
     const bool votes_then = std::ranges::find(voters, member.id()) != voters.end();
     if (view.votes(member.id()) && !votes_then) {
-      std::fprintf(out, "removed for good: %s (%s)\n", member.name().c_str(), hex(member.id()).c_str());
+      std::fprintf(out, "to be removed permanently: %s (%s)\n", member.name().c_str(), hex(member.id()).c_str());
       leaving += (leaving.empty() ? "" : ", ") + view.label(member.id());
     }
   }
@@ -268,11 +269,12 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
     return print_error(kMemberCommand, voters.error().text);
   }
   if (!view->quorum_sizes.fit(voters->size())) {
-    return print_error(kMemberCommand,
-                    "the cluster was founded with --phase-1-quorum=" + std::to_string(view->quorum_sizes.phase_1) +
-                        " and --phase-2-quorum=" + std::to_string(view->quorum_sizes.phase_2) + ", which do not fit " +
-                        std::to_string(voters->size()) +
-                        " voters: each must be at most their number, and both together more (0: a majority)");
+    return print_error(
+        kMemberCommand,
+        "the cluster was bootstrapped with --phase-1-quorum=" + std::to_string(view->quorum_sizes.phase_1) +
+            " and --phase-2-quorum=" + std::to_string(view->quorum_sizes.phase_2) + ", which do not allow " +
+            std::to_string(voters->size()) +
+            " voters: neither size may exceed the number of voters, and their sum must exceed it (0 means a majority)");
   }
   std::FILE* const out = options.is_json() ? stderr : stdout;
   const std::string leaving = print_plan(out, *view, *voters);
@@ -284,7 +286,8 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
     return 0;
   };
   if (options.dry_run || is_done(*view, *voters)) {
-    return finish(options.dry_run ? "nothing was changed (--dry-run)" : "nothing to do: these members vote already");
+    return finish(options.dry_run ? "nothing was changed (--dry-run)"
+                                  : "nothing to do: these members are already the voters");
   }
   if (!is_confirmed(leaving)) {
     return print_error(kMemberCommand, "nothing was changed");
@@ -299,7 +302,7 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
       said = line;
     }
   };
-  std::string last_error = "no answer";
+  std::string last_error = "no response";
   while (Clock::now() < deadline) {
     if (!view) {
       last_error = view.error().text;
@@ -307,23 +310,23 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
       const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began).count();
       return finish("done in " + std::to_string(took) + " ms: " + describe_deciders(*view, *voters));
     } else if (!view->outgoing_voters.empty()) {
-      say("in the joint state: " + describe_quorum(*view, view->outgoing_voters) + ", and " +
+      say("in joint consensus: " + describe_quorum(*view, view->outgoing_voters) + ", and " +
           describe_quorum(*view, view->voters));
     } else if (!view->told_by_leader) {
       const std::string lost = describe_lost_leader(*view);
-      last_error = lost.empty() ? "the leader, " + view->label(view->leader) + ", does not answer" : lost;
-      say("waiting. " + last_error);
+      last_error = lost.empty() ? "the leader, " + view->label(view->leader) + ", is unreachable" : lost;
+      say("waiting: " + last_error);
     } else if (const std::string behind = who_is_behind(*view, *voters); !behind.empty()) {
       last_error = behind;
       say("waiting: " + behind);
     } else {
-      say("asking the leader to exchange the voters");
+      say("requesting the membership change from the leader");
       v1::SetRequest request;
       request.mutable_voters()->Add(voters->begin(), voters->end());
       if (const auto response = cluster.change(kSet, request); !response) {
         // It is safe to repeat the request, because it names the complete set of voters.
         last_error = response.error().text;
-        say("not yet: " + last_error);
+        say("retrying: " + last_error);
       } else {
         view = cluster.fetch_view();
         continue;
@@ -332,45 +335,46 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
     std::this_thread::sleep_for(kMembershipPollInterval);
     view = cluster.fetch_view();
   }
-  return print_error(kMemberCommand, "not done within " + std::to_string(options.timeout) + " s (" + last_error +
-                                      "); `quorate member list` shows the present state");
+  return print_error(kMemberCommand, "timed out after " + std::to_string(options.timeout) + " s (" + last_error +
+                                         "); run `quorate member list` to see the current state");
 }
 
 }  // namespace
 
 int member_command(std::span<const std::string> arguments) {
   MemberOptions options;
-  CLI::App app("the members of a cluster, and how to change them", "quorate member");
+  CLI::App app("list and change the members of a cluster", "quorate member");
   app.require_subcommand(1);
   add_security_flags(app, options.security);
-  app.add_option("--endpoints", options.endpoints, "one node or several, separated by commas")
+  app.add_option("--endpoints", options.endpoints, "comma-separated client endpoints")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   add_format_flag(app, options.format);
   app.fallthrough();
   const auto take_member = [&options](CLI::App* command) {
-    command->add_option("MEMBER", options.member, "its name, id or peer URL, as `quorate member list` shows them")
+    command->add_option("MEMBER", options.member, "member name, ID or peer URL, as shown by `quorate member list`")
         ->required();
     return command;
   };
-  CLI::App* list_app = app.add_subcommand("list", "all members: role, state, addresses");
-  CLI::App* add_app = app.add_subcommand("add", "add a member that gets the data and does not vote yet");
-  add_app->add_option("NAME", options.name, "of the new member")->required();
-  add_app->add_option("PEER-URL", options.peer_urls, "where the others will find it: http://host:port")->required();
-  CLI::App* promote_app = take_member(app.add_subcommand("promote", "let a learner vote that is up to date"));
-  CLI::App* remove_app = take_member(app.add_subcommand("remove", "remove a member for good"));
-  CLI::App* update_app = take_member(app.add_subcommand("update", "tell the others a member's new peer URL"));
-  update_app->add_option("PEER-URL", options.peer_urls, "several are separated by commas")->required();
+  CLI::App* list_app = app.add_subcommand("list", "list all members with their roles, states and URLs");
+  CLI::App* add_app = app.add_subcommand("add", "add a member as a learner (non-voting member)");
+  add_app->add_option("NAME", options.name, "name of the new member")->required();
+  add_app->add_option("PEER-URL", options.peer_urls, "peer URL of the new member: http://host:port")->required();
+  CLI::App* promote_app = take_member(app.add_subcommand("promote", "promote a caught-up learner to a voter"));
+  CLI::App* remove_app = take_member(app.add_subcommand("remove", "permanently remove a member"));
+  CLI::App* update_app = take_member(app.add_subcommand("update", "update the peer URLs of a member"));
+  update_app->add_option("PEER-URL", options.peer_urls, "comma-separated peer URLs")->required();
   CLI::App* can_stop_app = take_member(
-      app.add_subcommand("can-stop", "exit with 0 if all services keep a quorum and their data without this member"));
-  can_stop_app->add_option("--wait", options.stop_wait, "seconds to wait until it may stop")
+      app.add_subcommand("can-stop", "exit with 0 if every service keeps its quorum and data without this member"));
+  can_stop_app->add_option("--wait", options.stop_wait, "seconds to wait for the member to become safe to stop")
       ->capture_default_str()
       ->check(CLI::Range(0, 86'400));
-  CLI::App* set_app = app.add_subcommand("set", "let exactly these members vote, through the joint state");
-  set_app->add_option("VOTERS", options.voters, "names or ids, separated by commas; other voters are removed")
+  CLI::App* set_app = app.add_subcommand("set", "replace the set of voters, using joint consensus");
+  set_app->add_option("VOTERS", options.voters, "comma-separated names or IDs; all other voters are removed")
       ->required();
-  set_app->add_flag("--dry-run", options.dry_run, "only print the quorums before, between and after");
-  set_app->add_option("--wait", options.timeout, "seconds to wait for members that are behind")
+  set_app->add_flag("--dry-run", options.dry_run,
+                    "print the current, joint and final quorums without changing anything");
+  set_app->add_option("--wait", options.timeout, "seconds to wait for lagging members to catch up")
       ->capture_default_str()
       ->check(CLI::Range(1, 86'400));
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
@@ -388,7 +392,7 @@ int member_command(std::span<const std::string> arguments) {
          : *can_stop_app ? can_stop(cluster, options)
          : *add_app      ? add(cluster, options)
          : *remove_app   ? change_one(cluster, options, kRemove, "removed")
-         : *promote_app  ? change_one(cluster, options, kPromote, "votes now:")
+         : *promote_app  ? change_one(cluster, options, kPromote, "promoted")
          : *update_app   ? change_one(cluster, options, kUpdate, "updated")
                          : set(cluster, options);
 }

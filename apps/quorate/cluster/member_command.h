@@ -1,12 +1,12 @@
 #pragma once
-// `quorate member`: shows the members of a cluster and changes them, also several at once.
+// `quorate member`: lists and changes the members of a cluster, including several at once.
 
 #include <span>
 #include <string>
 
 namespace quorate {
 
-/// Exit codes: 0 done, 1 refused or no answer, 2 wrong flags.
+/// Exit codes: 0 success, 1 rejected or no response, 2 usage error.
 [[nodiscard]] int member_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

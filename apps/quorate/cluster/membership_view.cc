@@ -28,9 +28,9 @@ std::string role_of(const MembershipView& view, const v1::MemberDescription& mem
     return "leader";
   }
   if (!stays && !leaves) {
-    return member.joining() ? "voter soon" : "learner";
+    return member.joining() ? "learner (joining)" : "learner";
   }
-  return view.outgoing_voters.empty() || (stays && leaves) ? "voter" : stays ? "voter (comes)" : "voter (leaves)";
+  return view.outgoing_voters.empty() || (stays && leaves) ? "voter" : stays ? "voter (incoming)" : "voter (outgoing)";
 }
 
 std::string tree_role_of(const MembershipView& view, std::uint64_t member) {
@@ -66,15 +66,16 @@ Result<const v1::MemberDescription*> MembershipView::find(std::string_view name)
     }
     if (member.name() == name || std::ranges::find(member.peer_urls(), name) != member.peer_urls().end()) {
       if (found != nullptr) {
-        return fail(ErrorCode::invalid, "several members are called " + std::string(name) +
-                                            "; say which by its id, as `quorate member list` shows it");
+        return fail(ErrorCode::invalid, "several members are named " + std::string(name) +
+                                            "; specify the member by its ID, as shown by `quorate member list`");
       }
       found = &member;
     }
   }
   if (found == nullptr) {
-    return fail(ErrorCode::not_found, "no member is called " + std::string(name) +
-                                          "; `quorate member list` shows names and ids, `quorate member add` adds one");
+    return fail(ErrorCode::not_found,
+                "no member is named " + std::string(name) +
+                    "; see `quorate member list` for names and IDs, or add it with `quorate member add`");
   }
   return found;
 }
@@ -107,7 +108,7 @@ std::optional<MembershipView> read_membership_view(const std::string& message) {
   if (!view.node.health().empty()) {
     view.health = health::decode_report(view.node.health());
   }
-  // By name, with n2 before n10. Members that never started have none, and come last.
+  // Sort by name, with n2 before n10. Members that never started have no name, and come last.
   std::ranges::stable_sort(view.members, {}, [](const v1::MemberDescription& member) {
     const std::string_view name = member.name();
     return std::tuple(name.empty(), name.substr(0, name.find_last_not_of("0123456789") + 1), name.size(), name);

@@ -1,6 +1,6 @@
 #pragma once
-// The part of quorate.v1.Membership that `quorate member` and `quorate status` use, and texts for it.
-// proto/quorate/membership.proto has the messages. Pure.
+// One node's view of the membership, parsed from quorate.v1.Membership (proto/quorate/membership.proto), and functions
+// that format it for `quorate member` and `quorate status`. No I/O.
 
 #include <cstdint>
 #include <optional>
@@ -23,21 +23,20 @@ struct MembershipView {
   std::vector<std::uint64_t> outgoing_voters;
   std::vector<v1::MemberDescription> members;  ///< sorted by name
   quorum::PhaseSizes quorum_sizes;
-  v1::NodeDescription node;                  ///< the node that answered; its id is 0 if it runs an older version
+  v1::NodeDescription node;                  ///< the node that responded; its id is 0 if it runs an older version
   std::optional<health::NodeReport> health;  ///< decoded from `node`; none: the node runs an older version
 
-  /// Finds a member by name, id in hexadecimal, or peer URL. The error says what to do if there is none, or more than
-  /// one.
+  /// Finds a member by name, hexadecimal id or peer URL. Fails if there is no match or more than one.
   [[nodiscard]] Result<const v1::MemberDescription*> find(std::string_view name) const;
   [[nodiscard]] const v1::MemberDescription* find(std::uint64_t id) const;
-  /// False if the cluster has no log, and so no leader.
+  /// False if the cluster's protocol has no log, and therefore no leader.
   [[nodiscard]] bool needs_leader() const { return !health || health->services.front().needs_leader; }
   [[nodiscard]] bool votes(std::uint64_t id) const;
   /// The member's name, or its id if it has none.
   [[nodiscard]] std::string label(std::uint64_t id) const;
 };
 
-/// Parses a DescribeResponse. None if it is invalid.
+/// Parses a DescribeResponse. Returns nullopt if it is invalid.
 [[nodiscard]] std::optional<MembershipView> read_membership_view(const std::string& message);
 
 /// "leader", "voter", "learner", ...
@@ -47,9 +46,9 @@ struct MembershipView {
 [[nodiscard]] std::string tree_role_of(const MembershipView& view, std::uint64_t member);
 /// "up to date", "12 entries behind", "does not answer", "never started"; "-" if that is not known.
 [[nodiscard]] std::string state_of(const MembershipView& view, const v1::MemberDescription& member);
-/// Formats a table. Each column is as wide as its widest cell. The first row has the titles.
+/// Formats a table. Each column is as wide as its widest cell. The first row is the header.
 [[nodiscard]] std::string table_of(std::vector<std::vector<std::string>> rows);
-/// A table of all members. It has their roles in ZooKeeper's tree only if they differ from those in the cluster.
+/// A table of all members. Includes their ZooKeeper roles only if these differ from their cluster roles.
 [[nodiscard]] std::string describe_members(const MembershipView& view);
 /// "any 2 of n1, n2, n3", or "any 3 (phase 1) and any 1 (phase 2) of n1, n2, n3".
 [[nodiscard]] std::string describe_quorum(const MembershipView& view, const std::vector<std::uint64_t>& voters);

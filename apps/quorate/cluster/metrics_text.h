@@ -7,10 +7,10 @@
 
 namespace quorate {
 
-/// `series`: the name, with its labels if it has some: `up{To="1"}`. None if the text does not have it.
+/// `series`: the metric name with any labels, such as `up{To="1"}`. Returns nullopt if the series is missing.
 [[nodiscard]] std::optional<double> value_of_metric(std::string_view metrics, const std::string& series);
 
-/// How many values of a histogram are known to be at most `bound`. `labels`: all but `le`, such as `To="1"`.
+/// The number of histogram observations known to be at most `bound`. `labels`: all except `le`, such as `To="1"`.
 [[nodiscard]] double count_up_to(std::string_view metrics, const std::string& name, const std::string& labels,
                                  double bound);
 

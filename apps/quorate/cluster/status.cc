@@ -39,7 +39,7 @@ std::string describe_services(const health::ClusterSummary& summary) {
     const bool is_hosted = service.report->is_hosted;
     rows.push_back({service.report->name,
                     !is_hosted               ? "not running"
-                    : service.is_available() ? "serves"
+                    : service.is_available() ? "available"
                                              : "down",
                     leader_of(summary, service), is_hosted ? service.count_text() : "-"});
   }
@@ -73,7 +73,7 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
       status.problems.push_back(response.view.error().text);
     }
     if (responses.empty()) {
-      status.problems.emplace_back("no endpoint was given; name one with --endpoints host:port");
+      status.problems.emplace_back("no endpoint was given; specify one with --endpoints host:port");
     }
     return status;
   }
@@ -84,7 +84,7 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
     status.members.push_back({&member, response, state_of_member(view, health.summary, member, response)});
   }
   for (Finding& problem : health.findings) {
-    if (problem.kind != "member_restarts") {  // it is about the past, and scripts wait for this command
+    if (problem.kind != "member_restarts") {  // not a current problem, and scripts wait for this command to succeed
       status.problems.push_back(std::move(problem.headline));
     }
   }
@@ -111,12 +111,12 @@ std::string describe_status(const ClusterStatus& status) {
   }
   std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\ncluster version " +
                      std::to_string(status.view->node.cluster_version()) + "\n";
-  text += status.problems.empty() ? "all is well with " + status.summary->scope() + "\n" : "not well:\n";
+  text += status.problems.empty() ? "cluster is healthy: " + status.summary->scope() + "\n" : "cluster is unhealthy:\n";
   for (const std::string& problem : status.problems) {
     text += "  " + problem + "\n";
   }
   for (const std::string& gap : status.summary->gaps()) {
-    text += "not looked at: " + gap + "\n";
+    text += "not checked: " + gap + "\n";
   }
   return text;
 }

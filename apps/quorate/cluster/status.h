@@ -1,5 +1,5 @@
 #pragma once
-// Summarises the answers of a cluster's nodes: a line for each member and each service, and all problems. Pure.
+// Summarizes the responses of a cluster's nodes: one line per member and per service, and all problems. No I/O.
 
 #include <cstdint>
 #include <optional>
@@ -13,15 +13,15 @@ namespace quorate {
 /// A member in the output of `quorate status`.
 struct MemberStatus {
   const v1::MemberDescription* member = nullptr;
-  const NodeResponse* response = nullptr;  ///< nullptr: it did not answer
-  std::string state;                   ///< "leader", "follower", "learner", "not ready", "refused", "down", ...
+  const NodeResponse* response = nullptr;  ///< null if the member did not respond
+  std::string state;                       ///< "leader", "follower", "learner", "not ready", "refused", "down", ...
 };
 
 struct ClusterStatus {
-  const MembershipView* view = nullptr;  ///< nullptr: no node answered
-  std::optional<health::ClusterSummary> summary;  ///< set with `view`
+  const MembershipView* view = nullptr;           ///< null if no node responded
+  std::optional<health::ClusterSummary> summary;  ///< set if `view` is set
   std::vector<MemberStatus> members;
-  std::vector<std::string> problems;  ///< empty: all is well
+  std::vector<std::string> problems;  ///< empty if the cluster is healthy
 };
 
 /// "12 B", "1.5 MiB".
@@ -30,7 +30,7 @@ struct ClusterStatus {
 /// The result points into `responses`.
 [[nodiscard]] ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses);
 
-/// The status as text. At least one node must have answered.
+/// Formats the status as text. At least one node must have responded.
 [[nodiscard]] std::string describe_status(const ClusterStatus& status);
 [[nodiscard]] std::string status_as_json(const ClusterStatus& status);
 

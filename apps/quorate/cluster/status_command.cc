@@ -21,15 +21,18 @@ int status_command(std::span<const std::string> arguments) {
   int timeout = 5;
   client::Security security;
   CLI::App app(
-      "the state of all members and services, with leaders, alarms and disks; the exit code is 0 if all is well, else "
-      "1",
+      "show the health of all members and services, with leaders, alarms and disk space; exits with 0 if the cluster "
+      "is healthy, otherwise 1",
       "quorate status");
-  app.add_option("--endpoints", endpoints, "one node or several, separated by commas; the other members are asked too")
+  app.add_option("--endpoints", endpoints,
+                 "comma-separated client endpoints; other members are discovered automatically")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   add_security_flags(app, security);
   add_format_flag(app, format);
-  app.add_option("--timeout", timeout, "seconds to wait for a node")->capture_default_str()->check(CLI::Range(1, 3600));
+  app.add_option("--timeout", timeout, "timeout per node, in seconds")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 3600));
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
@@ -42,7 +45,8 @@ int status_command(std::span<const std::string> arguments) {
     for (const std::string& problem : status.problems) {
       reason += (reason.empty() ? "" : "; ") + problem;
     }
-    return print_error("quorate status", (responses.empty() || reason.contains(" refused: ") ? "" : "no node answers: ") + reason);
+    return print_error("quorate status",
+                       (responses.empty() || reason.contains(" refused: ") ? "" : "no node is reachable: ") + reason);
   } else {
     std::fputs(describe_status(status).c_str(), stdout);
   }

@@ -1,12 +1,12 @@
 #pragma once
-// `quorate status`: shows the state of a cluster, from the answers of its nodes.
+// `quorate status`: queries the nodes of a cluster and shows its health.
 
 #include <span>
 #include <string>
 
 namespace quorate {
 
-/// Exit codes: 0 healthy, 1 there is a problem, 2 wrong flags.
+/// Exit codes: 0 healthy, 1 unhealthy, 2 usage error.
 [[nodiscard]] int status_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

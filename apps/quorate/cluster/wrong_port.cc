@@ -30,7 +30,7 @@ bool is_tls_port(client::Endpoint endpoint) {
   return client::connect_to(endpoint, kProbeTimeoutMs).has_value();
 }
 
-/// Asks for the members, like a node that wants to join.
+/// Sends a members request, as a joining node does.
 bool is_peer_port(const client::Endpoint& endpoint) {
   const Buffer body = Buffer::adopt(peer::encode_members_request(""));
   peer::Frame frame;

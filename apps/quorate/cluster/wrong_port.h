@@ -1,5 +1,5 @@
 #pragma once
-// Finds out what listens at an endpoint that is not the client port of a member, so that the error can say so.
+// Detects what is listening on an endpoint that is not a member's client port, to improve the error message.
 //
 // Blocking. The probes use new connections, and change nothing.
 

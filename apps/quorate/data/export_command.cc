@@ -14,16 +14,17 @@ namespace quorate {
 int export_command(std::span<const std::string> args) {
   std::vector<std::string> directories;
   std::string target;
-  CLI::App app("gives the data to another system", "quorate export");
+  CLI::App app("export data to another system", "quorate export");
   app.require_subcommand(1);
   CLI::App& zookeeper = *app.add_subcommand(
-      "zookeeper", "write the tree of stopped members as a snapshot from which ZooKeeper 3.5 to 3.9 starts");
+      "zookeeper", "export the tree of stopped members as a snapshot that ZooKeeper 3.5 to 3.9 can load");
   zookeeper
       .add_option("DIR", directories,
-                  "the --data-dir of a member. Of several, the one with the newest log is taken: only that is sure to "
-                  "have every acknowledged write")
+                  "a member's --data-dir. If several are given, the one with the most up-to-date log is used, since "
+                  "only that one is sure to have every acknowledged write")
       ->required();
-  zookeeper.add_option("--to", target, "ZooKeeper's new dataDir; every server of the ensemble gets the same files")
+  zookeeper
+      .add_option("--to", target, "new dataDir for ZooKeeper; copy the same files to every server of the ensemble")
       ->type_name("DIR")
       ->required();
   if (const std::optional<int> ended = parse_command_line(app, args)) {
@@ -42,9 +43,9 @@ int export_command(std::span<const std::string> args) {
       static_cast<unsigned long long>(tree->zxid), static_cast<unsigned long long>(tree->digest), tree->file.c_str());
   if (tree->with_time_to_live > 0) {
     std::cerr
-        << "quorate export: nodes with a time to live: " << tree->with_time_to_live
-        << ". Start all servers of ZooKeeper with extendedTypesEnabled=true in zoo.cfg. Without it, they take these "
-           "nodes for ephemeral ones, and delete them\n";
+        << "quorate export: znodes with a TTL: " << tree->with_time_to_live
+        << ". Start all ZooKeeper servers with extendedTypesEnabled=true in zoo.cfg. Otherwise they treat these znodes "
+           "as ephemeral and delete them\n";
   }
   return 0;
 }

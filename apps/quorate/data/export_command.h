@@ -1,5 +1,5 @@
 #pragma once
-// `quorate export zookeeper`: writes the data of stopped members for a ZooKeeper server.
+// `quorate export zookeeper`: exports the tree of stopped members as a ZooKeeper snapshot.
 
 #include <span>
 #include <string>

@@ -38,7 +38,7 @@ int refuse_import(const Error& error, int code) {
 
 int import_etcd(ImportOptions& options) {
   if (!options.etcd_wal_dir.empty() && options.directories.size() > 1) {
-    return refuse_import({ErrorCode::invalid, "--etcd-wal-dir belongs to one directory: name only that one"}, 2);
+    return refuse_import({ErrorCode::invalid, "--etcd-wal-dir can be used with only one data directory"}, 2);
   }
   if (const Status completed = complete_member(options.server.member); !completed) {
     return refuse_import(completed.error(), 2);
@@ -49,31 +49,32 @@ int import_etcd(ImportOptions& options) {
     if (!directory) {
       return refuse_import(directory.error(), 1);
     }
-    std::printf("%s: the log ends with entry %llu of term %llu\n", path.c_str(),
+    std::printf("%s: the last log entry has index %llu and term %llu\n", path.c_str(),
                 static_cast<unsigned long long>(directory->last_index),
                 static_cast<unsigned long long>(directory->last_term));
     directories.push_back(std::move(*directory));
   }
   const etcd::EtcdDirectory& source = most_up_to_date(directories);
   const Result<etcd::RestoredMember> member = etcd::restore_snapshot({.file = source.database,
-                                                                          .needs_checksum = false,
-                                                                          .bump_revision = 0,
-                                                                          .commands_to_replay = source.commands_to_replay,
-                                                                          .member = options.server.member});
+                                                                      .needs_checksum = false,
+                                                                      .bump_revision = 0,
+                                                                      .commands_to_replay = source.commands_to_replay,
+                                                                      .member = options.server.member});
   if (!member) {
     return refuse_import(member.error(), 1);
   }
-  std::printf("%s: revision %lld and %zu later requests imported into '%s', member %s (%s) of cluster %s\n",
+  std::printf("%s: imported revision %lld and %zu later requests into '%s', member %s (%s) of cluster %s\n",
               source.path.c_str(), static_cast<long long>(member->revision), source.commands_to_replay.size(),
               options.server.member.data_dir.c_str(), options.server.member.name.c_str(),
               hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
   if (const std::size_t members = options.server.member.initial_cluster.size(); members > 1) {
-    std::printf("Each of the %zu members imports the same directory, with the same --initial-cluster.\n", members);
+    std::printf("Import the same directory on each of the %zu members, with the same --initial-cluster.\n", members);
   }
   return 0;
 }
 
-/// Prints the figures that an operator compares. ZooKeeper also prints zxids and digests as hexadecimal numbers.
+/// Prints the statistics that an operator compares with ZooKeeper's. Zxids and digests are hexadecimal, as in
+/// ZooKeeper.
 void print_tree(const zookeeper::ZookeeperDirectory& source) {
   const zookeeper::files::ServerState& state = *source.state;
   std::printf("%s: %zu nodes, %llu of them ephemeral, and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n",
@@ -81,12 +82,12 @@ void print_tree(const zookeeper::ZookeeperDirectory& source) {
               state.sessions.size(), static_cast<unsigned long long>(state.zxid),
               static_cast<unsigned long long>(source.digest));
   if (!source.has_log) {
-    std::printf("%s: this is the state of '%s': there is no log with later writes\n", source.path.c_str(),
+    std::printf("%s: using only the snapshot '%s': there is no log with later writes\n", source.path.c_str(),
                 source.snapshot.c_str());
   }
   if (source.logged_digest && *source.logged_digest != source.digest) {
     std::cerr << "quorate import: " << source.path
-              << ": ZooKeeper logged another digest of this tree: compare its content before you use it\n";
+              << ": ZooKeeper logged a different digest for this tree: verify the data before you use it\n";
   }
 }
 
@@ -112,18 +113,19 @@ int import_zookeeper(ImportOptions& options) {
         options.zookeeper_log_dir.empty() ? options.zookeeper.log_dir : options.zookeeper_log_dir;
   }
   if (options.directories.empty()) {
-    return refuse_import({ErrorCode::invalid, "name ZooKeeper's dataDir, or its configuration with --zookeeper-config"},
+    return refuse_import({ErrorCode::invalid, "specify ZooKeeper's dataDir, or its zoo.cfg with --zookeeper-config"},
                          2);
   }
   if (!options.zookeeper_log_dir.empty() && options.directories.size() > 1) {
-    return refuse_import({ErrorCode::invalid, "--zookeeper-log-dir belongs to one directory: name only that one"}, 2);
+    return refuse_import({ErrorCode::invalid, "--zookeeper-log-dir can be used with only one data directory"}, 2);
   }
   if (const Status completed = complete_member(member); !completed) {
     return refuse_import(completed.error(), 2);
   }
   std::vector<zookeeper::ZookeeperDirectory> directories;
   for (const std::string& path : options.directories) {
-    Result<zookeeper::ZookeeperDirectory> directory = zookeeper::read_zookeeper_directory(path, options.zookeeper_log_dir);
+    Result<zookeeper::ZookeeperDirectory> directory =
+        zookeeper::read_zookeeper_directory(path, options.zookeeper_log_dir);
     if (!directory) {
       return refuse_import(directory.error(), 1);
     }
@@ -145,7 +147,7 @@ int import_zookeeper(ImportOptions& options) {
               member.name.c_str(), hex(imported->member.value()).c_str(), hex(imported->cluster.value()).c_str());
   if (const std::size_t members = member.initial_cluster.size(); members > 1) {
     std::printf(
-        "All %zu members must import the same zxid and digest. To be sure, name the directories of all servers.\n",
+        "All %zu members must import the same zxid and digest. To ensure this, list the directories of all servers.\n",
         members);
   }
   return 0;
@@ -154,13 +156,13 @@ int import_zookeeper(ImportOptions& options) {
 void add_zookeeper(CLI::App& app, ImportOptions& options) {
   CLI::App& zookeeper = *app.add_subcommand(
       "zookeeper",
-      "create the data directory of one member from that of a stopped ZooKeeper server: nodes with their "
-      "access lists and counters, and sessions with their ephemeral nodes");
+      "create a member's data directory from a stopped ZooKeeper server: znodes with their ACLs and counters, and "
+      "sessions with their ephemeral znodes");
   zookeeper.add_option("DIR", options.directories,
-                       "ZooKeeper's dataDir (default: that of --zookeeper-config), or a folder with a copied snapshot. "
-                       "Of several, the one with the newest transaction is taken: only that is sure to have every "
-                       "acknowledged write");
-  zookeeper.add_option("--zookeeper-log-dir", options.zookeeper_log_dir, "ZooKeeper's dataLogDir, if it was used");
+                       "ZooKeeper's dataDir (default: from --zookeeper-config), or a directory with a copied snapshot. "
+                       "If several are given, the one with the latest transaction is used, since only that one is sure "
+                       "to have every acknowledged write");
+  zookeeper.add_option("--zookeeper-log-dir", options.zookeeper_log_dir, "ZooKeeper's dataLogDir, if it was set");
   zookeeper.add_option_function<std::string>(
       "--zookeeper-config",
       [&options](const std::string& file) {  // runs first, so that the other flags override the file
@@ -173,21 +175,21 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
           throw CLI::ValidationError(read.error().text);
         }
       },
-      "the zoo.cfg with which the member will be started");
+      "zoo.cfg that the member will be started with");
   zookeeper
       .add_option("--from", options.live.servers,
-                  "where the servers of a running ensemble serve their clients: follows the ensemble until "
-                  "--take-over, and then makes the data directory")
+                  "client addresses of a running ensemble: replicate from it until --take-over, then create the data "
+                  "directory")
       ->type_name("HOST:PORT,...")
       ->delimiter(',');
   zookeeper
       .add_option("--relay", options.live.listen,
-                  "with --from: where clients connect already; their requests are passed on")
+                  "with --from: accept client connections on this address and forward their requests to the ensemble")
       ->type_name("HOST:PORT");
   zookeeper.add_flag("--take-over", options.live.takes_over,
-                     "with --from: tells all members that follow the ensemble to take over now");
+                     "with --from: tell all replicating members to cut over now");
   zookeeper.add_option("--zookeeper-consensus", options.zookeeper.consensus,
-                       "the protocol of the tree, as for `quorate serve` (default: zab)");
+                       "consensus protocol of the tree, as for `quorate serve` (default: zab)");
   add_member_flags(zookeeper, options.server.member);
 }
 
@@ -195,17 +197,17 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
 
 int import_command(std::span<const std::string> args) {
   ImportOptions options;
-  CLI::App app("takes over the data of another system", "quorate import");
+  CLI::App app("import data from another system", "quorate import");
   app.require_subcommand(1);
   CLI::App& etcd = *app.add_subcommand("etcd",
-                                       "create the data directory of one member from that of a stopped etcd member: "
-                                       "keys with their history, leases, users and roles");
+                                       "create a member's data directory from a stopped etcd member: keys with their "
+                                       "history, leases, users and roles");
   etcd.add_option(
           "DIR", options.directories,
-          "etcd's --data-dir. Of several, the one with the newest log is taken: only that is sure to have every "
-          "acknowledged write")
+          "etcd's --data-dir. If several are given, the one with the most up-to-date log is used, since only that one "
+          "is sure to have every acknowledged write")
       ->required();
-  etcd.add_option("--etcd-wal-dir", options.etcd_wal_dir, "etcd's --wal-dir, if it was used");
+  etcd.add_option("--etcd-wal-dir", options.etcd_wal_dir, "etcd's --wal-dir, if it was set");
   add_member_flags(etcd, options.server.member);
   add_zookeeper(app, options);
   if (const std::optional<int> ended = parse_command_line(app, args)) {

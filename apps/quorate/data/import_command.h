@@ -1,5 +1,5 @@
 #pragma once
-// `quorate import`: takes over the data of an etcd cluster or a ZooKeeper ensemble.
+// `quorate import`: imports the data of an etcd cluster or a ZooKeeper ensemble.
 
 #include <span>
 #include <string>

@@ -28,7 +28,7 @@ int follow_ensemble(const LiveMigration& move, const zookeeper::ImportTarget& ta
   const server::MemberOptions& member = target.member;
   const Result<server::MemberPlan> plan = server::plan_member(member);
   if (const Status usable = plan ? server::try_directories(*plan) : std::unexpected(plan.error()); !usable) {
-    return refuse_move(usable.error());  // fail now, and not later during the takeover
+    return refuse_move(usable.error());  // fail now rather than during the cutover
   }
   const Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   if (!loop) {
@@ -36,11 +36,11 @@ int follow_ensemble(const LiveMigration& move, const zookeeper::ImportTarget& ta
   }
   posix::TcpTransport transport(**loop);
   zookeeper::migration::Migrator follower(**loop, transport,
-                                    {.servers = move.servers,
-                                     .listen = move.listen,
-                                     .name = member.name,
-                                     .members = member.initial_cluster.size(),
-                                     .say = &say});
+                                          {.servers = move.servers,
+                                           .listen = move.listen,
+                                           .name = member.name,
+                                           .members = member.initial_cluster.size(),
+                                           .say = &say});
   const Result<zookeeper::migration::CutoverResult> taken = follower.run();
   if (!taken) {
     return refuse_move(taken.error());
@@ -52,8 +52,8 @@ int follow_ensemble(const LiveMigration& move, const zookeeper::ImportTarget& ta
   }
   const auto paused = std::chrono::duration_cast<std::chrono::milliseconds>((*loop)->now() - taken->stopped);
   std::printf(
-      "took over %zu nodes and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n"
-      "imported into '%s', %lld ms after clients began to wait\n",
+      "migrated %zu nodes and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n"
+      "imported into '%s', %lld ms after clients were paused\n",
       taken->state->tree.nodes().size(), taken->state->sessions.size(),
       static_cast<unsigned long long>(taken->state->zxid),
       static_cast<unsigned long long>(zookeeper::files::digest_of(taken->state->tree)), member.data_dir.c_str(),

@@ -1,6 +1,5 @@
 #pragma once
-// `quorate import zookeeper --from`: takes over the data of a running ZooKeeper ensemble. docs/zookeeper/migration.md
-// shows it.
+// `quorate import zookeeper --from`: live migration from a running ZooKeeper ensemble. See docs/zookeeper/migration.md.
 
 #include <string>
 #include <vector>
@@ -16,7 +15,7 @@ struct LiveMigration {
 };
 
 // Both functions return the exit code.
-/// Returns after the takeover, when the new member has its data directory.
+/// Returns after the cutover, once the new member's data directory exists.
 [[nodiscard]] int follow_ensemble(const LiveMigration& move, const zookeeper::ImportTarget& target);
 [[nodiscard]] int take_over_ensemble(const LiveMigration& move);
 

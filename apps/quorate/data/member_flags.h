@@ -1,5 +1,5 @@
 #pragma once
-// The flags of `quorate serve` that identify a member, for commands that make its data directory.
+// The `quorate serve` flags that identify a member, for commands that create its data directory.
 
 #include <CLI/CLI.hpp>
 

@@ -45,19 +45,19 @@ void print_json(const etcd::SnapshotStatus& status) {
 
 void print_text(const std::string& file, const etcd::SnapshotStatus& status) {
   const etcd::backup::ImportStats& stats = status.stats;
-  std::printf("%s: complete; every record was read%s\n", file.c_str(),
+  std::printf("%s: complete; all records are readable%s\n", file.c_str(),
               status.has_checksum ? ", and the SHA-256 is correct" : "; it has no SHA-256");
   std::printf("hash       %08x\n", stats.hash);
   std::printf("revision   %lld\n", static_cast<long long>(stats.revision));
   if (stats.compact_revision > 0) {
     std::printf("compacted  %lld\n", static_cast<long long>(stats.compact_revision));
   }
-  std::printf("records    %llu, of which %llu are versions of keys\n", static_cast<unsigned long long>(stats.items),
+  std::printf("records    %llu, of which %llu are key revisions\n", static_cast<unsigned long long>(stats.items),
               static_cast<unsigned long long>(stats.revisions));
   std::printf("leases     %llu\n", static_cast<unsigned long long>(stats.leases));
   std::printf("size       %llu bytes\n", static_cast<unsigned long long>(status.database_bytes));
   if (stats.auth_enabled) {
-    std::puts("authentication is on in it, and stays on after a restore");
+    std::puts("authentication is enabled in this snapshot, and remains enabled after a restore");
   }
 }
 
@@ -70,8 +70,8 @@ void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& 
       const double nodes = value_of_metric(response->body, "quorate_zookeeper_znodes").value_or(0);
       if (nodes > kNodesOfNewTree) {
         std::fprintf(stderr,
-                     "quorate snapshot: warning: '%s' has only the keys of etcd's API, and not the %.0f nodes of "
-                     "ZooKeeper's tree. To back up those, see docs/zookeeper/backups.md\n",
+                     "quorate snapshot: warning: '%s' contains only the etcd keys, not the %.0f nodes of the ZooKeeper "
+                     "tree. To back up the tree, see docs/zookeeper/backups.md\n",
                      file.c_str(), nodes);
       }
       return;
@@ -81,7 +81,7 @@ void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& 
 
 int save(const SnapshotOptions& options) {
   if (std::error_code error; std::filesystem::is_directory(options.file, error)) {
-    return failed({ErrorCode::invalid, "'" + options.file + "' is a folder; name the file to write"}, 2);
+    return failed({ErrorCode::invalid, "'" + options.file + "' is a directory; specify the file to write"}, 2);
   }
   std::vector<client::Endpoint> endpoints;
   for (const std::string& text : options.endpoints) {
@@ -113,8 +113,8 @@ int restore(SnapshotOptions& options) {
   etcd::RestoreOptions& wanted = options.restore;
   if ((wanted.bump_revision != 0) != options.mark_compacted) {
     return failed({ErrorCode::invalid,
-                   "--bump-revision and --mark-compacted go together: clients that watch an old "
-                   "revision must be told that it is gone"},
+                   "--bump-revision and --mark-compacted must be used together, so that clients watching an old "
+                   "revision learn that it is no longer available"},
                   2);
   }
   if (const Status completed = complete_member(wanted.member); !completed) {
@@ -126,11 +126,11 @@ int restore(SnapshotOptions& options) {
   if (!member) {
     return failed(member.error(), 1);
   }
-  std::printf("%s: revision %lld restored into '%s', member %s (%s) of cluster %s\n", options.file.c_str(),
+  std::printf("%s: restored revision %lld into '%s', member %s (%s) of cluster %s\n", options.file.c_str(),
               static_cast<long long>(member->revision), wanted.member.data_dir.c_str(), wanted.member.name.c_str(),
               hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
   if (const std::size_t members = wanted.member.initial_cluster.size(); members > 1) {
-    std::printf("Each of the %zu members restores the same file, with the same --initial-cluster.\n", members);
+    std::printf("Restore the same file on each of the %zu members, with the same --initial-cluster.\n", members);
   }
   return 0;
 }
@@ -139,17 +139,17 @@ int restore(SnapshotOptions& options) {
 
 int snapshot_command(std::span<const std::string> args) {
   SnapshotOptions options;
-  CLI::App app("backups of a whole cluster in etcd's format, and new clusters from them", "quorate snapshot");
+  CLI::App app("save, verify and restore backups in etcd's snapshot format", "quorate snapshot");
   app.require_subcommand(1);
-  CLI::App& save_app = *app.add_subcommand("save", "write a backup from a running node to FILE, and check it");
-  CLI::App& status_app = *app.add_subcommand("status", "check FILE and print what it contains");
-  CLI::App& restore_app = *app.add_subcommand("restore", "create the data directory of one member of a new cluster");
+  CLI::App& save_app = *app.add_subcommand("save", "save a backup from a running node to FILE, and verify it");
+  CLI::App& status_app = *app.add_subcommand("status", "verify FILE and print a summary of its contents");
+  CLI::App& restore_app =
+      *app.add_subcommand("restore", "restore FILE into the data directory of one member of a new cluster");
   for (CLI::App* command : {&save_app, &status_app, &restore_app}) {
     command->add_option("FILE", options.file, "an etcd snapshot file")->required();
   }
   save_app
-      .add_option("--endpoints", options.endpoints,
-                  "client endpoints, separated by commas; the first one that answers is used")
+      .add_option("--endpoints", options.endpoints, "comma-separated client endpoints; the first reachable one is used")
       ->delimiter(',')
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
@@ -157,12 +157,12 @@ int snapshot_command(std::span<const std::string> args) {
   add_format_flag(status_app, options.format);
   for (CLI::App* command : {&status_app, &restore_app}) {
     command->add_flag("--skip-hash-check", options.skip_hash_check,
-                      "accept a FILE without SHA-256: a copy of etcd's member/snap/db");
+                      "accept a FILE without a SHA-256 checksum, such as a copy of etcd's member/snap/db");
   }
   add_member_flags(restore_app, options.restore.member);
   restore_app
       .add_option("--bump-revision", options.restore.bump_revision,
-                  "raise the revision by so much, for clients that have seen later revisions than the backup has")
+                  "increase the revision by this amount, for clients that have seen revisions later than the backup")
       ->check(CLI::Range(std::int64_t{1}, std::int64_t{1} << 62));
   restore_app.add_flag("--mark-compacted", options.mark_compacted,
                        "with --bump-revision: mark older revisions as compacted");

@@ -20,7 +20,7 @@ namespace quorate {
 namespace {
 
 constexpr int kConnectTimeoutMs = 5000;
-/// A node measures its state before it sends the first byte, which can take long.
+/// A node computes the size of its state before it sends the first byte, which can take a long time.
 constexpr int kSilenceTimeoutMs = 600'000;
 constexpr off_t kWrittenBackAtOnce = 4 << 20;
 constexpr int kNiceness = 10;
@@ -44,7 +44,7 @@ Result<client::Socket> connect_to_any(const std::vector<client::Endpoint>& endpo
   return fail(ErrorCode::io, reasons);
 }
 
-/// Appends the file's bytes as they come.
+/// Appends the received chunks to a file.
 class FileWriter {
  public:
   explicit FileWriter(const std::string& path)
@@ -54,7 +54,7 @@ class FileWriter {
   Status take(std::string_view message) {
     etcdserverpb::SnapshotResponse response;
     if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-      return fail(ErrorCode::invalid, "the node sent an unreadable answer");
+      return fail(ErrorCode::invalid, "the node sent a malformed response");
     }
     for (std::string_view blob = response.blob(); !blob.empty();) {
       const ssize_t written = ::write(file_.get(), blob.data(), blob.size());
@@ -69,8 +69,8 @@ class FileWriter {
   Status sync() { return ::fsync(file_.get()) == 0 ? Status() : refused("sync '" + path_ + "'"); }
 
  private:
-  /// Flushes the file to disk in parts, and waits for each. One large flush at the end would block the disk for a node
-  /// on this machine.
+  /// Flushes the file in chunks, and waits for each. One large flush at the end would stall a node that shares the
+  /// disk.
   Status write_back() {
     for (; size_ - written_back_ >= kWrittenBackAtOnce; written_back_ += kWrittenBackAtOnce) {
       constexpr unsigned kAndWait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
@@ -87,7 +87,7 @@ class FileWriter {
   off_t written_back_ = 0;
 };
 
-/// Lowers the priority, because nodes and clients are more important. If that fails, the backup still works.
+/// Lowers this process's priority in favor of nodes and clients. A failure is harmless.
 void lower_priority() { (void)::setpriority(PRIO_PROCESS, 0, kNiceness); }
 
 Status fetch(const std::string& part, const std::vector<client::Endpoint>& endpoints) {
@@ -136,8 +136,7 @@ Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, const std::v
   const std::string part = path + ".part";
   remove_when_interrupted(part);
   Status done = fetch(part, endpoints);
-  Result<etcd::SnapshotStatus> status =
-      done ? etcd::read_snapshot_status(part, true) : std::unexpected(done.error());
+  Result<etcd::SnapshotStatus> status = done ? etcd::read_snapshot_status(part, true) : std::unexpected(done.error());
   if (status) {
     done = take_name(part, path);
   }

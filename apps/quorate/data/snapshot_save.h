@@ -1,5 +1,5 @@
 #pragma once
-// Saves a node's state as an etcd snapshot file on this machine: Maintenance.Snapshot, for `quorate snapshot save`.
+// Downloads a node's state as an etcd snapshot file with Maintenance.Snapshot, for `quorate snapshot save`.
 
 #include <string>
 #include <vector>
@@ -11,8 +11,8 @@
 namespace quorate {
 
 /// Uses the first endpoint that accepts a connection. The file is renamed to `path` only when it is complete, durable
-/// and fully checked. It then replaces any earlier file.
+/// and verified. It then replaces any existing file.
 [[nodiscard]] Result<etcd::SnapshotStatus> save_snapshot(const std::string& path,
-                                                           const std::vector<client::Endpoint>& endpoints);
+                                                         const std::vector<client::Endpoint>& endpoints);
 
 }  // namespace quorate

@@ -20,8 +20,8 @@
 namespace quorate::dev {
 namespace {
 
-constexpr int kHttpTimeoutMs = 1000;  // a node on a busy machine must not be called frozen
-constexpr int kZookeeperPort = 2181;  // this and the next: of the first node
+constexpr int kHttpTimeoutMs = 1000;  // long enough that a busy node is not reported as frozen
+constexpr int kZookeeperPort = 2181;  // this and the next two are the first node's ports
 constexpr int kTikvPort = 20'160;
 constexpr int kTxnPort = 21'160;
 
@@ -47,7 +47,7 @@ bool port_is_free(std::uint16_t port) {
 
 namespace {
 
-/// Call this before a node starts. Otherwise another process on the node's port could answer in its place.
+/// Call this before starting a node. Otherwise another process on the node's port could respond in its place.
 Status check_ports(const NodePlan& node, bool is_new_cluster) {
   for (const std::uint16_t port :
        {node.client_port, node.peer_port, node.zookeeper_port, node.tikv_port, node.txn_port}) {
@@ -63,8 +63,8 @@ Status check_ports(const NodePlan& node, bool is_new_cluster) {
   return {};
 }
 
-/// The first node gets etcd's usual port. The second and third get the ports from etcd's own examples. The others
-/// get 23379, 24379 and so on, which the kernel does not use for outgoing connections.
+/// The first node gets etcd's default port. The second and third get the ports from etcd's examples. The others get
+/// 23379, 24379 and so on, which are below the kernel's ephemeral port range.
 std::uint16_t usual_client_port(int index) {
   return static_cast<std::uint16_t>(index == 0  ? 2379
                                     : index < 3 ? 2379 + (index + 1) * 10'000
@@ -82,30 +82,30 @@ Result<NodePlan> plan_node(int index, std::vector<std::string>& notes) {
       node.peer_port = static_cast<std::uint16_t>(port + 1);
       if (step > 0) {
         notes.push_back("ports " + std::to_string(usual) + "/" + std::to_string(usual + 1) +
-                        " are taken: " + node.name + " uses " + std::to_string(port) + "/" + std::to_string(port + 1));
+                        " are in use: " + node.name + " uses " + std::to_string(port) + "/" + std::to_string(port + 1));
       }
       return node;
     }
   }
   return fail(ErrorCode::busy, "no free pair of ports for " + node.name + ": tried " + std::to_string(usual) + ", " +
                                    std::to_string(usual + 10) + ", ... up to " + std::to_string(usual + 990) +
-                                   "; `ss -ltnp` shows who listens");
+                                   "; run `ss -ltnp` to see which processes use them");
 }
 
-/// Sets `planned` to `usual`, or to another port if that is taken. `product`: "ZooKeeper".
+/// Sets `planned` to `usual`, or to another port if that one is in use. `product` is for errors, such as "ZooKeeper".
 Status plan_port(int usual, const std::string& product, const std::string& node, std::uint16_t& planned,
                  std::vector<std::string>& notes) {
   for (int port = usual; port < usual + 1000; port += 10) {
     if (port_is_free(static_cast<std::uint16_t>(port))) {
       planned = static_cast<std::uint16_t>(port);
       if (port != usual) {
-        notes.push_back("port " + std::to_string(usual) + " is taken: " + node + " uses " + std::to_string(port));
+        notes.push_back("port " + std::to_string(usual) + " is in use: " + node + " uses " + std::to_string(port));
       }
       return {};
     }
   }
-  return fail(ErrorCode::busy, "no free port for " + product + "'s clients of " + node + ": tried " +
-                                   std::to_string(usual) + ", " + std::to_string(usual + 10) + " and so on");
+  return fail(ErrorCode::busy, "no free " + product + " client port for " + node + ": tried " + std::to_string(usual) +
+                                   ", " + std::to_string(usual + 10) + " and so on");
 }
 
 Result<NodePlan> plan_usual_ports(int index, bool with_all_apis, std::vector<std::string>& notes) {
@@ -151,7 +151,7 @@ Status check_flags_match_data(const Cluster& cluster, const std::vector<std::str
   return {};
 }
 
-/// The flag that tells the node of the other members.
+/// The flag that tells the node about the other members: --initial-cluster or --join.
 std::string members_argument(const Cluster& cluster, const NodePlan& node) {
   std::vector<std::string> members;
   for (const NodePlan& member : cluster.nodes()) {
@@ -176,8 +176,7 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
                                         members_argument(cluster, node)};
   if (!node.joins) {
     arguments.emplace_back("--initial-cluster-token=quorate-dev");
-  } else if (const auto first =
-                 posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
+  } else if (const auto first = posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
              first && first->has_value() && flags.empty()) {
     arguments.push_back("--consensus=" + (*first)->who.protocol);
   }
@@ -213,7 +212,7 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
   const int first_port = cluster.is_new_ ? plan.first_port : chosen_port_of(nodes);
   if (plan.first_port != 0 && plan.first_port != first_port) {
     return fail(ErrorCode::invalid, "--port " + std::to_string(plan.first_port) +
-                                        ": the cluster keeps its ports, and n1 has " +
+                                        ": a cluster's ports cannot be changed, and n1 uses " +
                                         std::to_string(nodes.front().client_port) +
                                         "; delete it with `quorate dev reset`, or choose another --data-dir");
   }
@@ -227,7 +226,7 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
     return fail(ErrorCode::invalid, "--nodes " + std::to_string(size) + ": the cluster has " +
                                         std::to_string(nodes.size()) + " nodes, and cannot " +
                                         (size < nodes.size() ? "shrink" : "grow") +
-                                        " here; delete it with `quorate dev reset`, or choose another --data-dir");
+                                        "; delete it with `quorate dev reset`, or choose another --data-dir");
   }
   while (nodes.size() < std::max(size, kMinNodes)) {
     const int index = static_cast<int>(nodes.size());
@@ -253,7 +252,7 @@ Result<NodePlan> Cluster::find(const std::string& name) const {
     }
     names += (names.empty() ? "" : ", ") + node.name;
   }
-  return fail(ErrorCode::not_found, "no node is called `" + name + "`; there are " + names);
+  return fail(ErrorCode::not_found, "no node is named `" + name + "`; available nodes: " + names);
 }
 
 pid_t Cluster::running_pid(const NodePlan& node) const {
@@ -333,7 +332,7 @@ std::string Cluster::last_output(const NodePlan& node) const {
     }
   }
   const std::string& message = error.empty() ? last : error;
-  return (message.empty() ? "it printed nothing" : message) + "\n  all it printed: " + path;
+  return (message.empty() ? "no output" : message) + "\n  full log: " + path;
 }
 
 }  // namespace quorate::dev

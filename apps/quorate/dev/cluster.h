@@ -1,5 +1,5 @@
 #pragma once
-// A local cluster to try things out: three or more `quorate serve` processes in the folder of folder.h.
+// A local cluster for experiments: three or more `quorate serve` processes in one directory (folder.h).
 //
 // There is no supervisor process, so every `quorate dev` command works from any terminal.
 
@@ -19,18 +19,18 @@
 namespace quorate::dev {
 
 struct NodeState {
-  pid_t pid = 0;         ///< 0: not running
-  bool listens = false;  ///< the node's HTTP port takes connections
-  bool is_reachable = false;  ///< the node's HTTP port answers
-  bool ready = false;    ///< a linearizable read works through it
+  pid_t pid = 0;              ///< 0: not running
+  bool listens = false;       ///< the node's HTTP port accepts connections
+  bool is_reachable = false;  ///< the node's HTTP port responds
+  bool ready = false;         ///< the node serves linearizable reads
   bool is_leader = false;
 };
 
 struct ClusterPlan {
-  std::vector<std::string> flags{};  ///< flags of `quorate serve` for new nodes, which check them
-  bool with_all_apis = false;        ///< a new cluster also serves clients of ZooKeeper and of TiKV
-  std::size_t size = 0;              ///< a smaller cluster grows to it. 0: as it is, or three
-  std::uint16_t first_port = 0;      ///< each node has kPortsOfNode ports from here on. 0: the usual ports
+  std::vector<std::string> flags{};  ///< `quorate serve` flags for the nodes, which validate them
+  bool with_all_apis = false;        ///< a new cluster also serves the ZooKeeper and TiKV APIs
+  std::size_t size = 0;              ///< a smaller cluster grows to this size; 0: the current size, or three
+  std::uint16_t first_port = 0;      ///< start of the port range, kPortsOfNode per node; 0: the default ports
 };
 
 inline constexpr int kPortsOfNode = 10;
@@ -40,7 +40,7 @@ inline constexpr int kPortsOfNode = 10;
 
 class Cluster {
  public:
-  /// Opens the cluster in `directory`, or creates one. If a usual port is in use, it takes another and adds a note.
+  /// Opens or creates the cluster in `directory`. If a default port is in use, picks another and appends to `notes`.
   [[nodiscard]] static Result<Cluster> open(const std::string& directory, const ClusterPlan& plan,
                                             std::vector<std::string>& notes);
   /// `folder` must already list its nodes.
@@ -55,21 +55,21 @@ class Cluster {
   [[nodiscard]] std::size_t old_size() const { return old_size_; }
   [[nodiscard]] Result<NodePlan> find(const std::string& name) const;
 
-  /// Starts the node, without faults, unless it runs. With `dies_with_parent` the kernel kills it when this process
-  /// ends.
+  /// Starts the node without faults, unless it is already running. With `dies_with_parent`, the kernel stops it when
+  /// this process exits.
   [[nodiscard]] Result<pid_t> start(const NodePlan& node, bool dies_with_parent);
   /// Sends SIGTERM, and SIGKILL after ten seconds. Returns false if the node was not running.
   [[nodiscard]] Result<bool> stop(const NodePlan& node);
   [[nodiscard]] NodeState state(const NodePlan& node) const;
-  /// None while the node is down.
+  /// A node that is down has no faults.
   [[nodiscard]] server::DevFaults faults(const NodePlan& node) const;
-  /// True if its HTTP port answers, whether it may serve clients or not.
+  /// True if the node's HTTP port responds, even if the node is not ready.
   [[nodiscard]] bool is_reachable(const NodePlan& node) const;
-  /// True if a linearizable read through this node is answered within `timeout_ms`.
+  /// True if a linearizable read through this node completes within `timeout_ms`.
   [[nodiscard]] bool is_ready(const NodePlan& node, int timeout_ms) const;
-  /// The pid if the process runs and is a node of this folder.
+  /// The node's pid, or 0 if it is not running.
   [[nodiscard]] pid_t running_pid(const NodePlan& node) const;
-  /// The last error or output line of a node that ended, and the path of its log. If this object started the node,
+  /// The last error or output line of a node that exited, and the path of its log. If this object started the node,
   /// output from earlier starts is ignored.
   [[nodiscard]] std::string last_output(const NodePlan& node) const;
 
@@ -84,7 +84,7 @@ class Cluster {
 /// True if a server could listen on this port of 127.0.0.1.
 [[nodiscard]] bool port_is_free(std::uint16_t port);
 
-/// Used without --data-dir.
+/// The default of --data-dir.
 inline constexpr const char* kDefaultDirectory = ".quorate-dev";
 
 }  // namespace quorate::dev

@@ -38,10 +38,10 @@ int fail_with(const std::string& text) {
 
 int no_cluster(const DevOptions& options) {
   return fail_with("there is no cluster in " + absolute_path(options.directory) +
-                   ". `quorate dev up` starts one; --data-dir DIR names the folder of another");
+                   ". Start one with `quorate dev up`, or select another with --data-dir DIR");
 }
 
-/// A signal only sets a flag, which the waiting loops check. So no node is left half started.
+/// A signal only sets a flag, which the wait loops check, so no node is left half started.
 void catch_interrupts() {
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     std::signal(signal, [](int) { g_interrupted = true; });
@@ -52,7 +52,7 @@ void catch_interrupts() {
 
 enum class Started : std::uint8_t { ready, ended, silent, interrupted };
 
-/// Waits until `is_there` returns true or the node's process ends.
+/// Waits until `is_there` returns true or the node's process exits.
 template <class Condition>
 Started wait_for_node(const Cluster& cluster, const NodePlan& node, Condition is_there) {
   const auto deadline = std::chrono::steady_clock::now() + kReadyTimeout;
@@ -72,8 +72,8 @@ Started wait_for_node(const Cluster& cluster, const NodePlan& node, Condition is
 }
 
 std::string describe_silence(const Cluster& cluster, const NodePlan& node, const std::string& what) {
-  return node.name + " runs, but " + what + " after " + std::to_string(kReadyTimeout.count()) +
-         " s. It goes on; what it printed last: " + cluster.last_output(node);
+  return node.name + " is running, but " + what + " after " + std::to_string(kReadyTimeout.count()) +
+         " s. It was left running; last output: " + cluster.last_output(node);
 }
 
 /// Stops the nodes that this command started. If the cluster is new and was never ready, deletes everything but the
@@ -87,7 +87,7 @@ void undo_start(Cluster& cluster, const std::vector<NodePlan>& started) {
       (void)fail_with(forgotten.error().text);
     }
   } else if (std::vector<NodePlan> nodes = cluster.nodes(); nodes.size() > cluster.old_size()) {
-    nodes.resize(cluster.old_size());  // or every later start would fail for a node that cannot join
+    nodes.resize(cluster.old_size());  // otherwise every later start would fail on a node that cannot join
     (void)cluster.folder().write_nodes(std::move(nodes));
   }
 }
@@ -108,15 +108,15 @@ int start_all(Cluster& cluster, bool dies_with_parent) {
     }
   }
   for (const NodePlan& node : std::vector<NodePlan>(cluster.nodes())) {
-    // A read that began before the election may wait for a long time, so it is repeated.
+    // A read issued before the election may block for a long time, so retry with a short timeout.
     const Started outcome = wait_for_node(cluster, node, [&] { return cluster.is_ready(node, kReadyTimeoutMs); });
     if (outcome == Started::silent) {
-      return fail_with(describe_silence(cluster, node, "serves no reads"));
+      return fail_with(describe_silence(cluster, node, "is not serving reads"));
     }
     if (outcome != Started::ready) {
       const std::string message = outcome == Started::interrupted
-                                    ? "interrupted; the nodes that were starting are stopped"
-                                    : node.name + " ended at once: " + cluster.last_output(node);
+                                      ? "interrupted; stopped the nodes that were starting"
+                                      : node.name + " exited during startup: " + cluster.last_output(node);
       undo_start(cluster, started);
       return outcome == Started::interrupted ? (fail_with(message), kExitInterrupted) : fail_with(message);
     }
@@ -129,7 +129,7 @@ int start_all(Cluster& cluster, bool dies_with_parent) {
 int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
   for (const NodePlan& node : nodes) {
     if (const pid_t pid = cluster.running_pid(node); pid != 0) {
-      std::printf("%s runs already, pid %d\n", node.name.c_str(), static_cast<int>(pid));
+      std::printf("%s is already running, pid %d\n", node.name.c_str(), static_cast<int>(pid));
       continue;
     }
     const Result<pid_t> pid = cluster.start(node, false);
@@ -137,9 +137,9 @@ int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
       return fail_with(pid.error().text);
     }
     switch (wait_for_node(cluster, node, [&] { return cluster.is_reachable(node); })) {
-      case Started::ready: std::printf("%s runs, pid %d\n", node.name.c_str(), static_cast<int>(*pid)); break;
-      case Started::ended: return fail_with(node.name + " ended at once: " + cluster.last_output(node));
-      case Started::silent: return fail_with(describe_silence(cluster, node, "does not answer"));
+      case Started::ready: std::printf("%s started, pid %d\n", node.name.c_str(), static_cast<int>(*pid)); break;
+      case Started::ended: return fail_with(node.name + " exited during startup: " + cluster.last_output(node));
+      case Started::silent: return fail_with(describe_silence(cluster, node, "is not responding"));
       case Started::interrupted: return kExitInterrupted;
     }
   }
@@ -154,20 +154,20 @@ int heal(Cluster& cluster) {
   std::vector<NodePlan> down = cluster.nodes();
   std::erase_if(down, [&](const NodePlan& node) { return cluster.running_pid(node) != 0; });
   if (!*had_faults && down.empty()) {
-    std::puts("all nodes run, and `quorate dev break` has left no fault");
+    std::puts("all nodes are running, and no faults are active");
     return 0;
   }
   if (start_nodes(cluster, down) != 0 || start_all(cluster, false) != 0) {
     return 1;
   }
   print_table(cluster);
-  std::puts("\nWatch: a read at any node now finds every confirmed write, also those that the node had missed.");
+  std::puts("\nReads at any node now return every acknowledged write, including those that the node missed.");
   return 0;
 }
 
 // ---- stopping -------------------------------------------------------------------------------------------
 
-/// Also stops the server of the Play page. Returns how many nodes were running.
+/// Also stops the playground server. Returns the number of nodes that were running.
 Result<int> stop_all(Cluster& cluster) {
   QUORATE_TRY(stop_play(cluster.folder()));
   int stopped = 0;
@@ -203,7 +203,7 @@ int stop_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
 int reset(Cluster& cluster, bool yes) {
   const std::string path = cluster.folder().path();
   if (!yes) {
-    std::printf("Stop the nodes in %s and delete their data? Type yes: ", path.c_str());
+    std::printf("Stop the nodes in %s and delete their data? Type yes to confirm: ", path.c_str());
     std::fflush(stdout);
     std::string input;
     std::getline(std::cin, input);
@@ -221,7 +221,7 @@ int reset(Cluster& cluster, bool yes) {
   }
   std::printf("deleted the cluster in %s\n", path.c_str());
   if (!left->empty()) {
-    std::printf("kept, since `quorate dev` did not make it:\n");
+    std::printf("kept these files, which `quorate dev` did not create:\n");
     for (const std::string& one : *left) {
       std::printf("  %s\n", one.c_str());
     }
@@ -239,10 +239,10 @@ void announce_changes(const Cluster& cluster, std::map<std::string, std::string>
     std::string& known = last[node.name];
     if (!known.empty() && known != role) {
       if (role == "leader") {
-        std::printf("%s leads now (pid %d)\n", node.name.c_str(), static_cast<int>(state.pid));
+        std::printf("%s is now the leader (pid %d)\n", node.name.c_str(), static_cast<int>(state.pid));
       } else if (role == "down") {
-        std::printf("%s is down and stays down; start it with: %s start %s\n", node.name.c_str(), program.c_str(),
-                    node.name.c_str());
+        std::printf("%s is down and will not restart automatically; start it with: %s start %s\n", node.name.c_str(),
+                    program.c_str(), node.name.c_str());
       } else {
         std::printf("%s: %s -> %s\n", node.name.c_str(), known.c_str(), role.c_str());
       }
@@ -254,8 +254,8 @@ void announce_changes(const Cluster& cluster, std::map<std::string, std::string>
 
 int run_foreground(Cluster& cluster, const std::string& program) {
   std::map<std::string, std::string> last;
-  announce_changes(cluster, last, program);  // the first look, so that no change after the next line is missed
-  std::printf("\nCtrl-C ends all %s.\n", cluster.nodes().size() == 3 ? "three" : "nodes");
+  announce_changes(cluster, last, program);  // record the initial state, so that no later change is missed
+  std::printf("\nPress Ctrl-C to stop all %s.\n", cluster.nodes().size() == 3 ? "three nodes" : "nodes");
   std::fflush(stdout);
   cluster.folder().unlock();
   while (!g_interrupted) {
@@ -306,7 +306,7 @@ int bring_up(const DevOptions& options) {
   print_table(*cluster);
   print_what_next(*cluster, program);
   const Result<std::string> play = start_play(cluster->folder(), in_foreground);
-  std::printf("Learn and play consensus:     %s\n", (play ? *play : play.error().text).c_str());
+  std::printf("Lessons and playground: %s\n", (play ? *play : play.error().text).c_str());
   return in_foreground ? run_foreground(*cluster, program) : 0;
 }
 
@@ -318,7 +318,8 @@ int show_environment(const DevOptions& options) {
   }
   const std::string path = folder->path();
   if (!print_environment(Cluster(std::move(*folder)))) {
-    return fail_with("no node of the cluster in " + path + " runs; start them with: " + command_for(path) + " up");
+    return fail_with("no node of the cluster in " + path + " is running; start the nodes with: " + command_for(path) +
+                     " up");
   }
   return 0;
 }

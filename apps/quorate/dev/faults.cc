@@ -51,7 +51,7 @@ Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted
   if (!took_effect) {
     QUORATE_TRY(write_whole(path, before.text() + "\n"));
     return fail(ErrorCode::io,
-                node.name + " does not react: it is frozen, or of an older version; stop it and start it again");
+                node.name + " is not responding: it is frozen or runs an older version; stop it and start it again");
   }
   return {};
 }
@@ -59,27 +59,27 @@ Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted
 Status break_node(const Cluster& cluster, const std::string& fault, const NodePlan& node) {
   const pid_t pid = cluster.running_pid(node);
   if (pid == 0) {
-    return fail(ErrorCode::invalid, node.name + " is down; `quorate dev heal` starts it");
+    return fail(ErrorCode::invalid, node.name + " is down; start it with `quorate dev heal`");
   }
   if (fault == "leader") {
     if (::kill(pid, SIGKILL) != 0) {
       return std::unexpected(posix::system_error("kill " + node.name, errno));
     }
-    // The kernel closes the ports a moment after the process has gone.
+    // The kernel closes the ports shortly after the process exits.
     wait_until([&] { return cluster.running_pid(node) == 0 && port_is_free(node.client_port); });
-    print_line(node.name + ", the leader, is killed.");
+    print_line(node.name + " (the leader) was killed.");
     return {};
   }
   DevFaults faults = cluster.faults(node);
   (fault == "link" ? faults.link : faults.disk) = true;
   QUORATE_TRY(set_faults(cluster, node, faults));
-  print_line(node.name + (fault == "link" ? " is cut off from all other nodes. Clients still reach it."
-                                          : " has a slow disk: each write of its log takes " +
+  print_line(node.name + (fault == "link" ? " is partitioned from all other nodes. Clients can still reach it."
+                                          : " has a slow disk: each WAL write takes " +
                                                 std::to_string(FaultFile::kDiskDelay.count()) + " ms longer."));
   return {};
 }
 
-/// The nodes that run without a fault.
+/// The running nodes that have no fault.
 std::vector<NodePlan> healthy_nodes(const Cluster& cluster) {
   std::vector<NodePlan> nodes = cluster.nodes();
   std::erase_if(nodes, [&](const NodePlan& node) {
@@ -95,10 +95,11 @@ bool has_linked_majority(const Cluster& cluster) {
   return 2 * std::ranges::count_if(cluster.nodes(), is_linked) > std::ssize(cluster.nodes());
 }
 
-/// Waits for an election that is under way.
+/// Waits for any election in progress.
 Result<NodePlan> find_leader(const Cluster& cluster) {
   if (!keeps_log(cluster)) {
-    return fail(ErrorCode::not_found, "this cluster's protocol has no leader; name a node: quorate dev break link n1");
+    return fail(ErrorCode::not_found,
+                "this cluster's protocol has no leader; specify a node: quorate dev break link n1");
   }
   auto leader = cluster.nodes().end();
   wait_until([&] {
@@ -108,7 +109,7 @@ Result<NodePlan> find_leader(const Cluster& cluster) {
     return leader != cluster.nodes().end() || !has_linked_majority(cluster);
   });
   if (leader == cluster.nodes().end()) {
-    return fail(ErrorCode::not_found, "no node leads; `quorate dev heal` brings a majority back");
+    return fail(ErrorCode::not_found, "there is no leader; run `quorate dev heal` to restore a majority");
   }
   return *leader;
 }
@@ -119,7 +120,7 @@ Result<NodePlan> find_follower(const Cluster& cluster) {
       return node;
     }
   }
-  return fail(ErrorCode::not_found, "no follower is left without a fault; name a node, or run `quorate dev heal`");
+  return fail(ErrorCode::not_found, "no healthy follower is left; specify a node, or run `quorate dev heal`");
 }
 
 void print_step(const std::string& what, const std::string& command) { print_line("  " + what + "\n      " + command); }
@@ -135,30 +136,32 @@ void print_what_to_watch(const Cluster& cluster, const std::string& fault, const
     return "ETCDCTL_ENDPOINTS=127.0.0.1:" + std::to_string(node.client_port) + " ";
   };
   const std::string write = has_log ? "etcdctl put greeting again" : quorate + " paxos propose key$RANDOM red";
-  print_line("\nWatch:");
+  print_line("\nWhat to expect:");
   if (!has_linked_majority(cluster)) {
-    print_step("No majority is left, so writes fail. Nothing that was confirmed is lost:", at(other) + write);
+    print_step("No majority is left, so writes fail. No acknowledged write is lost:", at(other) + write);
   } else if (2 * healthy.size() <= cluster.nodes().size()) {
-    print_step("Every majority has a slow disk now, so each write waits:", "time " + at(other) + write);
+    print_step("Every majority now includes a slow disk, so every write is slow:", "time " + at(other) + write);
   } else if (fault == "disk") {
-    print_step("Writes stay fast, because a majority has fast disks. Break more disks, and they wait:",
+    print_step("Writes stay fast because a majority has fast disks. Break more disks to slow them down:",
                "time " + at(other) + write);
   } else {
-    print_step("The others are a majority, so writes go on:", at(other) + write);
+    print_step("The other nodes form a majority, so writes still succeed:", at(other) + write);
   }
   if (fault == "link") {
-    print_step(broken.name + " alone cannot write:", at(broken) + write);
+    print_step(broken.name + " cannot commit writes on its own:", at(broken) + write);
   }
   if (fault == "link" && has_log) {
-    print_step("It answers only reads that may be stale:", at(broken) + "etcdctl get greeting --consistency=s");
+    print_step("It serves only serializable reads, which may be stale:",
+               at(broken) + "etcdctl get greeting --consistency=s");
   }
-  print_step(fault == "disk" ? "After a write, the doctor names the disk:" : "The doctor names the missing node:",
+  print_step(fault == "disk" ? "After a write, doctor reports the slow disk:" : "doctor reports the unreachable node:",
              at(other) + quorate + " doctor");
   if (has_log) {
-    print_step(fault == "disk" ? "The page plots the time of each disk:" : "The page shows who leads now, and why:",
-               other.client_url() + "/ui");
+    print_step(
+        fault == "disk" ? "The web UI plots disk latency:" : "The web UI shows the leader and why it was elected:",
+        other.client_url() + "/ui");
   }
-  print_line("\nEnd it with: " + program + " heal");
+  print_line("\nTo recover, run: " + program + " heal");
 }
 
 }  // namespace
@@ -181,7 +184,7 @@ Result<bool> end_faults(const Cluster& cluster) {
   for (const NodePlan& node : cluster.nodes()) {
     if (const DevFaults faults = cluster.faults(node); faults != DevFaults()) {
       QUORATE_TRY(set_faults(cluster, node, {}));
-      print_line(node.name + " has its " + faults.text() + " back");
+      print_line(node.name + ": healed the " + faults.text() + " fault");
       had_any = true;
     }
     std::remove(cluster.folder().fault_file(node).c_str());

@@ -1,6 +1,6 @@
 #pragma once
-// `quorate dev break` and `heal`. They need no rights: a node that `quorate dev` has started cuts its own links and
-// slows its own disk, as a file in the cluster's folder tells it (server/faults/fault_file.h).
+// `quorate dev break` and `heal`. They need no privileges: a node started by `quorate dev` partitions itself and delays
+// its own disk writes, as instructed by a file in the cluster's directory (server/faults/fault_file.h).
 
 #include <string>
 #include <vector>
@@ -9,11 +9,11 @@
 
 namespace quorate::dev {
 
-/// Waits until the fault is there, and prints what to watch. `fault`: "leader", "link" or "disk". Without `nodes` it
-/// chooses one.
+/// Injects the fault, waits until it takes effect, and suggests commands that show it. `fault`: "leader", "link" or
+/// "disk". If `nodes` is empty, picks a node.
 [[nodiscard]] Status break_nodes(const Cluster& cluster, const std::string& fault, std::vector<NodePlan> nodes);
 
-/// Ends the faults of the running nodes, and prints them. Returns false if there was none.
+/// Clears and prints the faults of the running nodes. Returns false if there were none.
 [[nodiscard]] Result<bool> end_faults(const Cluster& cluster);
 
 }  // namespace quorate::dev

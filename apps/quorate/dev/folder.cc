@@ -32,7 +32,7 @@ std::string read_text(const std::string& path) {
   return text.str();
 }
 
-/// Parses the node lines of the marker file. Returns none if `quorate dev` did not write them.
+/// Parses the node lines of the marker file. Returns nullopt if `quorate dev` did not write them.
 std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
   std::vector<NodePlan> nodes;
   std::istringstream lines(text);
@@ -58,7 +58,7 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
   return nodes.empty() || nodes.size() >= kMinNodes ? std::optional(std::move(nodes)) : std::nullopt;
 }
 
-/// The nodes that the marker file lists, or none if there is no marker file.
+/// The nodes that the marker file lists, or nullopt if there is no marker file.
 std::optional<std::vector<NodePlan>> read_mark(const std::string& folder) {
   const std::string text = read_text(folder + "/cluster");
   if (text.starts_with(kMark)) {
@@ -85,7 +85,7 @@ Result<posix::Descriptor> lock_folder(const std::string& path) {
       return std::unexpected(posix::system_error("open '" + path + "'", errno));
     }
     if (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0) {
-      std::fprintf(stderr, "quorate dev: another command is at work in '%s'; waiting for it\n", path.c_str());
+      std::fprintf(stderr, "quorate dev: waiting for another command that is using '%s'\n", path.c_str());
       if (::flock(folder.get(), LOCK_EX) != 0) {
         return std::unexpected(posix::system_error("lock '" + path + "'", errno));
       }
@@ -95,11 +95,11 @@ Result<posix::Descriptor> lock_folder(const std::string& path) {
     if (::fstat(folder.get(), &locked) == 0 && ::stat(path.c_str(), &present) == 0 && locked.st_ino == present.st_ino) {
       return folder;
     }
-    // Another command has deleted the folder and made a new one of that name.
+    // Another command deleted and recreated the folder. Retry.
   }
 }
 
-/// The names that `quorate serve` makes in a data directory: docs/internals/formats/data_directory.md.
+/// The names that `quorate serve` creates in a data directory: docs/internals/formats/data_directory.md.
 bool is_name_of_node_data(std::string_view name) {
   constexpr std::string_view kNames[] = {"log",          "engine", "met_lives",    "met_lives.new",
                                          "identity.new", "member", "refused_copy", "forced_start"};
@@ -114,7 +114,7 @@ class Remover {
     fs::remove(path, error);
     note(path, error);
   }
-  /// Deletes what a node made in its data directory, and the directory if it is then empty.
+  /// Deletes the files that a node created in its data directory, and the directory if it is then empty.
   void node_data(const std::string& path) {
     std::error_code error;
     if (!fs::is_directory(fs::symlink_status(path, error))) {
@@ -151,9 +151,9 @@ std::unexpected<Error> not_ours(const std::string& path, const std::vector<std::
   for (std::size_t i = 0; i < std::min(names.size(), kNamesShown); ++i) {
     shown += (i == 0 ? "" : ", ") + names[i];
   }
-  return fail(ErrorCode::foreign, "'" + path + "' holds files that are not of `quorate dev`: " + shown +
+  return fail(ErrorCode::foreign, "'" + path + "' contains files that `quorate dev` did not create: " + shown +
                                       (names.size() > kNamesShown ? ", ..." : "") +
-                                      ". Nothing was changed. Name a new or an empty folder: --data-dir '" + path +
+                                      ". Nothing was changed. Specify a new or empty directory: --data-dir '" + path +
                                       "/quorate-dev'");
 }
 
@@ -213,7 +213,7 @@ Result<DevFolder> DevFolder::make_and_lock(const std::string& path) {
   std::error_code error;
   const bool is_made = fs::create_directories(folder.path_, error);
   if (error) {
-    return std::unexpected(posix::system_error("make the folder '" + folder.path_ + "'", error.value()));
+    return std::unexpected(posix::system_error("create directory '" + folder.path_ + "'", error.value()));
   }
   Result<posix::Descriptor> lock = lock_folder(folder.path_);
   QUORATE_TRY(lock);

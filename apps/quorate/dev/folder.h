@@ -1,17 +1,19 @@
 #pragma once
-// The folder of a local cluster: which folders `quorate dev` may use, and what it may delete there.
+// The directory of a local cluster: which directories `quorate dev` may use, and what it may delete there.
 //
-// cluster                 the marker file: a fixed first line, then one line for each node with its name, client
-//                         port and peer port; optionally its ports for ZooKeeper's and TiKV's clients, 1 if it
-//                         has joined later, and its port for TiKV's transactional clients
+// cluster                 the marker file: a fixed first line, then one line per node with its name, client port and
+//                         peer port; optionally its ZooKeeper port, its RawKV port, 1 if it joined after bootstrap,
+//                         and its TxnKV port
 // n1/  n1.log  n1.pid     for each node: its data directory, its output, its process id
-// n1.faults               the faults of that node, while it has some (faults.h)
-// play.log  play.pid      output and process id of the Play page's server (play.h)
+// n1.faults               the node's active faults, if any (faults.h)
+// play.log  play.pid      output and process id of the playground server (play.h)
 //
-// Invariants: 1. a folder is used only if it was empty or has the marker file.
-// 2. only files that `quorate dev` and its nodes made are deleted. Other files stay, and so do the folders above them.
-// 3. one command at a time changes the folder.
-// The previous version wrote the marker file without its first line, and also into folders with other files.
+// Invariants:
+//   1. A directory is used only if it was empty or has the marker file.
+//   2. Only files that `quorate dev` and its nodes created are deleted. Other files and their parent directories are
+//      kept.
+//   3. Only one command at a time changes the directory.
+// The previous version wrote the marker file without its first line, and also into directories with other files.
 
 #include <cstddef>
 #include <cstdint>
@@ -29,10 +31,10 @@ struct NodePlan {
   std::string name;
   std::uint16_t client_port = 0;
   std::uint16_t peer_port = 0;
-  std::uint16_t zookeeper_port = 0;  ///< 0: the cluster has no tree for ZooKeeper's clients
+  std::uint16_t zookeeper_port = 0;  ///< 0: the cluster does not serve the ZooKeeper API
   std::uint16_t tikv_port = 0;       ///< 0: the cluster has no ranges
   std::uint16_t txn_port = 0;        ///< 0: the cluster has no transactions over ranges
-  bool joins = false;                ///< it was added to a cluster that existed
+  bool joins = false;                ///< the node was added to an existing cluster
 
   [[nodiscard]] std::string client_url() const;
   [[nodiscard]] std::string peer_url() const;
@@ -47,10 +49,10 @@ inline constexpr std::size_t kMaxNodes = 9;
 /// "n1" for the index 0.
 [[nodiscard]] inline std::string name_of_node(std::size_t index) { return "n" + std::to_string(index + 1); }
 
-/// Removes ".", ".." and a slash at the end.
+/// Removes ".", ".." and a trailing slash.
 [[nodiscard]] std::string absolute_path(const std::string& path);
 
-/// Replaces the file in one step.
+/// Replaces the file atomically.
 [[nodiscard]] Status write_whole(const std::string& path, const std::string& text);
 
 class DevFolder {
@@ -73,7 +75,7 @@ class DevFolder {
 
   /// Empty before the first start.
   [[nodiscard]] const std::vector<NodePlan>& nodes() const { return nodes_; }
-  /// Writes all nodes or nothing.
+  /// Replaces the node list atomically.
   [[nodiscard]] Status write_nodes(std::vector<NodePlan> nodes);
 
   /// Releases the lock, so that other commands may change the folder while this one continues.
@@ -81,14 +83,14 @@ class DevFolder {
 
   /// Deletes the nodes' data and the list of nodes, but keeps the marker file and the logs.
   [[nodiscard]] Status forget_nodes();
-  /// Deletes everything that `quorate dev` and its nodes made, and the folder if it is then empty. Returns the paths
-  /// that are left.
+  /// Deletes everything that `quorate dev` and its nodes created, and the folder if it is then empty. Returns the
+  /// remaining paths.
   [[nodiscard]] Result<std::vector<std::string>> remove();
 
  private:
   explicit DevFolder(std::string path) : path_(std::move(path)) {}
 
-  /// The listed nodes, or else those of a first start that has failed.
+  /// The names of the listed nodes, or else the default names, which a failed first start may have used.
   [[nodiscard]] std::vector<std::string> node_names() const;
 
   std::string path_;  ///< absolute

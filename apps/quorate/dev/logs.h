@@ -7,8 +7,8 @@
 
 namespace quorate::dev {
 
-/// Prints the lines of `nodes` in the order of their timestamps, each after its node's name. With `follow` it waits for
-/// new lines, until the process is interrupted.
+/// Prints the log lines of `nodes` in timestamp order, each prefixed with its node's name. With `follow`, keeps waiting
+/// for new lines until the process is interrupted.
 void print_logs(const DevFolder& folder, const std::vector<NodePlan>& nodes, bool follow);
 
 }  // namespace quorate::dev

@@ -14,11 +14,11 @@ struct NodeFlag {
   std::string value;
 };
 
-/// Returns what is wrong with the flags, or an empty text.
+/// Returns an error message, or an empty string if the flags are valid.
 std::string validate_flags(const std::string& command, const std::vector<NodeFlag>& flags) {
   for (const NodeFlag& flag : flags) {
     if (!flag.value.empty() && !command.empty() && command != "up") {
-      return std::string(flag.name) + " is for a new cluster: quorate dev up " + flag.name + " " + flag.value;
+      return std::string(flag.name) + " applies only to a new cluster: quorate dev up " + flag.name + " " + flag.value;
     }
   }
   const std::string& consensus = flags.front().value;
@@ -29,19 +29,19 @@ std::string validate_flags(const std::string& command, const std::vector<NodeFla
 }
 
 void add_start_flags(CLI::App& command, DevOptions& options, std::vector<NodeFlag>& flags) {
-  command.add_option("--nodes", options.nodes, "3 to 9 nodes; if the cluster has fewer, new ones join it (default: 3)")
+  command.add_option("--nodes", options.nodes, "number of nodes, 3 to 9; a smaller cluster is expanded (default: 3)")
       ->check(CLI::Range(kMinNodes, kMaxNodes));
   command
       .add_option("--port", options.port,
-                  "the first port of a new cluster; n1 gets N for etcd's clients and the page, N+1 for peers, N+2 for "
-                  "ZooKeeper's clients, N+3 and N+4 for TiKV's; the lessons get N+5; n2 begins at N+10 (default: the "
-                  "usual ports, or free ones)")
+                  "base port of a new cluster: n1 uses N for etcd clients and the web UI, N+1 for peers, N+2 for "
+                  "ZooKeeper clients, and N+3 and N+4 for TiKV clients; the playground uses N+5; n2 starts at N+10 "
+                  "(default: the standard ports, or free ones)")
       ->check(CLI::Range(1024, 65'536 - static_cast<int>(kMaxNodes) * kPortsOfNode));
-  add_consensus_flag(command, flags[0].value, "the protocol of a new cluster, which keeps it");
+  add_consensus_flag(command, flags[0].value, "consensus protocol of a new cluster; cannot be changed later");
   command.add_option(flags[1].name, flags[1].value,
-                     "in a new cluster with Paxos: how many nodes elect (default: a majority)");
+                     "election quorum size of a new Paxos cluster (default: a majority)");
   command.add_option(flags[2].name, flags[2].value,
-                     "how many nodes decide; both quorums together are more than all nodes");
+                     "commit quorum size; the sum of both sizes must exceed the number of nodes");
 }
 
 CLI::Option* add_node_names(CLI::App* command, DevOptions& options, const std::string& description) {
@@ -49,27 +49,27 @@ CLI::Option* add_node_names(CLI::App* command, DevOptions& options, const std::s
 }
 
 void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>& flags) {
-  add_start_flags(*app.add_subcommand("up", "start the nodes in the background; data of an earlier run is kept"),
-                  options, flags);
-  add_format_flag(*app.add_subcommand("status", "which nodes run, which one leads, and what is broken"),
-                  options.format);
-  app.add_subcommand("env", "variables for etcdctl: eval \"$(quorate dev env)\"");
+  add_start_flags(*app.add_subcommand("up", "start the nodes in the background, reusing any existing data"), options,
+                  flags);
+  add_format_flag(*app.add_subcommand("status", "show each node's role and any active faults"), options.format);
+  app.add_subcommand("env", "print environment variables for etcdctl: eval \"$(quorate dev env)\"");
   CLI::App* const logs = app.add_subcommand("logs", "print the logs of the nodes, merged by time");
-  add_node_names(logs, options, "one node or several (default: all)");
+  add_node_names(logs, options, "nodes to show (default: all)");
   logs->add_flag("-f,--follow", options.follow, "keep printing new lines until Ctrl-C");
   CLI::App* const faults =
-      app.add_subcommand("break", "kill the leader, cut links or slow a disk, and say what to watch");
+      app.add_subcommand("break", "inject a fault: kill the leader, partition a node or slow down a disk");
   faults->require_subcommand(1);
   faults->add_subcommand("leader", "kill the leader with SIGKILL");
-  add_node_names(faults->add_subcommand("link", "cut a node off from all others; clients still reach it"), options,
-                 "one node or several (default: the leader)");
-  add_node_names(faults->add_subcommand("disk", "make each write to a node's log slow"), options,
-                 "one node or several (default: a follower)");
-  app.add_subcommand("heal", "end all faults, and start the nodes that are down");
-  add_node_names(app.add_subcommand("start", "start nodes again"), options, "such as n2")->required();
-  add_node_names(app.add_subcommand("stop", "stop nodes with SIGTERM"), options, "such as n2")->required();
+  add_node_names(faults->add_subcommand("link", "partition a node from its peers; clients can still reach it"), options,
+                 "nodes to partition (default: the leader)");
+  add_node_names(faults->add_subcommand("disk", "delay every write to a node's WAL"), options,
+                 "nodes to slow down (default: a follower)");
+  app.add_subcommand("heal", "clear all faults, and restart the nodes that are down");
+  add_node_names(app.add_subcommand("start", "start stopped nodes"), options, "node name, such as n2")->required();
+  add_node_names(app.add_subcommand("stop", "stop nodes with SIGTERM"), options, "node name, such as n2")->required();
   app.add_subcommand("down", "stop all nodes, and keep their data");
-  app.add_subcommand("reset", "stop all nodes, and delete their data")->add_flag("--yes", options.yes, "do not ask");
+  app.add_subcommand("reset", "stop all nodes, and delete their data")
+      ->add_flag("--yes", options.yes, "skip confirmation");
 }
 
 }  // namespace
@@ -77,15 +77,15 @@ void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>&
 std::optional<DevOptions> parse_dev_options(std::span<const std::string> args, int& exit_code) {
   DevOptions options;
   std::vector<NodeFlag> flags = {{"--consensus", ""}, {"--phase-1-quorum", ""}, {"--phase-2-quorum", ""}};
-  CLI::App app("three nodes on this machine, real processes with data on disk", "quorate dev");
+  CLI::App app("run a local three-node cluster of real processes with data on disk", "quorate dev");
   app.require_subcommand(0, 1);
   app.fallthrough();
-  app.add_option("--data-dir", options.directory,
-                 "the cluster's folder: a new or an empty one, or one of an earlier run")
+  app.add_option("--data-dir", options.directory, "cluster directory: new, empty, or from an earlier run")
       ->capture_default_str();
   add_dev_commands(app, options, flags);
-  // The next lines come after the commands, which would inherit them.
-  app.footer("Without a command it starts the nodes here, and prints what changes. Ctrl-C ends them all.");
+  // Set these after adding the subcommands, which would otherwise inherit them.
+  app.footer(
+      "Without a command, the nodes run in the foreground and role changes are printed. Ctrl-C stops all nodes.");
   app.option_defaults()->group(kFlagsWithoutCommand);
   add_start_flags(app, options, flags);
   const std::optional<int> ended = parse_command_line(app, args);
@@ -101,13 +101,13 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> args, i
   }
   std::string problem = validate_flags(options.command, flags);
   if (options.nodes != 0 && !options.command.empty() && options.command != "up") {
-    problem = "--nodes is for a start: quorate dev up --nodes " + std::to_string(options.nodes);
+    problem = "--nodes applies only when starting a cluster: quorate dev up --nodes " + std::to_string(options.nodes);
   }
   if (options.port != 0 && !options.command.empty() && options.command != "up") {
-    problem = "--port is for a new cluster: quorate dev up --port " + std::to_string(options.port);
+    problem = "--port applies only to a new cluster: quorate dev up --port " + std::to_string(options.port);
   }
   if (problem.empty() && options.directory.empty()) {
-    problem = "--data-dir needs the path of a folder";
+    problem = "--data-dir must not be empty";
   }
   if (!problem.empty()) {
     std::fprintf(stderr, "quorate dev: %s\n", problem.c_str());

@@ -20,9 +20,9 @@ constexpr int kFirstUnusedPort = 5;  // an offset from --port
 constexpr const char* kFlag = "--serve=127.0.0.1:";
 constexpr auto kTimeout = std::chrono::seconds(10);
 
-/// The address that the process printed when it began to serve the page, or nothing.
+/// The URL that the playground server printed at startup, or empty.
 std::string address_in(const std::string& log_file) {
-  constexpr std::string_view kBegins = "Play consensus: ";
+  constexpr std::string_view kBegins = "Lessons and playground: ";
   std::ifstream file(log_file);
   std::string line;
   while (std::getline(file, line)) {
@@ -33,14 +33,14 @@ std::string address_in(const std::string& log_file) {
   return {};
 }
 
-/// A text that identifies the command line of this folder's page server. It contains the port, which is unique.
+/// A substring that identifies the command line of this folder's playground server. It contains the unique port.
 std::string mark_in(const std::string& log_file) {
   const std::string address = address_in(log_file);
   constexpr std::string_view kScheme = "http://";
   return address.empty() ? kFlag : "--serve=" + address.substr(kScheme.size(), address.size() - kScheme.size() - 1);
 }
 
-/// With --port, one of the ports that the first node leaves unused.
+/// Picks a free port. With --port, it is one that the first node leaves unused.
 int free_port(const DevFolder& folder) {
   const int chosen = chosen_port_of(folder.nodes());
   const int end = chosen == 0 ? kUsualPort + kPortsToTry : chosen + kPortsOfNode;
@@ -57,13 +57,13 @@ int free_port(const DevFolder& folder) {
 Result<std::string> start_play(const DevFolder& folder, bool dies_with_parent) {
   const std::string program = simulator_program();
   if (program.empty()) {
-    return fail(ErrorCode::not_found, "`./dev sim --serve` builds the page and serves it");
+    return fail(ErrorCode::not_found, "not built; run `./dev sim --serve` to build and serve them");
   }
   const std::string log = folder.play_file(".log");
   const std::string pid_file = folder.play_file(".pid");
   if (process_of(pid_file, mark_in(log)) == 0) {
     std::remove(log.c_str());
-    const Result<pid_t> pid = start_process({"the page Play",
+    const Result<pid_t> pid = start_process({"the playground",
                                              {program, "sim", kFlag + std::to_string(free_port(folder))},
                                              log,
                                              pid_file,
@@ -77,14 +77,14 @@ Result<std::string> start_play(const DevFolder& folder, bool dies_with_parent) {
     address = address_in(log);
   }
   if (address.empty()) {
-    return fail(ErrorCode::io, "the page Play did not start; what it printed is in " + log);
+    return fail(ErrorCode::io, "the playground failed to start; see " + log);
   }
   return address;
 }
 
 Status stop_play(const DevFolder& folder) {
   const Result<bool> stopped =
-      stop_process("the page Play", folder.play_file(".pid"), mark_in(folder.play_file(".log")));
+      stop_process("the playground", folder.play_file(".pid"), mark_in(folder.play_file(".log")));
   return stopped ? Status() : std::unexpected(stopped.error());
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Runs `quorate sim --serve`, the server of the Learn and Play page, beside a local cluster. It is a separate process,
-// because a node that serves clients never runs the simulator.
+// Runs `quorate sim --serve`, which serves the lessons and the playground, alongside a local cluster. It is a separate
+// process, because a node that serves clients never runs the simulator.
 
 #include <string>
 
@@ -9,7 +9,7 @@
 
 namespace quorate::dev {
 
-/// Starts the page's server if it is not running, and returns the page's address.
+/// Starts the playground server if it is not running, and returns its URL.
 [[nodiscard]] Result<std::string> start_play(const DevFolder& folder, bool dies_with_parent);
 [[nodiscard]] Status stop_play(const DevFolder& folder);
 

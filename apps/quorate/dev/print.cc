@@ -51,7 +51,7 @@ void print_table(const Cluster& cluster) {
   }
   for (const NodePlan& node : cluster.nodes()) {
     if (const server::DevFaults faults = cluster.faults(node); faults != server::DevFaults()) {
-      std::printf("broken: the %s of %s\n", faults.text().c_str(), node.name.c_str());
+      std::printf("active fault: %s on %s\n", faults.text().c_str(), node.name.c_str());
     }
   }
 }
@@ -79,8 +79,8 @@ void print_as_json(const Cluster& cluster) {
 
 void print_what_next(const Cluster& cluster, const std::string& program) {
   std::string endpoints;
-  std::string trees;  // the addresses for ZooKeeper's clients
-  std::string page;   // the page of a node that survives the suggested kill
+  std::string trees;  // the addresses for ZooKeeper clients
+  std::string page;   // the URL of a node that survives the suggested kill
   for (const NodePlan& node : cluster.nodes()) {
     endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
     if (node.zookeeper_port != 0) {
@@ -121,9 +121,9 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
     std::printf("  %s range split --key-space raw --count 100 && sleep 2 && %s range nodes\n", quorate.c_str(),
                 quorate.c_str());
   }
-  std::printf("  %s break leader    # or link, or disk; it says what to watch\n", program.c_str());
+  std::printf("  %s break leader    # or link, or disk\n", program.c_str());
   std::printf("  %s heal\n", program.c_str());
-  std::printf("\nSee the cluster in a browser: %s/ui\n",
+  std::printf("\nWeb UI:                 %s/ui\n",
               (page.empty() ? cluster.nodes().front().client_url() : page).c_str());
   std::fflush(stdout);
 }

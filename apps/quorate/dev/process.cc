@@ -31,7 +31,7 @@ std::string command_line_of(pid_t pid) {
   return text.str();
 }
 
-/// A zombie still has a pid, but does not serve.
+/// A zombie still has a pid, but counts as dead.
 bool is_alive(pid_t pid) {
   std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
   std::string line;
@@ -66,7 +66,7 @@ std::vector<char*> pointers_to(std::vector<std::string>& args) {
 [[noreturn]] void become_program(ProcessPlan plan, int report) {
   if (plan.dies_with_parent) {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    ::setpgid(0, 0);  // so that Ctrl-C goes only to the parent, which stops the nodes in order
+    ::setpgid(0, 0);  // so that Ctrl-C reaches only the parent, which stops the nodes gracefully
   } else {
     ::setsid();
   }

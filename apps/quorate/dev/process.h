@@ -1,5 +1,5 @@
 #pragma once
-// The processes of a local cluster. They outlive the command that starts them, so each has a file with its process id.
+// The processes of a local cluster. They outlive the command that starts them, so each has a pid file.
 
 #include <string>
 #include <vector>
@@ -11,19 +11,19 @@
 namespace quorate::dev {
 
 struct ProcessPlan {
-  std::string name;                    ///< errors use this name
+  std::string name;                    ///< used in error messages
   std::vector<std::string> arguments;  ///< the first one is the path of the program
-  std::string log_file;                ///< gets what the process prints
+  std::string log_file;                ///< receives stdout and stderr
   std::string pid_file;
-  bool dies_with_parent = false;         ///< the kernel stops it when this process ends
+  bool dies_with_parent = false;         ///< the kernel stops it when this process exits
   std::vector<std::string> variables{};  ///< "NAME=value", in addition to those of this process
 };
 
-/// Waits until the program runs, and returns its process id.
+/// Returns the pid once exec has succeeded.
 [[nodiscard]] Result<pid_t> start_process(ProcessPlan plan);
 
-/// Returns the pid in `pid_file` if that process runs and has `word` in its command line, else 0. The check is needed
-/// because another program may have the pid by now.
+/// Returns the pid in `pid_file` if that process is running and has `word` in its command line, otherwise 0. The check
+/// is needed because the pid may have been reused.
 [[nodiscard]] pid_t process_of(const std::string& pid_file, const std::string& word);
 
 /// Sends SIGTERM, and SIGKILL after ten seconds. Returns false if the process was not running.

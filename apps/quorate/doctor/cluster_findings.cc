@@ -15,12 +15,12 @@
 namespace quorate {
 namespace {
 
-constexpr double kFullShare = 0.8;         // a quota or a limit counts as nearly full from this share on
-constexpr double kFewestDescriptors = 64;  // a member should have this many file descriptors left
+constexpr double kFullShare = 0.8;         // a quota or limit is nearly full at this fraction
+constexpr double kFewestDescriptors = 64;  // minimum number of free file descriptors
 constexpr double kManyLeaderChanges = 10;  // counted since the member started
-constexpr double kSecondsPerChange = 600;  // if leaders last longer on average, that is no problem
-constexpr double kFewestRoundTrips = 10;   // an average of fewer round trips is not judged
-constexpr double kTripsPerElection = 10;   // etcd's rule: the election timeout is ten round trips
+constexpr double kSecondsPerChange = 600;  // a longer average leadership is not a problem
+constexpr double kFewestRoundTrips = 10;   // minimum number of samples for a meaningful average
+constexpr double kTripsPerElection = 10;   // etcd's rule: an election timeout of at least ten round trips
 constexpr auto kCertificateEnds = std::chrono::days(30);
 
 std::string number_text(double value) {
@@ -75,7 +75,7 @@ class ClusterChecker {
   void check_network(const v1::MemberDescription& member);
   void check_certificate(const v1::MemberDescription& member);
 
-  /// Adds `finding` if `text` differs between the members. An empty text means "unknown".
+  /// Adds `finding` if `text` differs between members. An empty string means unknown.
   void compare(const std::function<std::string(const v1::MemberDescription&)>& text, Finding finding);
 
   [[nodiscard]] const MemberProbe& probe(const v1::MemberDescription& member) const {
@@ -99,13 +99,14 @@ void ClusterChecker::check_peer_urls() {
   });
   for (const v1::MemberDescription& member : view_.members) {
     if (reaches_one && !probe(member).peer_url_error.empty()) {
-      findings_.push_back({.urgency = Urgency::soon,
-                           .kind = "peer_url_unreachable",
-                           .headline = "nobody answers at the peer URL of member " + view_.label(member.id()) + ": " +
-                                       probe(member).peer_url_error,
-                           .impact = "connections that exist go on, but after a restart the others may not find it",
-                           .advice = "correct it: `quorate member update " + view_.label(member.id()) +
-                                     " PEER-URL`, with an address of its --listen-peer-urls"});
+      findings_.push_back(
+          {.urgency = Urgency::soon,
+           .kind = "peer_url_unreachable",
+           .headline = "cannot connect to the peer URL of member " + view_.label(member.id()) + ": " +
+                       probe(member).peer_url_error,
+           .impact = "existing connections still work, but peers may be unable to reconnect after a restart",
+           .advice = "run `quorate member update " + view_.label(member.id()) +
+                     " PEER-URL` with an address from its --listen-peer-urls"});
     }
   }
 }
@@ -121,24 +122,24 @@ void ClusterChecker::check_client_urls() {
   }
   for (const v1::MemberDescription& member : view_.members) {
     for (const std::string& url : member.client_urls()) {
-      const std::string host = url.starts_with("unix") ? "" : host_of(url);  // a socket is meant for its own machine
+      const std::string host = url.starts_with("unix") ? "" : host_of(url);  // a unix socket is meant to be local
       if (host == "0.0.0.0" || host == "[::]" || (is_own_host(host) && hosts.size() > 1)) {
         findings_.push_back(
             {.urgency = Urgency::later,
              .kind = "client_url_local",
-             .headline = "member " + view_.label(member.id()) + " tells clients to use " + url,
-             .impact = "this address means the client's own machine, so clients elsewhere cannot connect",
-             .advice = "start it with --advertise-client-urls=http://HOST:PORT, with its name or "
-                       "address as HOST"});
+             .headline = "member " + view_.label(member.id()) + " advertises the client URL " + url,
+             .impact = "this address refers to the client's own machine, so remote clients cannot connect",
+             .advice = "start it with --advertise-client-urls=http://HOST:PORT, where HOST is its host name or IP "
+                       "address"});
       }
     }
   }
   if (schemes.size() > 1) {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "peer_urls_mixed",
-                         .headline = "some peer URLs begin with https:// and others with http://",
-                         .impact = "a part of the data travels between the members without encryption",
-                         .advice = "let all members use https: docs/reference/configuration.md#tls"});
+                         .headline = "some peer URLs use https:// and others use http://",
+                         .impact = "some peer traffic is not encrypted",
+                         .advice = "use https for all members: docs/reference/configuration.md#tls"});
   }
 }
 
@@ -146,30 +147,31 @@ void ClusterChecker::check_voters() {
   if (view_.voters.size() == 2) {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "two_voters",
-                         .headline = "only two members vote",
-                         .impact = "if either fails, nothing can be written: that is less safe than one member",
-                         .advice = "add a third: `quorate member add`"});
+                         .headline = "the cluster has only two voters",
+                         .impact = "if either fails, all writes fail: this is less available than a single member",
+                         .advice = "add a third voter: `quorate member add`"});
   }
   if (!view_.outgoing_voters.empty()) {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "change_unfinished",
-                         .headline = "a change of the voters is not finished",
-                         .impact = "until then " + describe_quorum(view_, view_.outgoing_voters) + " and " +
-                                  describe_quorum(view_, view_.voters) + " must agree to each write",
-                         .advice = "nothing if it has just begun; else start the members that are down"});
+                         .headline = "a membership change is in progress",
+                         .impact = "until it completes, both " + describe_quorum(view_, view_.outgoing_voters) +
+                                   " and " + describe_quorum(view_, view_.voters) + " must acknowledge each write",
+                         .advice = "if it has just started, wait; otherwise start the members that are down"});
   }
 }
 
-/// Reports removed members that still vote for the tree. They keep their weight until a new member takes it over.
+/// Reports removed members that still vote for the ZooKeeper tree. They keep their weight until a new member takes it.
 void ClusterChecker::check_tree() {
   for (const v1::TreeMember& voter : view_.node.tree()) {
     if (voter.weight() != 0 && view_.find(voter.id()) == nullptr) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "removed_member_votes",
-                           .headline = "member " + hex(voter.id()) + " was removed, and still votes for ZooKeeper's " +
+                           .headline = "member " + hex(voter.id()) +
+                                       " was removed, but still votes for the ZooKeeper " +
                                        "tree: " + tree_role_of(view_, voter.id()),
-                           .impact = "the tree may need it, so it runs on",
-                           .advice = "let it run, and add a member that takes over its weight: `quorate member add`, "
+                           .impact = "the tree may need its vote, so it keeps running",
+                           .advice = "keep it running, and add a member to take over its weight: `quorate member add`, "
                                      "then `quorate member promote`"});
     }
   }
@@ -207,19 +209,20 @@ void ClusterChecker::compare_members() {
           {.urgency = Urgency::later,
            .kind = "versions_differ",
            .headline = "the members run different versions",
-           .impact = "they work together, but what is new is not used yet",
+           .impact = "they are compatible, but new features stay disabled",
            .advice = "finish the upgrade: docs/operating/upgrades.md"});
   compare(flag("quorate_election_timeout_seconds"),
           {.urgency = Urgency::later,
            .kind = "election_timeouts_differ",
-           .headline = "the members have different --election-timeout",
-           .impact = "the member with the shortest one replaces a leader that is only slow for the others",
-           .advice = "restart the members one by one with the same value"});
-  compare(flag("quorate_heartbeat_interval_seconds"), {.urgency = Urgency::later,
-                                                       .kind = "heartbeat_intervals_differ",
-                                                       .headline = "the members have different --heartbeat-interval",
-                                                       .impact = "how soon a failure is noticed depends on who leads",
-                                                       .advice = "restart the members one by one with the same value"});
+           .headline = "the members have different values of --election-timeout",
+           .impact = "the member with the shortest timeout may depose a leader that the others still accept",
+           .advice = "do a rolling restart with the same value on all members"});
+  compare(flag("quorate_heartbeat_interval_seconds"),
+          {.urgency = Urgency::later,
+           .kind = "heartbeat_intervals_differ",
+           .headline = "the members have different values of --heartbeat-interval",
+           .impact = "failure detection time depends on which member leads",
+           .advice = "do a rolling restart with the same value everywhere"});
   compare(
       [&](const v1::MemberDescription& member) {
         const bool has_reported = !response_of(observed_.responses, member.id())->view->members.empty();
@@ -227,9 +230,9 @@ void ClusterChecker::compare_members() {
       },
       {.urgency = Urgency::later,
        .kind = "quotas_differ",
-       .headline = "the members have different --quota-backend-bytes",
-       .impact = "the smallest quota stops the writes of the whole cluster",
-       .advice = "restart the members one by one with the same value"});
+       .headline = "the members have different values of --quota-backend-bytes",
+       .impact = "reaching the smallest quota blocks writes on the whole cluster",
+       .advice = "do a rolling restart with the same value on all members"});
 }
 
 void ClusterChecker::check_database(const v1::MemberDescription& member, const v1::NodeDescription& node) {
@@ -238,13 +241,12 @@ void ClusterChecker::check_database(const v1::MemberDescription& member, const v
                            : static_cast<double>(node.database_bytes()) / static_cast<double>(node.quota_bytes());
   const auto is_no_space = [](const v1::Alarm& alarm) { return alarm.name() == "NOSPACE"; };
   if (share >= kFullShare && std::ranges::none_of(node.alarms(), is_no_space)) {
-    findings_.push_back(
-        {.urgency = Urgency::soon,
-         .kind = "quota_nearly_reached",
-         .headline = "the database of member " + view_.label(member.id()) + " has " + number_text(100 * share) +
-                     " % of its quota",
-         .impact = "at 100 % all members refuse writes, except deletions",
-         .advice = "compact, delete what is not needed, or raise --quota-backend-bytes on all members"});
+    findings_.push_back({.urgency = Urgency::soon,
+                         .kind = "quota_nearly_reached",
+                         .headline = "the database of member " + view_.label(member.id()) + " uses " +
+                                     number_text(100 * share) + "% of its quota",
+                         .impact = "at 100%, all members reject writes other than deletes",
+                         .advice = "compact, delete unneeded keys, or raise --quota-backend-bytes on all members"});
   }
 }
 
@@ -255,10 +257,10 @@ void ClusterChecker::check_process(const v1::MemberDescription& member) {
     findings_.push_back(
         {.urgency = Urgency::soon,
          .kind = "few_file_descriptors",
-         .headline = "member " + view_.label(member.id()) + " has " + number_text(open) + " of at most " +
-                     number_text(limit) + " files and connections open",
-         .impact = "at the limit it accepts no more clients, and may stop when it needs a new file",
-         .advice = "raise the limit: LimitNOFILE= of the systemd unit, or `ulimit -n`, and restart it"});
+         .headline = "member " + view_.label(member.id()) + " uses " + number_text(open) + " of " + number_text(limit) +
+                     " file descriptors",
+         .impact = "at the limit it accepts no more clients, and may stop when it needs to open a file",
+         .advice = "raise the limit (LimitNOFILE= in the systemd unit, or `ulimit -n`), and restart the member"});
   }
   const double changes = metric(member, "etcd_server_leader_changes_seen_total").value_or(0);
   const double started = metric(member, "process_start_time_seconds").value_or(0);
@@ -268,9 +270,9 @@ void ClusterChecker::check_process(const v1::MemberDescription& member) {
         {.urgency = Urgency::soon,
          .kind = "leader_changes",
          .headline = "member " + view_.label(member.id()) + " has seen " + number_text(changes) +
-                     " changes of the leader in " + number_text(runs / 60) + " minutes",
-         .impact = "writes wait during each change",
-         .advice = "look for slow disks and busy machines; else raise --election-timeout on all members"});
+                     " leader changes in " + number_text(runs / 60) + " minutes",
+         .impact = "writes stall during each leader change",
+         .advice = "check for slow disks and overloaded machines, or raise --election-timeout on all members"});
   }
 }
 
@@ -281,8 +283,8 @@ void ClusterChecker::check_log(const v1::MemberDescription& member) {
                          .kind = "log_was_damaged",
                          .headline = "the log of member " + view_.label(member.id()) + " was damaged in " +
                                      number_text(places) + (places == 1 ? " place" : " places"),
-                         .impact = "the other members have repaired it; nothing is missing",
-                         .advice = "check its disk (SMART, kernel log), and replace it if errors repeat"});
+                         .impact = "it was repaired from the other members; no data was lost",
+                         .advice = "check its disk (SMART, kernel log), and replace it if the errors recur"});
   }
 }
 
@@ -293,16 +295,16 @@ void ClusterChecker::check_network(const v1::MemberDescription& member) {
     const std::string trips = "etcd_network_peer_round_trip_time_seconds";
     const double count = metric(member, trips + "_count{To=\"" + id + "\"}").value_or(0);
     const double average = metric(member, trips + "_sum{To=\"" + id + "\"}").value_or(0) / std::max(count, 1.0);
-    // A few pauses of a member raise the average too.
+    // A few pauses of a member also raise the average, so check that most round trips are slow.
     const bool is_typical = count_up_to(probe(member).metrics, trips, "To=\"" + id + "\"", average / 2) < count / 2;
     if (member.id() == view_.leader && count >= kFewestRoundTrips && is_typical && timeout > 0 &&
         average * kTripsPerElection > timeout) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "election_timeout_short",
-                           .headline = "a message from " + view_.label(member.id()) + " to " + view_.label(peer.id()) +
-                                       " and back takes " + milliseconds_text(average) +
-                                       ", and --election-timeout is " + milliseconds_text(timeout),
-                           .impact = "a small delay is enough to replace a leader that works",
+                           .headline = "the round-trip time from " + view_.label(member.id()) + " to " +
+                                       view_.label(peer.id()) + " is " + milliseconds_text(average) +
+                                       ", but --election-timeout is " + milliseconds_text(timeout),
+                           .impact = "a small delay can trigger an unnecessary election",
                            .advice = "start all members with --heartbeat-interval=" + number_text(average * 1000 + 1) +
                                      " and --election-timeout=" + number_text(average * 1000 * kTripsPerElection + 10) +
                                      " or more"});
@@ -312,9 +314,9 @@ void ClusterChecker::check_network(const v1::MemberDescription& member) {
       findings_.push_back({.urgency = Urgency::later,
                            .kind = "messages_damaged",
                            .headline = number_text(damaged) + " messages from " + view_.label(peer.id()) + " to " +
-                                       view_.label(member.id()) + " had a wrong checksum",
-                           .impact = "they were sent again; nothing is lost",
-                           .advice = "check network cards, cables and memory of both machines"});
+                                       view_.label(member.id()) + " failed their checksum",
+                           .impact = "they were retransmitted; no data was lost",
+                           .advice = "check the network cards, cables and memory of both machines"});
     }
   }
 }
@@ -323,12 +325,13 @@ void ClusterChecker::check_certificate(const v1::MemberDescription& member) {
   const std::optional<std::chrono::seconds> rest = probe(member).certificate_validity;
   if (rest && *rest < kCertificateEnds) {
     const auto days = std::chrono::duration_cast<std::chrono::days>(*rest).count();
-    findings_.push_back({.urgency = Urgency::soon,
-                         .kind = "certificate_ends",
-                         .headline = "the certificate of member " + view_.label(member.id()) + " ends in " +
-                                     std::to_string(days) + " days",
-                         .impact = "then clients, and members with the same certificate, refuse the connection",
-                         .advice = "replace the files of --cert-file and --key-file; a restart is not needed"});
+    findings_.push_back(
+        {.urgency = Urgency::soon,
+         .kind = "certificate_ends",
+         .headline =
+             "the certificate of member " + view_.label(member.id()) + " expires in " + std::to_string(days) + " days",
+         .impact = "once it expires, clients reject it, and so do peers if it is also the peer certificate",
+         .advice = "replace the files named by --cert-file and --key-file; no restart is needed"});
   }
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Everything that `quorate doctor` finds wrong with a running cluster: its health (cluster/health.h), and settings and
-// figures that will cause trouble later. Pure: diagnosis.cc collects the facts.
+// The `quorate doctor` checks for a running cluster: its health (cluster/health.h), plus settings and metrics that
+// predict problems. No I/O: diagnosis.cc collects the observations.
 
 #include <chrono>
 #include <cstdint>
@@ -14,11 +14,11 @@
 
 namespace quorate {
 
-/// The results of extra requests to one member, beyond the member's own description.
+/// The results of additional requests to one member, beyond its Describe response.
 struct MemberProbe {
-  std::string metrics;         ///< the text of /metrics; empty: not known
+  std::string metrics;         ///< the text of /metrics; empty if unavailable
   std::string peer_url_error;  ///< why its peer URL cannot be reached from here
-  /// How long the certificate of the member's client port is still valid. None: the port uses no TLS.
+  /// The remaining validity of the certificate on the member's client port. Unset if the port does not use TLS.
   std::optional<std::chrono::seconds> certificate_validity;
 };
 
@@ -28,7 +28,7 @@ struct ClusterObservations {
   double now = 0;                               ///< Unix time in seconds
 };
 
-/// The most urgent first. `facts` must have an answer of at least one node.
+/// Returns the most urgent findings first. `observed` must contain a response from at least one node.
 [[nodiscard]] std::vector<Finding> examine_cluster(const ClusterObservations& observed);
 
 }  // namespace quorate

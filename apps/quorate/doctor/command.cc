@@ -31,7 +31,7 @@ struct DoctorOptions {
   int timeout = 5;  ///< seconds
 };
 
-/// Replaces the folder of `quorate dev` by its running nodes or, if all are stopped, by their data directories.
+/// Replaces a `quorate dev` directory with its running nodes or, if all are stopped, with their data directories.
 void expand_dev_folder(DoctorOptions& options) {
   if (options.directories.size() != 1) {
     return;
@@ -91,13 +91,13 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
   std::fputs(diagnosis.summary.c_str(), stdout);
   std::fputs(describe_findings(diagnosis.findings).c_str(), stdout);
   if (diagnosis.findings.empty() && diagnosis.failed_requests.empty()) {
-    print_line("nothing is wrong with " + diagnosis.checked);
+    print_line("no problems found in " + diagnosis.checked);
   }
   if (!timeouts_text.empty()) {
-    print_line("election timeout in force: " + timeouts_text);
+    print_line("effective election timeout: " + timeouts_text);
   }
   for (const std::string& gap : diagnosis.not_checked) {
-    print_line("not looked at: " + gap);
+    print_line("not checked: " + gap);
   }
 }
 
@@ -106,19 +106,19 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
 int doctor_command(std::span<const std::string> arguments) {
   DoctorOptions options;
   CLI::App app(
-      "a cluster's problems and what to do, the most urgent first; the exit code is 0 if nothing is wrong, 1 if "
-      "something is, 2 if it could not look",
+      "diagnose problems and suggest fixes, most urgent first; exits with 0 if there are no problems, 1 if there are, "
+      "and 2 if the check could not be run",
       std::string(kDoctor));
   app.add_option("--endpoints", options.endpoints,
-                 "one node or several, separated by commas; the other members are asked too")
+                 "comma-separated client endpoints; other members are discovered automatically")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   add_security_flags(app, options.security);
   app.add_option("--data-dir", options.directories,
-                 "look at the data directories of stopped members instead, or at the cluster in a folder of `quorate "
-                 "dev`; nothing is changed there");
+                 "check the data directories of stopped members instead, or the cluster in a `quorate dev` directory; "
+                 "read-only");
   add_format_flag(app, options.format);
-  app.add_option("--timeout", options.timeout, "seconds to wait for a node")
+  app.add_option("--timeout", options.timeout, "timeout per node, in seconds")
       ->capture_default_str()
       ->check(CLI::Range(1, 3600));
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {

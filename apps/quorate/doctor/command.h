@@ -1,12 +1,12 @@
 #pragma once
-// `quorate doctor`: what is wrong with a running cluster or with stopped members, and what to do.
+// `quorate doctor`: diagnoses a running cluster or stopped members, and suggests fixes.
 
 #include <span>
 #include <string>
 
 namespace quorate {
 
-/// Exit codes: 0 nothing is wrong, 1 a problem was found, 2 the examination was not possible.
+/// Exit codes: 0 no problems, 1 a problem was found, 2 the check could not be run.
 [[nodiscard]] int doctor_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

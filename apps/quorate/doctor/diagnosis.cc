@@ -42,9 +42,10 @@ MemberProbe probe_member(const std::string& endpoint, const v1::MemberDescriptio
   return probe;
 }
 
-/// After a start, members need a moment to connect to each other and to hear of the leaders.
+/// After startup, members need a moment to connect to each other and to discover the leaders.
 bool may_be_starting(const std::vector<NodeResponse>& responses) {
-  return best_view(responses) != nullptr && std::ranges::any_of(evaluate_health(responses).findings, [](const Finding& one) {
+  return best_view(responses) != nullptr &&
+         std::ranges::any_of(evaluate_health(responses).findings, [](const Finding& one) {
            return one.kind == "link_missing" || one.kind == "no_leader" || one.kind == "member_without_leader";
          });
 }
@@ -62,16 +63,16 @@ Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_time
   }
   for (const NodeResponse& response : responses) {
     if (const std::string& text = response.view.error().text; text.contains(" refused: ")) {
-      return {.failed_requests = {text}};  // the node runs, and its error says what the command lacks
+      return {.failed_requests = {text}};  // the node is up, and its error says what is missing
     }
   }
-  std::string reason = "no member answers";
+  std::string reason = "no member is reachable";
   for (const NodeResponse& response : responses) {
     const std::string& text = response.view.error().text;
     reason += (&response == responses.data() ? ": " : "; ") + text.substr(0, text.find(';'));
   }
-  return {.failed_requests = {reason + ". --endpoints needs the client URL of a member, not its port for peers or for "
-                             "ZooKeeper's clients. If all are stopped, look at their data: --data-dir DIRECTORY"}};
+  return {.failed_requests = {reason + ". --endpoints needs a member's client URL, not its peer port or ZooKeeper "
+                                       "port. If all members are stopped, check their data: --data-dir DIRECTORY"}};
 }
 
 Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeResponse> responses) {

@@ -1,5 +1,5 @@
 #pragma once
-// Asks a running cluster for everything that `quorate doctor` looks at, and examines it.
+// Collects the observations that `quorate doctor` needs from a running cluster, and evaluates them.
 
 #include <chrono>
 #include <cstdint>
@@ -12,19 +12,19 @@
 
 namespace quorate {
 
-/// The findings, and a list of everything that could not be examined.
+/// The findings, and a list of everything that could not be checked.
 struct Diagnosis {
   std::string summary;  ///< a table, or empty
   std::vector<Finding> findings;
-  std::vector<std::string> failed_requests;  ///< the requests that failed
+  std::vector<std::string> failed_requests;
   std::string checked;
-  std::vector<std::string> not_checked;                    ///< the things that cannot be checked from here
-  std::map<std::string, std::int64_t> election_timeouts_ms;  ///< the value in force, by the name of the member
+  std::vector<std::string> not_checked;                      ///< checks that cannot be run from here
+  std::map<std::string, std::int64_t> election_timeouts_ms;  ///< the effective timeouts, by member name
 };
 
-/// Blocking. `link_timeout`: how long members that answer may need to connect to each other.
+/// Blocking. `link_timeout`: how long to wait for responsive members to connect to each other.
 [[nodiscard]] Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_timeout);
-/// Like examine_running(), but uses answers that the caller already has. At least one of them must have a view.
+/// Like examine_running(), but uses responses that the caller already has. At least one of them must have a view.
 [[nodiscard]] Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeResponse> responses);
 
 }  // namespace quorate

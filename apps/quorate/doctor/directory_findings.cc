@@ -30,26 +30,26 @@ void check_identity(const StoppedDirectory& directory, std::vector<Finding>& fin
     findings.push_back({.urgency = Urgency::later,
                         .kind = "directory_empty",
                         .headline = quoted(directory) + " is empty",
-                        .impact = "no member has started with it. If one had data there, they are lost",
+                        .impact = "no member has started with it. If a member had data there, that data is lost",
                         .advice = "check --data-dir, and that its disk is mounted. For a lost disk see "
                                   "docs/operating/membership.md#lost-disk"});
   } else if (code == ErrorCode::newer_format) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "newer_version",
                         .headline = text,
-                        .impact = "this program does not start with it",
-                        .advice = "use the program that wrote it, or a newer one"});
+                        .impact = "this binary cannot start with it",
+                        .advice = "use the version that wrote it, or a newer one"});
   } else if (code == ErrorCode::not_found) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "not_a_data_directory",
-                        .headline = quoted(directory) + " is no data directory of Quorate: " + text,
-                        .impact = "a node does not find its own data there",
-                        .advice = "check --data-dir; `quorate import etcd` takes over the data of an etcd"});
+                        .headline = quoted(directory) + " is not a Quorate data directory: " + text,
+                        .impact = "a node will not find its data there",
+                        .advice = "check --data-dir; to import etcd data, use `quorate import etcd`"});
   } else {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "identity_damaged",
                         .headline = text,
-                        .impact = "a node does not start with it, because it may not know its promises",
+                        .impact = "a node will not start with it, because its past votes may be unknown",
                         .advice = "check the disk"});
   }
 }
@@ -61,10 +61,10 @@ void check_log(const StoppedDirectory& directory, std::vector<Finding>& findings
         {.urgency = Urgency::now,
          .kind = is_missing ? "log_missing" : "log_unreadable",
          .headline = "the log of " + quoted(directory) + " cannot be used: " + directory.log.error().text,
-         .impact = "a node does not start with it; what it had acknowledged may be only on the others",
+         .impact = "a node will not start with it; writes that it acknowledged may exist only on other members",
          .advice = is_missing ? "mount the disk with the log. If it is lost, replace the member: "
                                 "docs/operating/membership.md#lost-disk"
-                              : "replace the member, if a majority of the others is whole"});
+                              : "replace the member, provided that a majority of the others is intact"});
     return;
   }
   if (directory.log_damage.empty()) {
@@ -79,7 +79,7 @@ void check_log(const StoppedDirectory& directory, std::vector<Finding>& findings
                       .headline = "the log in " + quoted(directory) + " is damaged in " +
                                   std::to_string(directory.log_damage.size()) +
                                   (directory.log_damage.size() == 1 ? " place: " : " places: ") + places,
-                      .impact = "the member gets the lost values from the others when it starts",
+                      .impact = "the member recovers the lost entries from its peers when it starts",
                       .advice = "check the disk, and start all members. If most of them are damaged, copy all data "
                                 "directories first: docs/operating/disaster-recovery.md#damaged-log"});
 }
@@ -90,25 +90,26 @@ void check_files(const StoppedDirectory& directory, std::vector<Finding>& findin
         {.urgency = Urgency::soon,
          .kind = "records_damaged",
          .headline = "the record store in " + quoted(directory) + " is damaged: " + directory.records.error().text,
-         .impact = "the member puts it aside when it starts, and gets the data from the others",
-         .advice = "check the disk, then start the member while a majority of the others runs"});
+         .impact = "at startup, the member quarantines it and fetches the data from its peers",
+         .advice = "check the disk, then start the member while a majority of the others is running"});
   }
   if (!directory.old_records.empty()) {
     findings.push_back({.urgency = Urgency::later,
                         .kind = "old_records",
-                        .headline = quoted(directory) + " has a damaged record store of an earlier start: " +
+                        .headline = quoted(directory) + " contains a damaged record store from an earlier start: " +
                                     list_of_names(directory.old_records),
-                        .impact = "nothing reads it; it only takes space",
-                        .advice = "check the disk, and remove it when the member is repaired"});
+                        .impact = "it is unused and only takes up disk space",
+                        .advice = "check the disk, and delete the old store once the member is repaired"});
   }
   if (!directory.foreign_files.empty()) {
-    findings.push_back({.urgency = Urgency::now,
-                        .kind = "wrong_owner",
-                        .headline = "files in " + quoted(directory) + " belong to another user than the directory: " +
-                                    list_of_names(directory.foreign_files),
-                        .impact = "a node that runs as the owner of the directory cannot open them",
-                        .advice = "was it started once as another user? Run `chown -R --reference=" + directory.path +
-                                  " " + directory.path + "`"});
+    findings.push_back(
+        {.urgency = Urgency::now,
+         .kind = "wrong_owner",
+         .headline = "files in " + quoted(directory) +
+                     " are not owned by the directory's owner: " + list_of_names(directory.foreign_files),
+         .impact = "a node running as the directory's owner cannot open them",
+         .advice = "was the node ever started as another user? Run `chown -R --reference=" + directory.path + " " +
+                   directory.path + "`"});
   }
   if (health::is_nearly_full(directory.space.free_bytes, directory.space.total_bytes)) {
     findings.push_back(health::full_disk_finding(quoted(directory), directory.space));
@@ -124,7 +125,7 @@ void compare_with(const StoppedDirectory& first, const StoppedDirectory& other, 
     findings.push_back({.urgency = Urgency::now,
                         .kind = "clusters_differ",
                         .headline = both + " belong to different clusters",
-                        .impact = "their members refuse each other",
+                        .impact = "their members reject each other",
                         .advice =
                             "check --initial-cluster and --initial-cluster-token, or restore all members from the "
                             "same backup"});
@@ -134,13 +135,13 @@ void compare_with(const StoppedDirectory& first, const StoppedDirectory& other, 
          .kind = "same_member",
          .headline = both + " belong to the same member",
          .impact = "one is a copy. If both are started, or the older one, acknowledged writes can be lost",
-         .advice = "keep the one with the later log, and move the other away"});
+         .advice = "keep the one with the more recent log, and move the other away"});
   } else if (one.protocol != two.protocol || one.quorum_sizes != two.quorum_sizes) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "protocols_differ",
                         .headline = both + " have different protocols or quorum sizes",
-                        .impact = "their members refuse each other",
-                        .advice = "start all first members with the same --consensus and quorum sizes"});
+                        .impact = "their members reject each other",
+                        .advice = "start all initial members with the same --consensus and quorum sizes"});
   }
 }
 
@@ -166,12 +167,12 @@ std::vector<Finding> examine_directories(const std::vector<StoppedDirectory>& di
 }
 
 std::string describe_directories(const std::vector<StoppedDirectory>& directories) {
-  std::vector<std::vector<std::string>> rows = {{"DIRECTORY", "MEMBER", "CLUSTER", "PROTOCOL", "END OF ITS LOG"}};
+  std::vector<std::vector<std::string>> rows = {{"DIRECTORY", "MEMBER", "CLUSTER", "PROTOCOL", "LAST LOG ENTRY"}};
   for (const StoppedDirectory& directory : directories) {
     if (directory.identity) {
       const posix::DataIdentity& who = directory.identity->who;
       rows.push_back({directory.path, hex(who.member.value()), hex(who.effective_cluster().value()), who.protocol,
-                      directory.log ? entry_text(directory.last_entry) : "not readable"});
+                      directory.log ? entry_text(directory.last_entry) : "unreadable"});
     }
   }
   return rows.size() == 1 ? "" : table_of(std::move(rows));

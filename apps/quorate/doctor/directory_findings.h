@@ -1,5 +1,5 @@
 #pragma once
-// Everything that `quorate doctor --data-dir` finds wrong with members that do not run. Pure.
+// The `quorate doctor --data-dir` checks for stopped members. No I/O.
 
 #include <string>
 #include <vector>
@@ -9,10 +9,10 @@
 
 namespace quorate {
 
-/// The most urgent first. Directories of one cluster are compared with each other.
+/// Returns the most urgent findings first. Directories are also compared with each other.
 [[nodiscard]] std::vector<Finding> examine_directories(const std::vector<server::StoppedDirectory>& directories);
 
-/// A table with the member that owns each directory, and how far its log goes.
+/// A table with each directory's member and last log entry.
 [[nodiscard]] std::string describe_directories(const std::vector<server::StoppedDirectory>& directories);
 
 }  // namespace quorate

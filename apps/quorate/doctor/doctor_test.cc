@@ -24,7 +24,7 @@ std::string kinds_of(const std::vector<Finding>& findings) {
   return kinds;
 }
 
-/// Three members, all well. n1 leads. They answer as the last version does, without a report about their health.
+/// Three healthy members; n1 is the leader. Like the previous version, they respond without a health report.
 class ClusterDoctorTest : public ::testing::Test {
  protected:
   ClusterDoctorTest() {
@@ -83,7 +83,8 @@ class ClusterDoctorTest : public ::testing::Test {
     member.set_weight(weight);
   }
   void lose(std::uint64_t id) {
-    observed_.responses[id - 1].view = fail(ErrorCode::io, "cannot connect to 10.0.0." + std::to_string(id) + ":2379: gone");
+    observed_.responses[id - 1].view =
+        fail(ErrorCode::io, "cannot connect to 10.0.0." + std::to_string(id) + ":2379: gone");
     for (NodeResponse& response : observed_.responses) {
       if (response.view) {
         response.view->members[id - 1].set_unreachable(true);
@@ -141,13 +142,13 @@ TEST_F(ClusterDoctorTest, alarms_are_named_once_with_their_remedy) {
 TEST_F(ClusterDoctorTest, the_warnings_of_an_older_version_are_passed_on) {
   view(2).node.add_warnings("the disk is slow");
   ASSERT_EQ(kinds(), "warning");
-  EXPECT_EQ(examine()[0].headline, "member n2 says: the disk is slow");
+  EXPECT_EQ(examine()[0].headline, "member n2 reports: the disk is slow");
 }
 
 TEST_F(ClusterDoctorTest, it_says_that_an_older_version_reports_only_etcd) {
   EXPECT_EQ(
       evaluate_health(observed_.responses).summary.gaps(),
-      std::vector<std::string>{"other services than etcd on n1, n2 and n3: an older version does not report them"});
+      std::vector<std::string>{"services other than etcd on n1, n2 and n3: an older version does not report them"});
 }
 
 TEST_F(ClusterDoctorTest, members_with_unix_sockets_on_other_machines_are_no_problem) {
@@ -215,7 +216,7 @@ TEST_F(ClusterDoctorTest, a_member_without_connections_is_named_and_not_its_peer
 }
 
 TEST_F(ClusterDoctorTest, a_peer_url_at_which_nobody_listens) {
-  observed_.probes[2].peer_url_error = "nobody listens there";
+  observed_.probes[2].peer_url_error = "connection refused";
   EXPECT_EQ(kinds(), "peer_url_unreachable");
   observed_.probes[1].peer_url_error = observed_.probes[3].peer_url_error = "no answer";
   EXPECT_EQ(kinds(), "") << "the members have a network of their own";
@@ -331,7 +332,7 @@ TEST_F(ClusterDoctorTest, a_removed_member_with_a_weight_in_zookeepers_tree) {
   EXPECT_EQ(kinds(), "");
   add_tree_member(10, 1);
   ASSERT_EQ(kinds(), "removed_member_votes");
-  EXPECT_EQ(examine()[0].headline, "member a was removed, and still votes for ZooKeeper's tree: weight 1 in group 0");
+  EXPECT_EQ(examine()[0].headline, "member a was removed, but still votes for the ZooKeeper tree: weight 1 in group 0");
 }
 
 TEST_F(ClusterDoctorTest, the_most_urgent_comes_first) {
@@ -341,7 +342,7 @@ TEST_F(ClusterDoctorTest, the_most_urgent_comes_first) {
   EXPECT_EQ(kinds(), "alarm_corrupt, few_file_descriptors, versions_differ");
 }
 
-/// Two members of one cluster that do not run.
+/// Two stopped members of one cluster.
 class DirectoryDoctorTest : public ::testing::Test {
  protected:
   DirectoryDoctorTest() {

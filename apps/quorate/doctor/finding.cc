@@ -21,8 +21,8 @@ std::string describe_findings(const std::vector<Finding>& findings) {
   for (const Finding& finding : findings) {
     text += std::to_string(&finding - findings.data() + 1) + ". [" + text_of_urgency(finding.urgency) + "] " +
             finding.headline + "\n";
-    text += finding.impact.empty() ? "" : "   means: " + finding.impact + "\n";
-    text += finding.advice.empty() ? "" : "   do:    " + finding.advice + "\n";
+    text += finding.impact.empty() ? "" : "   impact: " + finding.impact + "\n";
+    text += finding.advice.empty() ? "" : "   action: " + finding.advice + "\n";
   }
   return text;
 }

@@ -1,5 +1,5 @@
 #pragma once
-// Prints findings (node/health/finding.h). Pure.
+// Formats findings (node/health/finding.h). No I/O.
 
 #include <string>
 #include <vector>

@@ -1,8 +1,8 @@
 // `quorate range backup`.
 //
-// A backup walks through the keys, not through the ranges. It asks for the range that has the next key, reads it, and
-// continues at the end that the range had then. So splits and merges cause no gap and no overlap. A raw range is read
-// as of a moment of its own. All pages of a transactional key space are read at one timestamp.
+// A backup iterates over keys, not over ranges. It requests the range that contains the next key, reads it, and
+// continues at the end that the range had then. So splits and merges cause no gap and no overlap. Each raw range is
+// read at its own point in time. All pages of a transactional key space are read at one timestamp.
 
 #include <algorithm>
 #include <chrono>
@@ -19,8 +19,8 @@
 namespace quorate::range_cli {
 namespace {
 
-/// Keeps the safe point from passing the backup's timestamp, until it is destroyed. The hold of a killed process
-/// expires. A backup does not rely on it for being right: a range refuses a read of versions that may be missing.
+/// Holds a service safe point at the backup's timestamp until it is destroyed. If the process is killed, the service
+/// safe point expires. Correctness does not depend on it: a range rejects a read whose versions may be missing.
 class ServiceSafePointGuard {
  public:
   explicit ServiceSafePointGuard(RangeClient& client)
@@ -29,8 +29,9 @@ class ServiceSafePointGuard {
         ttl_(std::clamp<std::chrono::milliseconds>(client.timeout(), kShortestTtl, kLongestTtl)) {}
   ~ServiceSafePointGuard() {
     const ranges::ServiceSafePointCommand release{.name = name_, .at = at_};
-    if (at_ != 0 && !set_service_safe_point(client_, release) && !set_service_safe_point(client_, release)) {  // the second time at another member
-      std::fprintf(stderr, "the hold %s is not released; it expires by itself\n", name_.c_str());
+    // Retry at another member.
+    if (at_ != 0 && !set_service_safe_point(client_, release) && !set_service_safe_point(client_, release)) {
+      std::fprintf(stderr, "the service safe point %s was not released; it will expire automatically\n", name_.c_str());
     }
   }
   ServiceSafePointGuard(const ServiceSafePointGuard&) = delete;
@@ -43,14 +44,15 @@ class ServiceSafePointGuard {
     at_ = *now;
     return set(ErrorCode::busy);
   }
-  /// One attempt, if it is time for it.
+  /// One attempt to renew, if a renewal is due.
   Status renew() { return std::chrono::steady_clock::now() < renew_at_ ? Status() : set(ErrorCode::invalid); }
   [[nodiscard]] ranges::mvcc::Timestamp at() const { return at_; }
 
  private:
   static constexpr std::chrono::seconds kShortestTtl{5};
   static constexpr std::chrono::minutes kLongestTtl{10};
-  /// Each renewal takes a timestamp. After a minute without one, the cluster's time may jump and end the hold.
+  /// Each renewal fetches a timestamp. After a minute without one, the cluster's time may jump and expire the service
+  /// safe point.
   static constexpr std::chrono::seconds kLongestPause{30};
 
   Status set(ErrorCode if_passed) {
@@ -59,9 +61,10 @@ class ServiceSafePointGuard {
         set_service_safe_point(client_, {.name = name_, .at = at_, .ttl_ms = static_cast<std::uint64_t>(ttl_.count())});
     QUORATE_TRY(held);
     if (*held != at_) {
-      return fail(if_passed,
-                  "the safe point has passed the backup's timestamp, because its hold was not renewed within " +
-                      std::to_string(ttl_.count() / 1000) + " s (--wait). Begin the backup again");
+      return fail(
+          if_passed,
+          "the safe point has passed the backup's timestamp, because its service safe point was not renewed within " +
+              std::to_string(ttl_.count() / 1000) + " s (--wait). Restart the backup");
     }
     renew_at_ = requested_at + std::min<std::chrono::milliseconds>(ttl_ / 5, kLongestPause);
     return {};
@@ -101,7 +104,7 @@ class Saver {
     Result<ranges::Reply> page = read_first_page(client_, from_);
     QUORATE_TRY(page);
     const ranges::Descriptor range = page->ranges.front();
-    const std::uint64_t moment = unix_seconds();  // the TTLs of all pages count from it
+    const std::uint64_t moment = unix_seconds();  // the TTLs of all pages are relative to this
     QUORATE_TRY(file_.begin_range(from_, range.is_manual_split && range.start == from_));
     for (;;) {
       for (ranges::Pair& pair : page->pairs) {
@@ -155,7 +158,7 @@ Status back_up(RangeClient& client, const Options& options) {
   const BackupTotals& totals = file.totals();
   print_line(options.is_json() ? totals.as_json().done()
                                : "saved " + totals.text() + " to " + options.file +
-                                     (is_raw ? "; each range at a moment of its own"
+                                     (is_raw ? "; each range at its own point in time"
                                              : "; all at the timestamp " + timestamp_text(totals.timestamp)));
   return {};
 }

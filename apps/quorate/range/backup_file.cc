@@ -33,7 +33,7 @@ Status check_call(bool is_done, const std::string& what) {
   return is_done ? Status() : std::unexpected(posix::system_error(what, errno));
 }
 
-/// Each checksum continues the one before it, so a frame that is missing or in another place is found too.
+/// Each checksum is chained to the previous one, so missing or reordered frames are detected too.
 std::uint32_t checksum_of_frame(char kind, ByteView content, std::uint32_t before) {
   return codec::crc32c(content, codec::crc32c({&kind, 1}, before));
 }
@@ -57,8 +57,8 @@ std::optional<std::pair<char, Buffer>> read_frame(std::istream& file, std::uint3
 
 bool is_end_of(const BackupTotals& totals, ByteView content) {
   BackupTotals reported;
-  return codec::read_fields<1, 2, 3>(content, reported.ranges, reported.keys, reported.bytes) && reported.ranges == totals.ranges &&
-         reported.keys == totals.keys && reported.bytes == totals.bytes;
+  return codec::read_fields<1, 2, 3>(content, reported.ranges, reported.keys, reported.bytes) &&
+         reported.ranges == totals.ranges && reported.keys == totals.keys && reported.bytes == totals.bytes;
 }
 
 }  // namespace
@@ -117,7 +117,7 @@ Status BackupWriter::begin_range(ByteView start, bool is_manual_split) {
 
 Status BackupWriter::add(std::span<const ranges::Pair> pairs) {
   if (!now_.totals.add(pairs)) {
-    return fail(ErrorCode::corrupt, "the cluster sent keys that do not ascend");
+    return fail(ErrorCode::corrupt, "the cluster sent keys that are not in ascending order");
   }
   return pairs.empty() ? Status() : write_frame(kPairsFrame, ranges::encode_pairs(pairs));
 }

@@ -1,9 +1,9 @@
 #pragma once
-// The file of a backup of ranges. Layout: docs/internals/formats/range_backup.md.
+// The backup file of a key space. Layout: docs/internals/formats/range_backup.md.
 //
 // Invariants:
-//   1. The keys of the file ascend, so each is there once. Writer and reader both check it.
-//   2. The file gets its name only when it is complete and on disk.
+//   1. The keys in the file are strictly ascending. Writer and reader both check it.
+//   2. The file gets its final name only when it is complete and on disk.
 //   3. Only one frame is in memory at a time.
 // In a file, Pair::ttl_s is the Unix time at which the key expires. Blocking; owned by the command.
 
@@ -30,7 +30,7 @@ struct BackupTotals {
   [[nodiscard]] ranges::KeySpaceKind kind() const {
     return timestamp == 0 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
   }
-  /// False unless the keys ascend.
+  /// False unless the keys are strictly ascending.
   [[nodiscard]] bool add(std::span<const ranges::Pair> pairs);
   /// As in "7 keys (1.5 MiB) in 3 ranges".
   [[nodiscard]] std::string text() const;
@@ -74,7 +74,7 @@ class BackupWriter {
   Place ended_;
 };
 
-/// Both may be empty. Their errors end the reading.
+/// Both callbacks are optional. An error from either stops the read.
 struct BackupVisitor {
   std::function<Status(ByteView start, bool is_manual_split)> on_range{};
   std::function<Status(std::vector<ranges::Pair> pairs)> on_pairs{};

@@ -16,7 +16,7 @@ namespace {
 
 using ranges::Step;
 
-/// Each key of an order makes a group on three nodes at once.
+/// Each key of a split command creates a group on three nodes at once.
 constexpr std::size_t kKeysPerCommand = 250;
 constexpr const char* kByOperator = "an operator asked for it";
 
@@ -62,7 +62,7 @@ Result<NodeId> find_voter(const RangeClient& client, const std::string& name, co
   return (*node)->node.id;
 }
 
-/// The voters that the range shall have.
+/// The voters that the range should have.
 Result<std::vector<NodeId>> choose_voters(const RangeClient& client, const Options& options,
                                           const ranges::Descriptor& range) {
   Result<std::vector<NodeId>> voters = client.find_nodes(options.from.empty() ? options.voters : options.to);
@@ -144,12 +144,12 @@ Status move_range(RangeClient& client, const Options& options) {
   const Result<NodeId> leader = options.leader.empty() ? NodeId() : find_voter(client, options.leader, *voters);
   QUORATE_TRY(leader);
   if (moves_replicas) {
-    QUORATE_TRY(client.run_admin_command(
-        ranges::StepCommand{{.kind = Step::Kind::move, .range = descriptor.id, .voters = *voters, .reason = kByOperator}}));
+    QUORATE_TRY(client.run_admin_command(ranges::StepCommand{
+        {.kind = Step::Kind::move, .range = descriptor.id, .voters = *voters, .reason = kByOperator}}));
   }
   if (!leader->is_none()) {
-    QUORATE_TRY(client.run_admin_command(
-        ranges::StepCommand{{.kind = Step::Kind::lead, .range = descriptor.id, .leader = *leader, .reason = kByOperator}}));
+    QUORATE_TRY(client.run_admin_command(ranges::StepCommand{
+        {.kind = Step::Kind::lead, .range = descriptor.id, .leader = *leader, .reason = kByOperator}}));
   }
   return show_range(client, options);
 }

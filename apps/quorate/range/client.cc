@@ -14,7 +14,7 @@ namespace quorate::range_cli {
 namespace {
 
 constexpr int kConnectTimeoutMs = 5000;
-constexpr int kCallTimeoutMs = 15'000;  // a member needs at most a request timeout and the call's own
+constexpr int kCallTimeoutMs = 15'000;  // a member needs at most its request timeout plus the call's own timeout
 constexpr auto kLongestPause = std::chrono::milliseconds(250);
 
 volatile std::sig_atomic_t g_is_range_command_interrupted = 0;
@@ -24,8 +24,8 @@ void note_interruption(int signal) {
   std::signal(signal, SIG_DFL);
 }
 
-/// RpcClient gives only the text of a refusal.
-bool is_about_rights(const Error& error) {
+/// Detects authentication and permission errors by their text, because RpcClient exposes no status code.
+bool is_permission_error(const Error& error) {
   return error.text.contains("permission denied") || error.text.contains("user name is empty") ||
          error.text.contains("authentication failed");
 }
@@ -33,7 +33,7 @@ bool is_about_rights(const Error& error) {
 template <class Response>
 Status take_response(std::optional<Response> decoded, Response& response) {
   if (!decoded) {
-    return fail(ErrorCode::invalid, "the member's answer is malformed");
+    return fail(ErrorCode::invalid, "the member's response is malformed");
   }
   response = std::move(*decoded);
   return {};
@@ -122,7 +122,7 @@ Result<std::string> RangeClient::call_this_member(Access access, std::string_vie
                                         service::encode_operator_request(ranges::call_name(kind_, name), request));
   if (!sent) {
     choose_next_endpoint();
-    return fail(is_about_rights(sent.error()) ? ErrorCode::invalid : ErrorCode::busy, sent.error().text);
+    return fail(is_permission_error(sent.error()) ? ErrorCode::invalid : ErrorCode::busy, sent.error().text);
   }
   return service::decode_operator_response(*sent);
 }
@@ -199,7 +199,7 @@ Result<ranges::RangeList> RangeClient::list(const ranges::ListQuery& query) {
     return take_response(ranges::decode_range_list(*response), page);
   };
   QUORATE_TRY(repeat(fetch));
-  return page.ranges.empty() ? fail(ErrorCode::invalid, "the member's answer has no range")
+  return page.ranges.empty() ? fail(ErrorCode::invalid, "the member's response has no range")
                              : Result<ranges::RangeList>(std::move(page));
 }
 

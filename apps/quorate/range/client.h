@@ -1,5 +1,5 @@
 #pragma once
-// Makes the calls of `quorate range` at one member, and at the next one if that fails.
+// Sends the calls of `quorate range` to one member, and fails over to the next.
 //
 // The calls go to one key space at a time: see use().
 // Blocking. Owned by the command, on one thread.
@@ -26,26 +26,26 @@ enum class Access : std::uint8_t { any_user, root };
 
 class RangeClient {
  public:
-  /// `timeout`: how long repeat() goes on.
+  /// `timeout`: how long repeat() keeps retrying.
   RangeClient(std::string_view endpoints, client::Security security, std::chrono::seconds timeout);
 
-  /// Call it first. Asks each endpoint once, until one serves the `wanted` key space, or any if none is wanted. It
+  /// Call it first. Tries each endpoint once, until one serves the `wanted` key space, or any if none is wanted. It
   /// learns the nodes and the other endpoints.
   [[nodiscard]] Status connect(std::optional<ranges::KeySpaceKind> wanted);
-  /// The wanted one, or all that the member serves. Not empty.
+  /// The wanted key space, or all that the member serves. Not empty.
   [[nodiscard]] const std::vector<ranges::KeySpaceKind>& key_spaces() const { return key_spaces_; }
-  /// From now on all functions concern this one of key_spaces(). At first they concern the first one.
+  /// Selects which of key_spaces() all later calls use. The default is the first.
   void use(ranges::KeySpaceKind kind) { kind_ = kind; }
   [[nodiscard]] ranges::KeySpaceKind kind() const { return kind_; }
 
-  /// One attempt. ErrorCode::busy: another one may succeed.
+  /// One attempt. After ErrorCode::busy, a retry may succeed.
   [[nodiscard]] Result<std::string> call(Access access, std::string_view name, std::string_view request);
-  /// Repeats `attempt` while it fails with ErrorCode::busy.
+  /// Retries `attempt` while it fails with ErrorCode::busy.
   [[nodiscard]] Status repeat(const std::function<Status()>& attempt) const;
-  /// One attempt at each endpoint, with an empty request. A member may answer twice, or not at all.
+  /// One attempt at each endpoint, with an empty request. A member may respond twice, or not at all.
   [[nodiscard]] std::vector<std::string> query_all_members(std::string_view name);
 
-  // ---- these repeat their calls
+  // ---- these retry their calls
   [[nodiscard]] Status run_admin_command(const ranges::AdminCommand& command);
   [[nodiscard]] Result<ranges::RangeList> list(const ranges::ListQuery& query);
   /// At most `query.limit` ranges, from as many pages as that takes.
@@ -54,9 +54,9 @@ class RangeClient {
   [[nodiscard]] Status refresh_nodes();
 
   [[nodiscard]] const ranges::NodeList& nodes() const { return nodes_[std::to_underlying(kind_)]; }
-  /// By its name or its id. Valid until refresh_nodes().
+  /// Finds a node by name or id. Valid until refresh_nodes().
   [[nodiscard]] Result<const ranges::NodeTotals*> find_node(std::string_view name) const;
-  /// `names`: separated by commas. The result ascends.
+  /// `names`: separated by commas. The result is sorted.
   [[nodiscard]] Result<std::vector<NodeId>> find_nodes(std::string_view names) const;
   [[nodiscard]] std::string name_of(NodeId node) const;
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes) const;
@@ -81,14 +81,14 @@ class RangeClient {
   std::unique_ptr<client::RpcClient> connection_;  ///< to endpoints_[current_], or null
   std::vector<ranges::KeySpaceKind> key_spaces_;
   ranges::KeySpaceKind kind_ = ranges::KeySpaceKind::raw;
-  std::array<ranges::NodeList, ranges::kKeySpaceKinds.size()> nodes_;  ///< by the kind
+  std::array<ranges::NodeList, ranges::kKeySpaceKinds.size()> nodes_;  ///< indexed by KeySpaceKind
 };
 
-/// From now on SIGINT, SIGTERM and SIGHUP make RangeClient::repeat() fail, so that the command can clean up. The same
-/// signal ends the process the second time.
+/// From now on SIGINT, SIGTERM and SIGHUP make RangeClient::repeat() fail, so that the command can clean up. A second
+/// signal of the same kind terminates the process.
 void catch_interruptions();
 
-/// Tells on stderr how far a long command is: a changed line at most once a second.
+/// Reports the progress of a long command on stderr: at most one line per second, and only if it has changed.
 class Progress {
  public:
   void report(const std::string& line);

@@ -25,22 +25,22 @@ CLI::Option* add_range_id(CLI::App& command, Options& options) {
 void add_views(CLI::App& app, Options& options) {
   CLI::App* list = app.add_subcommand("list", "the ranges by key: state, leader, voters, size, load");
   list->add_option("--from", options.key, "begin with the range of this key")->type_name("KEY");
-  list->add_option("--limit", options.limit, "at most so many ranges")->check(whole_number());
+  list->add_option("--limit", options.limit, "list at most this many ranges")->check(whole_number());
   CLI::App* show = app.add_subcommand("show", "one range, and what placement does with it and why");
   CLI::Option* id = add_range_id(*show, options);
   show->add_option("--at", options.key, "the range of this key, in place of an ID")->type_name("KEY")->excludes(id);
   app.add_subcommand("nodes", "the nodes: state, labels, replicas, leaders, size, load");
-  app.add_subcommand("transactions", "the present timestamp, the safe point and what holds it, old locks")
+  app.add_subcommand("transactions", "the current timestamp, the safe point and what blocks it, old locks")
       ->add_option("--release", options.released_service_id,
-                   "first release the hold of this name; its owner's reads may then fail")
+                   "first release the service safe point with this name; its owner's reads may then fail")
       ->type_name("NAME");
 }
 
 void add_changes(CLI::App& app, Options& options) {
-  CLI::App* split = app.add_subcommand("split", "let a range begin at each key; such a range merges only by hand");
+  CLI::App* split = app.add_subcommand("split", "split at each key; the new ranges are only merged manually");
   split->add_option("KEY", options.keys, "any number of keys");
-  split->add_option("--file", options.file, "more keys, one a line; - is the standard input");
-  CLI::Option* count = split->add_option("--count", options.count, "the keys that give so many even ranges")
+  split->add_option("--file", options.file, "more keys, one per line; - reads standard input");
+  CLI::Option* count = split->add_option("--count", options.count, "split evenly into this many ranges")
                            ->check(CLI::Range(1U, kMaxEvenRanges));
   split->add_option("--prefix", options.key, "--count divides the keys that begin with this")
       ->type_name("KEY")
@@ -55,28 +55,29 @@ void add_changes(CLI::App& app, Options& options) {
   move->add_option("--voters", options.voters, "all nodes of the range, separated by commas")
       ->type_name("NODE,...")
       ->excludes(from);
-  move->add_option("--leader", options.leader, "the voter that shall lead")->type_name("NODE");
+  move->add_option("--leader", options.leader, "the voter that should become the leader")->type_name("NODE");
 }
 
 void add_repairs(CLI::App& app, Options& options) {
   CLI::App* drain = app.add_subcommand("drain", "move all replicas away from a node, in all key spaces");
   drain->add_option("NODE", options.node, "its name or id, as `quorate range nodes` shows them")->required();
-  CLI::Option* remove = drain->add_flag("--remove", options.removes, "then remove it from the cluster, for good");
-  drain->add_flag("--no-wait", options.returns_at_once, "only begin it")->excludes(remove);
+  CLI::Option* remove = drain->add_flag("--remove", options.removes, "then remove it from the cluster permanently");
+  drain->add_flag("--no-wait", options.returns_at_once, "start the drain and return")->excludes(remove);
   drain->add_flag("--undo", options.undoes, "let the node get replicas again")->excludes(remove);
   CLI::App* recover =
-      app.add_subcommand("recover", "bring back ranges whose majority is lost for good; may lose writes");
+      app.add_subcommand("recover", "recover ranges whose majority is permanently lost; may lose writes");
   recover->add_option("ID", options.ranges, "only these ranges")->check(whole_number());
   recover->add_option("--lost", options.lost, "the nodes that will never start again, separated by commas")
       ->type_name("NODE,...");
   recover->add_flag("--accept-data-loss", options.accepts_loss,
-                    "do it; without this flag it only says what may be lost");
+                    "perform the recovery; without this flag it only reports what may be lost");
   app.add_subcommand("backup", "save all keys to one file: txn at one timestamp, raw range by range")
-      ->add_option("FILE", options.file, "it is replaced when the backup is complete")
+      ->add_option("FILE", options.file, "the output file; it is replaced when the backup is complete")
       ->required();
   CLI::App* load = app.add_subcommand("restore", "check a backup, and write its keys to a running cluster");
-  load->add_option("FILE", options.file, "of `quorate range backup`")->required();
-  load->add_flag("--overwrite", options.overwrites, "also if the cluster has keys; those that the backup lacks stay");
+  load->add_option("FILE", options.file, "a file written by `quorate range backup`")->required();
+  load->add_flag("--overwrite", options.overwrites,
+                 "restore even if the cluster has keys; keys not in the backup are kept");
   load->add_flag("--dry-run", options.is_dry_run, "only check the file; needs no cluster");
 }
 
@@ -157,7 +158,7 @@ int range_main(std::span<const std::string> arguments) {
   app.add_option("--key-space", key_space, "split, backup and show --at need it if the cluster has both")
       ->check(CLI::IsMember({"raw", "txn"}));
   app.add_flag("--hex", options.is_hex, "keys are hexadecimal; otherwise they are text, with \\xNN for any byte");
-  app.add_option("--wait", wait_s, "give up after so many seconds without progress")
+  app.add_option("--wait", wait_s, "give up after this many seconds without progress")
       ->capture_default_str()
       ->check(CLI::Range(1, 86'400));
   app.fallthrough();

@@ -1,5 +1,5 @@
 #pragma once
-// The commands of `quorate range`. Each prints its result on stdout and its progress on stderr, and can be repeated.
+// The commands of `quorate range`. Each prints its result on stdout and its progress on stderr, and is safe to repeat.
 
 #include <cstdint>
 #include <optional>
@@ -12,29 +12,29 @@ namespace quorate::range_cli {
 
 struct Options {
   std::string format = "simple";
-  std::optional<ranges::KeySpaceKind> key_space;  ///< by the flag or by the range; nothing: all
-  bool is_hex = false;                            ///< the keys in the arguments
-  std::uint64_t range = 0;                        ///< show, merge, move
-  std::string key;                                ///< show; the first key of list; the prefix of split
-  std::uint64_t limit = ~0ULL;                    ///< list
+  std::optional<ranges::KeySpaceKind> key_space;  ///< from the flag or the range id; unset: all
+  bool is_hex = false;                            ///< keys in arguments are hexadecimal
+  std::uint64_t range = 0;                        ///< the range id for show, merge and move
+  std::string key;                                ///< show --at, list --from, split --prefix
+  std::uint64_t limit = ~0ULL;                    ///< list --limit
   std::vector<std::string> keys;                  ///< split
   std::string file;                               ///< split, backup, restore
   std::uint32_t count = 0;                        ///< split
   bool uses_digits = false;                       ///< split
-  std::string voters;                             ///< this and the next three: move
+  std::string voters;                             ///< `voters`, `from`, `to` and `leader` are for move
   std::string from;
   std::string to;
   std::string leader;
-  std::string node;  ///< this and the next three: drain
+  std::string node;  ///< `node`, `removes`, `undoes` and `returns_at_once` are for drain
   bool removes = false;
   bool undoes = false;
   bool returns_at_once = false;
-  std::vector<std::uint64_t> ranges;  ///< this and the next two: recover
+  std::vector<std::uint64_t> ranges;  ///< `ranges`, `lost` and `accepts_loss` are for recover
   std::string lost;
   bool accepts_loss = false;
-  std::string released_service_id;  ///< transactions
-  bool overwrites = false;    ///< restore
-  bool is_dry_run = false;    ///< restore
+  std::string released_service_id;  ///< transactions --release
+  bool overwrites = false;          ///< restore
+  bool is_dry_run = false;          ///< restore
 
   [[nodiscard]] bool is_json() const { return format == "json"; }
 };
@@ -44,7 +44,7 @@ struct Options {
 [[nodiscard]] Status list_ranges(RangeClient& client, const Options& options);
 [[nodiscard]] Status show_range(RangeClient& client, const Options& options);
 [[nodiscard]] Status list_nodes(RangeClient& client, const Options& options);
-/// A key of the command line.
+/// Parses a key from the command line.
 [[nodiscard]] Result<std::string> parse_key(std::string_view text, const Options& options);
 /// As in "[a, b)" or "[b, the end)".
 [[nodiscard]] std::string interval_text(const ranges::Descriptor& range);
@@ -53,7 +53,7 @@ struct Options {
 [[nodiscard]] Status split_ranges(RangeClient& client, const Options& options);
 [[nodiscard]] Status merge_range(RangeClient& client, const Options& options);
 [[nodiscard]] Status move_range(RangeClient& client, const Options& options);
-/// The keys of `all` ascend. There may be any number of them.
+/// The keys of `all` must be sorted. There may be any number of them.
 [[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitCommand& all);
 
 // These cover all key spaces of the client.
@@ -62,7 +62,7 @@ struct Options {
 
 // transactions.cc
 [[nodiscard]] Status show_transactions(RangeClient& client, const Options& options);
-/// The number, and its time in UTC.
+/// Formats a timestamp as its number and its time in UTC.
 [[nodiscard]] std::string timestamp_text(ranges::mvcc::Timestamp ts);
 
 [[nodiscard]] Status back_up(RangeClient& client, const Options& options);

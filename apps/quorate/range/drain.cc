@@ -14,7 +14,7 @@
 namespace quorate::range_cli {
 namespace {
 
-/// As in "transactional replicas". With one key space the word is not needed.
+/// As in "transactional replicas". The adjective is omitted if there is only one key space.
 std::string replicas_word(const RangeClient& client) {
   return (client.key_spaces().size() > 1 ? std::string(ranges::adjective_of(client.kind())) + " " : "") + "replicas";
 }
@@ -37,7 +37,7 @@ struct Share {
   ranges::NodeTotals totals;
 };
 
-/// Not empty. A node that was lost before a key space began is not in that one.
+/// The result is not empty. A node that was lost before a key space was bootstrapped is not in that key space.
 Result<std::vector<Share>> find_shares(RangeClient& client, std::string name) {
   std::vector<Share> shares;
   Error unknown;
@@ -64,12 +64,13 @@ Status set_draining(RangeClient& client, const std::vector<Share>& shares, bool 
   }
   for (const Share& share : shares) {
     client.use(share.kind);
-    QUORATE_TRY(client.run_admin_command(ranges::DrainCommand{.node = share.totals.node.id, .is_draining = is_draining}));
+    QUORATE_TRY(
+        client.run_admin_command(ranges::DrainCommand{.node = share.totals.node.id, .is_draining = is_draining}));
   }
   return {};
 }
 
-/// The timeout begins again with each replica that leaves.
+/// The timeout restarts whenever a replica leaves.
 Status wait_until_empty(RangeClient& client, const std::string& id, std::uint64_t at_first) {
   Progress progress;
   for (std::uint64_t min = at_first; min > 0;) {
@@ -136,15 +137,15 @@ Status drain_node(RangeClient& client, const Options& options) {
     return finish("serving", " gets replicas again");
   }
   if (options.returns_at_once) {
-    return finish("draining", " is being drained; `quorate range nodes` shows how far it is");
+    return finish("draining", " is being drained; `quorate range nodes` shows the progress");
   }
   for (const Share& share : *shares) {
     client.use(share.kind);
-    // Replicas may have been on their way to the node, so look at least once after the order.
+    // Replicas may have been moving to the node, so check at least once after the command.
     const Status empty = wait_until_empty(client, id, std::max<std::uint64_t>(share.totals.replicas, 1));
     if (!empty) {
       return fail(empty.error().code,
-                  empty.error().text + ". The drain goes on: repeat this command, or end it with --undo");
+                  empty.error().text + ". The drain continues: repeat this command, or end it with --undo");
     }
   }
   if (!options.removes) {
@@ -153,7 +154,8 @@ Status drain_node(RangeClient& client, const Options& options) {
                   "cluster, or with --undo to use it again");
   }
   QUORATE_TRY(client.repeat([&] { return try_to_remove(client, node.id, name); }));
-  return finish("removed", " is removed from the cluster, and stops by itself. Its data directory can be deleted");
+  return finish("removed",
+                " is removed from the cluster, and will stop automatically. Its data directory can be deleted");
 }
 
 }  // namespace quorate::range_cli

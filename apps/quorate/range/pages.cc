@@ -10,7 +10,7 @@ namespace quorate::range_cli {
 namespace {
 
 Result<ranges::Reply> fetch_page(RangeClient& client, std::string_view call, ByteView request,
-                                   const std::string& from) {
+                                 const std::string& from) {
   Result<std::string> response = client.call(Access::root, call, request);
   if (!response) {
     return fail(response.error().code,
@@ -20,7 +20,7 @@ Result<ranges::Reply> fetch_page(RangeClient& client, std::string_view call, Byt
   }
   std::optional<ranges::Reply> reply = ranges::decode_reply(Buffer::adopt(std::move(*response)));
   if (!reply || reply->ranges.empty() || !reply->ranges.front().contains(from)) {
-    return fail(ErrorCode::invalid, "the member's answer is malformed");
+    return fail(ErrorCode::invalid, "the member's response is malformed");
   }
   return std::move(*reply);
 }
@@ -31,7 +31,7 @@ Result<ranges::mvcc::Timestamp> fetch_timestamp(RangeClient& client, std::string
   if (const std::optional<ranges::mvcc::Timestamp> ts = ranges::decode_timestamp_call(*response)) {
     return *ts;
   }
-  return fail(ErrorCode::invalid, "the member's answer is malformed");
+  return fail(ErrorCode::invalid, "the member's response is malformed");
 }
 
 }  // namespace
@@ -56,7 +56,8 @@ Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client, ranges::mvcc
   return fetch_timestamp(client, ranges::kTimestampCall, ranges::encode_timestamp_call(floor));
 }
 
-Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client, const ranges::ServiceSafePointCommand& command) {
+Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client,
+                                                       const ranges::ServiceSafePointCommand& command) {
   return fetch_timestamp(client, ranges::kServiceSafePointCall, ranges::encode_call(command));
 }
 

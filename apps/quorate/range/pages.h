@@ -9,9 +9,9 @@
 
 namespace quorate::range_cli {
 
-// Each page has its range in Reply::ranges, and that range has the key `from`.
+// Each page has its range in Reply::ranges, and that range contains the key `from`.
 
-/// Raw: fixes a moment of the range. See ranges::Dump.
+/// Raw: opens a point-in-time view of the range. See ranges::Dump.
 [[nodiscard]] Result<ranges::Reply> read_first_page(RangeClient& client, const std::string& from);
 /// Raw: the page after `last`, whose Reply::view is not 0.
 [[nodiscard]] Result<ranges::Reply> read_next_page(RangeClient& client, const ranges::Reply& last,
@@ -22,10 +22,11 @@ namespace quorate::range_cli {
 
 /// Transactional: a new timestamp, which is also above `floor`.
 [[nodiscard]] Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client, ranges::mvcc::Timestamp floor = 0);
-/// Transactional: see ranges::Transactions::service_safe_point().
-[[nodiscard]] Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client, const ranges::ServiceSafePointCommand& command);
+/// Transactional: see ranges::Transactions::set_service_safe_point().
+[[nodiscard]] Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client,
+                                                                     const ranges::ServiceSafePointCommand& command);
 
-/// By this machine's clock. The keys of a raw backup expire at such times.
+/// Unix time by the local clock. A raw backup stores expiry times in this form.
 [[nodiscard]] std::uint64_t unix_seconds();
 
 }  // namespace quorate::range_cli

@@ -81,7 +81,7 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
         const Result<std::string> response = client.call(Access::root, ranges::kPlanCall, ranges::encode_call(command));
         QUORATE_TRY(response);
         plan = ranges::decode_recovery_plan(*response);
-        return plan ? Status() : fail(ErrorCode::invalid, "the member's answer is malformed");
+        return plan ? Status() : fail(ErrorCode::invalid, "the member's response is malformed");
       };
       QUORATE_TRY(client.repeat(fetch));
       if (!plan->copies.empty()) {
@@ -139,7 +139,7 @@ void print_recoveries(const RangeClient& client, const std::vector<Recovery>& re
   std::fflush(out);
 }
 
-/// One object for each interval.
+/// One JSON object for each interval.
 std::string recoveries_json(const RangeClient& client, const std::vector<Recovery>& recoveries) {
   std::vector<std::string> objects;
   for (const Recovery& one : recoveries) {

@@ -20,7 +20,7 @@ using ranges::Pair;
 constexpr std::size_t kRangesPerLoad = 64;
 constexpr std::size_t kBytesAroundPair = 24;
 
-/// One attempt. The result has a pair, or else no key is before its Reply::next.
+/// One attempt. If the result has no pair, no key exists between `from` and its Reply::next.
 Result<ranges::Reply> look_for_key(RangeClient& client, const std::string& from) {
   if (client.kind() == ranges::KeySpaceKind::transactional) {
     const Result<ranges::mvcc::Timestamp> now = take_timestamp(client);
@@ -87,7 +87,7 @@ class Loader {
   [[nodiscard]] std::uint64_t expired() const { return expired_; }
 
  private:
-  /// With the seconds that they have left.
+  /// The unexpired pairs of the batch, with their remaining TTLs.
   [[nodiscard]] std::vector<Pair> living_pairs() const {
     const std::uint64_t now = unix_seconds();
     std::vector<Pair> living;
@@ -99,7 +99,7 @@ class Loader {
     return living;
   }
   Status upload(ByteView bytes) {
-    // Timestamps do not go back even from the old cluster to this one: an application may have stored some.
+    // Timestamps must not go back, even from the old cluster to this one, because an application may have stored some.
     const Result<ranges::mvcc::Timestamp> start_ts =
         all_.timestamp == 0 ? Result<ranges::mvcc::Timestamp>() : take_timestamp(client_, all_.timestamp);
     QUORATE_TRY(start_ts);
@@ -149,7 +149,7 @@ Status restore(RangeClient& client, const Options& options) {
   const std::string what =
       "'" + options.file + "' is a backup of a " + std::string(ranges::adjective_of(totals->kind())) + " key space";
   if (options.key_space.value_or(totals->kind()) != totals->kind()) {
-    return fail(ErrorCode::invalid, what + ", and fits no other");
+    return fail(ErrorCode::invalid, what + ", and cannot be restored to the other one");
   }
   if (options.is_dry_run) {
     print_line(options.is_json() ? totals->as_json().done()

@@ -91,11 +91,12 @@ std::string placement_text(const RangeClient& client, const RangeReport& range) 
     case ranges::Condition::under_replicated:
       return range.pending.empty() ? "it waits for a node that can take a replica"
                                    : "it waits for the data to reach " + client.names_of(range.pending);
-    default: return "nothing is under way";
+    default: return "nothing in progress";
   }
 }
 
-/// Prints a table for each key space, or one JSON array for all. `add` adds the rows or objects of the one in use.
+/// Prints a table for each key space, or one JSON array for all. `add` adds the rows or objects of the current key
+/// space.
 Status print_key_spaces(RangeClient& client, const Options& options, const std::vector<std::string>& heading,
                         const std::function<Status(Rows& rows, std::vector<std::string>& objects)>& add) {
   std::vector<std::string> objects;
@@ -186,7 +187,7 @@ Status show_range(RangeClient& client, const Options& options) {
   }
   const std::string table = table_of(
       {{"range", std::to_string(descriptor.id.value()) + ", version " + std::to_string(descriptor.version) +
-                     (descriptor.is_manual_split ? "; split by hand, so it merges only by hand" : "")},
+                     (descriptor.is_manual_split ? "; split manually, so it is only merged manually" : "")},
        {"keys", interval_text(descriptor)},
        {"state", std::string(ranges::name_of(range.condition))},
        {"size", size_text(range.size_bytes) + ", " + std::to_string(range.load) + " requests a second"},

@@ -1,6 +1,6 @@
-// `quorate range transactions`: the cluster's time, the safe point with what holds it, and old locks.
+// `quorate range transactions`: the cluster's time, the safe point and its blockers, and old locks.
 //
-// Only a range's leader knows its old locks. So the command asks every member.
+// Only a range's leader knows its old locks, so the command queries every member.
 
 #include <algorithm>
 #include <cstdio>
@@ -20,7 +20,7 @@ namespace {
 using ranges::TransactionsReport;
 
 struct ClusterReport {
-  TransactionsReport all;  ///< of the member with the latest safe point, but with the old locks of all
+  TransactionsReport all;  ///< from the member with the latest safe point, plus all members' old locks
   std::vector<NodeId> silent;
 };
 
@@ -38,7 +38,7 @@ Result<ClusterReport> collect_reports(RangeClient& client) {
     }
   }
   if (reports.empty()) {
-    return fail(ErrorCode::io, "no member has answered; `quorate doctor` looks for the cause");
+    return fail(ErrorCode::io, "no member has responded; `quorate doctor` looks for the cause");
   }
   std::ranges::sort(reports, {}, [](const TransactionsReport& one) { return std::pair(one.safe_point, one.now); });
   TransactionsReport& all = cluster.all = std::move(reports.back());
@@ -56,7 +56,8 @@ Status release_service_safe_point(RangeClient& client, const std::string& text) 
   QUORATE_TRY(cluster);
   const std::string name = ranges::parse_key_text(text).value_or(text);
   if (std::ranges::count(cluster->all.service_safe_points, name, &ranges::ServiceSafePoint::name) == 0) {
-    return fail(ErrorCode::not_found, "there is no hold `" + text + "`; `quorate range transactions` lists all");
+    return fail(ErrorCode::not_found,
+                "there is no service safe point `" + text + "`; `quorate range transactions` lists all");
   }
   return client.repeat([&]() -> Status {
     QUORATE_TRY(set_service_safe_point(client, {.name = name}));
@@ -105,18 +106,19 @@ std::string summary_text(const RangeClient& client, const ClusterReport& cluster
     return timestamp_text(ts) + ", " + ranges::age_text(all.age_ms_of(ts)) + " ago";
   };
   std::vector<std::vector<std::string>> rows = {
-      {"timestamp", all.now == 0 ? "none was handed out yet" : timestamp_text(all.now)},
+      {"timestamp", all.now == 0 ? "none issued yet" : timestamp_text(all.now)},
       {"safe point", all.safe_point == 0 ? "none yet: all versions are kept" : with_age(all.safe_point)},
       {"retention", all.retention_ms == 0 ? "none" : ranges::age_text(all.retention_ms)},
       {"held back", all.reason.empty() ? "no" : all.reason}};
   for (const ranges::ServiceSafePoint& service_safe_point : all.service_safe_points) {
-    rows.push_back({"hold", ranges::key_text(service_safe_point.name) + " at " + with_age(service_safe_point.at) + "; it expires in " +
-                                ranges::age_text(time_left_ms(all, service_safe_point))});
+    rows.push_back({"service safe point", ranges::key_text(service_safe_point.name) + " at " +
+                                              with_age(service_safe_point.at) + "; it expires in " +
+                                              ranges::age_text(time_left_ms(all, service_safe_point))});
   }
   const std::uint64_t count = all.ranges_with_old_locks;
   rows.push_back(
       {"old locks", (count == 0 ? "none" : "in " + std::to_string(count) + (count == 1 ? " range" : " ranges")) +
-                        (cluster.silent.empty() ? "" : "; no answer from " + client.names_of(cluster.silent))});
+                        (cluster.silent.empty() ? "" : "; no response from " + client.names_of(cluster.silent))});
   return table_of(std::move(rows));
 }
 
@@ -141,7 +143,8 @@ std::string timestamp_text(ranges::mvcc::Timestamp ts) {
 }
 
 Status show_transactions(RangeClient& client, const Options& options) {
-  QUORATE_TRY(options.released_service_id.empty() ? Status() : release_service_safe_point(client, options.released_service_id));
+  QUORATE_TRY(options.released_service_id.empty() ? Status()
+                                                  : release_service_safe_point(client, options.released_service_id));
   const Result<ClusterReport> cluster = collect_reports(client);
   QUORATE_TRY(cluster);
   const std::string text = options.is_json() ? report_json(client, *cluster) + "\n"

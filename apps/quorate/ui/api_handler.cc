@@ -11,23 +11,23 @@
 #include "doctor/diagnosis.h"
 #include "etcd/rpc.pb.h"
 #include "net/client/rpc_client.h"
+#include "ranges/admin/messages.h"
+#include "server/metrics/load.h"
+#include "service/operator_call.h"
 #include "ui/cluster_json.h"
 #include "ui/key_change.h"
 #include "ui/key_history.h"
 #include "ui/local_responses.h"
-#include "ranges/admin/messages.h"
-#include "server/metrics/load.h"
-#include "service/operator_call.h"
 
 namespace quorate {
 namespace {
 
-constexpr int kQueryTimeoutMs = 1500;     // a member that does not answer must not stop the page
+constexpr int kQueryTimeoutMs = 1500;   // an unresponsive member must not stall the web UI
 constexpr int kOnceTimeoutMs = 10'000;  // for logins and keys, which go to one member only
 
-const ui::ApiResponse kNotFound{.status = 404, .json = R"({"error":"there is no such question"})"};
+const ui::ApiResponse kNotFound{.status = 404, .json = R"({"error":"unknown API request"})"};
 
-/// The error of the node, without the address and without advice for command lines.
+/// The node's error message, without the address and without command-line advice.
 std::string reason_of(const Error& error) {
   constexpr std::string_view kRefused = " refused: ";
   const std::size_t at = error.text.find(kRefused);
@@ -46,10 +46,11 @@ ui::ApiResponse failure(const Error& error) {
   return {.status = needs_login ? 401 : 503, .json = json::Object().text("error", reason).done()};
 }
 
-/// If no member answered, returns the error of the first. For example, the user may lack permission.
+/// If no member responded, returns the first one's error, such as "permission denied".
 ui::ApiResponse from_members(const std::vector<NodeResponse>& responses,
-                        std::string (*as_json)(const std::vector<NodeResponse>&)) {
-  return best_view(responses) != nullptr ? ui::ApiResponse{.json = as_json(responses)} : failure(responses.front().view.error());
+                             std::string (*as_json)(const std::vector<NodeResponse>&)) {
+  return best_view(responses) != nullptr ? ui::ApiResponse{.json = as_json(responses)}
+                                         : failure(responses.front().view.error());
 }
 
 ui::ApiResponse log_in(const std::string& endpoint, client::Security security, const ui::ApiRequest& api_request) {
@@ -77,7 +78,7 @@ ui::ApiResponse find_problems(ClusterClient& cluster) {
                       .done()};
 }
 
-/// A member of an older version reports no load, and gets null.
+/// A member that runs an older version reports no load, so its load is null.
 ui::ApiResponse collect_load(ClusterClient& cluster) {
   const std::vector<NodeResponse> responses = cluster.query_all();
   if (best_view(responses) == nullptr) {
@@ -99,13 +100,17 @@ ui::ApiResponse collect_load(ClusterClient& cluster) {
   return {.json = json::Object().add("members", json::list(members, [](const auto& one) { return one.get(); })).done()};
 }
 
-/// Gives null if the member does not serve the key space.
-ui::ApiResponse map_ranges(const std::string& endpoint, const client::Security& security, const ui::ApiRequest& api_request) {
-  const auto number = [&api_request](std::string_view name) { return parse_number(api_request.parameter(name)).value_or(0); };
+/// Responds with null if the member does not serve the key space.
+ui::ApiResponse map_ranges(const std::string& endpoint, const client::Security& security,
+                           const ui::ApiRequest& api_request) {
+  const auto number = [&api_request](std::string_view name) {
+    return parse_number(api_request.parameter(name)).value_or(0);
+  };
   const ranges::MapQuery query{.first = number("first"), .count = number("count"), .columns = number("columns")};
-  const ranges::KeySpaceKind kind = api_request.parameter("space") == ranges::label_of(ranges::KeySpaceKind::transactional)
-                                        ? ranges::KeySpaceKind::transactional
-                                        : ranges::KeySpaceKind::raw;
+  const ranges::KeySpaceKind kind =
+      api_request.parameter("space") == ranges::label_of(ranges::KeySpaceKind::transactional)
+          ? ranges::KeySpaceKind::transactional
+          : ranges::KeySpaceKind::raw;
   const std::string request =
       service::encode_operator_request(ranges::call_name(kind, ranges::kMapCall), ranges::encode_call(query));
   const Result<std::string> sent =
@@ -127,9 +132,10 @@ client::Security ApiHandler::security_for(const ui::ApiRequest& api_request) con
   return security;
 }
 
-/// Tells the page of `quorate ui` what it may offer. Only a member's own page shows the nodes of ZooKeeper's tree.
+/// Reports the features that `quorate ui` may offer. Only a member's built-in web UI can read znodes.
 ui::ApiResponse ApiHandler::describe_features() const {
-  const ui::ApiResponse member = query_member_api(first_endpoint(), source_.security, kQueryTimeoutMs, {.name = "page"});
+  const ui::ApiResponse member =
+      query_member_api(first_endpoint(), source_.security, kQueryTimeoutMs, {.name = "page"});
   return {.json = json::Object()
                       .flag("writes", source_.may_write)
                       .flag("znodes", member.json.contains(R"("znodes":true)"))
@@ -180,7 +186,8 @@ ui::ApiResponse ApiHandler::change(const ui::ApiRequest& api_request) const {
   }
   return *changed
              ? ui::ApiResponse{.json = "{}"}
-             : ui::ApiResponse{.status = 409, .json = R"({"error":"somebody else has changed this key: look at it again"})"};
+             : ui::ApiResponse{.status = 409,
+                               .json = R"({"error":"this key was modified concurrently: reload it and try again"})"};
 }
 
 ui::ApiResponse ApiHandler::respond(const ui::ApiRequest& api_request) const {

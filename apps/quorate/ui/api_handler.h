@@ -1,8 +1,8 @@
 #pragma once
-// Answers the questions of a cluster's page (src/server/ui) by asking the members, as any client does. So the members
-// decide what a user may see.
+// Handles the API requests of the web UI (src/server/ui) by querying the members like any other client. The members
+// therefore decide what a user may see.
 //
-// Blocking; used by several threads at once.
+// Blocking and thread-safe.
 
 #include <string>
 
@@ -13,12 +13,12 @@
 namespace quorate {
 
 struct ApiHandlerConfig {
-  std::string endpoints;  ///< as for ClusterClient; keys are read at the first one
-  /// A question without a token gets the rights of these credentials, if they include a login or `certificate_counts`
-  /// is set. Otherwise the question is sent without a login.
+  std::string endpoints;  ///< as for ClusterClient; keys are read from the first endpoint
+  /// A request without a token uses these credentials if they include a login or `certificate_counts` is set. Otherwise
+  /// the request is sent unauthenticated.
   client::Security security;
   bool certificate_counts = false;
-  bool may_write = false;  ///< the page may offer changes; a member's own page decides this itself
+  bool may_write = false;  ///< the web UI may offer writes; not used by a member's built-in web UI
 };
 
 class ApiHandler {

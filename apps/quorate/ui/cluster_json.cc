@@ -12,7 +12,8 @@ namespace {
 
 std::string id_text(std::uint64_t id) { return json::text(id == 0 ? "" : hex(id)); }
 
-std::string member_as_json(const MembershipView& view, const v1::MemberDescription& member, const NodeResponse* response) {
+std::string member_as_json(const MembershipView& view, const v1::MemberDescription& member,
+                           const NodeResponse* response) {
   json::Object out;
   out.add("id", id_text(member.id()))
       .text("name", view.label(member.id()))
@@ -98,7 +99,8 @@ std::string cluster_as_json(const std::vector<NodeResponse>& responses) {
   // Prefer the leader's own report of when and why it became leader.
   const NodeResponse* leader = response_of(responses, view.leader);
   const v1::NodeDescription& reported = leader == nullptr ? view.node : leader->view->node;
-  const auto requested = std::ranges::find_if(responses, [](const NodeResponse& response) { return response.view.has_value(); });
+  const auto requested =
+      std::ranges::find_if(responses, [](const NodeResponse& response) { return response.view.has_value(); });
   return json::Object()
       .add("asked", id_text(requested->view->node.id()))
       .add("leader", id_text(view.leader))

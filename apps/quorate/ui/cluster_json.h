@@ -1,7 +1,7 @@
 #pragma once
-// Turns the answers of the members into the JSON that a cluster's page shows. Pure.
+// Converts the members' responses to the JSON that the web UI displays. No I/O.
 //
-// Members are named by their ids in hexadecimal. Times are Unix times in milliseconds, latencies microseconds.
+// Members are identified by hexadecimal ids. Times are Unix times in milliseconds; latencies are in microseconds.
 
 #include <string>
 #include <vector>
@@ -11,14 +11,14 @@
 
 namespace quorate {
 
-/// `responses` must have at least one view. The first view is from the node that serves the page.
+/// `responses` must have at least one view. The first view is from the node that serves the web UI.
 [[nodiscard]] std::string cluster_as_json(const std::vector<NodeResponse>& responses);
 /// A list with an object for each service. The leader is given by name, not by id.
 [[nodiscard]] std::string services_as_json(const health::ClusterSummary& summary);
-/// Events and samples of all members that answered.
+/// The events and samples of all members that responded.
 [[nodiscard]] std::string history_as_json(const std::vector<NodeResponse>& responses);
-/// The messages of all members that answered: {"members": [{"id", "sent": {"count", "now", "messages": [[number,
-/// member, time, text]]}}]}.
+/// The messages of all members that responded:
+/// {"members": [{"id", "sent": {"count", "now", "messages": [[number, member, time, text]]}}]}
 [[nodiscard]] std::string messages_as_json(const std::vector<NodeResponse>& responses);
 
 }  // namespace quorate

@@ -13,13 +13,13 @@
 #include "env/posix/entropy.h"
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
-#include "ui/api_handler.h"
-#include "ui/local_responses.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/unimplemented_handler.h"
 #include "server/ui/web_ui.h"
+#include "ui/api_handler.h"
+#include "ui/local_responses.h"
 
 namespace quorate {
 namespace {
@@ -29,7 +29,7 @@ constexpr std::size_t kMaxConnections = 64;
 
 posix::EventLoop* g_ui_loop = nullptr;  // a signal stops this loop
 
-/// Handles all paths that do not belong to the page.
+/// Handles all paths outside the web UI.
 class NotFoundHandler final : public rpc::HttpHandler {
  public:
   void on_request(rpc::HttpRequest /*request*/, std::shared_ptr<rpc::HttpResponder> responder) override {
@@ -37,7 +37,7 @@ class NotFoundHandler final : public rpc::HttpHandler {
   }
 };
 
-/// The page's URL contains this key, so that other users of this machine cannot use the operator's rights.
+/// The web UI's URL contains this key, so that other local users cannot use the operator's credentials.
 std::string random_key() {
   posix::SystemEntropy entropy;
   std::string key(32, '\0');
@@ -56,10 +56,10 @@ int serve_ui(const std::string& endpoints, const client::Security& security, con
   const std::string key = random_key();
   NotFoundHandler not_found;
   ui::WebUi web_ui({.hosts = {},
-                 .key = key,
-                 .may_write = may_write,
-                 .handler = [&handler](const ui::ApiRequest& api_request) { return handler.respond(api_request); }},
-                **loop, not_found);
+                    .key = key,
+                    .may_write = may_write,
+                    .handler = [&handler](const ui::ApiRequest& api_request) { return handler.respond(api_request); }},
+                   **loop, not_found);
   server::UnimplementedHandler no_grpc;
   server::ClientListener clients({}, no_grpc, web_ui, **loop, **loop, kMaxConnections, nullptr);
   posix::TcpTransport transport(**loop);
@@ -67,7 +67,7 @@ int serve_ui(const std::string& endpoints, const client::Security& security, con
     return print_error(kUi, "--listen " + address + ": " + listening.error().text);
   }
   const std::string bound_address = address.substr(0, address.rfind(':') + 1) + std::to_string(transport.last_port());
-  print_line("The cluster's page, with your rights: http://" + bound_address + "/ui/#key=" + key + " (end with Ctrl-C)");
+  print_line("Web UI, using your credentials: http://" + bound_address + "/ui/#key=" + key + " (press Ctrl-C to stop)");
   std::fflush(stdout);
   g_ui_loop = loop->get();
   for (const int signal : {SIGINT, SIGTERM}) {
@@ -85,14 +85,15 @@ int ui_command(std::span<const std::string> arguments) {
   std::string address = "127.0.0.1:0";
   client::Security security;
   bool may_write = false;
-  CLI::App app("serves the page of a cluster on this machine, with your certificate or user", std::string(kUi));
-  app.add_option("--endpoints", endpoints, "one node or several, separated by commas; the other members are asked too")
+  CLI::App app("serve the web UI locally, using your certificate or user", std::string(kUi));
+  app.add_option("--endpoints", endpoints,
+                 "comma-separated client endpoints; other members are discovered automatically")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
-  app.add_option("--listen", address, "an address on loopback; port 0: a free one")
+  app.add_option("--listen", address, "loopback address to listen on; port 0 selects a free port")
       ->type_name("[HOST:]PORT")
       ->capture_default_str();
-  app.add_flag("--ui-write", may_write, "the page can also change keys and move the leader, as you may");
+  app.add_flag("--ui-write", may_write, "allow editing keys and transferring leadership, with your permissions");
   add_security_flags(app, security);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
@@ -100,8 +101,11 @@ int ui_command(std::span<const std::string> arguments) {
   address = with_loopback_host(address);
   const std::string host = posix::host_of(address);
   if (host != "localhost" && host != "::1" && !host.starts_with("127.")) {
-    return print_error(kUi, "--listen " + address + ": must be on loopback, as 127.0.0.1:7000; the page has your rights",
-                    2);
+    return print_error(
+        kUi,
+        "--listen " + address +
+            ": must be a loopback address, such as 127.0.0.1:7000, because the web UI uses your credentials",
+        2);
   }
   return serve_ui(endpoints, security, address, may_write);
 }
@@ -110,12 +114,13 @@ std::unique_ptr<rpc::HttpHandler> make_web_ui(server::WebUiContext ui_context) {
   auto handler = std::make_shared<const ApiHandler>(
       ApiHandlerConfig{.endpoints = ui_context.endpoint, .security = std::move(ui_context.security)});
   return std::make_unique<ui::WebUi>(
-      ui::WebUiConfig{.hosts = std::move(ui_context.hosts),
-                     .key = "",
-                     .may_write = ui_context.member.may_write,
-                     .immediate_handler = [member = ui_context.member](
-                                           const ui::ApiRequest& api_request) { return local_response(member, api_request); },
-                     .handler = [handler](const ui::ApiRequest& api_request) { return handler->respond(api_request); }},
+      ui::WebUiConfig{
+          .hosts = std::move(ui_context.hosts),
+          .key = "",
+          .may_write = ui_context.member.may_write,
+          .immediate_handler = [member = ui_context.member](
+                                   const ui::ApiRequest& api_request) { return local_response(member, api_request); },
+          .handler = [handler](const ui::ApiRequest& api_request) { return handler->respond(api_request); }},
       ui_context.loop, ui_context.next);
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// `quorate ui` serves a cluster's page on this machine's loopback, with the rights of the operator who runs it.
-// `quorate serve` also serves this page, but gives it no rights of its own.
+// `quorate ui` serves the web UI on loopback, with the credentials of the operator who runs it. `quorate serve` also
+// serves the web UI, but gives it no credentials.
 
 #include <memory>
 #include <span>
@@ -12,7 +12,7 @@ namespace quorate {
 
 [[nodiscard]] int ui_command(std::span<const std::string> arguments);
 
-/// Makes the page of a member.
+/// Creates a member's built-in web UI.
 [[nodiscard]] std::unique_ptr<rpc::HttpHandler> make_web_ui(server::WebUiContext place);
 
 }  // namespace quorate

@@ -1,7 +1,7 @@
 #pragma once
-// Writes and deletes single keys, for the page of a cluster (--ui-write).
+// Writes and deletes single keys for the web UI (--ui-write).
 //
-// Blocking; one thread.
+// Blocking.
 
 #include <cstdint>
 #include <optional>
@@ -14,11 +14,11 @@ namespace quorate {
 
 struct KeyChange {
   std::string key;
-  std::optional<std::string> value;  ///< none: the key is deleted
-  std::int64_t revision = 0;         ///< the revision of the version that the user has seen; 0: there was no such key
+  std::optional<std::string> value;  ///< nullopt deletes the key
+  std::int64_t revision = 0;         ///< the mod revision that the user last saw; 0: the key did not exist
 };
 
-/// A key keeps its lease. Returns false, and changes nothing, if the key was changed after `change.revision`.
+/// Preserves the key's lease. Returns false, and changes nothing, if the key was modified after `change.revision`.
 [[nodiscard]] Result<bool> change_key(const std::string& endpoint, const client::Security& security, int timeout_ms,
                                       const KeyChange& change);
 

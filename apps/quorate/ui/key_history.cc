@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::string_view kRange = "/etcdserverpb.KV/Range";
 
-Result<etcdserverpb::RangeResponse> fetch_range(client::RpcClient& client, const std::string& key, std::int64_t revision,
-                                              etcdserverpb::RangeRequest request = {}) {
+Result<etcdserverpb::RangeResponse> fetch_range(client::RpcClient& client, const std::string& key,
+                                                std::int64_t revision, etcdserverpb::RangeRequest request = {}) {
   request.set_key(key);
   request.set_revision(revision);
   request.set_serializable(true);
@@ -26,7 +26,7 @@ Result<etcdserverpb::RangeResponse> fetch_range(client::RpcClient& client, const
     return Status();
   }));
   if (!is_valid) {
-    return fail(ErrorCode::invalid, "the node's answer is invalid");
+    return fail(ErrorCode::invalid, "the node sent a malformed response");
   }
   return response;
 }
@@ -65,10 +65,10 @@ struct ListedName {
   std::string name;
   bool is_folder = false;
   std::int64_t revision = 0;
-  std::int64_t keys_left = 0;  ///< the keys with the list's prefix, from this entry on
+  std::int64_t keys_left = 0;  ///< the number of keys with the list's prefix, from this entry on
 };
 
-/// A slash at the very beginning makes no folder of its own.
+/// A leading slash does not start a folder.
 void add_listed_names(const etcdserverpb::RangeResponse& response, const std::string& prefix,
                       std::vector<ListedName>& names) {
   std::int64_t keys_left = response.count();
@@ -155,9 +155,9 @@ Result<std::string> KeyReader::history(const std::string& key, std::int64_t revi
                            .number("bytes", line.value().size())
                            .done());
     at = line.mod_revision() - 1;
-    ended = line.version() == 1 || at == 0     ? "it was created here"
+    ended = line.version() == 1 || at == 0    ? "it was created here"
             : versions.size() >= kMaxVersions ? "there are older versions"
-                                               : "";
+                                              : "";
   }
   return json::Object().number("revision", newest).add("versions", json::list(versions)).text("ended", ended).done();
 }

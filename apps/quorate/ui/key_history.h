@@ -1,8 +1,8 @@
 #pragma once
-// Lists keys and tells the history of a key, for the page of a cluster. The answers are JSON; bytes are hexadecimal
-// there, because keys and values need not be text.
+// Lists keys and reads a key's history for the web UI. The results are JSON, with bytes in hexadecimal, because keys
+// and values need not be text.
 //
-// Reads are serializable: they cost the other members nothing, and work without a majority. Blocking; one thread.
+// Reads are serializable, so they do not involve other members and work without a quorum. Blocking.
 
 #include <cstdint>
 #include <string>
@@ -23,19 +23,19 @@ struct KeyList {
 class KeyReader {
  public:
   static constexpr int kPageKeys = 100;
-  static constexpr int kMaxReads = 25;  ///< for one page; each large folder costs one
+  static constexpr int kMaxReads = 25;  ///< per page; each large folder costs one read
   static constexpr int kMaxVersions = 50;
-  static constexpr std::size_t kMaxValueBytes = 16384;  ///< a longer value is cut off
+  static constexpr std::size_t kMaxValueBytes = 16384;  ///< a longer value is truncated
 
   KeyReader(std::string endpoint, client::Security security, int timeout_ms)
       : endpoint_(std::move(endpoint)), security_(std::move(security)), timeout_ms_(timeout_ms) {}
 
-  /// Keys with a further slash after the prefix are shown as their folder. "next" is empty on the last page.
+  /// Keys with another slash after the prefix are grouped into folders. "next" is empty on the last page.
   /// {"revision", "count", "next", "entries": [{"key", "revision"} or {"folder", "count"}]}
   [[nodiscard]] Result<std::string> list(const KeyList& wanted) const;
-  /// The versions since the key was last created, the newest first, at `revision` (0: now):
-  /// {"revision", "versions": [{"revision", "created", "version", "lease", "value", "bytes"}], "ended": why it ends
-  /// there}
+  /// The versions since the key was last created, newest first, as of `revision` (0: the current one). "ended" explains
+  /// why the list ends.
+  /// {"revision", "versions": [{"revision", "created", "version", "lease", "value", "bytes"}], "ended"}
   [[nodiscard]] Result<std::string> history(const std::string& key, std::int64_t revision) const;
 
  private:

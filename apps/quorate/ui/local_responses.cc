@@ -35,14 +35,14 @@ std::optional<ui::ApiResponse> local_response(const server::MemberView& member, 
   }
   if (api_request.name == "znode") {
     const std::string reason =
-        "this page cannot show ZooKeeper's nodes: the member has no --zookeeper-listen, or its clients must log in";
+        "cannot show znodes: the member has no --zookeeper-listen, or it requires ZooKeeper clients to authenticate";
     return ui::ApiResponse{.status = 404, .json = json::Object().text("error", reason).done()};
   }
   return std::nullopt;
 }
 
 ui::ApiResponse query_member_api(const std::string& endpoint, const client::Security& security, int timeout_ms,
-                              const ui::ApiRequest& api_request) {
+                                 const ui::ApiRequest& api_request) {
   std::string path = "/ui/data/" + api_request.name;
   for (const auto& [name, value] : api_request.parameters) {
     path += (path.contains('?') ? "&" : "?") + name + "=" + percent_encoded(value);
@@ -59,7 +59,7 @@ ui::ApiResponse query_member_api(const std::string& endpoint, const client::Secu
   if (response && response->status == 403) {
     return {.status = 403, .json = json::Object().text("error", response->body).done()};
   }
-  return {.status = 503, .json = R"({"error":"this member shows no page"})"};
+  return {.status = 503, .json = R"({"error":"this member does not serve the web UI"})"};
 }
 
 }  // namespace quorate

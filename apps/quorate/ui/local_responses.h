@@ -1,22 +1,22 @@
 #pragma once
-// Answers the page's questions that concern only this member, as JSON. The question "page" returns {"writes",
-// "znodes"}, the features that the page may offer. The member's services answer the other questions.
+// Handles the web UI requests that concern only this member. The request "page" returns {"writes", "znodes"}, the
+// features that the UI may offer. The member's services handle the other requests.
 
 #include <optional>
 #include <string>
 
 #include "net/client/security.h"
-#include "server/web_ui_context.h"
 #include "server/ui/api.h"
+#include "server/web_ui_context.h"
 
 namespace quorate {
 
-/// Returns nothing if the question is not one for this member alone. Called on the event loop.
+/// Returns nullopt if the request cannot be handled locally. Called on the event loop.
 [[nodiscard]] std::optional<ui::ApiResponse> local_response(const server::MemberView& member,
-                                                         const ui::ApiRequest& api_request);
+                                                            const ui::ApiRequest& api_request);
 
-/// Asks the page of a member. Blocking.
+/// Forwards the request to a member's built-in web UI. Blocking.
 [[nodiscard]] ui::ApiResponse query_member_api(const std::string& endpoint, const client::Security& security,
-                                            int timeout_ms, const ui::ApiRequest& api_request);
+                                               int timeout_ms, const ui::ApiRequest& api_request);
 
 }  // namespace quorate

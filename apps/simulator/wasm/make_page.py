@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Writes the page Play and Learn as one file that needs no server: apps/simulator/wasm/make_page.py SIMULATOR.WASM PAGE.HTML
+"""Writes the lessons and the playground as one file that needs no server: apps/simulator/wasm/make_page.py SIMULATOR.WASM PAGE.HTML
 
-A browser refuses modules and WebAssembly that a page on the disk asks for. So everything is in the page.
+A browser refuses to load modules and WebAssembly for a page opened from disk, so everything is inlined.
 """
 
 import base64
@@ -15,13 +15,13 @@ PAGE = HERE.parent / "page"
 MODULES = {file.name: file for file in PAGE.rglob("*.js")} | {"server.js": HERE / "server.js", "simulator.mjs": HERE / "simulator.mjs"}
 IMPORT = re.compile(r'^import \{ (.*) \} from ".*/(.*)";\n', re.M)
 EXPORT = re.compile(r"^export ((?:async )?function|class|const) ([\w$]+)", re.M)
-# The page can ask no other host, not even its own.
+# The page cannot make network requests, not even to its own host.
 POLICY = ("default-src 'none'; script-src 'unsafe-inline' 'wasm-unsafe-eval'; style-src 'unsafe-inline'; img-src data:; "
           "base-uri 'none'; form-action 'none'")
 
 
 def add_module(name, done):
-    """Appends the modules that `name` needs, and then itself, as functions that return what they export."""
+    """Appends the dependencies of `name`, and then the module itself, as functions that return their exports."""
     if name in done:
         return
     done[name] = ""  # a cycle would find an empty module

@@ -1,8 +1,8 @@
-// The simulator as a WebAssembly module; simulator.mjs calls it. It answers the same questions as `quorate sim
-// --serve`. Also, "run/PROTOCOL/SEED" returns the output of `quorate sim --protocol PROTOCOL --seed SEED`.
+// The simulator as a WebAssembly module; simulator.mjs calls it. It handles the same requests as `quorate sim --serve`.
+// In addition, "run/PROTOCOL/SEED" returns the output of `quorate sim --consensus PROTOCOL --seed SEED`.
 //
-// The caller writes a question to the place that question_place() returns, and calls response(). If that returns true,
-// the text is at response_begin(), response_size() bytes. It stays until the next question.
+// The caller writes a request to the buffer that question_place() returns, and calls respond(). If that returns true,
+// the response is the response_size() bytes at response_begin(). It stays valid until the next request.
 
 #include <optional>
 #include <string>
@@ -32,9 +32,9 @@ std::optional<std::string> print_named_run(std::string_view name, bool is_verbos
 std::optional<std::string> response_to(std::string_view question) {
   constexpr std::string_view kTimelinePath = "told/";
   constexpr std::string_view kRun = "run/";
-  return question.starts_with(kTimelinePath)  ? print_named_run(question.substr(kTimelinePath.size()), true)
-         : question.starts_with(kRun) ? print_named_run(question.substr(kRun.size()), false)
-                                      : g_plays.respond(question);
+  return question.starts_with(kTimelinePath) ? print_named_run(question.substr(kTimelinePath.size()), true)
+         : question.starts_with(kRun)        ? print_named_run(question.substr(kRun.size()), false)
+                                             : g_plays.respond(question);
 }
 
 }  // namespace

@@ -1,9 +1,10 @@
 #pragma once
-// The interface of protocols without a log. They decide independent cells: each cell gets one value, for ever.
+// The interface of protocols without a log. They decide independent cells: each cell gets one value, which never
+// changes.
 //
-// A CellCore handles messages, timers, writes and damage like any other Core. This file adds the requests of its
-// clients and their outcomes.
-// Invariants: 1. after every step, the runtime carries out the effects, then handles the outcomes in order.
+// A CellCore handles messages, timers, writes and damage like any other Core. This file adds client requests and their
+// outcomes.
+// Invariants: 1. after every step, the runtime processes the effects, then handles the outcomes in order.
 //             2. a CellReadServed comes after the Chosen of every value that the read must see.
 //             3. a CellCore ignores the inputs Propose and Read. It emits no effect about a log, a leader or a client.
 
@@ -16,15 +17,15 @@
 
 namespace quorate::consensus {
 
-/// A client's request to decide `cell` as `value`. It ends with the Chosen of that cell, or with CellRefused. If the
-/// chosen value is another one, the proposal had no effect.
+/// A client's request to decide `cell` as `value`. It completes with the Chosen of that cell, or with CellRefused. If a
+/// different value was chosen, the proposal had no effect.
 struct CellProposal {
   RequestId request_id;
   Buffer cell;
   Buffer value;
 };
 
-/// A linearizable read of one cell. It ends with CellReadServed or CellRefused.
+/// A linearizable read of one cell. It completes with CellReadServed or CellRefused.
 struct CellRead {
   RequestId request_id;
   Buffer cell;
@@ -36,11 +37,11 @@ struct Chosen {
   Buffer cell;
   Buffer value;
 };
-/// The read may be answered from the values chosen so far.
+/// The read may be served from the values chosen so far.
 struct CellReadServed {
   RequestId request_id;
 };
-/// The proposal or read had no effect, and can be tried again.
+/// The proposal or read had no effect, and can be retried.
 struct CellRefused {
   RequestId request_id;
 };
@@ -49,7 +50,7 @@ using CellOutcome = std::variant<Chosen, CellReadServed, CellRefused>;
 
 class CellCore : public Core {
  public:
-  /// Like step(), for requests. All proposals of a loop iteration come together.
+  /// Like step(), for requests. All proposals of a loop iteration arrive in one batch.
   virtual void propose(std::span<const CellProposal> batch) = 0;
   virtual void read(const CellRead& read) = 0;
   /// Appends the outcomes since the last call, in order, to `out`.

@@ -32,7 +32,7 @@ struct Membership {
   std::vector<NodeId> voters;
   std::vector<NodeId> outgoing_voters;  ///< the old voters during a joint change; otherwise empty
   std::vector<NodeId> learners;
-  /// Every voter has a weight, or the list is empty and majorities decide. The weights of other nodes have no effect.
+  /// Every voter has a weight, or the list is empty and majorities decide. The weights of non-voters have no effect.
   /// Only for protocols with CoreFactory::supports_weights.
   std::vector<quorum::VoterWeight> weights{};
 
@@ -48,7 +48,7 @@ struct Membership {
 /// The URLs of a member. A core never reads them; they are in the log entry that changes the membership.
 struct MemberUrls {
   NodeId node;
-  std::string urls;        ///< as the front ends show them, separated by commas
+  std::string urls;        ///< comma-separated, as the frontends display them
   bool will_vote = false;  ///< a learner that the leader promotes to a voter when it has caught up
 
   friend bool operator==(const MemberUrls&, const MemberUrls&) = default;

@@ -1,10 +1,10 @@
 #pragma once
-// The rules by which a core's effects are carried out, in one pure class for `group`, `sim` and the explorer.
+// Decides when a core's effects may be processed. One pure class, shared by `group`, `sim` and the model checker.
 //
 // Rules: 1. effects are released in the order in which they were emitted, except for Sends that wait.
 //        2. a Send is held until its write `after` is durable. Held Sends keep their order; a Send that waits for
 //           nothing may overtake them (links guarantee no order either).
-//        3. Persists are released at once, in order; `write_seq` must rise by one.
+//        3. Persists are released at once, in order; `write_seq` must increase by one.
 //        4. a crash keeps a prefix of the Persists, at least up to the last confirmed one. Held Sends are lost.
 // Owned by a replica's runtime, on its loop.
 
@@ -17,17 +17,17 @@ namespace quorate::consensus {
 
 class Executor {
  public:
-  /// Takes all `effects` (leaves it empty). Appends to `ready` those that may be carried out now, in order.
+  /// Takes all `effects` (leaves it empty). Appends to `ready` those that may be processed now, in order.
   void admit(std::vector<Effect>& effects, std::vector<Effect>& ready);
 
   /// The write `write_seq` and all before it are durable. Appends to `ready` the Sends that waited for it.
   void confirm(WriteSeq write_seq, std::vector<Effect>& ready);
 
-  /// The last Persist released, and the last confirmed one.
+  /// The last released Persist, and the last confirmed one.
   [[nodiscard]] WriteSeq issued() const { return issued_; }
   [[nodiscard]] WriteSeq durable() const { return durable_; }
   [[nodiscard]] std::size_t held() const { return held_.size(); }
-  /// The Sends that wait for a write, in order. For the explorer: they are part of a replica's state.
+  /// The Sends that wait for a write, in order. For the model checker: they are part of a replica's state.
   [[nodiscard]] const Fifo<Send>& held_sends() const { return held_; }
 
  private:

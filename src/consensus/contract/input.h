@@ -18,7 +18,7 @@ enum class TimerKind : std::uint8_t {
   election,   ///< no message from a leader or majority for too long
   heartbeat,  ///< a leader's next heartbeat
   retry,      ///< back-off of a proposer or candidate, or a repeated probe
-  notice,     ///< a commit index must now be sent in a message of its own
+  notice,     ///< a commit index is due to be sent in a separate message
 };
 
 /// A timer that SetTimer started has expired. It is no longer armed.
@@ -26,7 +26,7 @@ struct TimerFired {
   TimerKind kind = TimerKind::election;
 };
 
-/// A message from the same group's core on another node. It may be late, repeated or from an earlier incarnation.
+/// A message from the same group's core on another node. It may be delayed, duplicated or from an earlier incarnation.
 /// `entries` are the attached entries, with consecutive indexes. They may be only a prefix of what the sender attached.
 /// If a protocol's terms do not identify a prefix, the sender may have replaced entries after it made the message. Only
 /// the last entry is checked for that.
@@ -43,12 +43,12 @@ struct Proposal {
   NodeId origin;  ///< the node whose client waits for the result, if it is another node; else none
 };
 
-/// Each proposal is answered by Appended or Dropped.
+/// Each proposal results in Appended or Dropped.
 struct Propose {
   std::vector<Proposal> batch;
 };
 
-/// Requests another membership. Answered by Appended or Dropped.
+/// Requests a membership change. Results in Appended or Dropped.
 struct Reconfigure {
   RequestId request_id;
   Membership target;
@@ -59,7 +59,7 @@ struct TransferLeadership {
   NodeId to;  ///< none: the reachable voter with the longest log
 };
 
-/// All linearizable reads of one loop iteration share one request id. Answered by ServeRead or Dropped.
+/// All linearizable reads of one loop iteration share one request id. Results in ServeRead or Dropped.
 struct Read {
   RequestId request_id;
 };
@@ -69,7 +69,7 @@ struct Persisted {
   WriteSeq write_seq;
 };
 
-/// The state machine has executed everything up to `index`.
+/// The state machine has applied everything up to `index`.
 struct Applied {
   LogIndex index;
 };
@@ -80,18 +80,17 @@ struct SnapshotTaken {
   Membership membership;
 };
 
-/// Another replica offers a snapshot of what it has executed, up to `id`. The core answers with InstallSnapshot if it
-/// needs it.
+/// Another replica offers a snapshot of its state up to `id`. The core emits InstallSnapshot if it needs the snapshot.
 struct SnapshotOffered {
   NodeId from;
   EntryId id;
 };
 
-/// The snapshot of an InstallSnapshot is complete, checked and durable, as `generation` of the group's records. The
+/// The snapshot of an InstallSnapshot is complete, verified and durable, as `generation` of the group's records. The
 /// core switches to it with Persist{ResetTo}, or ignores it if its own log has caught up meanwhile.
 struct SnapshotReceived {
   EntryId id;
-  Membership membership;  ///< in force at `id`
+  Membership membership;  ///< in effect at `id`
   Generation generation;
 };
 
@@ -109,8 +108,9 @@ struct SendDropped {
   LogIndex last;
 };
 
-/// The link to a node works. A new incarnation means that the node restarted and lost its volatile state; if its disk
-/// was damaged, it lost more. After this input no message of an earlier incarnation of that node arrives.
+/// The link to a node is up. A new incarnation means that the node restarted and lost its volatile state; if its disk
+/// was damaged, it may have lost durable state too. After this input no message of an earlier incarnation of that node
+/// arrives.
 struct PeerUp {
   NodeId node;
   Incarnation incarnation;
@@ -122,13 +122,13 @@ struct PeerDown {
   Incarnation incarnation;
 };
 
-/// A node has been silent for longer than its link usually is, but the link is still up. This is a hint too.
+/// A node has been silent for unusually long, but the link is still up. This is a hint too.
 struct PeerSuspected {
   NodeId node;
 };
 
-/// Whether clients of this replica read or watch its state without asking the leader. A hint: it changes only when the
-/// replica learns of commits (CoreConfig::notifies_readers).
+/// Whether clients of this replica read or watch its state without asking the leader. A hint: it affects only how soon
+/// the replica learns of commits (CoreConfig::notifies_readers).
 struct LocalReaders {
   bool any = false;
 };

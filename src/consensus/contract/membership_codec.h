@@ -1,11 +1,11 @@
 #pragma once
-// The bytes of a Membership, which the log stores with its first index, and of a Configuration, the payload of
+// The encoding of a Membership, which the log stores with its first index, and of a Configuration, the payload of
 // configuration entries.
 //
-// Layout: a layout byte (1), then the voters, outgoing voters and learners. Each list is a varint count and rising
+// Layout: a layout byte (1), then the voters, outgoing voters and learners. Each list is a varint count and ascending
 // varint node ids.
 // With URLs the layout byte is 2, and a varint count of members follows the lists. Each member has: its varint node id
-// (rising), one byte (1: the leader will promote it, else 0), a varint length, and the URLs.
+// (ascending), one byte (1: the leader will promote it, else 0), a varint length, and the URLs.
 // The added fields (codec/added_fields.h) come last. Field 1 is critical and holds the sorted weights, each as varint
 // group, node id and weight. It is absent if majorities decide.
 // Invariants: 1. decode reads what encode wrote.
@@ -25,17 +25,17 @@
 
 namespace quorate::consensus {
 
-/// Maximum number of nodes in one list. No protocol here needs nearly as many.
+/// Maximum number of nodes in one list. Far more than any protocol here needs.
 inline constexpr std::size_t kMaxMembers = 128;
 
-/// Writes a list of nodes: a varint count, then rising varint node ids.
+/// Writes a list of nodes: a varint count, then ascending varint node ids.
 void write_nodes(codec::Writer& writer, const std::vector<NodeId>& nodes);
 /// Reads what write_nodes() wrote. False if the bytes are invalid.
 [[nodiscard]] bool read_nodes(codec::Reader& reader, std::vector<NodeId>& nodes);
 
 [[nodiscard]] Buffer encode_membership(const Membership& membership);
 
-/// Returns nullopt if the bytes are invalid, or have a critical field that this program does not know. Such a field is
+/// Returns nullopt if the bytes are invalid, or have a critical field that this version does not know. Such a field is
 /// stored in `unknown`.
 [[nodiscard]] std::optional<Membership> decode_membership(ByteView bytes, codec::UnknownField* unknown = nullptr);
 

@@ -1,14 +1,15 @@
 #pragma once
 // Encodes a protocol's messages: layout, type, then the fields of one struct of a variant, in order.
 //
-// A protocol has one function object `fields(io, message)` that names every field once. It serves for writing and for
-// reading. A message gains a field as the last line of its part: io.added(number, version that adds it, field).
+// A protocol has one function object `fields(io, message)` that names every field once. It is used for both encoding
+// and decoding. To add a field to a message, append a line to that message's branch: io.added(number, version that adds
+// it, field).
 // Layout: layout (1 byte, 1), type (1 byte, index in the variant + 1), numbers as varints, flags as one byte, then the
 // fields that later versions added (codec/added_fields.h).
-// Invariants: 1. decode_message reads what encode_message wrote. 2. a decoder accepts only what an encoder of this or a
-//                later version can write: known layout and type, numbers up to kLargestNumber, after the last field
-//                only added fields, and no unknown critical one.
-// Pure; one allocation a message, for the returned buffer.
+// Invariants: 1. decode_message reads what encode_message wrote.
+//             2. a decoder accepts only what an encoder of this or a later version can write: known layout and type,
+//                numbers up to kLargestNumber, after the last field only added fields, and no unknown critical one.
+// Pure; one allocation per message, for the returned buffer.
 
 #include <array>
 #include <cstddef>
@@ -27,12 +28,12 @@
 
 namespace quorate::consensus {
 
-/// Terms, indexes, rounds and numbers above this are refused, so sums cannot overflow. No run reaches them.
+/// Terms, indexes, rounds and numbers above this are rejected, so sums cannot overflow. No run reaches them.
 inline constexpr std::uint64_t kLargestNumber = 1ULL << 62;
 
-/// The number of the added field `has_readers`, in a follower's answer to a heartbeat.
+/// The number of the added field `has_readers`, in a follower's response to a heartbeat.
 inline constexpr std::uint64_t kHasReadersField = 3;
-/// The number of a made-up field of the next version, for tests of upgrades. No released version uses this number.
+/// The number of a dummy field of the next version, for upgrade tests. No released version uses this number.
 inline constexpr std::uint64_t kNextVersionField = 63;
 /// The value that a core of `version` sends in this field; 0: it does not send the field.
 [[nodiscard]] constexpr std::uint64_t next_version_field(Version version) {
@@ -76,7 +77,7 @@ class FieldWriter {
       byte(1);
     }
   }
-  /// Writes a field that version `since` added. The value 0 is left out. Field numbers must rise within a message.
+  /// Writes a field that version `since` added. The value 0 is omitted. Field numbers must increase within a message.
   void added(std::uint64_t field, Version /*since*/, std::uint64_t value) {
     if (value != 0) {
       number(field * 2);
@@ -99,7 +100,7 @@ class FieldWriter {
 /// The common part of all protocols' readers: the first bytes of a message, and its added fields.
 class MessageReader {
  public:
-  /// Reads as a program of `version`, which skips the fields of later versions.
+  /// Decodes as `version` would: fields of later versions are skipped.
   MessageReader(ByteView bytes, Version version) : reader_(bytes), version_(version) {}
 
   [[nodiscard]] std::uint8_t byte() { return reader_.u8(); }
@@ -195,9 +196,9 @@ template <class Message, class Reader, class Fields, std::size_t Index = 0>
   }
 }
 
-/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
-/// this version does not know. Such a field is stored in `unknown`. A protocol whose fields are not only numbers and
-/// flags passes its own Reader.
+/// Decodes a message as `version` would. Returns nullopt if it is malformed, or has a critical field that this version
+/// does not know. Such a field is stored in `unknown`. A protocol whose fields are not only numbers and flags passes
+/// its own Reader.
 template <class Message, class Reader = FieldReader, class Fields>
 [[nodiscard]] std::optional<Message> decode_message(ByteView bytes, Fields fields, Version version,
                                                     codec::UnknownField* unknown) {

@@ -1,5 +1,5 @@
 #pragma once
-// The first step with every message: decode it, or trace why it is ignored.
+// Decodes an incoming message, or traces why it is ignored.
 
 #include "codec/added_fields.h"
 #include "consensus/contract/core.h"

@@ -1,9 +1,9 @@
 #pragma once
-// Collects the effects of a core's steps, and knows which of its writes are durable.
+// Collects the effects of a core's steps, and tracks which of its writes are durable.
 //
-// Invariants: 1. at most one Persist per step; write_seq rises by one.
-//             2. a message waits for the last write of the small state, so it reveals nothing that a crash can lose.
-//             3. one step writes the small state at most once, with its last value.
+// Invariants: 1. at most one Persist per step; write_seq increases by one.
+//             2. a message waits for the last write of the hard state, so it reveals nothing that a crash can lose.
+//             3. one step writes the hard state at most once, with its last value.
 // Owned by a core.
 
 #include <optional>
@@ -20,7 +20,7 @@ class StepOutput {
   void emit(Effect effect) { effects_.push_back(std::move(effect)); }
   void trace(std::string_view name, std::uint64_t a, std::uint64_t b) { emit(Trace{{.name = name, .a = a, .b = b}}); }
   void set_timer(TimerKind kind, Duration min, Duration max);
-  /// Sends the message once `after` and the small state are durable.
+  /// Sends the message once `after` and the hard state are durable.
   void send(NodeId to, Buffer message, std::optional<Attach> attach = std::nullopt, WriteSeq after = {});
   /// Returns the operations of this step's Persist. The first call in a step creates that Persist.
   [[nodiscard]] std::vector<PersistOp>& write();
@@ -29,7 +29,7 @@ class StepOutput {
   /// For injected bugs: sets the write that messages wait for.
   void injected_bug_state_write(WriteSeq write_seq) { state_write_seq_ = write_seq; }
 
-  /// A new step begins, which may have a Persist of its own.
+  /// Begins a new step. Its writes go into a new Persist.
   void begin_step() { open_write_.reset(); }
   /// Every write up to `write_seq` is durable.
   void confirm(WriteSeq write_seq);
@@ -40,7 +40,7 @@ class StepOutput {
 
   [[nodiscard]] WriteSeq issued() const { return issued_; }                ///< the last Persist
   [[nodiscard]] WriteSeq durable() const { return durable_; }              ///< the last confirmed one
-  [[nodiscard]] WriteSeq state_write() const { return state_write_seq_; }  ///< the last write of the small state
+  [[nodiscard]] WriteSeq state_write() const { return state_write_seq_; }  ///< the last write of the hard state
 
  private:
   std::vector<Effect> effects_;

@@ -1,11 +1,11 @@
 #pragma once
-// The one cause of a role change to which services react.
+// The only role change reason that services react to.
 
 #include <string_view>
 
 namespace quorate::consensus {
 
-/// RoleChanged::reason of a follower that gives up its leader because of PeerSuspected, before the election time-out.
+/// RoleChanged::reason of a follower that gives up on its leader because of PeerSuspected, before the election timeout.
 inline constexpr std::string_view kLeaderSuspected = "the leader was silent for longer than usual";
 
 }  // namespace quorate::consensus

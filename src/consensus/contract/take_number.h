@@ -1,5 +1,5 @@
 #pragma once
-// For protocols that read their small durable state from text (Protocol::parse_state).
+// A helper for parsing the hard state from text (Protocol::parse_state).
 
 #include <charconv>
 #include <cstdint>

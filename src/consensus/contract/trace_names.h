@@ -18,7 +18,7 @@ namespace quorate::consensus {
 template <class Enum>
 inline constexpr auto kTracePointCount = static_cast<std::size_t>(std::ranges::count(enumerators_of(Enum()), ','));
 
-/// All names in one text. Each ends with a zero byte.
+/// All names in one array, each terminated by a zero byte.
 template <const std::string_view& kPrefix, class Enum>
 inline constexpr auto kTraceText = [] {
   std::array<char, enumerators_of(Enum()).size() + kTracePointCount<Enum> * kPrefix.size()> text{};

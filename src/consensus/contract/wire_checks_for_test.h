@@ -1,5 +1,5 @@
 #pragma once
-// Rules that hold for the messages of every protocol, whatever their fields are. `decode` is the protocol's own.
+// Checks that apply to the wire format of every protocol. `decode` is the protocol's decoder.
 
 #include <optional>
 #include <string>
@@ -17,7 +17,7 @@ namespace quorate::consensus {
 template <class Message>
 using DecodeMessage = std::optional<Message> (*)(ByteView, Version, codec::UnknownField*);
 
-/// A reader skips added fields of later versions. It refuses a critical one, and names it.
+/// A reader skips added fields of later versions. It rejects a critical one and reports its number.
 template <class Message>
 void expect_later_fields_are_skipped(const std::vector<Message>& messages, DecodeMessage<Message> decode) {
   for (const Message& message : messages) {
@@ -34,7 +34,7 @@ void expect_later_fields_are_skipped(const std::vector<Message>& messages, Decod
   }
 }
 
-/// Replaces every byte of every message by every value: the result is a message or is refused.
+/// Tries every value for every byte of every message. The result must either decode or be rejected.
 template <class Message>
 void expect_changed_bytes_are_read_or_refused(const std::vector<Message>& messages, DecodeMessage<Message> decode) {
   for (const Message& message : messages) {

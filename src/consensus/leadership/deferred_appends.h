@@ -2,7 +2,7 @@
 // Part of leader_based_core.h: followers that a commit does not need get their entries in batches
 // (docs/internals/decisions/deferred-appends.md). A follower is *spare* if the last commit was made without it.
 //
-// Invariants: 1. entries are deferred only while the notice timer runs, and are sent when it fires at the latest.
+// Invariants: 1. entries are deferred only while the notice timer runs, and are sent no later than when it fires.
 //             2. no heartbeat and no commit notification overtakes deferred entries.
 //             3. nothing is deferred for a follower whose client waits, or that has readers (local_readers.h).
 
@@ -12,12 +12,13 @@ namespace quorate::consensus {
 
 /// Beyond this size the bytes of an append cost more than its sync and its messages.
 inline constexpr std::size_t kMaxDeferredBytes = 64U << 10;
-/// With more uncommitted entries the disks or the processors are busy, so batches form without a delay.
+/// With more uncommitted entries the disks or the CPUs are busy, so batches form without an added delay.
 inline constexpr std::uint64_t kMaxUncommittedToDefer = 8;
 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std::span<const Proposal> commands) {
-  bool may_defer = config_.defers_appends && !config_.may_quiesce && !commands.empty() && !leader_state_->notice_for.is_none() &&
+  bool may_defer = config_.defers_appends && !config_.may_quiesce && !commands.empty() &&
+                   !leader_state_->notice_for.is_none() &&
                    first.previous().value() + commands.size() <= commit_.value() + kMaxUncommittedToDefer;
   for (std::size_t i = 0; may_defer && i < commands.size(); ++i) {
     leader_state_->deferred_bytes += commands[i].payload.size();
@@ -42,7 +43,7 @@ void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std
   }
 }
 
-/// Each batch lets a spare follower compete again. If it answers first, the slower follower becomes the spare one.
+/// Each batch lets a spare follower compete again. If it responds first, the slower follower becomes the spare one.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::find_spare_followers(LogIndex index) {
   if (config_.defers_appends) {

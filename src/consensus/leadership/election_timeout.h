@@ -5,14 +5,14 @@
 
 namespace quorate::consensus {
 
-/// The timer runs in two steps. After one time-out without a leader, a voter stops refusing other candidates. After a
+/// The timer runs in two steps. After one timeout without a leader, a voter stops rejecting other candidates. After a
 /// further random delay, it campaigns itself. So the random delay does not lengthen the time for which voters protect a
 /// dead leader. In the second step a learner only forgets the leader, so that it does not send clients to a dead node.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::on_election_timer() {
   const bool stands_by_leader = leader_contact_ == LeaderContact::fresh;
   if ((role_ == Role::follower || role_ == Role::learner) && stands_by_leader) {
-    // This applies to learners too. A learner may be a voter without knowing it, and must not refuse candidates forever
+    // This applies to learners too. A learner may be a voter without knowing it, and must not reject candidates forever
     // (M-05).
     trace(Point::leader_silent, leader_.value());
     leader_contact_ = LeaderContact::silent;
@@ -35,8 +35,8 @@ void LeaderBasedCore<Self, Point, Leadership>::on_leader_contact() {
 }
 
 template <class Self, class Point, class Leadership>
-void LeaderBasedCore<Self, Point, Leadership>::reset_election_timer(LeaderContact contact) {
-  leader_contact_ = contact;
+void LeaderBasedCore<Self, Point, Leadership>::reset_election_timer(LeaderContact leader_contact) {
+  leader_contact_ = leader_contact;
   if (!self().may_campaign()) {
     return;
   }
@@ -49,8 +49,8 @@ void LeaderBasedCore<Self, Point, Leadership>::reset_election_timer(LeaderContac
   }
 }
 
-/// A broken link to the leader suggests that the leader is down. The follower stops refusing other candidates, and soon
-/// starts a pre-vote. If the others still hear the leader, they refuse, and nothing changes.
+/// A broken link to the leader suggests that the leader is down. The follower stops rejecting other candidates, and
+/// soon starts a pre-vote. If the others still hear from the leader, they reject it, and nothing changes.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(NodeId node) {
   if (role_ == Role::learner && node == leader_) {
@@ -64,9 +64,9 @@ void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(N
   output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
 }
 
-/// Each node measures its own link, so the others may still trust the leader and refuse the first pre-vote. This node
-/// may be the only one whose log can win. So it asks again soon, until even a fixed time-out has passed everywhere.
-/// Without pre-vote, one wrong suspicion would depose the leader.
+/// Each node measures its own link, so the others may still trust the leader and reject the first pre-vote. This node
+/// may be the only one whose log can win. So it retries at short intervals, until even the fixed election timeout has
+/// expired on every node. Without pre-vote, one wrong suspicion would depose the leader.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::handle(const PeerSuspected& input) {
   if (input.node != leader_ || !config_.pre_vote || config_.may_quiesce) {
@@ -80,8 +80,8 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const PeerSuspected& input
   }
 }
 
-/// A starting node has heard no leader. Once enough voters are connected a short wait is enough, because a live leader
-/// sends a message at once to a node that connects.
+/// A starting node has not heard from a leader. Once enough voters are connected a short wait is enough, because a live
+/// leader sends a message at once to a node that connects.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_when_connected() {
   const bool waits = role_ == Role::follower || role_ == Role::pre_candidate;

@@ -1,13 +1,13 @@
 #pragma once
-// The common part of the cores of all protocols with an elected leader. It notices when the leader, a quorum or the
-// leader's own disk is silent. It transfers leadership, appends commands, and serves linearizable reads (Ongaro's
-// thesis, 6.4).
+// The common part of the cores of all protocols with an elected leader. It detects an unresponsive leader, a lost
+// quorum, and a stall of the leader's disk. It transfers leadership, appends commands, and serves linearizable reads
+// (Ongaro's thesis, 6.4).
 //
 // A protocol derives its core from this class. The template arguments are the derived class, its trace points, and its
 // leader state. The leader state extends LeaderState, and has `followers` (sorted by node) and `own_writes`. This class
 // calls the protocol's own functions as self().function(). The trace points have the same names in each protocol.
 // Invariants: 1. at most one read round runs; reads that arrive meanwhile share the next one.
-//             2. a follower that hears its leader helps no other candidate (thesis 4.2.3).
+//             2. a follower that is in touch with its leader supports no other candidate (thesis 4.2.3).
 // Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, deferred_appends.h,
 // local_readers.h, read_index.h and here.
 
@@ -28,14 +28,14 @@
 
 namespace quorate::consensus {
 
-/// Whether a follower has heard its leader lately.
+/// Whether a follower has heard from its leader recently.
 enum class LeaderContact : std::uint8_t { none, fresh, silent };
 
-/// A leader that this node has given up before the election time-out (PeerSuspected).
+/// A leader that this node has given up on before the election timeout (PeerSuspected).
 struct Suspicion {
   NodeId leader;
   std::uint64_t round = 0;    ///< that leader's term
-  std::uint64_t retries = 0;  ///< how many more pre-votes follow after a short delay
+  std::uint64_t retries = 0;  ///< remaining pre-vote retries with a short delay
 };
 
 template <class Self, class Point, class Leadership>
@@ -56,7 +56,7 @@ class LeaderBasedCore : public Core {
   void handle(const TimerFired& input);
   void handle(const Read& input) { begin_read(input); }
   void handle(const Applied& input) {
-    QUORATE_ASSERT(input.index <= commit_, "only what is committed is executed", input.index, commit_);
+    QUORATE_ASSERT(input.index <= commit_, "only committed entries are applied", input.index, commit_);
   }
   /// The runtime chooses how much of the log it keeps for followers that are a little behind.
   void handle(const SnapshotTaken& input);
@@ -81,7 +81,7 @@ class LeaderBasedCore : public Core {
     }
   }
 
-  /// Traces why the entries of a message are refused.
+  /// Traces why the entries of a message are rejected.
   void trace_refused(NodeId from, std::span<const Entry> entries) {
     for (const Entry& entry : entries) {
       codec::UnknownField unknown;
@@ -98,9 +98,9 @@ class LeaderBasedCore : public Core {
   void on_election_timer();
   /// Called when a message from this node's leader arrives.
   void on_leader_contact();
-  /// Restarts the election timer with a full random time-out.
-  void reset_election_timer(LeaderContact contact);
-  /// The factor by which reset_election_timer() widens the time-out. A protocol may define its own.
+  /// Restarts the election timer with a full random timeout.
+  void reset_election_timer(LeaderContact leader_contact);
+  /// The factor by which reset_election_timer() widens the timeout. A protocol may define its own.
   [[nodiscard]] static Duration::rep election_back_off() { return 1; }
   void shorten_timeout_after_peer_down(NodeId node);
   void shorten_timeout_when_connected();
@@ -111,7 +111,7 @@ class LeaderBasedCore : public Core {
   }
 
   // ---- leader_timeouts.h
-  /// Called with every regular heartbeat. False if no quorum answers, so the leader has stepped down.
+  /// Called with every regular heartbeat. Returns false if the leader has lost its quorum and stepped down.
   [[nodiscard]] bool check_quorum();
   void transfer_if_disk_stalls();
   void on_transfer_tick();
@@ -129,7 +129,7 @@ class LeaderBasedCore : public Core {
   void stop_deferring();
 
   // ---- local_readers.h
-  /// Called with each answer to a heartbeat.
+  /// Called with each response to a heartbeat.
   void note_readers(Follower& follower, bool has_readers);
   void count_commit();
   /// Called with each regular heartbeat.
@@ -140,7 +140,8 @@ class LeaderBasedCore : public Core {
   // ---- the log
   /// Writes the commands as entries from `first` on, and reports them as appended. Returns the last index.
   LogIndex write_commands(std::span<const Proposal> batch, LogIndex first, Term term);
-  /// Delays a commit notification, so that another message can carry the index. The configured delay is the limit.
+  /// Delays a commit notification by at most `commit_notice_delay`, so that the index can be piggybacked on another
+  /// message.
   void delay_notice(Point point, LogIndex index);
 
   // ---- reads
@@ -157,7 +158,7 @@ class LeaderBasedCore : public Core {
   void drop_reads();
   void resend_reads();
 
-  // ---- small questions
+  // ---- accessors
   [[nodiscard]] bool is_leader() const { return role_ == Role::leader; }
   [[nodiscard]] const Membership& membership() const { return memberships_.current(); }
   [[nodiscard]] bool is_voter() const { return membership().is_voter(config_.self); }

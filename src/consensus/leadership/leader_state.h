@@ -1,5 +1,6 @@
 #pragma once
-// The part of a leader's state that all protocols have. Each adds its followers and its own writes.
+// The part of a leader's state that all protocols have. Each protocol adds follower progress and the leader's pending
+// writes.
 //
 // A value inside a core.
 
@@ -17,14 +18,14 @@ namespace quorate::consensus {
 struct Transfer {
   NodeId to;
   std::uint64_t ticks_left = 0;  ///< heartbeats until the leader gives up
-  bool notified = false;             ///< the target was told to campaign
+  bool notified = false;         ///< the target was told to campaign
 };
 
 struct LeaderState {
-  WriteSeq oldest_write;              ///< the leader's oldest write that was not durable at the last regular heartbeat
-  std::uint64_t disk_stall_ticks = 0;    ///< how many regular heartbeats in a row found the same oldest write
-  std::uint64_t round = 0;            ///< the last heartbeat round sent
-  std::uint64_t confirmed_round = 0;  ///< the last round that a quorum has answered
+  WriteSeq oldest_write;               ///< the leader's oldest write that was not durable at the last regular heartbeat
+  std::uint64_t disk_stall_ticks = 0;  ///< consecutive regular heartbeats with the same oldest write
+  std::uint64_t round = 0;             ///< the last heartbeat round sent
+  std::uint64_t confirmed_round = 0;   ///< the last round that a quorum has acknowledged
   std::uint64_t confirmed_at_tick = 0;  ///< confirmed_round at the last regular heartbeat
   std::uint64_t silent_ticks = 0;       ///< regular heartbeats in a row without a confirmed round
   ReadQueue reads;
@@ -32,7 +33,7 @@ struct LeaderState {
   /// A commit index that has not been sent to some follower yet. If it is none, the notice timer is off.
   LogIndex notice_for;
   std::size_t deferred_bytes = 0;    ///< the size of the commands since spare followers last got their entries
-  std::uint64_t recent_commits = 0;  ///< rises with each commit, and is halved with each regular heartbeat
+  std::uint64_t recent_commits = 0;  ///< increases with each commit, and is halved with each regular heartbeat
 
   void hash_into(Hasher& hasher, WriteSeq durable) const {
     hasher.add(oldest_write > durable ? oldest_write.value() - durable.value() : 0);

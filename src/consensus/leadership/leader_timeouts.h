@@ -1,12 +1,12 @@
 #pragma once
-// Part of leader_based_core.h: what a leader does when a quorum, its own disk or a transfer of leadership times out.
+// Part of leader_based_core.h: what a leader does when a quorum, its own disk or a leadership transfer times out.
 
 #include "consensus/leadership/leader_based_core.h"
 
 namespace quorate::consensus {
 
-/// A leader that is cut off steps down within one election time-out after the last round that a quorum answered.
-/// Then its clients get an answer, and it stops refusing other candidates.
+/// A leader that is partitioned away steps down within one election timeout after the last round that a quorum
+/// acknowledged. Then its clients get a response, and it stops rejecting other candidates.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::check_quorum() {
   const bool has_responses = leader_state_->confirmed_round > leader_state_->confirmed_at_tick;
@@ -36,7 +36,7 @@ NodeId LeaderBasedCore<Self, Point, Leadership>::most_up_to_date_voter() const {
   return best == nullptr ? NodeId() : best->node();
 }
 
-/// If one write of the leader takes a whole election time-out, every client is delayed. So the leader transfers
+/// If one write of the leader takes a whole election timeout, every client is delayed. So the leader transfers
 /// leadership. It does no harm if the write completes later.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::transfer_if_disk_stalls() {
@@ -48,7 +48,8 @@ void LeaderBasedCore<Self, Point, Leadership>::transfer_if_disk_stalls() {
   leader_state_->disk_stall_ticks = hangs ? leader_state_->disk_stall_ticks + 1 : 0;
   leader_state_->oldest_write = oldest;
   const NodeId successor = most_up_to_date_voter();
-  const bool may_transfer_leadership = !leader_state_->transfer && !successor.is_none() && self().can_transfer_leadership();
+  const bool may_transfer_leadership =
+      !leader_state_->transfer && !successor.is_none() && self().can_transfer_leadership();
   if (leader_state_->disk_stall_ticks >= heartbeats_per_election_timeout(config_) && may_transfer_leadership) {
     trace(Point::own_disk_hangs, oldest.value());
     leader_state_->disk_stall_ticks = 0;

@@ -1,7 +1,9 @@
 #pragma once
-// A core's knowledge about its links to other nodes: hints for elections and catching up, not proofs.
+// The state of a core's links to other nodes. It is only a hint for elections and catch-up, and may be wrong.
 //
-// Invariants: 1. sorted by node. 2. a node's incarnation never decreases. Owned by a core.
+// Invariants: 1. sorted by node.
+//             2. a node's incarnation never decreases.
+// Owned by a core.
 
 #include <vector>
 

@@ -1,6 +1,6 @@
 #pragma once
 // Part of leader_based_core.h: the leader delays entries and commit notifications only where no client can notice it
-// (docs/internals/decisions/local-readers.md). A follower says in each answer to a heartbeat whether it has readers.
+// (docs/internals/decisions/local-readers.md). A follower reports in each heartbeat response whether it has readers.
 //
 // Invariant: a follower with readers gets each entry when it is appended, and each commit index when it is reached.
 
@@ -11,7 +11,7 @@ namespace quorate::consensus {
 /// Up to this value of LeaderState::recent_commits a group is nearly idle, so delays would save little.
 inline constexpr std::uint64_t kMaxCommitsWhenQuiet = 8;
 
-/// The first reader does not wait for a heartbeat. Round 0 confirms nothing.
+/// Reports the first reader immediately, without waiting for a heartbeat. Round 0 confirms no read round.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::handle(const LocalReaders& input) {
   has_readers_ = input.any;
@@ -29,7 +29,7 @@ void LeaderBasedCore<Self, Point, Leadership>::note_readers(Follower& follower, 
   }
 }
 
-/// The count has a limit, so that the group is quiet again three heartbeats after any load.
+/// The count is capped, so that the group counts as nearly idle again three heartbeats after any load.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
   if (config_.notifies_readers) {
@@ -37,7 +37,7 @@ void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
   }
 }
 
-/// In a quiet group any follower may get its first reader before the next message.
+/// In a nearly idle group any follower may get its first reader before the next message.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::is_delay_visible(const Follower& follower) const {
   return config_.notifies_readers && !config_.may_quiesce &&

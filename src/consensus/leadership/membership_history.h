@@ -1,8 +1,9 @@
 #pragma once
-// The memberships in a log, by index. The protocol decides which one is in force: the latest in the log, or the latest
+// The memberships in a log, by index. The protocol decides which one is in effect: the latest in the log, or the latest
 // committed one. If a truncation removes the latest, the previous one becomes the latest again (M-10).
 //
-// Invariants: 1. never empty; the first is in force where the log begins. 2. indexes rise.
+// Invariants: 1. never empty; the first is in effect where the log begins.
+//             2. indexes increase.
 // Owned by the core.
 
 #include <vector>
@@ -23,13 +24,13 @@ class MembershipHistory {
 
   [[nodiscard]] const Version& latest() const { return versions_.back(); }
   [[nodiscard]] const Membership& current() const { return versions_.back().membership; }
-  /// The membership in force at `index`.
+  /// The membership in effect at `index`.
   [[nodiscard]] const Version& at(LogIndex index) const;
 
   void add(Membership membership, EntryId id);
-  /// The log is truncated from `index` on. True if the current membership changed.
+  /// Called when the log is truncated from `index` on. Returns true if the current membership changed.
   bool truncate_from(LogIndex index);
-  /// The log begins after `index` from now on.
+  /// Called when the log is discarded up to `index`.
   void discard_below(LogIndex index);
 
   /// Calls `visit` with each version in (from, to].

@@ -1,5 +1,5 @@
 #pragma once
-// The checks that every protocol makes when a client requests another membership. Pure functions.
+// Validation of a requested membership change, shared by all protocols. Pure functions.
 
 #include <cstddef>
 

@@ -1,7 +1,7 @@
 #pragma once
-// Part of leader_based_core.h: linearizable reads. After a read arrives, the leader starts a heartbeat round to confirm
-// that it still leads. Then it answers with an index that it knows to be committed. Many reads share a round. Other
-// nodes ask the leader.
+// Part of leader_based_core.h: linearizable reads (ReadIndex). After a read arrives, the leader starts a heartbeat
+// round to confirm that it is still the leader. Then it responds with an index that it knows to be committed. Many
+// reads share a round. Other replicas forward their reads to the leader.
 
 #include "consensus/leadership/leader_based_core.h"
 
@@ -53,8 +53,8 @@ void LeaderBasedCore<Self, Point, Leadership>::read_at_leader(ReadQueue::Read re
   begin_read_round();
 }
 
-/// Only one round runs at a time. A new leader starts no round until it has committed an entry of its own. Before that,
-/// it does not know what earlier leaders have committed (L-02).
+/// Only one round runs at a time. A new leader starts no round until it has committed an entry of its own term. Before
+/// that, it does not know what earlier leaders have committed (L-02).
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::begin_read_round() {
   if (leader_state_->reads.is_empty() || leader_state_->reads.round() != 0 || !self().has_committed_in_term()) {
@@ -92,7 +92,7 @@ void LeaderBasedCore<Self, Point, Leadership>::serve(const ReadQueue::Read& read
 
 // ---- on every other replica -----------------------------------------------------------------------------
 
-/// An answer serves every read up to its number: all of them began before the leader chose the index.
+/// A response serves every read up to its number: all of them began before the leader chose the index.
 template <class Self, class Point, class Leadership>
 template <class Response>
 void LeaderBasedCore<Self, Point, Leadership>::handle_read_response(NodeId from, const Response& message) {
@@ -118,7 +118,7 @@ void LeaderBasedCore<Self, Point, Leadership>::resend_reads() {
   }
 }
 
-/// Called when the leader or the role has changed. The waiting reads would get no answer any more (L-04).
+/// Called when the leader or the role has changed. The waiting reads would never get a response (L-04).
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::drop_reads() {
   std::vector<RequestId> dropped = forwarded_.take_all();

@@ -3,8 +3,9 @@
 // until a quorum confirms a round that began after the read arrived. The queue of every other replica holds the reads
 // that it forwarded to the leader.
 //
-// Invariants: 1. a read's index is taken when its round begins, never before the read arrived. 2. reads that arrive
-//                during a round share the next one. 3. an answer serves every earlier read of the same incarnation.
+// Invariants: 1. a read's index is taken when its round begins, never before the read arrived.
+//             2. reads that arrive during a round share the next one.
+//             3. a response serves every earlier read of the same incarnation.
 // Values inside a core; they emit nothing.
 
 #include <cstdint>
@@ -30,7 +31,7 @@ class ReadQueue {
     Incarnation incarnation;   ///< set only for forwarded reads
     std::uint64_t number = 0;  ///< set only for forwarded reads
     std::uint64_t round = 0;   ///< the heartbeat round that the read waits for; 0: not begun yet
-    LogIndex index;            ///< the read must see the log up to here; set when the round begins
+    LogIndex index;            ///< the read must see the log up to this index; set when the round begins
   };
 
   [[nodiscard]] bool is_full() const { return reads_.size() >= kMaxWaitingReads; }
@@ -58,11 +59,11 @@ class ForwardedReads {
   /// Returns the number for the request to the leader.
   [[nodiscard]] std::uint64_t add(RequestId request_id);
   [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
-  /// Removes and returns the reads that an answer with `number` serves.
+  /// Removes and returns the reads that a response with `number` serves.
   [[nodiscard]] std::vector<RequestId> take_up_to(std::uint64_t number);
   [[nodiscard]] std::vector<RequestId> take_all() { return take_up_to(last_number_); }
   /// Call it at regular intervals. True if the oldest read was already waiting at the previous call, so the request or
-  /// its answer may be lost. One new request with last_number() then serves all reads.
+  /// its response may be lost. One new request with last_number() then serves all reads.
   [[nodiscard]] bool must_resend();
   void hash_into(Hasher& hasher) const;
 

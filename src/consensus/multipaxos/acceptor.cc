@@ -31,7 +31,8 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
     adopt_ballot(message.ballot, NodeId(), RoleCause::higher_prepare);
     state_.proposer = from;
     write_state();
-    trace(is_uncertain() ? TracePoint::promise_given_conditionally : TracePoint::promise_given, from.value(), requested);
+    trace(is_uncertain() ? TracePoint::promise_given_conditionally : TracePoint::promise_given, from.value(),
+          requested);
     if (QUORATE_INJECTED_BUG(promise_forgotten)) {
       // The injected bug sends the new promise, but leaves the old one on disk.
       std::erase_if(output_.write(), [](const PersistOp& op) { return std::holds_alternative<SetState>(op); });
@@ -50,9 +51,9 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
   send(from, Refused{.ballot = state_.promised, .requested = message.ballot});
 }
 
-/// Sends a Promise and the slots accepted from `first` on. It leaves out decided slots, because the candidate can ask
-/// for them. Sometimes this node must not reveal yet that a slot is decided (see decided_reported_to()). It then reports
-/// the value as accepted in the highest ballot, because no other value may be proposed any more.
+/// Sends a Promise and the slots accepted from `first` on. Decided slots are omitted, because the candidate can request
+/// them. Sometimes this node must not reveal yet that a slot is decided (see decided_reported_to()). It then reports
+/// the value as accepted in the highest ballot, because no other value may now be proposed.
 void MultiPaxosCore::promise(NodeId to, LogIndex first) {
   const LogIndex decided = decided_reported_to(to);
   QUORATE_ASSERT(decided >= log_.discarded().index || QUORATE_INJECTED_BUG(cut_slots_reported_open),
@@ -107,7 +108,7 @@ void MultiPaxosCore::on(NodeId from, const Accept& message, Entries entries) {
   }
   if (const auto other = std::ranges::find_if(entries, [&](const Entry& one) { return one.id.term != message.term; });
       other != entries.end()) {
-    // The entry was replaced at the sender while the message waited: it does not belong to this proposal any more.
+    // The entry was replaced at the sender while the message was queued, so it is no longer part of this proposal.
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
   }
@@ -174,8 +175,8 @@ bool MultiPaxosCore::accept(Entries entries, Term term) {
     write_state();
   }
   log_write_seq_ = output_.issued();
-  constexpr std::uint64_t kNoteEvery = 256;
-  if (chosen_.value() >= written_decided_.value() + kNoteEvery) {
+  constexpr std::uint64_t kPersistDecidedEvery = 256;
+  if (chosen_.value() >= written_decided_.value() + kPersistDecidedEvery) {
     write_decided();
   }
   return true;
@@ -193,7 +194,7 @@ void MultiPaxosCore::put(const Entry& entry) {
   }
 }
 
-/// Ends the uncertainty about a damaged log tail (P-06). The tail may have held promises or acceptances that others
+/// Resolves the uncertainty about a damaged log tail (P-06). The tail may have held promises or acceptances that others
 /// rely on. At its restart, this node raised its promised ballot above all of those. So the current leader ran phase 1
 /// later, and did not rely on this replica. Everything that earlier leaders proposed lies before the leader's first own
 /// slot. Once that slot is committed here, nothing is missing.

@@ -23,12 +23,12 @@ namespace quorate::multipaxos {
 struct AcceptorState {
   Term promised;
   NodeId proposer;  ///< the promise was made to this node; none: the ballot is known, but not promised to anyone
-  std::vector<TermRuns::Run> votes;  ///< slots whose value was accepted again after the ballot that first proposed it
+  std::vector<TermRuns::Run> votes;  ///< slots whose value was accepted again in a later ballot than its term
   friend bool operator==(const AcceptorState&, const AcceptorState&) = default;
 };
 
 [[nodiscard]] Buffer encode(const AcceptorState& state);
-/// Returns nullopt if the bytes are invalid, or have a critical field that this program does not know. Such a field is
+/// Returns nullopt if the bytes are invalid, or have a critical field that this version does not know. Such a field is
 /// stored in `unknown`. Empty bytes give the state of a new replica.
 [[nodiscard]] std::optional<AcceptorState> decode_acceptor_state(ByteView bytes,
                                                                  codec::UnknownField* unknown = nullptr);

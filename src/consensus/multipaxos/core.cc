@@ -1,4 +1,4 @@
-// The core's interface: start from the persisted state, inputs, effects.
+// The core's interface: startup from the persisted state, inputs, effects.
 
 #include "consensus/multipaxos/core.h"
 
@@ -21,7 +21,7 @@ namespace {
 /// We assume that no lost promise was higher.
 constexpr std::uint64_t kMaxRoundsLost = 1ULL << 16;
 
-LogIndex noted_in(const PersistedState& state) {
+LogIndex durable_decided_in(const PersistedState& state) {
   for (const auto& [key, blob] : state.cells) {
     if (key.view() == kDecidedCell) {
       codec::UnknownField unknown;
@@ -68,7 +68,7 @@ MultiPaxosCore::MultiPaxosCore(const CoreConfig& config, PersistedState&& state)
                  highest, state_.promised);
   const LogIndex applied = std::max(state.applied, state.discarded.index);
   const LogIndex end = log_.end_from(log_.discarded().index.next());
-  durable_decided_ = is_uncertain() ? std::min(noted_in(state), end) : noted_in(state);
+  durable_decided_ = is_uncertain() ? std::min(durable_decided_in(state), end) : durable_decided_in(state);
   written_decided_ = durable_decided_;
   const LogIndex decided = std::max(applied, durable_decided_);
   QUORATE_ASSERT(end >= decided, "decided slots are in the log or discarded", decided, log_.discarded().index,
@@ -100,7 +100,8 @@ void MultiPaxosCore::step(Instant /*now*/, const Input& input) {
   output_.begin_step();
   std::visit([this](const auto& one) { handle(one); }, input);
   QUORATE_ASSERT(commit_ <= chosen_, "only what is chosen is committed", commit_, chosen_);
-  QUORATE_ASSERT(!leader_state_ || leader_state_->last >= chosen_, "a leader has everything that is chosen", leader_state_->last, chosen_);
+  QUORATE_ASSERT(!leader_state_ || leader_state_->last >= chosen_, "a leader has everything that is chosen",
+                 leader_state_->last, chosen_);
 }
 
 CoreStatus MultiPaxosCore::status() const {
@@ -197,7 +198,7 @@ void MultiPaxosCore::handle(const PeerUp& input) {
     }
     follower->resume();
     replicate_to(*follower);
-    send_heartbeats(true);  // tells the node who leads, and what it must ask for
+    send_heartbeats(true);  // announces the leader and the decided index to the node
   }
   if (is_preparing()) {
     request_promises(true);
@@ -239,8 +240,8 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
   return true;
 }
 
-/// The leader of an old ballot must be told the new ballot, even if no other node proposes. Otherwise a node that has
-/// promised a higher ballot could never follow that leader again.
+/// The leader of an old ballot must be notified of the new ballot, even if no other node proposes. Otherwise a node
+/// that has promised a higher ballot could never follow that leader again.
 bool MultiPaxosCore::admit_from_leader(NodeId from, const Message& message) {
   const Term ballot = std::visit([](const auto& one) { return one.ballot; }, message);
   if (Ballot::of(ballot).member != number_of(from)) {
@@ -276,7 +277,8 @@ void MultiPaxosCore::write_state() {
 /// A leader that removes itself is the last to record that change as decided. Until the others have recorded it, the
 /// leader must remain a voter after a restart.
 void MultiPaxosCore::write_decided() {
-  const LogIndex decided = leader_state_ && leader_state_->change && !target_membership().is_voter(config_.self) ? commit_ : chosen_;
+  const LogIndex decided =
+      leader_state_ && leader_state_->change && !target_membership().is_voter(config_.self) ? commit_ : chosen_;
   if (written_decided_ >= decided) {
     return;
   }
@@ -290,7 +292,7 @@ void MultiPaxosCore::send(NodeId to, const Message& message, WriteSeq after) {
   output_.send(to, encode(message), std::nullopt, after);
 }
 
-// ---- small questions ------------------------------------------------------------------------------------
+// ---- accessors ------------------------------------------------------------------------------------------
 
 std::size_t MultiPaxosCore::needed(Phase phase, std::size_t voters) const {
   if (phase == Phase::one && QUORATE_INJECTED_BUG(quorums_do_not_intersect)) {

@@ -5,12 +5,11 @@
 // Invariants: 1. a promise is durable before a message reveals it: every Send waits for it (StepOutput) (P-01).
 //             2. nothing is accepted below the promised ballot. An acceptance is sent only when it is durable.
 //             3. for each slot a proposer proposes the value that phase 1 found accepted in the highest ballot. It
-//                proposes a value of its own only where phase 1 found none (P-03). There is one value per slot and
-//                ballot.
+//                proposes a new value only where phase 1 found none (P-03). There is one value per slot and ballot.
 //             4. slots are chosen in any order. All slots up to `chosen_` are known to be chosen. `commit_` follows
-//                `chosen_`, but stops before a membership change until enough voters have durably recorded ("noted") it
-//                as decided. Neither index decreases.
-//             5. nothing is proposed after a change of the membership until that change is committed (P-07).
+//                `chosen_`, but stops before a membership change until enough voters have durably recorded it as
+//                decided. Neither index decreases.
+//             5. nothing is proposed after a membership change until that change is committed (P-07).
 //             6. at most one Persist per step.
 // Lamport, "Paxos Made Simple"; Chandra and others, "Paxos Made Live". Runs on its group's loop. Files: core.cc (inputs
 // and effects), election.cc, proposer.cc (phase 1), acceptor.cc, leader.cc (phase 2), learner.cc, reads.cc,
@@ -74,7 +73,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
 
   // ---- core.cc: effects
   void write_state();
-  /// Writes the index up to which the slots are decided.
+  /// Writes the decided index.
   void write_decided();
   /// Sends once `after` and the promise are durable.
   void send(NodeId to, const Message& message, WriteSeq after = {});
@@ -109,6 +108,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void on(NodeId from, const PromisedRun& message, Entries entries);
   void on(NodeId from, const Refused& message);
 
+  // ---- acceptor.cc
   /// Accepts `from` as the leader of the promised ballot. False if that is impossible.
   [[nodiscard]] bool follow(NodeId from);
   void on(NodeId from, const Prepare& message);
@@ -178,7 +178,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void apply_membership();
   void update_followers();
   void forget_removed_members();
-  /// The membership to which this leader changes the group; without a change, the one in force.
+  /// The target of the leader's pending membership change, or the current membership if there is none.
   [[nodiscard]] const consensus::Membership& target_membership() const;
 
   // ---- snapshot.cc
@@ -194,7 +194,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void try_transfer();
   void on(NodeId from, const CampaignNow& message);
 
-  // ---- small questions
+  // ---- accessors
   [[nodiscard]] std::span<const NodeId> voters() const { return membership().voters; }
   [[nodiscard]] bool is_sole_voter() const { return is_voter() && voters().size() == 1; }
   /// The log was damaged: promises and acceptances may be lost (P-06).
@@ -212,13 +212,13 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   AcceptorState state_;                        ///< without the votes, which are in log_
   SlotLog log_;                                ///< its committed memberships are in memberships_
   std::map<LogIndex, PendingChange> changes_;  ///< accepted membership changes after commit_
-  LogIndex durable_decided_;                             ///< the decided index that is durable here
+  LogIndex durable_decided_;                   ///< the decided index that this replica has persisted
   LogIndex written_decided_;
   Fifo<DecidedWrite> decided_writes_;
 
   // ---- volatile
   LogIndex chosen_;
-  LogIndex watermark_;    ///< up to here the leader of the promised ballot knows the slots to be decided
+  LogIndex watermark_;    ///< the decided index reported by the leader of the promised ballot
   LogIndex idle_at_;      ///< chosen_ at the last regular heartbeat
   consensus::Loss loss_;  ///< PersistedState::loss
   std::optional<Learning> learning_;

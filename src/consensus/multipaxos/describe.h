@@ -1,5 +1,5 @@
 #pragma once
-// Messages and the small durable state as text, for scenarios. Pure functions.
+// Messages and the hard state as text, for scenarios. Pure functions.
 
 #include <optional>
 #include <string>
@@ -15,7 +15,7 @@ namespace quorate::multipaxos {
 
 /// "promised 3.n2 to n2, 4..5 in 3.n2", "promised nothing"
 [[nodiscard]] std::string describe_state(ByteView blob);
-/// The reverse of describe_state(). Accepts "promised 3.n2", and also "term 3 vote n2", so that several protocols can
+/// The inverse of describe_state(). Accepts "promised 3.n2", and also "term 3 vote n2", so that several protocols can
 /// share a scenario.
 [[nodiscard]] std::optional<Buffer> parse_state(std::string_view words);
 

@@ -1,4 +1,4 @@
-// Elections: inquiries (Raft's pre-votes), and every change of role. The timers are in leadership/election_timeout.h.
+// Elections: pre-votes and role changes. The timers are in leadership/election_timeout.h.
 
 #include <algorithm>
 #include <utility>
@@ -64,7 +64,7 @@ void MultiPaxosCore::adopt_ballot(Term ballot, NodeId leader, RoleCause cause) {
   reset_election_timer(LeaderContact::none);
 }
 
-// ---- inquiries ------------------------------------------------------------------------------------------
+// ---- pre-votes ------------------------------------------------------------------------------------------
 
 /// First asks whether the others would promise, like Raft's pre-vote. So a node that rejoins does not depose the
 /// leader.
@@ -109,7 +109,7 @@ void MultiPaxosCore::on(NodeId from, const PreVoteRequest& message) {
     trace(TracePoint::pre_vote_granted, from.value(), Ballot::of(message.ballot).round);
     granted = true;
   }
-  // The answer carries this node's ballot, so that a node that fell behind can retry with a higher one.
+  // The response carries this node's ballot, so that a node that fell behind can retry with a higher one.
   send(from,
        PreVoteResponse{
            .ballot = state_.promised, .requested = message.ballot, .granted = granted, .conditional = is_uncertain()});

@@ -1,10 +1,12 @@
 #pragma once
-// A leader's knowledge about one other member, and the limits for messages to it. The leader sends every slot of its
-// ballot that the member has not accepted, in any order, within a window.
+// The replication progress and flow control of one other member, as seen by the leader. The leader sends every slot of
+// its ballot that the member has not accepted, in any order, within a window.
 //
-// Invariants: 1. accepted slots are remembered until the follower restarts. 2. in flight are at most window_messages
-//                messages and window_entries slots, but always at least one message. 3. a slot in flight is sent again
-//                only when its message is known to be lost, or after two heartbeats without an answer.
+// Invariants: 1. accepted slots are remembered until the follower restarts.
+//             2. at most window_messages messages and window_entries slots are in flight, but one message is always
+//                allowed.
+//             3. a slot in flight is sent again only when its message is known to be lost, or after two heartbeats
+//                without a response.
 // Slots are independent: a lost message delays no other slot. The leader does not send slots that were decided before
 // its ballot; the follower asks for them. A value inside a leader's state.
 
@@ -57,21 +59,21 @@ class Follower {
   bool on_accepted(LogIndex first, LogIndex last);
   void on_decided(LogIndex decided);
   /// The slots from `first` to `last` were not sent. If the message was only shortened they may be sent again at once.
-  /// If nothing of it was sent (queue full, link down), the leader waits until the follower answers something.
+  /// If nothing of it was sent (queue full, link down), the leader waits for any response from the follower.
   void on_send_dropped(LogIndex first, LogIndex last);
-  /// The follower lost its volatile state: it must confirm again what is not known to be decided.
+  /// The follower lost its volatile state: it must again acknowledge the slots that are not known to be decided.
   void on_restarted(LogIndex chosen);
-  /// Called on any answer from the follower: sending may continue.
+  /// Called on any response from the follower: sending may continue.
   void resume() { paused_ = false; }
 
-  /// Called with every regular heartbeat, to detect that the messages in flight get no answers.
+  /// Called with every regular heartbeat, to detect that the messages in flight get no responses.
   void on_heartbeat_tick();
-  /// Returns true, once, after two heartbeats without an answer to the messages in flight. They may then all be sent
+  /// Returns true, once, after two heartbeats without a response to the messages in flight. They may then all be sent
   /// again.
   [[nodiscard]] bool take_stalled();
 
-  std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower answered
-  LogIndex durable_decided;                        ///< the decided index that the follower has recorded durably
+  std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower acknowledged
+  LogIndex durable_decided;              ///< the decided index that the follower has recorded durably
   LogIndex decided_sent;                 ///< the last decided index that was sent to the follower
   LogIndex awaited;                      ///< the last index for which a client of the follower waits
   bool has_readers = false;              ///< its clients read or watch (leadership/local_readers.h)
@@ -93,8 +95,8 @@ class Follower {
   Fifo<Range> in_flight_;
   std::uint64_t entries_in_flight_ = 0;
   bool has_reported_ = false;
-  bool paused_ = false;    ///< a send was dropped: wait for an answer
-  bool has_response_ = false;  ///< an answer to something in flight came since the last heartbeat
+  bool paused_ = false;        ///< a send was dropped: wait for a response
+  bool has_response_ = false;  ///< a message in flight was acknowledged since the last heartbeat
   bool was_in_flight_ = false;
   bool stalled_ = false;
 };

@@ -1,10 +1,10 @@
 #pragma once
-// The safety rules of Multi-Paxos, checked from outside on every node. Scenarios and random schedules use them.
+// The safety invariants of Multi-Paxos, checked externally on every node. Scenarios and random schedules use them.
 //
 // Rules: 1. one value per slot and ballot.
 //        2. a promise that was sent is never broken, even after a restart (P-01).
 //        3. once a slot is decided, no later ballot proposes another value there (P-03).
-//        4. what a leader commits is durable on a phase-2 quorum of the voters.
+//        4. every slot that a leader commits is durable on a phase-2 quorum of the voters.
 //        5. only the ballot's own leader proposes values in it (P-11).
 // Owned by a test.
 
@@ -73,7 +73,7 @@ class Invariants : public scenarios::InvariantChecker {
       const auto has = [&](NodeId voter) {
         const scenarios::Disk& disk = cluster.durable(voter);
         const auto there = disk.log.find(up_to);
-        // A damaged disk had the entry when it acknowledged it.
+        // A node with a damaged disk had the entry when it acknowledged it.
         return cluster.loss_of(voter).kind != consensus::Loss::Kind::none || disk.discarded.index >= up_to ||
                (there != disk.log.end() && there->second.id == entry->second.id);
       };

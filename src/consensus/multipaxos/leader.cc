@@ -12,7 +12,7 @@ namespace quorate::multipaxos {
 
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
-// ---- own values -----------------------------------------------------------------------------------------
+// ---- proposals ------------------------------------------------------------------------------------------
 
 void MultiPaxosCore::handle(const Propose& input) {
   if (!is_leader() || leader_state_->transfer) {
@@ -29,7 +29,8 @@ void MultiPaxosCore::handle(const Propose& input) {
     } else {
       trace(TracePoint::ahead_limit_reached, leader_state_->last.value(), commit_.value());
     }
-    leader_state_->waiting.insert(leader_state_->waiting.end(), batch.begin() + static_cast<std::ptrdiff_t>(room), batch.end());
+    leader_state_->waiting.insert(leader_state_->waiting.end(), batch.begin() + static_cast<std::ptrdiff_t>(room),
+                                  batch.end());
   }
 }
 
@@ -60,7 +61,8 @@ void MultiPaxosCore::append_waiting() {
   }
   const std::vector<Proposal> batch(leader_state_->waiting.begin(),
                                     leader_state_->waiting.begin() + static_cast<std::ptrdiff_t>(count));
-  leader_state_->waiting.erase(leader_state_->waiting.begin(), leader_state_->waiting.begin() + static_cast<std::ptrdiff_t>(count));
+  leader_state_->waiting.erase(leader_state_->waiting.begin(),
+                               leader_state_->waiting.begin() + static_cast<std::ptrdiff_t>(count));
   append(batch);
 }
 
@@ -68,8 +70,8 @@ void MultiPaxosCore::append_waiting() {
 void MultiPaxosCore::finish_own_write(LogIndex first, LogIndex last, std::span<const Proposal> commands) {
   log_write_seq_ = output_.issued();
   leader_state_->own_writes.push_back({output_.issued(), first, last});
-  constexpr std::uint64_t kNoteEvery = 256;
-  if (chosen_.value() >= written_decided_.value() + kNoteEvery) {
+  constexpr std::uint64_t kPersistDecidedEvery = 256;
+  if (chosen_.value() >= written_decided_.value() + kPersistDecidedEvery) {
     write_decided();
   }
   replicate_new(first, commands);
@@ -138,7 +140,7 @@ void MultiPaxosCore::on(NodeId from, const Accepted& message) {
   try_transfer();
 }
 
-// ---- what is chosen -------------------------------------------------------------------------------------
+// ---- chosen slots - -------------------------------------------------------------------------------------
 
 /// Returns the last slot up to which a phase-2 quorum of `voters` has accepted all slots from `slot` on, in this
 /// ballot. If `slot` itself has no quorum, returns `slot` - 1.
@@ -197,7 +199,7 @@ LogIndex MultiPaxosCore::decided_for(const Follower& follower) const {
   return target_membership().is_voter(follower.node()) ? chosen_ : commit_;
 }
 
-/// A follower answers its own clients only after it has applied the entry. So if such a client waits and no Accept
+/// A follower responds to its clients only after it has applied the entry. So if such a client waits and no Accept
 /// carries the decided index, the leader sends the index at once. It does the same for readers. Otherwise the leader
 /// waits for `commit_notice_delay`, because another message may carry it. Indexes up to `due` have waited long enough.
 void MultiPaxosCore::send_notices(LogIndex due) {

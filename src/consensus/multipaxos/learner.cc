@@ -1,4 +1,4 @@
-// The learner: which slots a replica knows to be decided, how it gets missing ones, and how it sends them to others.
+// The learner: tracks which slots are decided, fetches missing ones, and sends them to other replicas.
 
 #include <algorithm>
 #include <utility>
@@ -11,7 +11,7 @@ namespace quorate::multipaxos {
 
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
-// ---- messages of the leader -----------------------------------------------------------------------------
+// ---- messages from the leader ---------------------------------------------------------------------------
 
 void MultiPaxosCore::on(NodeId from, const Decide& message) {
   if (follow(from)) {
@@ -39,11 +39,11 @@ void MultiPaxosCore::on(NodeId from, const Heartbeat& message) {
 
 void MultiPaxosCore::respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular) {
   send(from, HeartbeatResponse{.ballot = state_.promised,
-                             .round = round,
-                             .decided = commit_,
-                             .durable_decided = durable_decided_,
-                             .regular = regular,
-                             .has_readers = has_readers_ ? 1U : 0U});
+                               .round = round,
+                               .decided = commit_,
+                               .durable_decided = durable_decided_,
+                               .regular = regular,
+                               .has_readers = has_readers_ ? 1U : 0U});
 }
 
 /// Up to `decided`, a value accepted in the leader's ballot is the decided value, because a leader proposes only one
@@ -60,7 +60,7 @@ void MultiPaxosCore::learn_watermark(LogIndex decided) {
   }
 }
 
-// ---- what is known to be decided ------------------------------------------------------------------------
+// ---- the decided index --------- ------------------------------------------------------------------------
 
 /// Commits the chosen slots up to the first gap. A membership change is committed only when enough new voters have
 /// recorded it as chosen. From then on the removed voters are not needed.
@@ -122,8 +122,8 @@ void MultiPaxosCore::request_decided(NodeId node, LogIndex target) {
            .ballot = state_.promised, .first = first, .last = last, .term = log_.term_at(first).value_or(Term())});
 }
 
-/// Sends one request at a time, and the next as soon as the last is answered. So a replica that is far behind gets one
-/// window after the other, without waiting for a timer.
+/// Sends one request at a time, and the next as soon as the response arrives. So a replica that is far behind catches
+/// up window by window, without waiting for a timer.
 void MultiPaxosCore::continue_learning() {
   if (!learning_) {
     return;
@@ -149,12 +149,12 @@ void MultiPaxosCore::on_learn_tick() {
   }
 }
 
-// ---- answers to requests --------------------------------------------------------------------------------
+// ---- responses to requests ------------------------------------------------------------------------------
 
 /// Returns the decided index that this node may reveal to `node`. Only the leader tells a member that it was removed,
-/// because only the leader knows who has recorded the change. There are two exceptions:
+/// because only the leader knows which voters have recorded the change. There are two exceptions:
 /// - A later slot is decided. That slot was proposed only after enough voters had recorded the change.
-/// - The change was discarded from the log, so it cannot be reported as undecided any more.
+/// - The change was discarded from the log, so it can no longer be reported as undecided.
 LogIndex MultiPaxosCore::decided_reported_to(NodeId node) const {
   const LogIndex change = memberships_.latest().id.index;
   const bool may_have_left = !leader_state_ && !membership().is_voter(node);
@@ -212,7 +212,7 @@ void MultiPaxosCore::on(NodeId from, const Learned& message, Entries entries) {
     }
   }
   chosen_ = last;
-  write_decided();  // in the same write: the accepted ballots of these slots are not needed any more
+  write_decided();  // in the same write: the accepted ballots of these slots are no longer needed
   log_write_seq_ = output_.issued();
   advance_commit();
   learn_watermark(watermark_);

@@ -1,6 +1,6 @@
 // Membership changes. One slot decides a change; a quorum of the old voters and a quorum of the new ones must accept
-// it. Nothing is proposed after it before it is committed. So each slot has one set of voters, and every proposer for
-// that slot knows it (docs/internals/decisions/multipaxos.md has the argument).
+// it. No later slot is proposed until it is committed. So each slot has one set of voters, and every proposer for that
+// slot knows it (docs/internals/decisions/multipaxos.md has the argument).
 
 #include <algorithm>
 #include <utility>
@@ -55,8 +55,8 @@ ReconfigureRefusal MultiPaxosCore::why_not_reconfigure(const Membership& target)
   return ReconfigureRefusal::none;
 }
 
-/// True if the quorums of the two phases share a voter (P-12). It is enough to check each membership alone. Only the
-/// slot of a change has two memberships, and each must accept it with its own phase-2 quorum.
+/// True if the quorums of the two phases share a voter (P-12). It is enough to check each membership separately. Only
+/// the slot of a change has two memberships, and each must accept it with its own phase-2 quorum.
 bool MultiPaxosCore::quorums_fit(const Membership& membership) const {
   return config_.quorum_sizes.fit(membership.voters.size()) || QUORATE_INJECTED_BUG(quorums_do_not_intersect);
 }
@@ -108,7 +108,8 @@ void MultiPaxosCore::record_change(const Entry& entry) {
 }
 
 const Membership& MultiPaxosCore::target_membership() const {
-  return leader_state_ && leader_state_->change ? changes_.at(*leader_state_->change).configuration.membership : membership();
+  return leader_state_ && leader_state_->change ? changes_.at(*leader_state_->change).configuration.membership
+                                                : membership();
 }
 
 // ---- committed ------------------------------------------------------------------------------------------
@@ -120,16 +121,16 @@ bool MultiPaxosCore::may_commit_change(LogIndex slot) const {
     return durable_decided_ >= slot;
   }
   const Membership& next = changes_.at(slot).configuration.membership;
-  const auto has_noted = [&](NodeId node) {
+  const auto has_persisted_decided = [&](NodeId node) {
     const Follower* follower = node == config_.self ? nullptr : find_follower(node);
     return node == config_.self ? durable_decided_ >= slot : follower != nullptr && follower->durable_decided >= slot;
   };
-  const std::ptrdiff_t count = std::ranges::count_if(next.voters, has_noted);
+  const std::ptrdiff_t count = std::ranges::count_if(next.voters, has_persisted_decided);
   return static_cast<std::size_t>(count) >= needed(Phase::two, next.voters.size()) &&
          (durable_decided_ >= slot || !next.is_voter(config_.self));
 }
 
-/// The changes in slots after `before` up to commit_ are in force from now on.
+/// The changes in slots after `before` up to commit_ are in effect from now on.
 void MultiPaxosCore::adopt_changes(LogIndex before) {
   bool has_changed = false;
   while (!changes_.empty() && changes_.begin()->first <= commit_) {
@@ -153,7 +154,7 @@ void MultiPaxosCore::apply_membership() {
     leader_state_->change.reset();
     forget_removed_members();
     if (must_prepare) {
-      // The slots after the change need promises of the new voters, who may have accepted other values there.
+      // The slots after the change need promises from the new voters, which may have accepted other values there.
       trace(TracePoint::prepared_again, round());
       become_follower(NodeId(), RoleCause::members_changed);
       if (is_voter()) {

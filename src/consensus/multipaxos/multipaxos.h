@@ -1,7 +1,7 @@
 #pragma once
 // Multi-Paxos with a distinguished proposer, as a protocol core.
 //
-// README.md beside this file has the state diagram, the messages, and what differs from the papers and why.
+// README.md in this folder has the state diagram, the messages, and what differs from the papers and why.
 // Cores run on the loop of their group's runtime.
 
 #include "consensus/contract/protocol.h"

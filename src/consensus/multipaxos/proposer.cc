@@ -1,5 +1,6 @@
 // Phase 1: a candidate chooses a ballot and collects the promises of a quorum. The promises cover all slots that it
-// does not know to be decided. Then it proposes what they require ("Paxos Made Simple", sections 2.2 and 3).
+// does not know to be decided. Then it proposes the values recovered from them ("Paxos Made Simple", sections 2.2 and
+// 3).
 
 #include <algorithm>
 #include <utility>
@@ -14,12 +15,12 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 namespace {
 
-/// A Promiser uses TermRuns as a plain set of slots, so every run has this dummy term.
+/// PromiseProgress uses TermRuns as a plain set of slots, so every run has this dummy term.
 constexpr Term kReported{1};
 
 }  // namespace
 
-// ---- asking ---------------------------------------------------------------------------------------------
+// ---- requests -------------------------------------------------------------------------------------------
 
 void MultiPaxosCore::prepare(bool by_transfer) {
   state_.promised = next_ballot(state_.promised, config_.self);
@@ -77,9 +78,9 @@ void MultiPaxosCore::on_retry_timer() {
   output_.set_timer(TimerKind::retry, config_.heartbeat_interval, config_.heartbeat_interval);
 }
 
-// ---- answers --------------------------------------------------------------------------------------------
+// ---- responses ------------------------------------------------------------------------------------------
 
-/// Finds or adds the entry of `node` in the sorted list. A non-voter may answer too, but its answer does not count.
+/// Finds or adds the entry of `node` in the sorted list. A non-voter may respond too, but its response does not count.
 PromiseProgress& MultiPaxosCore::acceptor_of(NodeId node) {
   std::vector<PromiseProgress>& all = campaign_->acceptors;
   const auto at = std::ranges::lower_bound(all, node, {}, &PromiseProgress::node);
@@ -119,7 +120,7 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
   }
   if (const auto other = std::ranges::find_if(entries, [&](const Entry& one) { return one.id.term != message.term; });
       other != entries.end()) {
-    // The entry was replaced while the message waited, so the sender has promised a higher ballot since.
+    // The entry was replaced while the message was queued, so the sender has promised a higher ballot since.
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
   }
@@ -136,8 +137,8 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
   check_phase_1();
 }
 
-/// This node has already adopted the higher ballot, when the message arrived. A candidate that lost to another one
-/// waits a random time-out before it retries, so that one of the two succeeds (P-04).
+/// admit() has already adopted the higher ballot. A candidate that lost to another one waits a random timeout before it
+/// retries, so that one of the two succeeds (P-04).
 void MultiPaxosCore::on(NodeId from, const Refused& message) {
   trace(TracePoint::refusal_heard, from.value(), Ballot::of(message.requested).round);
 }
@@ -154,7 +155,8 @@ bool MultiPaxosCore::has_promised(NodeId node, bool unconditionally) const {
     return campaign_->own_promise.is_none() && !(unconditionally && is_uncertain());
   }
   const auto at = std::ranges::lower_bound(campaign_->acceptors, node, {}, &PromiseProgress::node);
-  return at != campaign_->acceptors.end() && at->node == node && is_complete(*at) && !(unconditionally && at->conditional);
+  return at != campaign_->acceptors.end() && at->node == node && is_complete(*at) &&
+         !(unconditionally && at->conditional);
 }
 
 void MultiPaxosCore::check_phase_1() {
@@ -178,7 +180,7 @@ void MultiPaxosCore::check_phase_1() {
     return;
   }
   if (!has_unconditional_quorum) {
-    // All voters have answered: whatever the damaged disks have lost, every accepted value is known.
+    // All voters have responded: whatever the damaged disks have lost, every accepted value is known.
     trace(TracePoint::elected_unanimously, round());
   }
   become_leader();

@@ -40,7 +40,7 @@ std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
 
 std::uint64_t round_of(Term term) { return Ballot::of(term).round; }
 
-/// The promised ballot of a replica never falls, even over restarts, and no node proposes twice in one ballot.
+/// The promised ballot of a replica never decreases, even across restarts, and no node proposes twice in one ballot.
 bool ignores(const consensus::CoreStatus& replica, ByteView message) {
   using consensus::is_one_of;
   using consensus::Role;
@@ -54,7 +54,7 @@ bool ignores(const consensus::CoreStatus& replica, ByteView message) {
         constexpr bool is_promise = is_one_of<One, Promise, PromisedRun>;
         constexpr bool is_acceptance = is_one_of<One, Accepted>;
         constexpr bool is_for_leader = is_one_of<One, HeartbeatResponse, DecideAck>;
-        // Accept is not listed, because an old Accept is answered with Refused.
+        // Accept is not listed, because an old Accept gets the response Refused.
         constexpr bool is_for_follower = is_one_of<One, Decide, CampaignNow>;
         if (one.ballot < replica.term) {
           return is_promise || (is_acceptance && !QUORATE_INJECTED_BUG(ack_of_older_ballot_counted)) || is_for_leader ||

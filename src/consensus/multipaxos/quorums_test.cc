@@ -1,4 +1,4 @@
-// Phase quorum sizes that do not share a voter are refused (P-12).
+// Quorum sizes whose phases may not intersect are rejected (P-12).
 
 #include <gtest/gtest.h>
 

@@ -9,14 +9,15 @@ namespace quorate::multipaxos {
 
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
-/// A new leader does not know what earlier leaders have decided until a slot of its own is decided (L-02).
+/// A new leader does not know what earlier leaders have decided until its own first slot is decided (L-02).
 bool MultiPaxosCore::has_committed_in_term() const {
-  return (!leader_state_->own_from.is_none() && commit_ >= leader_state_->own_from) || QUORATE_INJECTED_BUG(read_before_own_slot);
+  return (!leader_state_->own_from.is_none() && commit_ >= leader_state_->own_from) ||
+         QUORATE_INJECTED_BUG(read_before_own_slot);
 }
 
 /// A phase-2 quorum confirms a round. Every phase-1 quorum includes one of its voters, and that voter had promised no
 /// higher ballot. So there was no newer leader. Once a membership change is chosen, enough of the new voters must
-/// answer too. They may learn the change before this leader does, and elect another leader
+/// respond too. They may learn the change before this leader does, and elect another leader
 /// (testdata/reads_during_change.txt).
 void MultiPaxosCore::confirm_round() {
   const auto round_of = [this](NodeId node) {
@@ -30,7 +31,8 @@ void MultiPaxosCore::confirm_round() {
     return quorum::reached_by_count<std::uint64_t>(those, round_of, needed(Phase::two, those.size()));
   };
   std::uint64_t confirmed = confirmed_by(voters());
-  if (leader_state_->change && chosen_ >= *leader_state_->change && !QUORATE_INJECTED_BUG(read_confirmed_by_old_members)) {
+  if (leader_state_->change && chosen_ >= *leader_state_->change &&
+      !QUORATE_INJECTED_BUG(read_confirmed_by_old_members)) {
     confirmed = std::min(confirmed, confirmed_by(target_membership().voters));
   }
   leader_state_->confirmed_round = std::max(leader_state_->confirmed_round, confirmed);
@@ -43,10 +45,10 @@ void MultiPaxosCore::request_read_index(std::uint64_t number) {
 
 void MultiPaxosCore::respond_to_read(const ReadQueue::Read& read, bool served) {
   send(read.from, ReadResponse{.ballot = state_.promised,
-                             .incarnation = read.incarnation,
-                             .number = read.number,
-                             .index = read.index,
-                             .served = served});
+                               .incarnation = read.incarnation,
+                               .number = read.number,
+                               .index = read.index,
+                               .served = served});
 }
 
 }  // namespace quorate::multipaxos

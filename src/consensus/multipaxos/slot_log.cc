@@ -42,7 +42,7 @@ std::optional<SlotLog::Segment> SlotLog::segment_from(LogIndex from) const {
 }
 
 void SlotLog::discard_below(EntryId id) {
-  QUORATE_ASSERT(id.index >= discarded_.index, "the log's begin never falls", id.index, discarded_.index);
+  QUORATE_ASSERT(id.index >= discarded_.index, "the discarded index never decreases", id.index, discarded_.index);
   slots_.erase_up_to(id.index);
   votes_.erase_up_to(id.index);
   discarded_ = id;

@@ -3,8 +3,8 @@
 // in which it was accepted last.
 //
 // Invariants: 1. a slot's accepted ballot is the term of its value, or the ballot of its vote if that is higher.
-//             2. a slot has a vote only if its value was accepted again after the ballot that first proposed it. Votes
-//                are few, and are removed once the slot is durably known to be decided.
+//             2. a slot has a vote only if its value was accepted again, in a later ballot than the one that first
+//                proposed it. Votes are few, and are removed once the slot is durably known to be decided.
 // Owned by the core. The log contains every slot that was written, durable or not.
 
 #include <optional>
@@ -46,10 +46,10 @@ class SlotLog {
 
   void put(LogIndex first, LogIndex last, Term term) { slots_.set(first, last, term); }
   void vote(LogIndex first, LogIndex last, Term ballot) { votes_.set(first, last, ballot); }
-  /// Removes the votes up to `index`: they are not needed any more.
+  /// Removes the votes up to `index`: they are no longer needed.
   void forget_votes(LogIndex index) { votes_.erase_up_to(index); }
   [[nodiscard]] const TermRuns& votes() const { return votes_; }
-  /// The log begins after `id` from now on; later slots stay.
+  /// Discards all slots up to `id`, and keeps the later ones.
   void discard_below(EntryId id);
 
   void hash_into(Hasher& hasher) const;

@@ -19,13 +19,13 @@
 
 namespace quorate::multipaxos {
 
-/// The answers of one acceptor in phase 1 (proposer.cc).
+/// The responses of one acceptor in phase 1 (proposer.cc).
 struct PromiseProgress {
   explicit PromiseProgress(NodeId whom) : node(whom) {}
 
   NodeId node;
-  bool has_reported = false;     ///< the node's Promise has arrived; it sets the next three fields
-  bool conditional = false;  ///< the end of the node's log is uncertain
+  bool has_reported = false;  ///< the node's Promise has arrived; it sets the next three fields
+  bool conditional = false;   ///< the end of the node's log is uncertain
   LogIndex decided;
   LogIndex last;
   TermRuns reported;  ///< slots for which the node has reported a value, or that it has none
@@ -37,10 +37,10 @@ struct AcceptedValue {
   consensus::Entry entry;
 };
 
-/// An inquiry to the voters, or phase 1 (election.cc, proposer.cc).
+/// A pre-vote or a phase 1 in progress (election.cc, proposer.cc).
 struct Campaign {
   Term ballot;
-  quorum::Tally tally;  ///< answers to the inquiry; in phase 1 only refusals
+  quorum::Tally tally;  ///< responses to the pre-vote; in phase 1 only refusals
   quorum::Tally unconditional_tally;
   bool by_transfer = false;
   // phase 1
@@ -61,9 +61,10 @@ struct OwnWrite {
 struct Leadership : consensus::LeaderState {
   LogIndex first;  ///< all slots from here on are proposed in this leader's ballot
   LogIndex last;   ///< the last proposed slot
-  /// The first slot with a value of the leader's own. It is none if phase 1 found a membership change.
+  /// The first slot with a new value from this leader, rather than a recovered one. It is none if phase 1 found a
+  /// membership change.
   LogIndex own_from;
-  /// A change of the membership that is proposed and not committed: nothing is proposed after it.
+  /// A membership change that is proposed but not committed: nothing is proposed after it.
   std::optional<LogIndex> change;
   std::vector<consensus::Proposal> waiting;  ///< proposals that wait for `change` or for room in the window
   std::vector<Follower> followers;           ///< sorted by node, without self
@@ -82,11 +83,11 @@ struct Leadership : consensus::LeaderState {
 struct Learning {
   NodeId from;
   LogIndex target;          ///< the index that this replica wants to reach
-  LogIndex requested;           ///< the end of the last request
-  LogIndex chosen_at_tick;  ///< chosen_ at the last check; if it is unchanged, no answer has come
+  LogIndex requested;       ///< the end of the last request
+  LogIndex chosen_at_tick;  ///< chosen_ at the last check; if it is unchanged, no response has arrived
 };
 
-/// A change of the membership that is accepted and not committed.
+/// A membership change that is accepted but not committed.
 struct PendingChange {
   Term term;
   consensus::Configuration configuration;

@@ -1,5 +1,5 @@
-// Hashes a replica's state for the explorer, so that replicas that behave alike have equal hashes. Times and pointers
-// are left out. Writes, rounds, read numbers and request ids are counted from the oldest one still in use.
+// Hashes a replica's state for the model checker, so that replicas that behave alike have equal hashes. Times and
+// pointers are omitted. Writes, rounds, read numbers and request ids are counted from the oldest one still in use.
 
 #include "consensus/multipaxos/core.h"
 

@@ -2,8 +2,8 @@
 // A map from indexes to terms, stored as runs. It stores the ballot of each slot. With one term for all slots, it
 // serves as a set of slots. Gaps are allowed.
 //
-// Invariants: 1. runs rise, are never empty, and neighbours without a gap have different terms. 2. appending to the
-//                last run takes no memory: without leader changes a log is one run.
+// Invariants: 1. runs are sorted and never empty, and adjacent runs have different terms.
+//             2. appending to the last run takes no memory: without leader changes a log is one run.
 // A value inside a core.
 
 #include <optional>

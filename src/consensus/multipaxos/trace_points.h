@@ -18,15 +18,15 @@ QUORATE_TRACE_POINTS(TracePoint,
                      pre_vote_refused_leader_alive,  ///< a: the requester
                      pre_vote_refused_old_ballot,    ///< a: the requester, b: round
                      pre_vote_lost,                  ///< a: round
-                     prepare_started,               ///< a: round, b: first slot
-                     promise_given,                 ///< a: the requester, b: round
-                     promise_repeated,              ///< a: the requester, b: round
-                     prepare_refused,               ///< a: the requester, b: round
-                     prepare_ignored_leader_alive,  ///< a: the sender, b: round
-                     promise_late,                  ///< a: the sender, b: round
-                     promise_requested_again,           ///< a: the acceptor, b: first slot
-                     promise_lacks_decided,         ///< a: the node to learn from, b: last slot
-                     refusal_heard,                 ///< a: the sender, b: round of the refused ballot
+                     prepare_started,                ///< a: round, b: first slot
+                     promise_given,                  ///< a: the requester, b: round
+                     promise_repeated,               ///< a: the requester, b: round
+                     prepare_refused,                ///< a: the requester, b: round
+                     prepare_ignored_leader_alive,   ///< a: the sender, b: round
+                     promise_late,                   ///< a: the sender, b: round
+                     promise_requested_again,        ///< a: the acceptor, b: first slot
+                     promise_lacks_decided,          ///< a: the node to learn from, b: last slot
+                     refusal_heard,                  ///< a: the sender, b: round of the refused ballot
                      duel_lost,         ///< a: own round, b: the higher round that was seen during phase 1 (P-04)
                      proposer_elected,  ///< a: round, b: first slot
                      value_adopted,     ///< a: slot, b: the round in which its value was accepted (P-03)
@@ -54,14 +54,14 @@ QUORATE_TRACE_POINTS(TracePoint,
                      decide_delayed,           ///< leader: a: decided index; another message may carry it
                      append_deferred,          ///< leader: a: the spare follower, b: the first new index
                      stale_message_ignored,    ///< a: the sender, b: round
-                     proposals_refused,        ///< a: how many
+                     proposals_refused,        ///< a: count
                      // catching up
-                     learn_requested,      ///< a: the node that is asked, b: first slot
-                     learn_repeated,       ///< a: the node that is asked, b: first slot
+                     learn_requested,      ///< a: the source node, b: first slot
+                     learn_repeated,       ///< a: the source node, b: first slot
                      learned,              ///< a: last learned slot
                      learnt_by_term,       ///< a: last learned slot; the value accepted here is the decided one
                      learn_not_continued,  ///< a: the sender, b: its first slot, which is not the slot needed next
-                     decided_persisted,        ///< a: the last decided slot
+                     decided_persisted,    ///< a: the last decided slot
                      // snapshots
                      log_discarded,            ///< a: last discarded slot
                      member_needs_snapshot,    ///< a: the member, b: first slot that it asked for
@@ -76,7 +76,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      read_waits_for_round,  ///< a: the round in progress
                      read_forwarded,        ///< a: the leader, b: number of the read request
                      read_resent,           ///< a: the leader, b: number of the read request
-                     reads_dropped,         ///< a: how many
+                     reads_dropped,         ///< a: count
                      // leadership transfer
                      transfer_started,      ///< a: the target of the leadership transfer
                      transfer_waits,        ///< a: the target, which must catch up, b: its match index
@@ -97,15 +97,15 @@ QUORATE_TRACE_POINTS(TracePoint,
                      damaged_promises_nothing,       ///< a: the requester, b: round
                      damaged_waits_for_leader,       ///< a: round; this node does not run phase 1
                      elected_unanimously,            ///< a: round
-                     too_many_reads,                 ///< a: how many wait
-                     stale_read_response,              ///< a: the sender, b: number of the read request
+                     too_many_reads,                 ///< a: number of waiting reads
+                     stale_read_response,            ///< a: the sender, b: number of the read request
                      membership_from_snapshot,       ///< a: slot
                      reconfiguration_refused,        ///< a: ReconfigureRefusal
                      change_accepted,                ///< a: slot
                      change_replaced,                ///< a: slot
-                     change_waits_for_acks,         ///< leader: a: slot of the change
+                     change_waits_for_acks,          ///< leader: a: slot of the change
                      change_found,                   ///< new leader: a: slot of the change; phase 1 will run again
-                     proposals_wait_for_change,      ///< leader: a: how many, b: slot of the change
+                     proposals_wait_for_change,      ///< leader: a: count, b: slot of the change
                      prepared_again,                 ///< a: round; the membership changed during phase 1
                      member_left,                    ///< leader: a: the member
                      removed_leader_retires,         ///< a: round

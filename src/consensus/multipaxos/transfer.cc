@@ -13,7 +13,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 void MultiPaxosCore::handle(const TransferLeadership& input) {
   const NodeId to = is_leader() && input.to.is_none() ? most_up_to_date_voter() : input.to;
   if (!is_leader() || find_follower(to) == nullptr || !membership().is_voter(to)) {
-    return;  // this node does not lead, or no other node can
+    return;  // this node is not the leader, or there is no valid target
   }
   if (!can_transfer_leadership()) {
     trace(TracePoint::transfer_refused, to.value());
@@ -43,7 +43,7 @@ void MultiPaxosCore::step_down_if_removed() {
   }
 }
 
-/// The leader takes no proposals during a transfer, so the target certainly catches up.
+/// The leader accepts no proposals during a transfer, so the target can catch up.
 void MultiPaxosCore::try_transfer() {
   if (!leader_state_ || !leader_state_->transfer || leader_state_->transfer->notified) {
     return;

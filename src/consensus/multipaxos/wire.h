@@ -4,7 +4,7 @@
 //
 // Invariants: 1. `ballot` is the first field of each message. If the message is not about a ballot, it is the highest
 //                that the sender has promised.
-//             2. values travel as attached entries, each with the term in which it was first proposed. A message has
+//             2. values are sent as attached entries, each with the term in which it was first proposed. A message has
 //                one run of consecutive slots with equal terms. Slot and term identify a value, so a receiver refuses
 //                an entry whose term differs from the term in the message.
 // README.md describes what a receiver does. Pure functions.
@@ -37,7 +37,7 @@ struct PreVoteResponse {
 struct Prepare {
   Term ballot;
   LogIndex first;
-  bool by_transfer = false;  ///< sent after CampaignNow: an acceptor that hears the leader answers anyway
+  bool by_transfer = false;  ///< sent after CampaignNow: bypasses leader stickiness
 };
 /// Phase 1b: the sender will accept nothing below `ballot`. PromisedRun messages follow. They carry the sender's
 /// accepted values from `first` on, except those that it knows to be decided.
@@ -56,7 +56,7 @@ struct PromisedRun {
   Term term;
   Term accepted;  ///< the ballot in which the values were accepted last
 };
-/// The answer to a Prepare or an Accept below the promised ballot.
+/// The response to a Prepare or an Accept below the promised ballot.
 struct Refused {
   Term ballot;  ///< the ballot that the sender has promised
   Term requested;
@@ -90,11 +90,11 @@ struct LearnRequest {
   Term ballot;
   LogIndex first;
   LogIndex last;
-  /// The term of the value that the sender has accepted at `first`. If that is the decided value, the answer is
+  /// The term of the value that the sender has accepted at `first`. If that is the decided value, the response is
   /// Confirmed and carries no entries.
   Term term;
 };
-/// Carries the decided values from `first` to `last`, or a prefix of them, as attached entries. The answer to one
+/// Carries the decided values from `first` to `last`, or a prefix of them, as attached entries. The response to one
 /// request may take several messages, and ends at `until`.
 struct Learned {
   Term ballot;
@@ -116,17 +116,18 @@ struct Heartbeat {
   Term ballot;
   std::uint64_t round = 0;
   LogIndex decided;
-  /// The first slot with a value of the leader's own. Earlier slots were decided or proposed before its election.
+  /// The first slot with a new value from this leader. Earlier slots were decided or proposed before its election.
   LogIndex own_from;
   LogIndex min_match;
   bool regular = false;            ///< sent by the timer, not for a read
-  std::uint64_t next_version = 0;  ///< a made-up field for tests of upgrades (kNextVersion); 0: not sent
+  std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
 };
 struct HeartbeatResponse {
   Term ballot;
   std::uint64_t round = 0;
   LogIndex decided;
-  LogIndex durable_decided;  ///< the decided index that the sender has recorded durably; it will not ask for these slots
+  LogIndex
+      durable_decided;  ///< the decided index that the sender has recorded durably; it will not ask for these slots
   bool regular = false;
   std::uint64_t has_readers = 0;  ///< 1: the sender has LocalReaders
 };
@@ -140,9 +141,9 @@ struct DecideAck {
 
 struct ReadRequest {
   Term ballot;
-  /// Identifies the sender's incarnation, so that it can ignore answers to an earlier one (L-03).
+  /// Identifies the sender's incarnation, so that it can ignore responses meant for an earlier one (L-03).
   Incarnation incarnation;
-  std::uint64_t number = 0;  ///< rises with each read of that incarnation; an answer serves all reads up to it
+  std::uint64_t number = 0;  ///< increases with each read of that incarnation; a response serves all reads up to it
 };
 struct ReadResponse {
   Term ballot;
@@ -156,14 +157,14 @@ struct CampaignNow {
   Term ballot;
 };
 
-using Message =
-    std::variant<PreVoteRequest, PreVoteResponse, Prepare, Promise, PromisedRun, Refused, Accept, Accepted, Decide, LearnRequest,
-                 Learned, Confirmed, Heartbeat, HeartbeatResponse, DecideAck, ReadRequest, ReadResponse, CampaignNow>;
+using Message = std::variant<PreVoteRequest, PreVoteResponse, Prepare, Promise, PromisedRun, Refused, Accept, Accepted,
+                             Decide, LearnRequest, Learned, Confirmed, Heartbeat, HeartbeatResponse, DecideAck,
+                             ReadRequest, ReadResponse, CampaignNow>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 
-/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
-/// this version does not know. Such a field is stored in `unknown`.
+/// Decodes a message as `version` would. Returns nullopt if it is malformed, or has a critical field that this version
+/// does not know. Such a field is stored in `unknown`.
 [[nodiscard]] std::optional<Message> decode(ByteView bytes, Version version = kNewestVersion,
                                             codec::UnknownField* unknown = nullptr);
 

@@ -38,7 +38,8 @@ TEST(multipaxos_wire, nothing_else_is_read) {
   EXPECT_FALSE(decode(std::string("\1\0\1", 3)).has_value()) << "type 0";
   EXPECT_FALSE(decode("\1\x7f\1").has_value()) << "no such type";
   EXPECT_FALSE(decode(encode(Decide{Term(), LogIndex(1)}).view()).has_value()) << "no ballot";
-  EXPECT_TRUE(decode(encode(PreVoteResponse{.requested = Term(4)}).view()).has_value()) << "a node that has promised nothing";
+  EXPECT_TRUE(decode(encode(PreVoteResponse{.requested = Term(4)}).view()).has_value())
+      << "a node that has promised nothing";
   EXPECT_FALSE(decode(encode(Decide{Term(1), LogIndex(consensus::kLargestNumber + 1)}).view()).has_value());
 }
 

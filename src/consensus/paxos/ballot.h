@@ -23,7 +23,8 @@ struct Ballot {
   Incarnation incarnation;  ///< the proposer's incarnation
 
   [[nodiscard]] constexpr bool is_none() const { return round == 0; }
-  /// A short form for people and observers. It omits the incarnation and the high half of the proposer's id.
+  /// A short form for display and for invariant checkers. It omits the incarnation and the high half of the proposer's
+  /// id.
   [[nodiscard]] constexpr Term term() const { return Term(round << 32 | (proposer.value() & 0xFFFF'FFFF)); }
 
   friend constexpr auto operator<=>(const Ballot&, const Ballot&) = default;

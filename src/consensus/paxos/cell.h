@@ -25,7 +25,7 @@ struct AcceptorCell {
 };
 
 [[nodiscard]] Buffer encode(const AcceptorCell& cell);
-/// Returns nullopt if the bytes are invalid, or have a critical field that this program does not know. Such a field is
+/// Returns nullopt if the bytes are invalid, or have a critical field that this version does not know. Such a field is
 /// stored in `unknown`.
 [[nodiscard]] std::optional<AcceptorCell> decode_cell(const Buffer& blob, codec::UnknownField* unknown = nullptr);
 

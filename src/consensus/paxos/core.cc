@@ -1,4 +1,4 @@
-// The core's interface: start from the persisted state, inputs, effects.
+// The core's interface: startup from the persisted state, inputs, effects.
 
 #include "consensus/paxos/core.h"
 
@@ -168,7 +168,7 @@ Cell& PaxosCore::cell_of(ByteView name) {
   return known != cells_.end() ? known->second : cells_.try_emplace(Buffer::copy_of(name)).first->second;
 }
 
-// ---- small questions ------------------------------------------------------------------------------------
+// ---- accessors ------------------------------------------------------------------------------------------
 
 bool PaxosCore::votes() const {
   return is_voter(config_.self) && (!is_uncertain() || QUORATE_INJECTED_BUG(wiped_acceptor_votes));

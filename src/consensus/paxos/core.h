@@ -3,8 +3,8 @@
 //
 // Invariants: 1. a promise or an acceptance is durable before a message reveals it (P-01, I-42).
 //             2. nothing is accepted below the promised ballot (P-05). A decided cell never changes.
-//             3. a proposer proposes the value that phase 1 found accepted in the highest ballot, and a value of its
-//                own only if phase 1 found none (P-03). There is one value per cell and ballot.
+//             3. a proposer proposes the value that phase 1 found accepted in the highest ballot, and its client's
+//                value only if phase 1 found none (P-03). There is one value per cell and ballot.
 //             4. an acceptor that lost its state does not vote until it has recovered (P-06).
 //             5. at most one Persist per step, for all cells of the step.
 //             6. at most kMaxOpenCells attempts, each with one value.
@@ -89,7 +89,7 @@ class PaxosCore final : public consensus::CellCore {
 
   // ---- acceptor.cc
   [[nodiscard]] Ballot promised(const Cell& cell) const { return std::max(cell.promised, floor_); }
-  /// False if this replica must not vote, or the answer is already known and was sent.
+  /// False if this replica must not vote, or if the cell is decided and the decision was sent instead.
   [[nodiscard]] bool may_vote(NodeId from, ByteView name, const Ballot& ballot);
   void refuse(NodeId to, ByteView name, const Ballot& ballot, const Cell& cell);
   void promise_own(const Buffer& name, Attempt& attempt);
@@ -115,14 +115,14 @@ class PaxosCore final : public consensus::CellCore {
   void on(NodeId from, const RecoveryResponse& message);
   void on_recovery_refused(NodeId from, const Refused& message);
 
-  // ---- small questions
+  // ---- accessors
   [[nodiscard]] bool is_voter(NodeId node) const { return membership_.is_voter(node); }
   [[nodiscard]] std::span<const NodeId> voters() const { return membership_.voters; }
   [[nodiscard]] bool is_damaged() const { return loss_.kind != consensus::Loss::Kind::none; }
   [[nodiscard]] bool is_uncertain() const { return uncertain_tail_ || is_damaged(); }
   /// True if this replica votes.
   [[nodiscard]] bool votes() const;
-  /// How many voters must answer in the phase.
+  /// The quorum size of the phase.
   [[nodiscard]] std::size_t needed(Phase phase) const;
 
   // ---- configuration
@@ -137,13 +137,13 @@ class PaxosCore final : public consensus::CellCore {
   std::uint64_t highest_round_ = 0;  ///< the highest round promised here
   ByCell<Attempt> attempts_;
   Fifo<OwnVote> own_votes_;
-  bool awaits_responses_ = false;  ///< the timer for missing answers is armed
-  bool is_backing_off_ = false;  ///< the timer for the next round after a lost duel is armed
-  unsigned duels_lost_ = 0;      ///< rounds lost since the last one was won
+  bool awaits_responses_ = false;  ///< the timer for missing responses is armed
+  bool is_backing_off_ = false;    ///< the timer for the next round after a lost duel is armed
+  unsigned duels_lost_ = 0;        ///< rounds lost since the last one was won
   bool uncertain_tail_ = false;
   consensus::Loss loss_;
   std::optional<RecoveryProgress> recovery_;
-  WriteSeq recovery_write_;  ///< the write of the survey's result, until it is durable
+  WriteSeq recovery_write_;  ///< the write of the recovered state, until it is durable
 
   // ---- this step's effects and outcomes
   consensus::StepOutput output_;

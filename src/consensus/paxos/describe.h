@@ -15,7 +15,7 @@ namespace quorate::paxos {
 
 /// "promised nothing in all cells", "promised 65536.n3 in all cells"
 [[nodiscard]] std::string describe_state(ByteView blob);
-/// The reverse of describe_state().
+/// The inverse of describe_state().
 [[nodiscard]] std::optional<Buffer> parse_state(std::string_view words);
 /// "k: promised 1.n1, accepted x in 1.n1", "k: decided x"
 [[nodiscard]] std::string describe_cell(ByteView cell, ByteView blob);

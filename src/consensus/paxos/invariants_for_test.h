@@ -1,10 +1,10 @@
 #pragma once
-// The safety rules of Basic Paxos, checked from outside on every node. Scenarios and random schedules use them.
+// The safety invariants of Basic Paxos, checked externally on every node. Scenarios and random schedules use them.
 //
 // Rules: 1. one value per cell and ballot.
 //        2. a promise that was sent is never broken, even after a restart (P-01).
 //        3. once a value is chosen, no later ballot proposes another one (P-03).
-//        4. a value that a node takes as decided was durably accepted in one ballot by a phase-2 quorum.
+//        4. a value that a node treats as decided was durably accepted in one ballot by a phase-2 quorum.
 //        5. no node proposes in another node's ballot (P-11).
 // Owned by a test.
 
@@ -86,8 +86,8 @@ class Invariants : public scenarios::InvariantChecker {
     return {};
   }
 
-  /// A proposer's own acceptor sends no message. Its vote is what it writes, and counts when the proposer reports the
-  /// value as chosen.
+  /// A proposer's own acceptor sends no message. Its vote is taken from its write, and counts when the proposer reports
+  /// the value as chosen.
   void note_own_acceptances(NodeId node, const consensus::Persist& write) {
     for (const consensus::PersistOp& op : write.ops) {
       const auto* set = std::get_if<consensus::SetCell>(&op);

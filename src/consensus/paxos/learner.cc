@@ -11,7 +11,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 /// If this replica knows the cell's decided value, it serves the read locally, because that value never changes.
 /// Otherwise it asks a quorum, in a ballot that began after the read. If it finds an unfinished proposal, it finishes
-/// that proposal before it answers (section 2.3: "have a proposer issue a proposal").
+/// that proposal before it responds (section 2.3: "have a proposer issue a proposal").
 void PaxosCore::begin(const CellRead& read) {
   const ByteView name = read.cell.view();
   if (const auto cell = cells_.find(name); cell != cells_.end() && cell->second.decided) {
@@ -46,7 +46,7 @@ void PaxosCore::on(NodeId from, const Decided& message) {
   } else if (cell->second.value.view() == message.value) {
     trace(TracePoint::decision_known, from.value());
   } else {
-    // Some acceptor has broken its promise. The first value stays; observers see both.
+    // Some acceptor has broken its promise. The first value is kept; both are reported to invariant checkers.
     trace(TracePoint::disputed_decision, from.value());
     report(Chosen{cell->first, Buffer::copy_of(message.value)});
   }

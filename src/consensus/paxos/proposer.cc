@@ -71,7 +71,7 @@ void PaxosCore::begin_round(const Buffer& name, Attempt& attempt) {
   promise_own(name, attempt);
 }
 
-/// The request or its answer may have been lost.
+/// The request or its response may have been lost.
 void PaxosCore::repeat_round(const Buffer& name, const Attempt& attempt) {
   trace(TracePoint::round_repeated, attempt.ballot.round);
   for (const NodeId voter : voters()) {
@@ -150,7 +150,7 @@ void PaxosCore::check_phase_2(const Buffer& name, Attempt& attempt) {
   decide(name, Buffer(attempt.value));
 }
 
-// ---- answers --------------------------------------------------------------------------------------------
+// ---- responses ------------------------------------------------------------------------------------------
 
 quorum::Outcome PaxosCore::outcome_of(const Attempt& attempt) const {
   const std::size_t needed_votes =
@@ -239,7 +239,7 @@ void PaxosCore::count_own_votes() {
   }
 }
 
-// ---- time -----------------------------------------------------------------------------------------------
+// ---- timers ---------------------------------------------------------------------------------------------
 
 /// One timer for all cells. Duels end because each proposer waits for a random time, which grows with each duel that it
 /// loses (P-04).

@@ -1,11 +1,11 @@
 // How an acceptor that lost its state recovers (P-06; "Paxos Made Live", section 5.1).
 //
 // The acceptor may have promised and accepted anything in any cell, and others may rely on that. So it does not vote.
-// Instead it runs a survey: phase 1 of one ballot for all cells at once. The others promise that ballot in every cell,
-// and report what they have accepted.
+// Instead it runs a recovery: phase 1 of one ballot for all cells at once. The others promise that ballot in every
+// cell, and report what they have accepted.
 //
-// After enough answers, every quorum has a voter that refuses lower ballots. So the lost votes cannot help to choose a
-// value any more. Every value that may have been chosen was reported, or is stored here. The acceptor accepts these
+// After enough responses, every quorum has a voter that refuses lower ballots. So the lost votes can no longer help to
+// choose a value. Every value that may have been chosen was reported, or is stored here. The acceptor accepts these
 // values in the new ballot, as any proposer may after phase 1. This restores its earlier acceptances.
 //
 // The ballot is kMaxRoundsLost rounds above everything that this node and the others have promised. It is assumed
@@ -24,13 +24,13 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 namespace {
 
 constexpr std::uint64_t kMaxRoundsLost = 1ULL << 16;
-/// Limits for one answer.
+/// Limits for one response.
 constexpr std::size_t kCellsPerResponse = 256;
 constexpr std::size_t kBytesPerResponse = 256U << 10;
 
 }  // namespace
 
-// ---- the asking node --------------------------------------------------------------------------------------
+// ---- the recovering node ----------------------------------------------------------------------------------
 
 /// `round` is the highest round that any node is known to have promised.
 void PaxosCore::begin_recovery(std::uint64_t round) {
@@ -51,7 +51,8 @@ void PaxosCore::repeat_recovery_requests() {
     return;
   }
   if (recovery_->refused_for >= recovery_->ballot.round) {
-    // A refused survey restarts only here, after a delay. Otherwise two recovering nodes would keep raising the ballot.
+    // A refused recovery restarts only here, after a delay. Otherwise two recovering nodes would keep raising the
+    // ballot.
     begin_recovery(recovery_->refused_for);
     return;
   }
@@ -110,7 +111,7 @@ void PaxosCore::check_recovery() {
     all += reported.complete ? 1U : 0U;
     sure += reported.complete && !reported.conditional ? 1U : 0U;
   }
-  // Even if every node has an uncertain tail, the answers of all voters are enough: one of them has the chosen value.
+  // Even if every node has an uncertain tail, the responses of all voters are enough: one of them has the chosen value.
   // This does not apply if this node is damaged.
   const bool is_unanimous = !is_damaged() && all + 1 == voters().size();
   if (sure >= needed(Phase::preparing) || is_unanimous || QUORATE_INJECTED_BUG(recovered_without_quorum)) {
@@ -138,7 +139,7 @@ void PaxosCore::write_recovered_state() {
   trace(TracePoint::state_recovered, recovery.ballot.round);
 }
 
-/// The replica votes again once the survey's result is durable.
+/// The replica votes again once the recovered state is durable.
 void PaxosCore::finish_recovery() {
   if (!recovery_write_.is_none() && recovery_write_ <= output_.durable()) {
     recovery_write_ = WriteSeq();
@@ -147,7 +148,7 @@ void PaxosCore::finish_recovery() {
   }
 }
 
-// ---- the answering nodes ----------------------------------------------------------------------------------
+// ---- the responding nodes ---------------------------------------------------------------------------------
 
 void PaxosCore::on(NodeId from, const RecoveryRequest& message) {
   if (message.ballot.proposer != from || !is_voter(config_.self)) {
@@ -171,7 +172,8 @@ void PaxosCore::on(NodeId from, const RecoveryRequest& message) {
     highest_round_ = floor_.round;
     output_.write_state(encode_floor(floor_));
   }
-  RecoveryResponse response{.ballot = message.ballot, .after = message.after, .conditional = uncertain_tail_, .last = true};
+  RecoveryResponse response{
+      .ballot = message.ballot, .after = message.after, .conditional = uncertain_tail_, .last = true};
   std::size_t bytes = 0;
   for (auto at = cells_.upper_bound(message.after); at != cells_.end(); ++at) {
     const Cell& cell = at->second;

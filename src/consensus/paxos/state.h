@@ -1,6 +1,6 @@
 #pragma once
-// The parts of a replica's state. Cells are durable once written. A crash loses attempts and surveys, by design: a
-// ballot is never used twice.
+// The parts of a replica's state. Cells are durable once written. A crash loses attempts and recovery progress, by
+// design: a ballot is never used twice.
 //
 // Values inside PaxosCore. Each comment names the file that changes the value.
 
@@ -43,13 +43,13 @@ struct Attempt {
   };
   Phase phase = Phase::waiting;
   Ballot ballot;
-  std::optional<Buffer> client_value;    ///< the client's value, proposed if nothing was accepted; none for a pure read
-  Ballot found;                  ///< phase 1: the highest ballot with an accepted value
-  Buffer value;                  ///< the value of `found`; in phase 2, the proposed value
-  quorum::Tally tally;         ///< the answers in this phase
-  Ballot refused_for;            ///< the highest ballot of a refusal
-  bool is_old = false;           ///< the attempt was already waiting for answers when the timer last fired
-  std::vector<RequestId> reads;  ///< reads that arrived before the round began: this round can serve them
+  std::optional<Buffer> client_value;  ///< the client's value, proposed if nothing was accepted; none for a pure read
+  Ballot found;                        ///< phase 1: the highest ballot with an accepted value
+  Buffer value;                        ///< the value of `found`; in phase 2, the proposed value
+  quorum::Tally tally;                 ///< the responses in this phase
+  Ballot refused_for;                  ///< the highest ballot of a refusal
+  bool is_old = false;                 ///< the attempt was already waiting for responses when the timer last fired
+  std::vector<RequestId> reads;        ///< reads that arrived before the round began: this round can serve them
   std::vector<RequestId> late_reads;
 };
 
@@ -61,7 +61,7 @@ struct OwnVote {
   Attempt::Phase phase = Attempt::Phase::preparing;
 };
 
-/// The progress of a survey, in which an acceptor that lost its state asks the others for theirs (recovery.cc).
+/// The progress of a recovery, in which an acceptor that lost its state requests the state of the others (recovery.cc).
 struct RecoveryProgress {
   struct NodeProgress {
     Buffer after;  ///< the node has reported all cells up to this one

@@ -1,5 +1,5 @@
-// Hashes a replica's state for the explorer, so that replicas that behave alike have equal hashes. Times and pointers
-// are left out. Writes are counted from the last durable one.
+// Hashes a replica's state for the model checker, so that replicas that behave alike have equal hashes. Times and
+// pointers are omitted. Writes are counted from the last durable one.
 
 #include "consensus/paxos/core.h"
 

@@ -21,8 +21,8 @@ QUORATE_TRACE_POINTS(
     chosen,              ///< a: round
     refusal_heard,       ///< a: the sender, b: round of the higher ballot
     backed_off,          ///< a: round of the higher ballot; too many voters refused (P-04)
-    round_repeated,      ///< a: round; no answer in time
-    round_overtaken,     ///< a: round; one voter refused, and too few answered in time
+    round_repeated,      ///< a: round; no response in time
+    round_overtaken,     ///< a: round; one voter refused, and too few responded in time
     proposal_joins,      ///< another proposal for the same cell waits here
     proposal_too_late,   ///< the cell is decided
     // acceptors
@@ -44,21 +44,21 @@ QUORATE_TRACE_POINTS(
     read_waits_for_round,  ///< a: round; it began before the read
 
     // The following need a malformed message, a damaged disk, overload, or requests that clients do not send.
-    malformed_message,              ///< a: the sender, b: size in bytes
-    critical_field_unknown,         ///< a: the sender, which runs a later version, b: field number
-    unexpected_proposer,            ///< a: the sender, b: round; the sender does not own the ballot, or has no vote
-    proposal_refused,               ///< too large, or too many cells are open
-    read_refused,                   ///< too many reads wait
-    disputed_decision,              ///< a: the sender; its value differs from the one decided here
-    damaged_votes_not,              ///< a: the sender, b: round (P-06)
-    recovery_started,                 ///< a: round
-    recovery_refused,                 ///< a: the requester, b: round
-    recovery_refusal_heard,           ///< a: the sender, b: round
-    survey_served,                ///< a: the requester, b: how many cells
-    survey_served_conditionally,  ///< a: the requester, b: how many cells
-    recovery_ignored,                 ///< a: the sender; this node has lost its state too
-    recovery_page,                    ///< a: the sender, b: how many cells
-    state_recovered,                ///< a: round
+    malformed_message,            ///< a: the sender, b: size in bytes
+    critical_field_unknown,       ///< a: the sender, which runs a later version, b: field number
+    unexpected_proposer,          ///< a: the sender, b: round; the sender does not own the ballot, or has no vote
+    proposal_refused,             ///< too large, or too many cells are open
+    read_refused,                 ///< too many reads wait
+    disputed_decision,            ///< a: the sender; its value differs from the one decided here
+    damaged_votes_not,            ///< a: the sender, b: round (P-06)
+    recovery_started,             ///< a: round
+    recovery_refused,             ///< a: the requester, b: round
+    recovery_refusal_heard,       ///< a: the sender, b: round
+    survey_served,                ///< a: the requester, b: number of cells
+    survey_served_conditionally,  ///< a: the requester, b: number of cells
+    recovery_ignored,             ///< a: the sender; this node has lost its state too
+    recovery_page,                ///< a: the sender, b: number of cells
+    state_recovered,              ///< a: round
     membership_is_fixed)
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::malformed_message;

@@ -4,8 +4,10 @@
 // Layout: a layout byte (1), a type byte (index in the variant + 1), then the fields in order. A number is a varint. A
 // ballot is three varints (round, proposer, incarnation). Bytes follow their varint length. A flag is one byte.
 // Later versions add fields after these (contract/message_fields.h).
-// Invariants: 1. decode reads what encode wrote. 2. decode accepts only what encode, of this or a later version, can
-//                write, with cells and values within their limits. 3. views of a decoded message point into its bytes.
+// Invariants: 1. decode reads what encode wrote.
+//             2. decode accepts only what encode, of this or a later version, can write, with cells and values within
+//                their limits.
+//             3. views of a decoded message point into its bytes.
 // README.md describes what a receiver does. Pure functions.
 
 #include <cstddef>
@@ -28,7 +30,7 @@ inline constexpr std::size_t kMaxValueBytes = 1536U * 1024U;  ///< largest value
 struct Prepare {
   ByteView cell;
   Ballot ballot;
-  std::uint64_t next_version = 0;  ///< a made-up field for tests of upgrades (kNextVersion); 0: not sent
+  std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
 };
 /// Phase 1b: the sender will accept nothing below `ballot`.
 struct Promise {
@@ -48,7 +50,7 @@ struct Accepted {
   ByteView cell;
   Ballot ballot;
 };
-/// The answer to phase 1a or 2a below the promised ballot. Without a cell it answers a RecoveryRequest.
+/// The response to phase 1a or 2a below the promised ballot. With an empty cell it responds to a RecoveryRequest.
 struct Refused {
   ByteView cell;
   Ballot ballot;    ///< the refused ballot
@@ -77,7 +79,7 @@ struct ReportedCell {
 struct RecoveryResponse {
   Ballot ballot;
   ByteView after;            ///< copied from the RecoveryRequest
-  bool conditional = false;  ///< the sender may have lost state itself: the answer counts only if all voters answer
+  bool conditional = false;  ///< the sender may have lost state itself: the response counts only if all voters respond
   bool last = false;         ///< there are no accepted values in later cells
   std::vector<ReportedCell> cells;
 };
@@ -86,8 +88,8 @@ using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decide
 
 [[nodiscard]] Buffer encode(const Message& message);
 
-/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
-/// this version does not know. Such a field is stored in `unknown`.
+/// Decodes a message as `version` would. Returns nullopt if it is malformed, or has a critical field that this version
+/// does not know. Such a field is stored in `unknown`.
 [[nodiscard]] std::optional<Message> decode(ByteView bytes, Version version = kNewestVersion,
                                             codec::UnknownField* unknown = nullptr);
 

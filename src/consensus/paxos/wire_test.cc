@@ -82,7 +82,7 @@ TEST(paxos_cell, what_was_written_is_read_back_and_nothing_else) {
   }
   EXPECT_FALSE(decode_cell(encode(AcceptorCell{kBallot, Ballot(), Buffer::copy_of("value"), false})).has_value())
       << "a value without a ballot";
-  // Added fields are before the value, which ends the cell.
+  // Added fields precede the value, which is the last part of the cell.
   codec::Writer fields;
   codec::write_added_field(fields, 1, "skipped");
   const auto with_fields = [&] {

@@ -1,7 +1,7 @@
 // Fischer, Lynch and Paterson, "Impossibility of Distributed Consensus with One Faulty Process" (1985): no protocol
-// decides under every schedule. The first tests use a hostile scheduler. It keeps each protocol from deciding for
+// decides under every schedule. The first tests use an adversarial scheduler. It keeps each protocol from deciding for
 // 10,000 rounds, without breaking a rule, although no node fails and no message is lost. The last test uses random
-// schedules: all 10,000 seeds decide soon.
+// schedules: all 10,000 seeds decide quickly.
 
 #include <algorithm>
 #include <array>
@@ -93,7 +93,7 @@ TEST_P(Impossibility, MessagesOfEveryLeaderArriveTooLate) {
   EXPECT_TRUE(undecided.cluster().violations().empty()) << undecided.cluster().violations().front();
 }
 
-/// With equal time-outs all nodes campaign at once, and each votes for itself. Without pre-vote, as in the paper.
+/// With equal timeouts all nodes campaign at once, and each votes for itself. Without pre-vote, as in the paper.
 TEST_P(Impossibility, EqualTimeOutsSplitEveryVote) {
   if (!GetParam()->cores.ids_identify_prefix) {
     GTEST_SKIP() << "where ballots are ordered the highest one wins";
@@ -128,7 +128,7 @@ TEST_P(ImpossibilityOfCells, TwoProposersDuelForever) {
       undecided.fire(next, TimerKind::election);
     }
     ASSERT_TRUE(std::ranges::any_of(cluster.network, is_its_own)) << "round " << round;
-    undecided.deliver_but(is_its_own);  // the other's, too late
+    undecided.deliver_but(is_its_own);  // the other proposer's message arrives too late
     ASSERT_FALSE(undecided.has_decided()) << "round " << round;
   }
   EXPECT_TRUE(cluster.violations().empty());

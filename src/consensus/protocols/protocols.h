@@ -1,5 +1,5 @@
 #pragma once
-// The list of all protocols. The server, the simulator, the explorer and the tests take them from here.
+// The list of all protocols. The server, the simulator, the model checker and the tests take them from here.
 //
 // To add one: define a consensus::Protocol (contract/protocol.h) in a new folder under src/consensus, add it to
 // list.cc, and allow the include in CMake and tools/layers.toml. The tests find its scenarios by the folder's name.

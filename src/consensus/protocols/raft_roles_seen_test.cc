@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "consensus/replicated_log/roles.h"
 #include "consensus/raft/raft.h"
+#include "consensus/replicated_log/roles.h"
 #include "testing/runs/run.h"
 #include "testing/scenarios/node_event.h"
 
@@ -18,7 +18,8 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 constexpr std::uint64_t kRuns = 60;
 
 std::string words(const sim::RoleChange& change) {
-  return std::string(name_of(change.from)) + " -> " + std::string(name_of(change.to)) + ": " + std::string(change.reason);
+  return std::string(name_of(change.from)) + " -> " + std::string(name_of(change.to)) + ": " +
+         std::string(change.reason);
 }
 
 TEST(RolesSeenTest, EqualTheTable) {
@@ -34,15 +35,15 @@ TEST(RolesSeenTest, EqualTheTable) {
   for (const sim::RoleChange& change : seen) {
     EXPECT_TRUE(table.contains(change)) << words(change);
   }
-  // These runs show every change except the rare ones. Rare are those with a change of membership, with a snapshot that
-  // has a higher term or other members, and with a leader of a higher term whose campaign this candidate did not see.
+  // These runs show every change except the rare ones. The rare ones involve a membership change, a snapshot with a
+  // higher term or other members, or a leader of a higher term whose campaign this candidate did not see.
   using enum consensus::Role;
   for (const sim::RoleChange& change : table) {
     const bool is_rare = change.from == learner || change.to == learner ||
                          change.reason.find("snapshot") != std::string::npos ||
                          (change.from == candidate && change.reason == describe(RoleCause::higher_message));
-    const bool needs_no_pre_vote =
-        change.from == follower && change.to == candidate && change.reason != describe(RoleCause::transferred_leadership);
+    const bool needs_no_pre_vote = change.from == follower && change.to == candidate &&
+                                   change.reason != describe(RoleCause::transferred_leadership);
     const bool needs_extras = change.reason == describe(RoleCause::suspicion);
     EXPECT_TRUE(is_rare || needs_no_pre_vote || needs_extras || seen.contains(change)) << "not seen: " << words(change);
   }

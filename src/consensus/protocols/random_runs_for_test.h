@@ -1,6 +1,6 @@
 #pragma once
-// Which random schedules a test runs. QUORATE_RANDOM_RUNS and QUORATE_RANDOM_SEED choose them; a single schedule is
-// printed. In a build with injected bugs QUORATE_INJECTED_BUG names the bug that the test must find.
+// Selects the random schedules that a test runs. QUORATE_RANDOM_RUNS and QUORATE_RANDOM_SEED choose them; a single
+// schedule is printed. In a build with injected bugs QUORATE_INJECTED_BUG names the bug that the test must find.
 
 #include <cstdio>
 #include <cstdlib>
@@ -22,7 +22,7 @@ struct RandomRuns {
   }
 };
 
-/// The runs that the environment asks for, else `count` from seed 1 on.
+/// The runs selected by the environment variables, else `count` from seed 1 on.
 inline RandomRuns choose_runs(std::uint64_t count) {
 #ifdef QUORATE_INJECTED_BUGS
   const char* injected_bug = std::getenv("QUORATE_INJECTED_BUG");

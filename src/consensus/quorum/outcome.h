@@ -1,5 +1,5 @@
 #pragma once
-// The answer of a voter, and the outcome that follows from all answers.
+// A single vote, and the outcome of all votes.
 
 #include <cstdint>
 
@@ -8,9 +8,9 @@ namespace quorate::quorum {
 enum class Vote : std::uint8_t { none, granted, rejected };
 
 enum class Outcome : std::uint8_t {
-  pending,  ///< depends on the missing answers
+  pending,  ///< depends on the missing votes
   won,
-  lost,  ///< no quorum is possible any more
+  lost,  ///< no quorum is possible
 };
 
 }  // namespace quorate::quorum

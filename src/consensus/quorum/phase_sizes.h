@@ -1,5 +1,5 @@
 #pragma once
-// How many voters must answer in each phase of a two-phase protocol. All members must have the same setting.
+// The quorum size of each phase of a two-phase protocol. All members must have the same setting.
 //
 // Invariant: every phase-1 quorum shares a voter with every phase-2 quorum; two quorums of the same phase need not.
 // fit() checks it. Howard, Malkhi, Spiegelman, "Flexible Paxos", section 3.
@@ -25,7 +25,7 @@ struct PhaseSizes {
   [[nodiscard]] constexpr std::size_t phase_2_of(std::size_t voters) const {
     return phase_2 == 0 ? majority_of(voters) : phase_2;
   }
-  /// How many of `voters` are enough for both phases.
+  /// The number of voters that is a quorum in both phases.
   [[nodiscard]] constexpr std::size_t larger_of(std::size_t voters) const {
     return std::max(phase_1_of(voters), phase_2_of(voters));
   }

@@ -2,8 +2,9 @@
 // Quorums and joint quorums: the result of a vote, and the highest index that a quorum has reached. A quorum is a
 // majority, unless the voters have weights (weights.h).
 //
-// Invariants: 1. any two winning sets of votes of one Voters share a voter. 2. during a joint change a decision needs
-//                a quorum of each half, never of their union (thesis 4.3). 3. nodes that are no voters never count.
+// Invariants: 1. any two winning sets of votes of one Voters share a voter.
+//             2. during a joint change a decision needs a quorum of each half, never of their union (thesis 4.3).
+//             3. nodes that are not voters never count.
 // Pure arithmetic on any thread; allocates nothing.
 
 #include <cstddef>
@@ -16,10 +17,10 @@
 
 namespace quorate::quorum {
 
-/// The size of a majority of `voters`. For no voters it is one, so that an empty group never decides.
+/// The size of a majority of `voters`. For zero voters it is one, so that an empty group never decides.
 [[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
 
-/// The voters. `outgoing` is empty unless the group is in a joint change of its voters.
+/// The voters. `outgoing` is empty unless the group is in joint consensus.
 struct Voters {
   std::span<const NodeId> incoming;
   std::span<const NodeId> outgoing;
@@ -29,7 +30,7 @@ struct Voters {
   [[nodiscard]] bool is_joint() const { return !outgoing.empty(); }
 };
 
-/// The outcome among one set of voters (old or new). `vote_of(NodeId)` gives each voter's Answer.
+/// The outcome among one set of voters (old or new). `vote_of(NodeId)` gives each voter's Vote.
 template <class VoteOf>
 [[nodiscard]] Outcome outcome_of_half(std::span<const NodeId> voters, std::span<const VoterWeight> weights,
                                       const VoteOf& vote_of) {

@@ -1,7 +1,8 @@
 #pragma once
-// The voters' answers to one request: a vote, a pre-vote, a promise.
+// Counts the responses to one request for votes, pre-votes or promises.
 //
-// Invariants: 1. only a node's first answer counts, not a repeated or changed one. 2. only voters decide.
+// Invariants: 1. only a node's first vote counts, not a repeated or changed one.
+//             2. only voters decide.
 // A value, owned by the core that sent the request; cleared before the next one.
 
 #include <vector>
@@ -16,7 +17,7 @@ class Tally {
  public:
   void clear() { votes_.clear(); }
 
-  /// Adds an answer. False: this node had answered already, and nothing changed.
+  /// Records a vote. Returns false, and changes nothing, if this node has already voted.
   bool record(NodeId node, bool granted);
 
   [[nodiscard]] Vote vote_of(NodeId node) const;

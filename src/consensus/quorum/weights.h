@@ -32,7 +32,7 @@ struct VoterWeight {
   return found == weights.end() ? nullptr : &*found;
 }
 
-/// The outcome among `voters`, which are sorted. `vote_of(NodeId)` gives each voter's Answer.
+/// The outcome among `voters`, which are sorted. `vote_of(NodeId)` gives each voter's Vote.
 template <class VoteOf>
 [[nodiscard]] Outcome outcome_by_weight(std::span<const NodeId> voters, std::span<const VoterWeight> weights,
                                         const VoteOf& vote_of) {

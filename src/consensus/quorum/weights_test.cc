@@ -17,7 +17,7 @@ const std::vector<NodeId> kAll = {NodeId(1), NodeId(2), NodeId(3), NodeId(4)};
 
 bool is_in(std::uint32_t set, NodeId node) { return (set >> (node.value() - 1) & 1U) != 0; }
 
-/// The answers of all who are in one of the sets.
+/// The votes of the nodes in the given sets.
 Outcome outcome(const std::vector<VoterWeight>& weights, std::uint32_t granted, std::uint32_t rejected) {
   return outcome_of({kAll, {}, weights}, [=](NodeId node) {
     return is_in(granted, node) ? Vote::granted : is_in(rejected, node) ? Vote::rejected : Vote::none;

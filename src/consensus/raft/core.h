@@ -7,9 +7,9 @@
 
 #include <memory>
 
-#include "consensus/replicated_log/core.h"
 #include "consensus/raft/trace_points.h"
 #include "consensus/raft/wire.h"
+#include "consensus/replicated_log/core.h"
 
 namespace quorate::raft {
 
@@ -26,7 +26,7 @@ struct Types {
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, PreVoteRequest, VoteRequest>;
   template <class One>
   static constexpr bool kIsVoteRequest = kHandlesTerm<One>;
-  /// Answers to a candidate. The candidate itself decides whether they are stale.
+  /// Responses to a candidate. Their handlers decide whether they are stale.
   template <class One>
   static constexpr bool kIsVoteResponse = consensus::is_one_of<One, PreVoteResponse, VoteResponse>;
   template <class One>

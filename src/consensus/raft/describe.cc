@@ -1,13 +1,13 @@
 #include "consensus/raft/describe.h"
 
 #include "base/match.h"
-#include "consensus/replicated_log/describe.h"
 #include "consensus/raft/wire.h"
+#include "consensus/replicated_log/describe.h"
 
 namespace quorate::raft {
 
-using consensus::describe_vote;
 using consensus::describe_entry;
+using consensus::describe_vote;
 
 std::string describe_message(ByteView message) {
   const std::optional<Message> decoded = decode(message);

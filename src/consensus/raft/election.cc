@@ -55,11 +55,12 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
   }
 }
 
-/// When a node with thousands of leaders dies, messages take longer than the random delays of the followers. So a voter
-/// that has granted a pre-vote does not compete. Of two pre-candidates with equal logs, the higher id goes on.
+/// When a node with thousands of leaders fails, messages take longer than the random delays of the followers. So a
+/// voter that has granted a pre-vote does not compete. Of two pre-candidates with equal logs, the one with the higher
+/// id continues.
 void RaftCore::yield_to(NodeId from, const PreVoteRequest& message) {
   if (role_ == Role::follower && leader_contact_ == LeaderContact::silent) {
-    reset_election_timer(LeaderContact::none);  // only once, so a hopeless candidate cannot delay this node for ever
+    reset_election_timer(LeaderContact::none);  // only once, so a hopeless candidate cannot delay this node forever
   } else if (role_ == Role::pre_candidate && (message.last != log_.last() || from > config_.self)) {
     become_follower(NodeId(), RoleCause::would_not_be_elected);
   }

@@ -1,4 +1,4 @@
-// Which entries a follower confirms to its leader.
+// Tests which entries a follower acknowledges to its leader.
 
 #include <optional>
 #include <variant>
@@ -13,8 +13,8 @@ namespace {
 
 using consensus::EntryKind;
 
-/// its log has other entries at its end, which a later append may truncate. Leaders of this version begin after
-/// what both logs have, but a member of an older version may lead.
+/// the follower's log ends with different entries, which a later append may truncate. A leader of this version
+/// starts after the common prefix, but the leader may run an older version.
 TEST(raft_follower, confirms_only_what_the_append_covers) {
   consensus::CoreConfig config;
   config.self = NodeId(1);

@@ -1,10 +1,10 @@
-#include "consensus/replicated_log/describe.h"
-#include "consensus/replicated_log/stale_messages.h"
 #include "consensus/raft/core.h"
 #include "consensus/raft/describe.h"
 #include "consensus/raft/raft.h"
 #include "consensus/raft/trace_points.h"
 #include "consensus/raft/wire.h"
+#include "consensus/replicated_log/describe.h"
+#include "consensus/replicated_log/stale_messages.h"
 
 namespace quorate::raft {
 namespace {
@@ -62,8 +62,8 @@ const consensus::Protocol& protocol() {
                 .state_after_snapshot = &consensus::state_after_snapshot,
                 .promise_in = &promise_in,
                 .vote_of = &vote_of},
-      .trace_points =
-          std::span(names).first(consensus::kCommonReplicatedLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
+      .trace_points = std::span(names).first(consensus::kCommonReplicatedLogPoints +
+                                             static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
       .describe_message = &describe_message,
       .ignores = &ignores,

@@ -1,7 +1,7 @@
 #pragma once
 // Raft (Ongaro's paper and thesis) as a protocol core, for the list in src/consensus/protocols.
 //
-// README.md beside this file has the state diagram, the messages, and what differs from the paper and why.
+// README.md in this folder has the state diagram, the messages, and what differs from the paper and why.
 // Cores run on the loop of their group's runtime.
 
 #include <memory>

@@ -1,4 +1,4 @@
-// The diagram of role changes in README.md equals the table. QUORATE_REWRITE=1 draws it again.
+// Checks that the role diagram in README.md matches the table. QUORATE_REWRITE=1 regenerates it.
 
 #include "consensus/replicated_log/roles.h"
 
@@ -23,7 +23,7 @@ constexpr std::string_view kEnd = "```\n<!-- end of the drawing -->\n";
 
 std::size_t column_of(Role role) { return static_cast<std::size_t>(role) * kColumnWidth; }
 
-/// One arrow per pair of roles, with its first cause; each other cause is on a line of its own.
+/// One arrow per pair of roles, with its first cause; each further cause gets a separate line.
 std::string drawn_transitions() {
   constexpr Role kRoles[] = {Role::follower, Role::pre_candidate, Role::candidate, Role::leader, Role::learner};
   const std::size_t width = std::size(kRoles) * kColumnWidth;

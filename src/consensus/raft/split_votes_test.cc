@@ -1,5 +1,5 @@
-// How often votes are split, and how that ends: many elections after the loss of a leader, in virtual time. The
-// time-outs are drawn from 150 to 300 ms as in the paper (5.2, 9.3), or are all equal.
+// Measures how often split votes happen and how they are resolved, over many elections after the loss of a leader, in
+// virtual time. The timeouts are drawn from 150 to 300 ms as in the paper (5.2, 9.3), or are all equal.
 //
 // Without pre-vote, as in the paper: with it, the later candidate withdraws without using a term.
 
@@ -45,7 +45,7 @@ class Random {
   std::uint64_t state_;
 };
 
-/// A group in virtual time: message delays of 0.5 to 5 ms, syncs of 1 ms, nothing lost except dead nodes.
+/// A group in virtual time: message delays of 0.5 to 5 ms, syncs of 1 ms, no message loss except to dead nodes.
 class Group {
  public:
   explicit Group(std::uint64_t seed) : random_(seed) {
@@ -75,7 +75,7 @@ class Group {
       process_effect(id);
     }
   }
-  /// The leader sends a last heartbeat, from which the others count their time-outs, and stops.
+  /// The leader sends a last heartbeat, from which the others count their timeouts, and stops.
   void lose_leader() {
     for (std::uint64_t id = 1; id <= kNodes; ++id) {
       if (nodes_[id - 1].core->status().role == consensus::Role::leader) {
@@ -115,7 +115,7 @@ class Group {
   struct Node {
     std::unique_ptr<consensus::Core> core;
     consensus::Executor executor;
-    std::array<std::uint64_t, 3> timers{};  ///< the latest arming of each kind; older ones do not fire
+    std::array<std::uint64_t, 3> timers{};  ///< the latest timer of each kind; older ones do not fire
   };
 
   void handle(const Event& event) {
@@ -182,10 +182,10 @@ class Group {
 
 constexpr std::uint64_t kUndecided = 0;
 
-/// How many elections took how many terms; 0: undecided after a virtual minute.
+/// A histogram of elections by the number of terms they took; 0: undecided after a virtual minute.
 using TermsUsed = std::map<std::uint64_t, int>;
 
-/// Five nodes lose their leader: the same moment many times, with other random numbers.
+/// Five nodes lose their leader: the same state is replayed many times with different seeds.
 TermsUsed elect(int elections, bool random_timeouts) {
   Group group(1);
   group.start();

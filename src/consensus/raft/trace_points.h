@@ -13,17 +13,17 @@ inline constexpr std::string_view kTracePrefix = "raft.";
 /// otherwise.
 QUORATE_TRACE_POINTS(TracePoint,
                      pre_vote_started,               ///< a: term
-                     pre_vote_granted,               ///< a: the requester, b: the term asked for
+                     pre_vote_granted,               ///< a: the requester, b: the requested term
                      pre_vote_refused_leader_alive,  ///< a: the requester
                      pre_vote_refused_log_behind,    ///< a: the requester
-                     pre_vote_refused_old_term,      ///< a: the requester, b: the term asked for
+                     pre_vote_refused_old_term,      ///< a: the requester, b: the requested term
                      vote_granted,                   ///< a: the candidate, b: term
                      vote_repeated,                  ///< a: the candidate, b: term (R-20)
                      vote_refused_already_voted,     ///< a: the candidate, b: term
                      vote_refused_log_behind,        ///< a: the candidate, b: term
                      vote_ignored_leader_alive,      ///< a: the candidate, b: its term
                      read_waits_for_own_term,        ///< a: term (L-02)
-                     vote_granted_conditionally      ///< a: the candidate, b: term; the end of the own log is uncertain
+                     vote_granted_conditionally      ///< a: the candidate, b: term; the voter's log end is uncertain
 )
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::vote_granted_conditionally;

@@ -1,12 +1,13 @@
 #pragma once
 // The messages between two replicas of a Raft group, one struct each, and their encoding.
-// ../replicated_log/common_messages.h has those that ZAB has too.
+// ../replicated_log/common_messages.h has the messages shared with ZAB.
 //
 // Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte; the
 // rare flag `uncounted` is the last field, and is only there if true. Later versions add fields after these
 // (contract/message_fields.h).
-// Invariants: 1. decode reads what encode wrote. 2. decode accepts only complete messages of a known layout and type
-//                with plausible numbers; it allocates nothing.
+// Invariants: 1. decode reads what encode wrote.
+//             2. decode accepts only complete messages of a known layout and type with plausible numbers; it allocates
+//                nothing.
 // Entries are not included: the runtime attaches them (consensus::Attach). Pure functions.
 
 #include <optional>
@@ -36,7 +37,7 @@ struct PreVoteResponse {
 struct VoteRequest {
   Term term;
   EntryId last;
-  bool by_transfer = false;  ///< sent after TimeoutNow: a voter that hears the leader does not refuse
+  bool by_transfer = false;  ///< sent after TimeoutNow: bypasses leader stickiness
 };
 struct VoteResponse {
   Term term;
@@ -44,8 +45,8 @@ struct VoteResponse {
   bool conditional = false;  ///< as in PreVoteResponse
 };
 
-/// Paper, figure 2; handled in ../replicated_log/append_entries.h. The attached entries follow `previous` without a gap.
-/// Without entries it is a probe.
+/// Paper, figure 2; handled in ../replicated_log/append_entries.h. The attached entries follow `previous` without a
+/// gap. Without entries it is a probe.
 struct AppendEntries {
   Term term;
   EntryId previous;
@@ -58,9 +59,9 @@ using consensus::AppendRejected;
 using consensus::CommitNotice;
 using consensus::Heartbeat;
 using consensus::HeartbeatResponse;
+using consensus::Quiesce;
 using consensus::ReadRequest;
 using consensus::ReadResponse;
-using consensus::Quiesce;
 using consensus::TimeoutNow;
 using consensus::Wake;
 
@@ -70,8 +71,8 @@ using Message = std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, VoteR
 
 [[nodiscard]] Buffer encode(const Message& message);
 
-/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
-/// this version does not know. Such a field is stored in `unknown`.
+/// Decodes a message as `version` would. Returns nullopt if it is malformed, or has a critical field that this version
+/// does not know. Such a field is stored in `unknown`.
 [[nodiscard]] std::optional<Message> decode(ByteView bytes, Version version = kNewestVersion,
                                             codec::UnknownField* unknown = nullptr);
 

@@ -1,5 +1,5 @@
 #pragma once
-// Part of core.h: AppendEntries (Raft paper, figure 2 and 5.3). The leader sends entries and takes the answers. A
+// Part of core.h: AppendEntries (Raft paper, figure 2 and 5.3). The leader sends entries and handles the responses. A
 // follower compares, truncates and appends. ZAB's Sync and Broadcast work in the same way.
 
 #include "consensus/replicated_log/core.h"
@@ -75,10 +75,11 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
   }
   if (QUORATE_INJECTED_BUG(early_ack_refused) && follower->match().is_none() &&
       log_.term_at(message.match.previous()) == hard_.term) {
-    return;  // the bug ZOOKEEPER-4685: acknowledgements are ignored until the term's first entry has its own
+    // The bug ZOOKEEPER-4685: acknowledgements are ignored until the term's first entry is acknowledged separately.
+    return;
   }
   if (follower->mode() == Progress::Mode::snapshot && message.match >= log_.discarded().index) {
-    follower->probe_from(std::max(follower->match(), message.match).next());  // the follower needs no snapshot any more
+    follower->probe_from(std::max(follower->match(), message.match).next());  // the snapshot is no longer needed
   }
   if (follower->mode() == Progress::Mode::probe) {
     trace(Point::probe_to_replicate, from.value(), message.match.value());
@@ -102,7 +103,7 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendRejected& message) {
   Progress* follower = leader_state_ ? find_follower(from) : nullptr;
   if (follower != nullptr && message.loss != 0) {
     follower->has_loss = true;
-    // Such a rejection would otherwise count as late, and the follower would never get its snapshot.
+    // Such a rejection would otherwise count as stale, and the follower would never get its snapshot.
     if (follower->has_lost_log(message.hint.index) && !QUORATE_INJECTED_BUG(uninitialized_rejection_ignored)) {
       trace(Point::follower_lost_log, from.value(), follower->match().value());
       follower->on_restarted();
@@ -133,7 +134,8 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendRejected& message) {
 /// Compares the logs at `previous`, and appends what is new (Raft paper, 5.3). In ZAB, the append with the first entry
 /// of an epoch ends the synchronisation: the history and its epoch become durable in the same write.
 template <class Types>
-void ReplicatedLogCore<Types>::handle_append_entries(NodeId from, EntryId previous, LogIndex leader_commit, Entries entries) {
+void ReplicatedLogCore<Types>::handle_append_entries(NodeId from, EntryId previous, LogIndex leader_commit,
+                                                     Entries entries) {
   const LogIndex covered(previous.index.value() + entries.size());
   const AppendBugs bugs = injected_append_bugs(previous);
   if (bugs.acks_unwritten) {

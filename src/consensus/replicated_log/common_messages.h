@@ -1,8 +1,8 @@
 #pragma once
 // The messages that Raft and ZAB have in common, and their fields. Each protocol adds its own, for elections and for
-// entries, and has the encoding (wire.h there).
+// entries, and defines the encoding in its wire.h.
 //
-// Raft's names are used; README.md has those of ZAB.
+// Raft's names are used; README.md lists the ZAB equivalents.
 
 #include <cstdint>
 #include <string>
@@ -37,7 +37,7 @@ struct Heartbeat {
   LogIndex commit;                 ///< the receiver commits only up to where its log equals the leader's
   LogIndex min_match;              ///< the minimum match index: every member has everything up to here
   bool regular = false;            ///< sent by the timer, not for a read
-  std::uint64_t next_version = 0;  ///< a made-up field for tests of upgrades (kNextVersion); 0: not sent
+  std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
 };
 struct HeartbeatResponse {
   Term term;
@@ -48,7 +48,7 @@ struct HeartbeatResponse {
   std::uint64_t loss = 0;         ///< as in AppendAccepted
   std::uint64_t has_readers = 0;  ///< 1: the sender has LocalReaders
 };
-/// A commit index in a message of its own, so that a follower with waiting clients need not wait for a heartbeat.
+/// A commit index in a separate message, so that a follower with waiting clients need not wait for a heartbeat.
 struct CommitNotice {
   Term term;
   LogIndex commit;
@@ -57,9 +57,9 @@ struct CommitNotice {
 /// A follower asks which index its reads must include.
 struct ReadRequest {
   Term term;
-  /// Identifies the sender's incarnation, so that it can ignore answers to an earlier one (L-03).
+  /// Identifies the sender's incarnation, so that it can ignore responses meant for an earlier one (L-03).
   Incarnation incarnation;
-  std::uint64_t number = 0;  ///< rises with each read of that incarnation; an answer serves all reads up to it
+  std::uint64_t number = 0;  ///< increases with each read of that incarnation; a response serves all reads up to it
 };
 struct ReadResponse {
   Term term;
@@ -75,13 +75,13 @@ struct TimeoutNow {
 };
 
 /// The leader's last message before it stops its heartbeats. The receiver stops its election timer, and does not
-/// answer. This message and the next are sent only with CoreConfig::may_quiesce.
+/// respond. This message and the next are sent only with CoreConfig::may_quiesce.
 struct Quiesce {
   Term term;
   LogIndex commit;     ///< the end of the leader's log
   LogIndex min_match;  ///< as in Heartbeat
 };
-/// The sender's election timer runs, and it asks for a message from the leader.
+/// The sender is not quiesced: its election timer is running, and it requests a message from the leader.
 struct Wake {
   Term term;
 };

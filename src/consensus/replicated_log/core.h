@@ -1,17 +1,17 @@
 #pragma once
 // The common part of the cores of Raft and ZAB, beyond ../leadership. In both, an entry's id identifies the whole log
-// before it, and every log comes to equal the leader's. So they replicate the log, count votes, change members, send
-// snapshots, transfer leadership and repair damaged logs in the same way. They find a leader in different ways. ZAB's
-// word for a term is epoch.
+// before it, and every log converges to the leader's. So they replicate the log, count votes, change members, send
+// snapshots, transfer leadership and repair damaged logs in the same way. They differ in leader election. ZAB's word
+// for a term is epoch.
 //
-// A protocol derives its core from this class. `Types` names its parts (README.md). This class calls the
-// protocol's own functions as self().function(). Quiescence and LogRepair are objects of their own.
+// A protocol derives its core from this class. `Types` names its parts (README.md). This class calls the protocol's own
+// functions as self().function(). Quiescence and LogRepair are separate objects.
 // Invariants: 1. term and vote are durable before a message reveals them: every Send waits for them (StepOutput).
 //             2. a follower acknowledges only entries of one append, and only when they are durable.
 //             3. entries that equal the leader's are never truncated. This includes all up to `verified_`.
 //             4. a leader counts itself only for writes that Persisted has confirmed. By counting replicas it
 //                commits only entries of its own term (Raft paper, 5.4.2).
-//             5. `commit_` never falls.
+//             5. `commit_` never decreases.
 //             6. at most one Persist per step.
 // Raft paper: figure 2. Thesis: 3.10 (transfer), 4 (membership), 6.4 (reads), 10.2.1 (parallel writes). The definitions
 // are here, and in the files that README.md lists.
@@ -29,6 +29,7 @@
 #include "consensus/contract/message_fields.h"
 #include "consensus/contract/received_message.h"
 #include "consensus/leadership/leader_based_core.h"
+#include "consensus/quorum/quorum.h"
 #include "consensus/replicated_log/common_messages.h"
 #include "consensus/replicated_log/hard_state.h"
 #include "consensus/replicated_log/log_repair.h"
@@ -38,7 +39,6 @@
 #include "consensus/replicated_log/state.h"
 #include "consensus/replicated_log/step_context.h"
 #include "consensus/replicated_log/trace_points.h"
-#include "consensus/quorum/quorum.h"
 
 namespace quorate::consensus {
 
@@ -60,7 +60,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
 
   /// Continues from the recovered log.
   ReplicatedLogCore(const CoreConfig& config, PersistedState& state);
-  /// The first effects. The protocol calls it at the end of its constructor.
+  /// Emits the initial effects. The protocol calls it at the end of its constructor.
   void begin(const PersistedState& state);
 
   // ---- inputs
@@ -95,12 +95,12 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void send(NodeId to, const Message& message, WriteSeq after = {}) {
     output_.send(to, encode(message), std::nullopt, after);
   }
-  /// For one call of `quiescence_` or `repair_`.
+  /// Builds the context for one call into `quiescence_` or `repair_`.
   [[nodiscard]] StepContext context();
 
   // ---- election.h
   void campaign();
-  /// Becomes a pre-candidate, which asks for votes that change nothing durable.
+  /// Becomes a pre-candidate, which requests pre-votes. No durable state changes.
   void begin_pre_campaign();
   /// Becomes the candidate of `term`, and votes for itself.
   void begin_campaign(Term term, bool by_transfer);
@@ -135,7 +135,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void handle_append_entries(NodeId from, EntryId previous, LogIndex leader_commit, Entries entries);
   void reject_append(NodeId from, EntryId previous);
   [[nodiscard]] bool are_valid_entries(EntryId previous, Entries entries) const;
-  /// Writes the entries that are new. False: they contradict committed entries.
+  /// Writes the entries that are new. Returns false if they conflict with committed entries.
   [[nodiscard]] bool store(Entries entries);
   void truncate_from(LogIndex index);
   void adopt_configuration(const Entry& entry);
@@ -159,7 +159,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void advance_commit();
   /// Records whether a follower counts for majorities. True if it has just begun to count again.
   [[nodiscard]] bool update_counts_for_quorum(Progress& follower, bool uncounted);
-  /// Sends the commit indexes up to `due` in a message of their own: their delay has passed.
+  /// Sends the commit indexes up to `due` in a separate message, because their delay has expired.
   void send_notices(LogIndex due);
   void start_heartbeats();
   void on_heartbeat_timer();
@@ -219,7 +219,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   [[nodiscard]] bool injected_election_by_learners() const;
   [[nodiscard]] bool injected_forced_snapshot(EntryId id) const;
 
-  // ---- small questions
+  // ---- accessors
   [[nodiscard]] std::uint64_t round() const { return hard_.term.value(); }
   [[nodiscard]] quorum::Voters voters() const {
     return {membership().voters, membership().outgoing_voters, membership().weights};
@@ -237,32 +237,34 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   using Base::drop;
   using Base::drop_reads;
   using Base::emit;
-  using Base::reset_election_timer;
   using Base::find_follower;
   using Base::find_spare_followers;
   using Base::forwarded_;
-  using Base::most_up_to_date_voter;
+  using Base::handle_read_request;
+  using Base::handle_read_response;
   using Base::has_readers_;
   using Base::hash_shared;
-  using Base::on_leader_contact;
   using Base::heard_any_leader_;
   using Base::is_delay_visible;
   using Base::is_leader;
   using Base::is_voter;
-  using Base::leader_state_;
   using Base::leader_;
   using Base::leader_contact_;
+  using Base::leader_state_;
   using Base::links_;
   using Base::log_write_seq_;
   using Base::mark_reads_begun;
   using Base::membership;
   using Base::memberships_;
   using Base::min_match_;
+  using Base::most_up_to_date_voter;
   using Base::note_readers;
+  using Base::on_leader_contact;
   using Base::on_transfer_tick;
   using Base::output_;
   using Base::replicate_new;
   using Base::resend_reads;
+  using Base::reset_election_timer;
   using Base::role_;
   using Base::self;
   using Base::send_deferred;
@@ -271,13 +273,11 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   using Base::shorten_timeout_when_connected;
   using Base::suspects_leader;
   using Base::suspicion_;
-  using Base::handle_read_response;
-  using Base::handle_read_request;
   using Base::trace;
   using Base::trace_refused;
+  using Base::transfer_if_disk_stalls;
   using Base::trusts_leader;
   using Base::uncertain_tail_;
-  using Base::transfer_if_disk_stalls;
   using Base::write_commands;
 
   // ---- durable state; the latest writes may still be in flight (see output_ and log_write_seq_)
@@ -288,7 +288,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   /// Up to here the log equals that of the current term's leader; at least commit_. A follower commits only up to here,
   /// and truncates nothing up to here.
   LogIndex verified_;
-  std::uint64_t quick_campaigns_ = 0;  ///< how many more attempts CoreConfig::campaigns_at_once hastens
+  std::uint64_t quick_campaigns_ = 0;  ///< remaining fast attempts of CoreConfig::campaigns_at_once
   Quiescence quiescence_;
   LogRepair repair_;
   std::optional<Campaign> campaign_;
@@ -328,7 +328,7 @@ void ReplicatedLogCore<Types>::begin(const PersistedState& state) {
   QUORATE_ASSERT(commit_ <= log_.last_index(), "applied entries are in the log or discarded", commit_,
                  log_.last_index());
   verified_ = commit_;
-  quiescence_.set_quiesced(config_.may_quiesce);  // until enough voters are linked
+  quiescence_.set_quiesced(config_.may_quiesce);  // until enough voters are connected
   quick_campaigns_ = config_.campaigns_at_once ? heartbeats_per_election_timeout(config_) : 0;
 
   if (!may_campaign()) {
@@ -552,8 +552,8 @@ bool ReplicatedLogCore<Types>::admit(NodeId from, const One& message) {
   return false;
 }
 
-/// The leader of an old term must be told the new term, even if no node campaigns. Otherwise a node that has seen a
-/// higher term could never follow that leader again.
+/// The leader of an old term must be notified of the new term, even if no node campaigns. Otherwise a node that has
+/// seen a higher term could never follow that leader again.
 template <class Types>
 template <class One>
 void ReplicatedLogCore<Types>::notify_deposed_leader(NodeId from, const One& message) {

@@ -1,6 +1,6 @@
 #pragma once
-// The common messages and the small durable state as text, for scenarios. `term` is " in term 3", or " in epoch 3".
-// Pure functions.
+// The common messages and the hard state as text, for scenarios. `term` is " in term 3", or " in epoch 3". Pure
+// functions.
 
 #include <optional>
 #include <string>
@@ -29,7 +29,7 @@ namespace quorate::consensus {
 
 /// "term 2 vote n3", "term 0 vote none"
 [[nodiscard]] std::string describe_state(ByteView blob);
-/// The reverse of describe_state(). The part "vote ..." is optional.
+/// The inverse of describe_state(). The part "vote ..." is optional.
 [[nodiscard]] std::optional<Buffer> parse_state(std::string_view words);
 
 }  // namespace quorate::consensus

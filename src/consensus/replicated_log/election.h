@@ -1,12 +1,12 @@
 #pragma once
-// Part of core.h: every change of role, and how the votes of an election are counted. Each protocol defines its own
-// election messages. The election timers are in ../leadership/election_timeout.h.
+// Part of core.h: role changes and vote counting. Each protocol defines its own election messages. The election timers
+// are in ../leadership/election_timeout.h.
 
 #include "consensus/replicated_log/core.h"
 
 namespace quorate::consensus {
 
-/// The largest factor by which failed elections widen the election time-out.
+/// The largest factor by which failed elections widen the election timeout.
 inline constexpr std::uint64_t kMaxElectionBackOff = 4;
 
 // ---- roles ----------------------------------------------------------------------------------------------
@@ -43,9 +43,10 @@ void ReplicatedLogCore<Types>::adopt_term(Term term, NodeId leader, RoleCause ca
   trace(Point::higher_term_adopted, hard_.term.value(), term.value());
   hard_ = {term, NodeId()};
   write_state();
-  verified_ = commit_;  // the new leader has another log: only committed entries are known to be in it
+  verified_ = commit_;  // the new leader's log may differ: only committed entries are known to be in it
   repair_.on_new_term();
-  quiescence_.set_quiesced(config_.may_quiesce && !may_campaign());  // reset_election_timer() starts no timer for a learner
+  quiescence_.set_quiesced(config_.may_quiesce &&
+                           !may_campaign());  // reset_election_timer() starts no timer for a learner
   become_follower(leader, cause);
   reset_election_timer(LeaderContact::none);
 }
@@ -107,7 +108,7 @@ void ReplicatedLogCore<Types>::become_leader() {
   append_noop();
 }
 
-/// The other members of a new group may not exist yet, so the first attempts are repeated soon.
+/// The other members of a new group may not exist yet, so the first attempts are retried quickly.
 template <class Types>
 void ReplicatedLogCore<Types>::hasten_first_election(Duration delay) {
   if (quick_campaigns_ > 0 && !heard_any_leader_ && hard_.vote.is_none() && may_campaign() &&
@@ -117,8 +118,8 @@ void ReplicatedLogCore<Types>::hasten_first_election(Duration delay) {
   }
 }
 
-/// Each term that has committed nothing widens the time-out. So the elections of many groups become rarer when a node
-/// is too busy to finish them in time.
+/// Each term that has committed nothing widens the timeout. So the elections of many groups become rarer when a node is
+/// too busy to finish them in time.
 template <class Types>
 Duration::rep ReplicatedLogCore<Types>::election_back_off() const {
   if (!config_.may_quiesce) {
@@ -144,18 +145,18 @@ template <class Types>
 void ReplicatedLogCore<Types>::count_vote(NodeId from, bool granted, bool conditional) {
   campaign_->votes.record(from, granted);
   if (!granted || !conditional) {
-    campaign_->firm_votes.record(from, granted);
+    campaign_->unconditional_votes.record(from, granted);
   }
   check_campaign();
 }
 
 template <class Types>
 void ReplicatedLogCore<Types>::check_campaign() {
-  const bool has_unconditional_quorum = campaign_->firm_votes.outcome(voters()) == quorum::Outcome::won;
+  const bool has_unconditional_quorum = campaign_->unconditional_votes.outcome(voters()) == quorum::Outcome::won;
   const bool is_unanimous = campaign_->votes.is_unanimous(voters());
   if (has_unconditional_quorum || is_unanimous || injected_election_by_learners()) {
     if (!has_unconditional_quorum) {
-      // All voters have answered: no log is longer than this one, whatever the damaged disks have lost.
+      // All voters have responded: no log is longer than this one, whatever the damaged disks have lost.
       trace(Point::elected_unanimously, hard_.term.value());
     }
     if (role_ == Role::pre_candidate) {
@@ -175,9 +176,9 @@ void ReplicatedLogCore<Types>::check_campaign() {
   }
 }
 
-/// Every reachable voter has answered and there is no majority: another node campaigned at the same time. A retry after
-/// a short delay is enough. Without pre-vote a retry could depose a leader, so then the candidate waits for the whole
-/// time-out.
+/// Every reachable voter has responded and there is no majority: another node campaigned at the same time. A retry
+/// after a short delay is enough. Without pre-vote a retry could depose a leader, so then the candidate waits for the
+/// whole timeout.
 template <class Types>
 void ReplicatedLogCore<Types>::retry_split_vote() {
   if (!config_.pre_vote || !campaign_->own_vote.is_none()) {
@@ -189,8 +190,8 @@ void ReplicatedLogCore<Types>::retry_split_vote() {
       return;
     }
   }
-  const bool somebody_responded = campaign_->votes.entries().size() > 1;
-  if (somebody_responded) {
+  const bool has_response = campaign_->votes.entries().size() > 1;
+  if (has_response) {
     trace(Point::split_vote_retried, hard_.term.value());
     output_.set_timer(TimerKind::election, config_.heartbeat_interval / 2, 2 * config_.heartbeat_interval);
   }

@@ -1,5 +1,5 @@
 #pragma once
-// Part of core.h: how a follower accepts its leader, answers heartbeats, and learns the commit index.
+// Part of core.h: how a follower accepts its leader, responds to heartbeats, and learns the commit index.
 
 #include "consensus/replicated_log/core.h"
 
@@ -68,14 +68,14 @@ void ReplicatedLogCore<Types>::on(NodeId from, const Quiesce& message) {
     trace(Point::quiesce_refused, from.value(), verified_.value());
     respond_to_heartbeat(from, 0, true);
   } else if (!forwarded_.is_empty()) {
-    request_read_index(forwarded_.last_number());  // the request or its answer may be lost
+    request_read_index(forwarded_.last_number());  // the request or its response may be lost
   } else if (config_.may_quiesce && links_.is_up(from)) {
     quiescence_.quiesce_follower(context());
   }
 }
 
-/// An uncertain tail may have lost entries that this node had acknowledged. It is settled when the whole log equals the
-/// leader's and no committed entry can be missing. For that, this log must reach the leader's commit index, and the
+/// An uncertain tail may have lost entries that this node had acknowledged. It is resolved when the whole log equals
+/// the leader's and no committed entry can be missing. For that, this log must reach the leader's commit index, and the
 /// entry there must be of the leader's term. That index then covers all earlier commits (paper 5.4.3).
 template <class Types>
 void ReplicatedLogCore<Types>::settle_tail(LogIndex leader_commit) {

@@ -20,7 +20,7 @@ struct HardState {
 };
 
 [[nodiscard]] Buffer encode(const HardState& state);
-/// Returns nullopt if the bytes are invalid, or have a critical field that this program does not know. Such a field is
+/// Returns nullopt if the bytes are invalid, or have a critical field that this version does not know. Such a field is
 /// stored in `unknown`. Empty bytes give the state of a new replica.
 [[nodiscard]] std::optional<HardState> decode_hard_state(ByteView bytes, codec::UnknownField* unknown = nullptr);
 

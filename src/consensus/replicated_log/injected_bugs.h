@@ -1,6 +1,6 @@
 #pragma once
-// Part of core.h: the injected bugs (base/injected_bug.h) that would hide the rule in which they stand. Without an
-// active bug, these functions change nothing.
+// Part of core.h: the injected bugs (base/injected_bug.h) that would obscure the rule if they were written inline.
+// Without an active bug, these functions change nothing.
 
 #include "consensus/replicated_log/core.h"
 
@@ -14,13 +14,13 @@ auto ReplicatedLogCore<Types>::injected_append_bugs(EntryId previous) const -> A
   const bool loses_entries =                                                                           // ZOOKEEPER-4785
       QUORATE_INJECTED_BUG(entries_before_first_commit_lost) && has_own_of_term && !has_committed_in_term();
   const bool acks_history = QUORATE_INJECTED_BUG(adopted_history_acked_early) && !has_own_of_term;  // ZOOKEEPER-4646
-  const bool commits_history = QUORATE_INJECTED_BUG(adopted_history_applied) && !has_own_of_term;  // ZOOKEEPER-3911
+  const bool commits_history = QUORATE_INJECTED_BUG(adopted_history_applied) && !has_own_of_term;   // ZOOKEEPER-3911
   return {.acks_unwritten = acks_gap || loses_entries,
           .acks_unsynced = acks_history || QUORATE_INJECTED_BUG(ack_before_sync),
           .commits_all = commits_history};
 }
 
-/// ZOOKEEPER-2845: conflicting entries count as `known`, so the old ones stay.
+/// ZOOKEEPER-2845: conflicting entries count as `known`, so the old ones are kept.
 template <class Types>
 void ReplicatedLogCore<Types>::inject_kept_conflicts(Entries entries, std::size_t& known) const {
   while (QUORATE_INJECTED_BUG(uncommitted_tail_kept) && known < entries.size() &&

@@ -7,8 +7,8 @@ namespace quorate::consensus {
 
 LogRepair::LogRepair(const Loss& loss) : loss_(QUORATE_INJECTED_BUG(damaged_replica_counts) ? Loss() : loss) {}
 
-/// Sends a read request only to learn the receiver's term, and repeats it. Responses to an earlier incarnation are
-/// ignored (L-03).
+/// Sends a read request only to learn the receiver's term, and retries on a timer. Responses to an earlier incarnation
+/// are ignored (L-03).
 void LogRepair::request_terms(const StepContext& replica) const {
   if (may_vote()) {
     return;

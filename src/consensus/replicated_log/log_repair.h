@@ -2,18 +2,19 @@
 // Decides what a replica may do after it has lost durable data, and when it is repaired.
 //
 // The replica never claims entries that it does not have, and it does not campaign. If it lost only the log's end and
-// knows where the log ended (Loss::tail), it still votes, for logs that reach that far. If it may have lost promises
-// (Loss::promises), it grants no vote and counts for no majority, because each answer could contradict a lost promise.
-// So a majority without this replica decides whether a lost entry was committed.
+// knows where the log ended (Loss::tail), it still votes, but only for logs that reach that far. If it may have lost
+// promises (Loss::promises), it grants no vote and counts for no majority, because each response could contradict a
+// lost promise. So a majority without this replica decides whether a lost entry was committed.
 //
 // The replica is repaired when it has all entries up to its leader's commit index, including one of the leader's term.
 //  - Such a leader has all commits of earlier terms (paper 5.4.3).
 //  - The leader also knows the commits of its own term that counted this replica's earlier acknowledgements. It forgets
-//    those acknowledgements when it hears of the new incarnation.
+//    those acknowledgements when it learns of the new incarnation.
 //
 // With CoreConfig::may_quiesce a replica may also lose its log without a new incarnation: it was removed from its node,
 // and is added again (Loss::tail). The leader may then still count the former replica's acknowledgements. So the
-// replica reports its loss in its answers. And in the term of its former last entry, it is repaired only at that entry.
+// replica reports its loss in its responses. While the term is still that of its former last entry, it is repaired only
+// when it has that entry again.
 //
 // After lost promises one more thing must be certain: no candidate of a later term still holds a vote of the earlier
 // incarnation. Only that candidate knows, so the replica asks every other voter for its term. Scenarios C-01, C-02,
@@ -41,7 +42,7 @@ class LogRepair {
   [[nodiscard]] bool may_vote() const {
     return loss_.kind != Loss::Kind::promises || QUORATE_INJECTED_BUG(damaged_replica_counts);
   }
-  /// The field `loss` of the replica's responses.
+  /// The value of the field `loss` in the replica's responses.
   [[nodiscard]] std::uint64_t loss_to_report(const CoreConfig& config) const {
     return config.may_quiesce ? static_cast<std::uint64_t>(loss_.kind) : 0;
   }
@@ -61,12 +62,12 @@ class LogRepair {
   void hash_into(Hasher& hasher) const;
 
  private:
-  /// The other voters that have not told their term yet, sorted.
+  /// The other voters that have not reported their term yet, sorted.
   [[nodiscard]] std::vector<NodeId> voters_to_query(const StepContext& replica) const;
 
   Loss loss_;
-  LogIndex leader_commit_;          ///< the highest commit index that the leader of this term has sent
-  std::vector<NodeId> terms_reported_;  ///< the nodes that have told their term in this incarnation, sorted
+  LogIndex leader_commit_;              ///< the highest commit index that the leader of this term has sent
+  std::vector<NodeId> terms_reported_;  ///< the nodes that have reported their term in this incarnation, sorted
 };
 
 }  // namespace quorate::consensus

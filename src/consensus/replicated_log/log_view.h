@@ -1,7 +1,8 @@
 #pragma once
 // The term of each index in a core's log, without payloads.
 //
-// Invariants: 1. no gaps from discarded() to last(); terms never fall. 2. memory is one run per term.
+// Invariants: 1. no gaps from discarded() to last(); terms never decrease.
+//             2. only one run per term is stored.
 // Owned by the core. The log contains every entry that was written, durable or not.
 
 #include <cstdint>
@@ -22,7 +23,7 @@ class LogView {
   [[nodiscard]] LogIndex last_index() const { return last_; }
   [[nodiscard]] EntryId last() const { return {last_, runs_.empty() ? discarded_.term : runs_.back().term}; }
 
-  /// The term at `index`; nothing above last() or below discarded(). LogIndex 0 has term 0.
+  /// The term at `index`; nullopt above last() or below discarded(). LogIndex 0 has term 0.
   [[nodiscard]] std::optional<Term> term_at(LogIndex index) const;
   [[nodiscard]] bool has(EntryId id) const { return term_at(id.index) == id.term; }
 
@@ -50,7 +51,7 @@ class LogView {
 
   EntryId discarded_;
   LogIndex last_;
-  std::vector<Run> runs_;  ///< rising indexes and terms; the first begins directly after discarded_
+  std::vector<Run> runs_;  ///< ascending indexes and terms; the first begins directly after discarded_
 };
 
 }  // namespace quorate::consensus

@@ -1,6 +1,6 @@
 #pragma once
 // Part of core.h: membership changes (thesis 4). A change of several voters, or any with `always_joint`, goes through
-// the joint state, which the leader ends by itself. A change is in force as soon as it is in the log (I-21).
+// the joint state, which the leader leaves automatically. A change is in effect as soon as it is in the log (I-21).
 
 #include "consensus/leadership/membership_rules.h"
 #include "consensus/replicated_log/core.h"
@@ -34,9 +34,9 @@ ReconfigureRefusal ReplicatedLogCore<Types>::why_not_reconfigure(const Membershi
   if (!is_valid_target(target) || !keeps_weights(membership(), target)) {
     return ReconfigureRefusal::invalid_target;
   }
-  // A leader of an earlier term may have appended another change that this leader does not know. Two different changes
-  // of the same membership can have majorities without a common node (M-01). This is ruled out once the leader has
-  // committed an entry of its own term.
+  // A leader of an earlier term may have appended another change that this leader does not know about. Two different
+  // changes of the same membership can have majorities without a common node (M-01). This is ruled out once the leader
+  // has committed an entry of its own term.
   if (log_.term_at(commit_) != hard_.term && !QUORATE_INJECTED_BUG(membership_before_own_term)) {
     return ReconfigureRefusal::no_own_entry_committed;
   }
@@ -97,7 +97,7 @@ void ReplicatedLogCore<Types>::add_new_followers() {
   for (const NodeId node : membership().all_nodes()) {
     if (node != config_.self && find_follower(node) == nullptr) {
       const auto at = std::ranges::lower_bound(followers, node, {}, &Progress::node);
-      // Start at this entry; the first answer tells where the member's log ends.
+      // Start at this entry; the first response shows where the member's log ends.
       followers.insert(at, Progress(node, log_.last_index()));
     }
   }
@@ -127,7 +127,7 @@ void ReplicatedLogCore<Types>::advance_membership_change() {
     return;
   }
   if (log_.term_at(commit_) != hard_.term) {
-    return;  // an earlier leader appended the change: wait until this leader has committed an entry of its own
+    return;  // an earlier leader appended the change: wait until this leader has committed an entry in its term
   }
   leader_state_->settled_membership = memberships_.latest().id.index;
   forget_removed_members();
@@ -142,8 +142,8 @@ void ReplicatedLogCore<Types>::advance_membership_change() {
   }
 }
 
-/// Tells removed members that their removal is committed. If the message is lost, pre-vote keeps them from disturbing
-/// the group.
+/// Notifies removed members that their removal is committed. If the message is lost, pre-vote keeps them from
+/// disturbing the group.
 template <class Types>
 void ReplicatedLogCore<Types>::forget_removed_members() {
   std::erase_if(leader_state_->followers, [this](const Progress& follower) {

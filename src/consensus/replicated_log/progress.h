@@ -1,15 +1,16 @@
 #pragma once
-// A leader's knowledge about one follower, and how much it may send. The leader probes until it finds where the logs
-// agree. Then it sends a window of appends without waiting for answers.
+// The replication progress and flow control of one follower, as seen by the leader. The leader probes until it finds
+// where the logs agree. Then it sends a window of appends without waiting for responses.
 //
-//                accepted                                    rejected, before the own log begins
+//                accepted                                    rejected before the log's start
 //     probe ------------------> replicate          probe ------------------------------------------> snapshot
 //           <------------------                          <------------------------------------------
-//       rejected, stalled, link up                  delivered or not; accepted after the log's begin
+//       rejected, stalled, link up                  delivered or not; accepted after the log's start
 //
-// Invariants: 1. match < next (I-15). 2. match never falls until the follower restarts or loses its log.
-//             3. in flight are at most window_messages appends and window_entries entries, but always at least one
-//             append.
+// Invariants: 1. match < next (I-15).
+//             2. match never decreases until the follower restarts or loses its log.
+//             3. at most window_messages appends and window_entries entries are in flight, but one append is always
+//                allowed.
 // A value inside a leader's state.
 
 #include <cstddef>
@@ -30,8 +31,8 @@ class Progress {
  public:
   enum class Mode : std::uint8_t {
     probe,      ///< one append at a time, to find the index where the logs agree
-    replicate,  ///< appends are sent without waiting for answers; `next` runs ahead
-    snapshot,   ///< the follower needs discarded entries: no appends until the snapshot has ended
+    replicate,  ///< appends are sent without waiting for responses; `next` runs ahead
+    snapshot,   ///< the follower needs discarded entries: no appends until the snapshot transfer has ended
   };
 
   Progress(NodeId node, LogIndex next) : node_(node), next_(next) {}
@@ -55,7 +56,7 @@ class Progress {
   void on_sent(LogIndex last);
   /// Records that the follower has everything up to `match`. False if that was already known.
   bool on_accepted(LogIndex match);
-  /// True if a rejection of `rejected` is new information; false if it is late.
+  /// True if a rejection of `rejected` is new information; false if it is stale.
   [[nodiscard]] bool is_current(LogIndex rejected) const;
   /// True if the `hint` of a rejection shows that the follower has lost entries that it had acknowledged.
   [[nodiscard]] bool has_lost_log(LogIndex hint) const { return mode_ != Mode::snapshot && hint < match_; }
@@ -64,25 +65,25 @@ class Progress {
   /// A snapshot is being sent.
   void await_snapshot();
   /// The entries from `first` on were not sent, and must be sent again. If the message was only shortened, that may
-  /// happen at once. If nothing of it was sent (queue full, link down), the leader waits until the follower answers
-  /// something.
+  /// happen at once. If nothing of it was sent (queue full, link down), the leader waits for any response from the
+  /// follower.
   void on_send_dropped(LogIndex first);
-  /// The link is new: whatever was in flight may be lost.
+  /// The link was re-established, so appends in flight may be lost.
   void on_reconnected() { probe_from(first_unconfirmed()); }
   /// The follower lost its volatile state: it must confirm its log again.
   void on_restarted();
-  /// The follower answered something, so an unanswered probe may be repeated.
+  /// The follower has responded, so an outstanding probe may be repeated.
   void resume() { paused_ = false; }
 
-  /// Called with every regular heartbeat, to detect appends in flight that are no longer answered.
+  /// Called with every regular heartbeat, to detect appends in flight that have stalled.
   void on_heartbeat_tick();
   /// Returns true, once, after two heartbeats in which the appends in flight made no progress.
   [[nodiscard]] bool take_stalled();
 
   bool counts = true;                    ///< false: the follower has lost promises and counts for no majority
-  bool has_loss = false;                 ///< the follower's last answer reported a Loss
-  LogIndex quiesced_at;                     ///< the index in the last Quiesce; none: the follower has been woken since
-  std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower answered
+  bool has_loss = false;                 ///< the follower's last response reported a Loss
+  LogIndex quiesced_at;                  ///< the index in the last Quiesce; none: the follower has been woken since
+  std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower acknowledged
   LogIndex commit_sent;                  ///< the last commit index that was sent to the follower
   LogIndex awaited;                      ///< the last index for which a client of the follower waits
   bool has_readers = false;              ///< its clients read or watch (leadership/local_readers.h)
@@ -106,8 +107,8 @@ class Progress {
     LogIndex first;
     LogIndex last;
   };
-  Fifo<Range> in_flight_;  ///< one range per append in mode replicate, rising
-  bool paused_ = false;    ///< a probe was sent, or a send dropped: wait for an answer
+  Fifo<Range> in_flight_;  ///< one range per append in mode replicate, ascending
+  bool paused_ = false;    ///< a probe was sent, or a send dropped: wait for a response
   bool stalled_ = false;
   LogIndex match_at_tick_;
   bool in_flight_at_tick_ = false;

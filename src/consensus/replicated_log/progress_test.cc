@@ -7,7 +7,7 @@ namespace {
 
 constexpr Window kWindow{.messages = 2, .entries = 5};
 
-/// A follower that has answered its first probe: everything up to 3.
+/// A follower that has accepted its first probe, with match index 3.
 Progress replicating() {
   Progress progress(NodeId(2), LogIndex(4));
   progress.on_sent(LogIndex(4));

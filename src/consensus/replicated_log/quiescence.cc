@@ -9,11 +9,11 @@
 namespace quorate::consensus {
 namespace {
 
-/// A replica that another member has woken trusts its linked leader for so many election timeouts. That member has
-/// usually just restarted, and the leader's node may have thousands of groups to answer for.
+/// A replica that another member has woken trusts its connected leader for this many election timeouts. That member has
+/// usually just restarted, and the leader's node may have to respond for thousands of groups.
 constexpr Duration::rep kTimeoutsOfTrust = 3;
 
-/// Null if the replica does not lead, or `node` is not its follower.
+/// Null if the replica is not the leader, or `node` is not its follower.
 Progress* progress_of(const StepContext& replica, NodeId node) {
   if (replica.leader_state == nullptr) {
     return nullptr;
@@ -27,8 +27,8 @@ bool is_caught_up(const StepContext& replica, const Progress& follower) {
          follower.match() == replica.log.last_index() && !follower.is_in_repair();
 }
 
-/// True if the follower is linked, and cannot quiesce yet. A follower without a link is not awaited: its PeerUp comes
-/// first. So a group quiesces while a member is down.
+/// True if the follower is connected, and cannot quiesce yet. The leader does not wait for a disconnected follower,
+/// because PeerUp will announce its return. So a group can quiesce while a member is down.
 bool is_awaited(const StepContext& replica, const Progress& follower) {
   return replica.links.is_up(follower.node()) && !is_caught_up(replica, follower) &&
          !QUORATE_INJECTED_BUG(quiesces_without_member);
@@ -41,8 +41,9 @@ bool awaits_follower(const StepContext& replica) {
 
 /// Sends Quiesce to the followers that have the whole log and are awake.
 void quiesce_followers(const StepContext& replica) {
-  const LogIndex before = std::exchange(replica.min_match, std::max(replica.min_match, replica.leader_state->lowest_match()));
-  // When the last member has caught up, the quiesced ones must learn it. Then they can discard their logs.
+  const LogIndex before =
+      std::exchange(replica.min_match, std::max(replica.min_match, replica.leader_state->lowest_match()));
+  // When the last member has caught up, the quiesced followers must be notified, so that they can discard their logs.
   const bool all_have_all = replica.min_match == replica.commit && before < replica.min_match;
   for (Progress& follower : replica.leader_state->followers) {
     if (is_caught_up(replica, follower) && (follower.quiesced_at != replica.commit || all_have_all)) {
@@ -63,7 +64,7 @@ void Quiescence::begin_step(const StepContext& replica, const Input& input) {
     return;
   }
   if (std::holds_alternative<Read>(input)) {
-    wake(replica, 1);  // the forwarded read tells the leader
+    wake(replica, 1);  // the forwarded read notifies the leader
   } else if (std::holds_alternative<Propose>(input) || std::holds_alternative<Reconfigure>(input) ||
              std::holds_alternative<TransferLeadership>(input)) {
     wake_and_query_leader(replica, 1);
@@ -137,7 +138,7 @@ void Quiescence::on_idle_heartbeat_timer(const StepContext& replica, const Heart
   set_pause(replica, awaits_follower(replica) ? std::clamp<std::uint64_t>(2 * pause_, 1, longest) : 0);
 }
 
-/// An awaited follower that answers has an election timer. Its heartbeats must come in time.
+/// An awaited follower that responds has a running election timer, so it must get heartbeats before that timer expires.
 void Quiescence::after_message(const StepContext& replica, NodeId from) {
   const std::uint64_t in_time = std::max<std::uint64_t>(heartbeats_per_election_timeout(replica.config) / 2, 1);
   const Progress* follower = pause_ > in_time ? progress_of(replica, from) : nullptr;
@@ -206,7 +207,7 @@ void Quiescence::wake_and_query_leader(const StepContext& replica, Duration::rep
   }
 }
 
-// ---- signs of a lost leader -----------------------------------------------------------------------------
+// ---- leader failure detection---------------------------------------------------------------------------
 
 bool Quiescence::on_peer_without_leader(const StepContext& replica, NodeId node) {
   if (replica.leader_state != nullptr) {
@@ -226,8 +227,8 @@ bool Quiescence::on_peer_without_leader(const StepContext& replica, NodeId node)
   return false;
 }
 
-/// A leader that has restarted leads no more. Otherwise it gets a timeout to answer, so a link that is back soon causes
-/// no election.
+/// A node that has restarted is no longer the leader. Otherwise the leader gets one election timeout to respond, so a
+/// brief link failure causes no election.
 bool Quiescence::on_peer_up(const StepContext& replica, NodeId node, bool has_restarted) {
   if (node != replica.leader) {
     return false;

@@ -2,17 +2,17 @@
 // Decides when a replica of an idle group stops its timers, and what wakes it (CoreConfig::may_quiesce;
 // docs/internals/decisions/heartbeats-per-group.md).
 //
-// A leader is idle when its whole log is committed, a quorum of linked voters has it, and no request waits. It then
-// sends Quiesce to each follower that has the whole log, and stops its heartbeats. Quiesce needs no response: a follower that
-// misses it times out and asks.
+// A leader is idle when its whole log is committed, a quorum of connected voters has it, and no request waits. It then
+// sends Quiesce to each follower that has the whole log, and stops its heartbeats. Quiesce needs no response: a
+// follower that misses it times out and starts a pre-vote.
 //
-// Any other replica stops its election timer in two cases. After Quiesce it trusts its leader as long as their link is up.
-// Without a leader it waits until enough voters are linked for an election.
+// Any other replica stops its election timer in two cases. After Quiesce it trusts its leader as long as their link is
+// up. Without a leader it waits until enough voters are connected for an election.
 //
 // Invariants:
 // 1. Between steps a quiesced leader is idle.
-// 2. A linked follower that is behind gets heartbeats, at growing intervals. They wake no other follower.
-// 3. A replica that wakes has an election timer. So a lost message only delays.
+// 2. A connected follower that is behind gets heartbeats, at growing intervals. They wake no other follower.
+// 3. A replica that wakes has an election timer. So a lost message causes only a delay.
 // 4. Every request wakes a replica, and so does every sign that another member has no leader.
 // 5. A replica starts no timer before its first PeerUp. So the runtime paces the groups of a starting node.
 // 6. Safety does not depend on quiescence: commits and reads need the responses of a quorum, as always.
@@ -40,8 +40,8 @@ class Quiescence {
 
   /// Wakes a follower if the input is a request.
   void begin_step(const StepContext& replica, const Input& input);
-  /// Any input that ends the idleness wakes a leader here. Returns true in that case: the core must restart its
-  /// heartbeats.
+  /// Wakes a quiesced leader that is no longer idle after this step. Returns true in that case: the core must restart
+  /// its heartbeats.
   [[nodiscard]] bool end_step(const StepContext& replica);
 
   // ---- the leader
@@ -49,14 +49,14 @@ class Quiescence {
   [[nodiscard]] bool is_idle(const StepContext& replica) const;
   /// True if the leader is quiesced, and the follower needs no heartbeats.
   [[nodiscard]] bool is_quiesced_with(const StepContext& replica, const Progress& follower) const;
-  /// Called when a commit index is due in a message of its own. Quiesce carries it instead if the leader is idle, so a
+  /// Called when a commit index is due in a separate message. Quiesce carries it instead if the leader is idle, so a
   /// single write costs no additional message.
   void on_notice_timer(const StepContext& replica);
-  /// The heartbeat timer of an idle leader. The leader does not check its quorum: the links do that.
+  /// Handles the heartbeat timer of an idle leader. It skips check-quorum, and relies on the link state instead.
   void on_idle_heartbeat_timer(const StepContext& replica, const Heartbeat& heartbeat);
   /// Called after each message that the core has handled.
   void after_message(const StepContext& replica, NodeId from);
-  /// The election timer of `node` runs, so it needs another Quiesce.
+  /// Records that the election timer of `node` is running, so it needs another Quiesce.
   static void note_awake(const StepContext& replica, NodeId node);
 
   // ---- other roles
@@ -65,8 +65,9 @@ class Quiescence {
   /// Called after the election timer has left the replica without a leader.
   void on_no_leader(const StepContext& replica);
 
-  // ---- signs of a lost leader. True: `node` is the leader and is no longer trusted, so the core hastens an election.
-  /// `node` has sent Wake, or has asked for a vote. So it is awake, and it does not lead.
+  // ---- leader failure detection. True: `node` is the leader and is no longer trusted, so the core hastens an
+  // election.
+  /// `node` has sent Wake, or has asked for a vote. So it is awake, and it is not the leader.
   [[nodiscard]] bool on_peer_without_leader(const StepContext& replica, NodeId node);
   [[nodiscard]] bool on_peer_up(const StepContext& replica, NodeId node, bool has_restarted);
   [[nodiscard]] bool on_peer_down(const StepContext& replica, NodeId node);

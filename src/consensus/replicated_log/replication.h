@@ -1,5 +1,6 @@
 #pragma once
-// Part of core.h: the leader's log: its own entries, commits, heartbeats. append_entries.h sends the entries.
+// Part of core.h: how the leader appends to its log, advances the commit index, and sends heartbeats. append_entries.h
+// sends the entries.
 
 #include "consensus/replicated_log/core.h"
 
@@ -99,7 +100,7 @@ bool ReplicatedLogCore<Types>::update_counts_for_quorum(Progress& follower, bool
   return true;
 }
 
-/// A follower answers its own clients only after it has applied the entry. So if such a client waits and no append
+/// A follower responds to its clients only after it has applied the entry. So if such a client waits and no append
 /// carries the commit index, the leader sends the index at once. It does the same for readers. Otherwise the leader
 /// waits for `commit_notice_delay`, because another message may carry it. Indexes up to `due` have waited long enough.
 template <class Types>
@@ -208,7 +209,7 @@ void ReplicatedLogCore<Types>::on(NodeId from, const HeartbeatResponse& message)
   // A follower that restarted unnoticed does not know how far its log equals the leader's, and commits nothing.
   must_probe |= !follower->has_in_flight() && message.verified < follower->match();
   if (message.verified < follower->match() && quiescence_.is_quiesced_with(context(), *follower)) {
-    follower->on_reconnected();  // it has refused Quiesce, and gets no other before it has confirmed its log
+    follower->on_reconnected();  // it rejected Quiesce, and must confirm its log before it gets another
   }
   replicate_to(*follower, must_probe);
 }

@@ -2,8 +2,8 @@
 // The table of a replica's role changes and their causes. A replica starts as a follower, or as a learner if it has no
 // vote.
 //
-// Invariants: 1. a core makes only the changes in this table (asserted in change_role()). 2. tests have seen
-//                every row happen, and no other change (raft/roles_test.cc,
+// Invariants: 1. a core makes only the changes in this table (asserted in change_role()).
+//             2. tests observe every row, and no other change (raft/roles_test.cc,
 //                src/consensus/protocols/raft_roles_seen_test.cc).
 // The diagram in ../raft/README.md is drawn from this table.
 

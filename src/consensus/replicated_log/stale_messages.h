@@ -1,5 +1,5 @@
 #pragma once
-// Which messages can no longer have an effect on a replica, for the explorer (Protocol::ignores).
+// Identifies the messages that can no longer have an effect on a replica, for the model checker (Protocol::ignores).
 
 #include "base/injected_bug.h"
 #include "consensus/contract/core.h"
@@ -7,8 +7,8 @@
 
 namespace quorate::consensus {
 
-/// True for answers of an old term, and for answers in a term that this replica can never lead. Requests of an old term
-/// are answered, so they do have an effect. `Vote` is the type of the answer to a candidate.
+/// True for responses of an old term, and for responses in a term that this replica can never lead. Requests of an old
+/// term get a response, so they do have an effect. `Vote` is the type of the response to a candidate.
 template <class Vote, class One>
 [[nodiscard]] bool is_stale(const CoreStatus& replica, const One& message) {
   constexpr bool is_vote = is_one_of<One, Vote>;

@@ -11,16 +11,16 @@
 #include "base/fifo.h"
 #include "base/ids.h"
 #include "consensus/leadership/leader_state.h"
-#include "consensus/replicated_log/progress.h"
 #include "consensus/quorum/tally.h"
+#include "consensus/replicated_log/progress.h"
 
 namespace quorate::consensus {
 
 /// An election in which this node is the pre-candidate or candidate (election.h).
 struct Campaign {
-  quorum::Tally votes;       ///< all answers
-  quorum::Tally firm_votes;  ///< all answers except conditional grants
-  WriteSeq own_vote;         ///< this node's own vote counts once this write is durable
+  quorum::Tally votes;                ///< all votes
+  quorum::Tally unconditional_votes;  ///< all votes except conditional grants
+  WriteSeq own_vote;                  ///< this node's own vote counts once this write is durable
   bool by_transfer = false;
 };
 
@@ -33,7 +33,7 @@ struct OwnWrite {
 /// The state that only a leader has (replication.h, reads.h, quiescence.h).
 struct Leadership : LeaderState {
   std::vector<Progress> followers;  ///< sorted by node, without self
-  LogIndex own_match;               ///< the leader's own log is durable up to here: it counts itself only so far
+  LogIndex own_match;               ///< the leader's own match index: its log is durable up to here
   Fifo<OwnWrite> own_writes;
   LogIndex settled_membership;  ///< the last membership whose commit was handled
 

@@ -1,7 +1,7 @@
 #pragma once
-// Part of core.h: hashes a replica's state for the explorer, so that replicas that behave alike have equal hashes.
-// Times and pointers are left out. Writes, rounds, read numbers and request ids are counted from the oldest one still
-// in use.
+// Part of core.h: hashes a replica's state for the model checker, so that replicas that behave alike have equal hashes.
+// Times and pointers are omitted. Writes, rounds, read numbers and request ids are counted from the oldest one still in
+// use.
 
 #include "consensus/replicated_log/core.h"
 
@@ -30,7 +30,7 @@ void ReplicatedLogCore<Types>::hash_into(Hasher& hasher) const {
   repair_.hash_into(hasher);
   if (campaign_) {
     campaign_->votes.hash_into(hasher);
-    campaign_->firm_votes.hash_into(hasher);
+    campaign_->unconditional_votes.hash_into(hasher);
     const WriteSeq own_vote = campaign_->own_vote;
     hasher.add(own_vote > output_.durable() ? own_vote.value() - output_.durable().value() : 0);
   }

@@ -1,8 +1,8 @@
 #pragma once
-// The view that Quiescence and LogRepair have of their replica, and their way to emit effects. They cannot change the
-// term, the vote, the log, the commit index or the role.
+// The interface through which Quiescence and LogRepair read their replica's state and emit effects. They cannot change
+// the term, the vote, the log, the commit index or the role.
 //
-// The core makes a context for each call. Nobody stores one, because the model checker copies cores.
+// The core makes a context for each call. It must not be stored, because the model checker copies cores.
 
 #include <cstdint>
 #include <string_view>
@@ -12,11 +12,11 @@
 #include "consensus/contract/core.h"
 #include "consensus/contract/step_output.h"
 #include "consensus/leadership/leader_based_core.h"
+#include "consensus/quorum/quorum.h"
 #include "consensus/replicated_log/common_messages.h"
 #include "consensus/replicated_log/log_view.h"
 #include "consensus/replicated_log/state.h"
 #include "consensus/replicated_log/trace_points.h"
-#include "consensus/quorum/quorum.h"
 
 namespace quorate::consensus {
 
@@ -62,7 +62,7 @@ struct StepContext {
     output.trace(name_of_point(point), a, b);
   }
 
-  /// True if this replica is a member, and enough voters are linked to elect a leader.
+  /// True if this replica is a member, and enough voters are connected to elect a leader.
   [[nodiscard]] bool can_find_leader() const {
     return (may_campaign || memberships.current().contains(config.self)) &&
            quorum::has_quorum(voters, [this](NodeId node) { return node == config.self || links.is_up(node); });

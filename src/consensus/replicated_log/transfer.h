@@ -9,7 +9,7 @@ template <class Types>
 void ReplicatedLogCore<Types>::handle(const TransferLeadership& input) {
   const NodeId to = leader_state_ && input.to.is_none() ? most_up_to_date_voter() : input.to;
   if (!leader_state_ || find_follower(to) == nullptr || !membership().is_voter(to)) {
-    return;  // this node does not lead, or no other node can
+    return;  // this node is not the leader, or there is no valid target
   }
   begin_transfer(to);
 }
@@ -29,7 +29,7 @@ void ReplicatedLogCore<Types>::step_down_if_removed() {
   }
 }
 
-/// The leader takes no proposals during a transfer, so the target certainly catches up.
+/// The leader accepts no proposals during a transfer, so the target can catch up.
 template <class Types>
 void ReplicatedLogCore<Types>::try_transfer() {
   if (!leader_state_->transfer || leader_state_->transfer->notified) {

@@ -2,8 +2,8 @@
 // One replica of one ZAB group (Junqueira, Reed, Serafini: "Zab: High-performance broadcast for primary-backup
 // systems").
 //
-// Replication of the history and the invariants are in ../replicated_log/core.h. This class adds how a leader is found:
-// phase 0 (election.cc) and phase 1 (discovery.cc). ReplicatedLogCore's term is the accepted epoch; its vote is the node to
+// Replication of the history and the invariants are in ../replicated_log/core.h. This class adds leader election: phase
+// 0 (election.cc) and phase 1 (discovery.cc). ReplicatedLogCore's term is the accepted epoch; its vote is the node to
 // which that epoch was promised. Each epoch begins with a no-op, the paper's NEWLEADER, so the current epoch is that of
 // the last transaction. Therefore no crash can make the current epoch and the history disagree (Z-02, Z-05).
 // Runs on its group's loop.
@@ -30,7 +30,7 @@ struct Types {
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, Notification, NotificationResponse, NewEpoch>;
   template <class One>
   static constexpr bool kIsVoteRequest = consensus::is_one_of<One, Notification, NewEpoch>;
-  /// Answers to a prospective leader. The prospective leader itself decides whether they are stale.
+  /// Responses to a prospective leader. Their handler decides whether they are stale.
   template <class One>
   static constexpr bool kIsVoteResponse = consensus::is_one_of<One, AckEpoch>;
   template <class One>
@@ -65,7 +65,7 @@ class ZabCore final : public consensus::ReplicatedLogCore<Types> {
   [[nodiscard]] LogIndex first_to_send(NodeId node) const;
   [[nodiscard]] Message append_after(EntryId previous) const;
 
-  bool looks_again_ = false;             ///< phase 0: a whole time-out has passed with too few answers
+  bool looks_again_ = false;             ///< phase 0: a whole timeout has passed with too few responses
   Term highest_epoch_;                   ///< phase 0: the highest accepted epoch that another node has reported
   std::map<NodeId, EntryId> histories_;  ///< phase 1: the last entry of each node that promised the new epoch
 };

@@ -15,7 +15,7 @@ TEST(zab_histories, are_ordered_by_epoch_and_then_by_index) {
   EXPECT_FALSE(is_newer(end(1, std::uint64_t{1} << 40), end(2, 1))) << "no counter runs over into the epoch (Z-12)";
 }
 
-/// A prospective leader that has heard of epoch 7 chooses 8.
+/// A prospective leader that has seen epoch 7 chooses 8.
 TEST(zab_discovery, the_new_epoch_is_above_all_that_were_told) {
   consensus::CoreConfig config;
   config.self = NodeId(1);

@@ -6,8 +6,8 @@
 
 namespace quorate::zab {
 
-using consensus::describe_vote;
 using consensus::describe_entry;
+using consensus::describe_vote;
 
 std::string describe_message(ByteView message) {
   const std::optional<Message> decoded = decode(message);

@@ -2,7 +2,7 @@
 // nothing from lower epochs, and each node reports where its history ends. The leader's history is then the newest in
 // that quorum, so it has everything that was committed.
 //
-// Phase 2 begins for each follower where its history and the leader's can agree.
+// Phase 2 begins for each follower after the last entry at which its history can match the leader's.
 
 #include <algorithm>
 
@@ -39,7 +39,7 @@ void ZabCore::on(NodeId from, const AckEpoch& message) {
   count_vote(from, message.promised && !is_behind, message.conditional);
 }
 
-// ---- the others -----------------------------------------------------------------------------------------
+// ---- the voters -----------------------------------------------------------------------------------------
 
 /// An epoch is promised to one node. The promise is durable before it is sent.
 void ZabCore::on(NodeId from, const NewEpoch& message) {

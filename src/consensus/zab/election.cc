@@ -1,10 +1,10 @@
-// Phase 0: which node should lead. An answer is no promise, and nothing here is needed for safety: phase 1 compares the
-// histories again.
+// Phase 0: choosing the prospective leader. A response is not a promise, and nothing here is needed for safety: phase 1
+// compares the histories again.
 //
-// Nodes are compared by the end of their history, then by id (Z-08). The id decides only between nodes that look for a
-// leader at the same time. Any other node supports the first node that asks, unless its own history is newer. So a node
-// with a high id does not disturb an election that has nearly ended. If a node gets too few answers for a whole
-// time-out, it supports a lower id too. That other node may be the only one that reaches a majority.
+// Nodes are compared by the end of their history, then by id (Z-08). The id only breaks ties between nodes that are
+// looking for a leader at the same time. Any other node supports the first node that asks, unless its own history is
+// newer. So a node with a high id does not disturb an election that has nearly ended. If a node gets too few responses
+// for a whole timeout, it supports a lower id too. That other node may be the only one that reaches a majority.
 
 #include <algorithm>
 #include <tuple>
@@ -60,7 +60,7 @@ void ZabCore::on(NodeId from, const Notification& message) {
     become_follower(NodeId(), RoleCause::would_not_be_elected);
     reset_election_timer(LeaderContact::none);
   } else if (is_behind && role_ == Role::follower && !trusts_leader() && may_campaign()) {
-    // This node is the better leader, so it does not wait for its own time-out.
+    // This node is the better leader, so it does not wait for its own timeout.
     output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
   }
 }

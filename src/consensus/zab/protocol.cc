@@ -34,7 +34,8 @@ std::unique_ptr<consensus::Core> make_zab(const consensus::CoreConfig& config, c
   return std::make_unique<ZabCore>(config, std::move(state));
 }
 
-/// Ids decide only in phase 0, which the explorer leaves out (CoreConfig::pre_vote). So node_ids_break_ties is false.
+/// Ids decide only in phase 0, which the model checker leaves out (CoreConfig::pre_vote). So node_ids_break_ties is
+/// false.
 const consensus::Protocol& protocol() {
   const auto& names = consensus::kSharedAndOwnNames<kTracePrefix, TracePoint>;
   static const consensus::Protocol kProtocol{
@@ -45,8 +46,8 @@ const consensus::Protocol& protocol() {
                 .uses_members_before_commit = true,
                 .state_after_snapshot = &consensus::state_after_snapshot,
                 .promise_in = &promise_in},
-      .trace_points =
-          std::span(names).first(consensus::kCommonReplicatedLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
+      .trace_points = std::span(names).first(consensus::kCommonReplicatedLogPoints +
+                                             static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
       .describe_message = &describe_message,
       .ignores = &ignores,

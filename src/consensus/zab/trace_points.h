@@ -22,7 +22,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      epoch_ignored_leader_alive,      ///< a: the sender, b: its epoch
                      newer_history_found,             ///< a: the node, b: its last index; its promise does not count
                      read_waits_for_own_epoch,        ///< a: epoch (L-02)
-                     epoch_promised_conditionally  ///< a: the candidate, b: epoch; the end of the own log is uncertain
+                     epoch_promised_conditionally     ///< a: the candidate, b: epoch; the voter's log end is uncertain
 )
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::epoch_promised_conditionally;

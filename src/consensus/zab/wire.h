@@ -1,11 +1,12 @@
 #pragma once
 // The messages between two replicas of a ZAB group, one struct each, and their encoding.
-// ../replicated_log/common_messages.h has those that Raft has too. `term` is the epoch.
+// ../replicated_log/common_messages.h has the messages shared with Raft. `term` is the epoch.
 //
 // Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte. Later
 // versions add fields after these (contract/message_fields.h).
-// Invariants: 1. decode reads what encode wrote. 2. decode accepts only complete messages of a known layout and type
-//                with plausible numbers; it allocates nothing.
+// Invariants: 1. decode reads what encode wrote.
+//             2. decode accepts only complete messages of a known layout and type with plausible numbers; it allocates
+//                nothing.
 // Transactions are not included: the runtime attaches them (consensus::Attach). Pure functions.
 
 #include <optional>
@@ -25,7 +26,7 @@ struct Notification {
   EntryId last;  ///< the last entry of the sender's history
 };
 struct NotificationResponse {
-  Term term;   ///< the epoch that the responder has accepted: the new one will be higher
+  Term term;       ///< the epoch that the responder has accepted: the new one will be higher
   Term requested;  ///< the notification's epoch
   bool granted = false;
   bool conditional = false;  ///< the responder's log end is uncertain: the grant counts only if all voters grant
@@ -34,7 +35,7 @@ struct NotificationResponse {
 /// Phase 1, discovery (the paper's NEWEPOCH): asks for the promise to accept nothing from lower epochs.
 struct NewEpoch {
   Term term;
-  bool by_transfer = false;  ///< sent after TimeoutNow: a voter that hears the leader does not refuse
+  bool by_transfer = false;  ///< sent after TimeoutNow: bypasses leader stickiness
 };
 /// The paper's ACK-E.
 struct AckEpoch {
@@ -67,9 +68,9 @@ using consensus::AppendRejected;
 using consensus::CommitNotice;
 using consensus::Heartbeat;
 using consensus::HeartbeatResponse;
+using consensus::Quiesce;
 using consensus::ReadRequest;
 using consensus::ReadResponse;
-using consensus::Quiesce;
 using consensus::TimeoutNow;
 using consensus::Wake;
 
@@ -79,8 +80,8 @@ using Message = std::variant<Notification, NotificationResponse, NewEpoch, AckEp
 
 [[nodiscard]] Buffer encode(const Message& message);
 
-/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
-/// this version does not know. Such a field is stored in `unknown`.
+/// Decodes a message as `version` would. Returns nullopt if it is malformed, or has a critical field that this version
+/// does not know. Such a field is stored in `unknown`.
 [[nodiscard]] std::optional<Message> decode(ByteView bytes, Version version = kNewestVersion,
                                             codec::UnknownField* unknown = nullptr);
 

@@ -1,7 +1,7 @@
 #pragma once
 // ZAB, ZooKeeper's atomic broadcast, as a protocol core, for the list in src/consensus/protocols.
 //
-// README.md beside this file has the phases, the messages, and what differs from the paper and from ZooKeeper, and why.
+// README.md in this folder has the phases, the messages, and what differs from the paper and from ZooKeeper, and why.
 // Cores run on the loop of their group's runtime.
 
 #include <memory>

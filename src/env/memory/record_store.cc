@@ -30,7 +30,7 @@ void MemoryRecordStore::on_fetched(std::uint64_t token) {
   auto node = fetches_.extract(token);
   QUORATE_ASSERT(!node.empty(), "a fetch ends once", token);
   if (fetched_.size() >= kMaxFetchedKeys) {
-    // Drop a fetched key that was never asked for again. A later lookup of it must wait for a new fetch.
+    // Drop a fetched key that was never looked up again. A later lookup of it must wait for a new fetch.
     fetched_.erase(fetched_.begin());
   }
   fetched_.insert(std::move(node.mapped().key));
@@ -39,13 +39,11 @@ void MemoryRecordStore::on_fetched(std::uint64_t token) {
 
 Result<std::optional<Buffer>> MemoryRecordStore::get_blocking(ByteView key) { return records_.find(key); }
 
-std::unique_ptr<RecordCursor> MemoryRecordStore::scan(ByteView from, ByteView to) {
-  return records_.scan(from, to);
-}
+std::unique_ptr<RecordCursor> MemoryRecordStore::scan(ByteView from, ByteView to) { return records_.scan(from, to); }
 
 std::unique_ptr<RecordCursor> MemoryRecordStore::select(Selection selection) {
-  // Only a reader that fills the cache tries it first. Others draw no random number, so a look at the records from
-  // outside does not change a simulation.
+  // Only readers that fill the cache can hit or miss it. Other readers draw no random number, so inspecting the records
+  // does not change the course of a simulation.
   const bool must_wait = selection.fills_cache && happens(behaviour.pending_per_million);
   return records_.select(std::move(selection), must_wait ? entropy_.between(0, 2) : UINT64_MAX);
 }
@@ -100,7 +98,7 @@ void MemoryRecordStore::drain(Callback<> done) {
 }
 
 void MemoryRecordStore::end_drains(std::uint64_t) {
-  constexpr Duration kLookInterval = std::chrono::milliseconds(1);
+  constexpr Duration kPollInterval = std::chrono::milliseconds(1);
   const auto oldest_of = [](const auto& calls) { return calls.empty() ? UINT64_MAX : calls.begin()->first; };
   const std::uint64_t oldest = std::min({oldest_of(fetches_), oldest_of(page_reads_), oldest_of(flushes_)});
   std::vector<Callback<>> due;
@@ -111,7 +109,7 @@ void MemoryRecordStore::end_drains(std::uint64_t) {
     return drain.last_token < oldest;
   });
   if (!drains_.empty()) {
-    drain_timer_.arm(clock_.now() + kLookInterval);
+    drain_timer_.arm(clock_.now() + kPollInterval);
   }
   for (const Callback<>& done : due) {
     done();

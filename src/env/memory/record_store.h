@@ -26,7 +26,7 @@ namespace quorate::env {
 
 /// Delays and failures of the store.
 struct MemoryStoreBehaviour {
-  std::uint64_t pending_per_million = 0;  ///< lookups that answer "pending" first, and selections that must wait
+  std::uint64_t pending_per_million = 0;  ///< rate of lookups that first return "pending", and of selections that block
   Duration lookup_delay{};                ///< longest delay until such a lookup is ready
   Duration flush_delay{};                 ///< longest delay of a flush
   std::uint64_t fail_flushes_per_million = 0;
@@ -108,7 +108,7 @@ class MemoryRecordStore final : public RecordStore {
   std::map<std::uint64_t, Delayed<Flush>> flushes_;
   std::vector<Drain> drains_;
   Timer drain_timer_{loop_, Callback<>::to<&MemoryRecordStore::end_drains>(this)};
-  std::set<std::string, std::less<>> fetched_;  ///< keys whose next lookup answers at once
+  std::set<std::string, std::less<>> fetched_;  ///< keys whose next lookup completes immediately
 };
 
 }  // namespace quorate::env

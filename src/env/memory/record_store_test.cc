@@ -1,4 +1,4 @@
-// The in-memory record store in the conformance test, with delays and pending lookups; and its rule for crashes.
+// Runs the conformance test on the in-memory record store, with delays and pending lookups. Also tests crashes.
 
 #include "env/memory/record_store.h"
 

@@ -12,7 +12,10 @@ namespace quorate::env {
 class MemoryRecords::Cursor final : public RecordCursor {
  public:
   Cursor(MemoryRecords& owner, Selection selection, std::uint64_t cached_count)
-      : owner_(owner), rest_(std::move(selection.intervals)), is_backward_(selection.is_backward), at_hand_(cached_count) {
+      : owner_(owner),
+        rest_(std::move(selection.intervals)),
+        is_backward_(selection.is_backward),
+        cached_(cached_count) {
     for (Selection::Interval& interval : rest_) {
       if (interval.to.empty()) {
         interval.to = interval.from + '\0';  // the smallest key after this one
@@ -33,19 +36,19 @@ class MemoryRecords::Cursor final : public RecordCursor {
   [[nodiscard]] ByteView key() const override { return key_.view(); }
   [[nodiscard]] ByteView value() const override { return value_.view(); }
   [[nodiscard]] Status status() const override { return {}; }
-  [[nodiscard]] bool is_cached() override { return at_hand_ > 0; }
+  [[nodiscard]] bool is_cached() override { return cached_ > 0; }
   void next() override {
     QUORATE_ASSERT(valid(), "next() needs a valid cursor");
-    at_hand_ -= std::min<std::uint64_t>(at_hand_, 1);
+    cached_ -= std::min<std::uint64_t>(cached_, 1);
     seek();
   }
   void jump_to(const Selection::Interval& interval) override {
     rest_ = {{interval.from, interval.to.empty() ? interval.from + '\0' : interval.to}};
-    at_hand_ -= std::min<std::uint64_t>(at_hand_, 1);
+    cached_ -= std::min<std::uint64_t>(cached_, 1);
     seek();
   }
 
-  /// A record changes: `before` is the version that this cursor must still return.
+  /// Called before a record changes. `before` is the version that this cursor must still return.
   void keep(const Buffer& key, const std::optional<Buffer>& before) {
     const auto has_key = [&](const auto& interval) { return interval.from <= key.view() && key.view() < interval.to; };
     if (std::ranges::any_of(rest_, has_key) || std::ranges::any_of(pinned_, has_key)) {
@@ -90,10 +93,10 @@ class MemoryRecords::Cursor final : public RecordCursor {
   }
 
   MemoryRecords& owner_;
-  std::vector<Selection::Interval> rest_;  ///< what comes after the current record; the next interval is the last
-  std::vector<Selection::Interval> pinned_;  ///< where it may jump to
+  std::vector<Selection::Interval> rest_;    ///< the remaining intervals, in reverse visiting order
+  std::vector<Selection::Interval> pinned_;  ///< the intervals that the cursor may jump to
   const bool is_backward_;
-  std::uint64_t at_hand_;
+  std::uint64_t cached_;
   std::map<Buffer, std::optional<Buffer>, Less> before_;
   Buffer key_;
   Buffer value_;

@@ -4,7 +4,7 @@
 // Invariants:
 // 1. crash(n) leaves exactly the flushed batches and the first n batches after them.
 // 2. An open cursor sees the records as they were when it was opened.
-// 3. One map holds everything. An unflushed batch costs only what it overwrote, so thousands of stores are cheap.
+// 3. All data is in one map. An unflushed batch costs only the values it overwrote, so thousands of stores are cheap.
 // Single-threaded. Owned by the simulator or a test. Each incarnation accesses it through a MemoryRecordStore.
 
 #include <cstddef>
@@ -32,14 +32,14 @@ class MemoryRecords {
   void apply(const RecordBatch& batch);
   /// The records with from <= key < to, as they are now. Destroy the cursor before the records.
   [[nodiscard]] std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to);
-  /// Like scan(). The cursor says of its first `cached_count` records that they need no waiting.
+  /// Like scan(). is_cached() returns true for the first `cached_count` records.
   [[nodiscard]] std::unique_ptr<RecordCursor> select(Selection selection, std::uint64_t cached_count);
 
-  /// Batches applied since the beginning.
+  /// The total number of applied batches.
   [[nodiscard]] std::uint64_t applied() const { return applied_; }
   /// Batches applied but not flushed: a crash may remove them.
   [[nodiscard]] std::size_t unflushed() const { return undo_.size(); }
-  /// The first `batches` batches since the beginning are durable.
+  /// Marks the first `batches` batches, counted like applied(), as durable.
   void set_flushed(std::uint64_t batches);
   /// Undoes all but the first `surviving` unflushed batches; the rest is then durable. No cursor may be open.
   void crash(std::size_t surviving);

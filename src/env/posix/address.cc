@@ -60,7 +60,7 @@ bool SocketAddress::is_wildcard() const {
 
 std::string SocketAddress::text() const {
   if (family() == AF_UNIX) {
-    return "unix";  // clients have no path of their own
+    return "unix";  // client sockets are unnamed
   }
   char host[INET6_ADDRSTRLEN] = {};
   const bool is_mapped = family() == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&as_v6(*this).sin6_addr);

@@ -21,10 +21,10 @@ struct HostPort {
   std::uint16_t port = 0;
 };
 
-/// Errors name the address and what is wrong with it.
+/// An error names the address and the problem.
 [[nodiscard]] Result<HostPort> parse_host_port(std::string_view address);
 
-/// "host" of "host:port" or "host", without brackets. Checks nothing.
+/// Returns the host of "host:port" or "host", without brackets. Does not validate its input.
 [[nodiscard]] std::string host_of(std::string_view address);
 
 /// An IPv4 or IPv6 address with its port, or any client of a unix socket.
@@ -42,8 +42,8 @@ struct SocketAddress {
 };
 
 enum class Lookup : std::uint8_t {
-  numeric_only,  ///< no request leaves the process
-  full,          ///< may block for seconds: not on the loop
+  numeric_only,  ///< no DNS query
+  full,          ///< may block for seconds: do not use on the loop
 };
 
 /// Returns at least one address of `to`, IPv4 first. Fails with ErrorCode::not_found if the name has no address, or if

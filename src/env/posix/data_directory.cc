@@ -26,7 +26,7 @@ constexpr std::string_view kMagic = "quorate-data";
 constexpr std::size_t kLargestIdentity = 1U << 20;
 constexpr std::uint64_t kVersionWithSizes = 3;  // the first format version that stores quorum sizes
 constexpr std::uint64_t kVersionWithDataDirId = 4;
-// The file in kMarkerFolder. Older programs skip this name there, and take most others for a part of a restore.
+// The file in kMarkerFolder. Older versions ignore this name there, but treat most other names as part of a restore.
 constexpr std::string_view kMarkerFile = "restore.log";
 
 std::unexpected<Error> refused(const std::string& what, int number) {
@@ -48,7 +48,7 @@ struct Identity {
   DataOrigin origin;
   std::uint64_t data_dir_id = 0;  ///< 0: the file is from a version that did not store it
   std::uint64_t incarnation = 0;
-  std::uint64_t marked_at = 0;  ///< the incarnation that has recorded kMarkerFolder; 0: none
+  std::uint64_t marked_at = 0;  ///< the incarnation that recorded kMarkerFolder; 0: none
   std::string later_lines{};    ///< lines that a later version added; this version keeps them
   std::string critical_line{};  ///< the first of those lines that is critical and unknown here
 };
@@ -89,7 +89,8 @@ std::string encode(const Identity& identity) {
   for (const DataOrigin::Member& member : identity.origin.members) {
     text += "known " + hex(member.node.value()) + " " + member.urls + "\n";
   }
-  text += restored + "birth " + hex(identity.data_dir_id) + "\nincarnation " + std::to_string(identity.incarnation) + "\n";
+  text +=
+      restored + "birth " + hex(identity.data_dir_id) + "\nincarnation " + std::to_string(identity.incarnation) + "\n";
   for (const DataOrigin::Member& member : identity.origin.members) {
     text += member.votes ? "" : line_of_learner(member);
   }
@@ -152,8 +153,8 @@ bool take_origin(std::string_view& text, DataOrigin& origin) {
   return true;
 }
 
-/// Takes the lines "+NAME VALUE" and "!NAME VALUE", which were added after format version 4. Unknown lines with "+"
-/// come from later programs and are kept. An unknown line with "!" is an error.
+/// Consumes the lines "+NAME VALUE" and "!NAME VALUE", which were added after format version 4. Unknown lines with "+"
+/// come from later versions and are kept. An unknown line with "!" is an error.
 void take_added_lines(std::string_view& text, Identity& identity) {
   while (text.starts_with('+') || text.starts_with('!')) {
     const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
@@ -284,8 +285,8 @@ Result<Identity> read_identity(std::string_view text, const std::string& path) {
 
 std::string describe(const DataIdentity& who) {
   const std::string sizes = who.quorum_sizes.are_majorities() ? "" : ", quorums of " + who.quorum_sizes.text();
-  return "member " + hex(who.member.value()) + " of cluster " + hex(who.effective_cluster().value()) + " (" + who.protocol +
-         sizes + ")";
+  return "member " + hex(who.member.value()) + " of cluster " + hex(who.effective_cluster().value()) + " (" +
+         who.protocol + sizes + ")";
 }
 
 }  // namespace
@@ -318,8 +319,8 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
   return StoredIdentity{found->who, found->origin, found->data_dir_id};
 }
 
-/// An older program keeps the line, but not the folder: it goes on with its data if that is removed. It raises the
-/// incarnation, and so ends the record.
+/// An older version preserves the "+marker" line, but ignores the folder and keeps using its data if the folder is
+/// removed. It also increments the incarnation, which invalidates the line.
 bool DataDirectory::has_lost_marker(const std::string& path) {
   const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const Result<std::optional<std::string>> text = read_small(directory.get(), "identity", path);
@@ -368,7 +369,7 @@ Status DataDirectory::change_cluster(ClusterId cluster) {
 Status DataDirectory::make_or_check() {
   const bool made = ::mkdir(path_.c_str(), 0700) == 0;
   if (!made && errno != EEXIST) {
-    return refused("make data directory '" + path_ + "'", errno);
+    return refused("create data directory '" + path_ + "'", errno);
   }
   directory_ = Descriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory_.is_open()) {
@@ -378,19 +379,19 @@ Status DataDirectory::make_or_check() {
     // Without this a power loss could remove the whole directory, and the node would start as a new one.
     const Descriptor parent(::openat(directory_.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!parent.is_open() || ::fsync(parent.get()) != 0) {
-      return refused("sync the directory above '" + path_ + "'", errno);
+      return refused("sync the parent directory of '" + path_ + "'", errno);
     }
   }
   struct stat about{};
   if (::fstat(directory_.get(), &about) != 0) {
-    return refused("look at data directory '" + path_ + "'", errno);
+    return refused("stat data directory '" + path_ + "'", errno);
   }
   open_to_others_ = (about.st_mode & 0077) != 0 ? about.st_mode & 0777 : 0;
   if (::access(path_.c_str(), W_OK | X_OK) != 0) {
     return refused("write to data directory '" + path_ + "'", errno);
   }
-  // This is checked before taking the lock, so that a refusal leaves no lock file. A concurrent start cannot cause a
-  // false error, because it writes the identity before any data.
+  // This is checked before taking the lock, so that a failed start leaves no lock file. A concurrent start cannot cause
+  // a false error, because it writes the identity before any data.
   if (holds_data(path_, sharing_.allows_foreign_files) && ::faccessat(directory_.get(), "identity", F_OK, 0) != 0) {
     return fail(ErrorCode::corrupt, "data directory '" + path_ +
                                         "' holds files but no identity: it is not Quorate's, or its identity file "
@@ -453,13 +454,13 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
   return {};
 }
 
-/// The folder must be durable before its record. Otherwise a power loss could look like its removal.
+/// The folder must be durable before the identity file records it. Otherwise a power loss could look like a removal.
 Status DataDirectory::make_marker() {
   const std::string name(kMarkerFolder);
   if ((::mkdirat(directory_.get(), name.c_str(), 0700) != 0 && errno != EEXIST) || ::fsync(directory_.get()) != 0) {
-    return refused("make directory '" + path_ + "/" + name + "'", errno);
+    return refused("create directory '" + path_ + "/" + name + "'", errno);
   }
-  // Some tools for copies drop empty folders. Nothing reads the file, so a failure does not stop the start.
+  // Some copy tools drop empty folders. The file is never read, so a failure to create it is ignored.
   const std::string file = name + "/" + std::string(kMarkerFile);
   [[maybe_unused]] const Descriptor created(
       ::openat(directory_.get(), file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));

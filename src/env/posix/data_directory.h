@@ -5,10 +5,10 @@
 // 1. One process at a time uses it: an exclusive lock is held as long as the object exists. The kernel releases it when
 //    the process dies.
 // 2. A directory belongs to one member of one cluster, with one protocol and its quorum sizes. Once the member has
-//    taken part in anything, only change_cluster() changes this.
+//    participated in the cluster, only change_cluster() changes this.
 // 3. Every start gets an incarnation greater than all earlier ones, durable before it is used.
-// 4. Only the owner can read the content: files have mode 0600 and directories below it 0700, even if the directory
-//    itself is a volume that is open to others.
+// 4. Only the owner can read the content: files have mode 0600 and subdirectories 0700, even if the directory itself is
+//    a volume that is accessible to other users.
 // Owned by `server`. Format: docs/internals/formats/data_directory.md.
 
 #include <cstdint>
@@ -43,21 +43,21 @@ struct DataIdentity {
   [[nodiscard]] ClusterId effective_cluster() const;
 };
 
-/// The members at the time when the directory was created. A node knows only these until it has read its log.
+/// The members at the time the directory was created. A node knows no other members until it has read its log.
 struct DataOrigin {
   enum class Kind : std::uint8_t {
-    bootstrapped,  ///< the cluster began with these members
-    joined,   ///< the cluster existed already
+    bootstrapped,  ///< the cluster was bootstrapped with these members
+    joined,        ///< the node joined an existing cluster
   };
   struct Member {
     NodeId node;
     std::string urls;   ///< separated by commas, without spaces
-    bool votes = true;  ///< can be false only if the kind is `founded`
+    bool votes = true;  ///< can be false only if the kind is `bootstrapped`
     friend bool operator==(const Member&, const Member&) = default;
   };
   Kind kind = Kind::bootstrapped;
   std::vector<Member> members;  ///< empty: written by a version that did not store them
-  /// The weights of the first voters of the ZooKeeper service. Empty: majorities decide.
+  /// The weights of the initial voters of the ZooKeeper service. Empty: majority quorums.
   std::vector<quorum::VoterWeight> weights{};
 };
 
@@ -68,7 +68,7 @@ struct StoredIdentity {
   std::uint64_t data_dir_id = 0;  ///< see DataDirectory::data_dir_id()
 };
 
-/// etcd's tools remove this folder to make a member start anew. Here it is only a marker, and usually empty.
+/// etcd's tooling removes this folder to reset a member. Here it is only a marker, and usually empty.
 inline constexpr std::string_view kMarkerFolder = "member";
 
 /// True if a server keeps its data under this name in the data directory.
@@ -76,16 +76,17 @@ inline constexpr std::string_view kMarkerFolder = "member";
 
 /// How the directory is shared with other programs.
 struct DataSharing {
-  bool allows_foreign_files = false;  ///< a new directory may have any files but those of is_node_data_name()
-  bool has_marker = false;            ///< open() creates kMarkerFolder, and records that
+  bool allows_foreign_files = false;  ///< a new directory may contain files, except those of is_node_data_name()
+  bool has_marker = false;            ///< open() creates kMarkerFolder and records it in the identity file
 };
 
 class DataDirectory {
  public:
-  /// Reads the identity; nothing if the directory is new. Takes no lock and changes nothing. Errors as for open().
+  /// Reads the identity; returns nullopt if the directory is new. Takes no lock and changes nothing. Errors as for
+  /// open().
   [[nodiscard]] static Result<std::optional<StoredIdentity>> look(const std::string& path);
 
-  /// True if the last start has recorded kMarkerFolder, and it is gone. False after a start of an older program.
+  /// True if the last start recorded kMarkerFolder and the folder is missing. False if an older version started last.
   [[nodiscard]] static bool has_lost_marker(const std::string& path);
 
   /// Returns the id of the process that uses the directory, as text; empty if there is none. It locks the directory for
@@ -101,13 +102,13 @@ class DataDirectory {
   /// - corrupt: its identity is damaged, or missing although there is data.
   /// - io, no_space: it cannot be written.
   /// If the directory belongs to another member, `is_unused` is called with the lock held. It returns true if that
-  /// member has never taken part in anything. This member then takes over the directory, and keeps its birth and
-  /// incarnation.
+  /// member has never participated in a cluster. This member then takes over the directory, and keeps its data
+  /// directory id and incarnation.
   [[nodiscard]] static Result<DataDirectory> open(
       const std::string& path, const DataIdentity& identity, const DataOrigin& origin,
       const std::function<bool()>& is_unused = [] { return false; }, DataSharing sharing = {});
 
-  /// Gives the directory another cluster(), durably. The former peers refuse this member from then on.
+  /// Durably changes cluster(). The former peers reject this member from then on.
   [[nodiscard]] Status change_cluster(ClusterId cluster);
 
   [[nodiscard]] const std::string& path() const { return path_; }
@@ -116,7 +117,8 @@ class DataDirectory {
   /// different ids, even with the same configuration.
   [[nodiscard]] ClusterId cluster() const { return identity_.effective_cluster(); }
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
-  /// A random number, never 0, drawn when the directory was created. It tells two directories of the same member apart.
+  /// A random number, never 0, generated when the directory was created. It distinguishes two directories of the same
+  /// member.
   [[nodiscard]] std::uint64_t data_dir_id() const { return data_dir_id_; }
   /// The origin that was passed to the first open().
   [[nodiscard]] const DataOrigin& origin() const { return origin_; }

@@ -88,7 +88,8 @@ TEST_F(DataDirectoryTest, ItsIdNeverChanges) {
   EXPECT_NE(data_dir_id, 0U);
   EXPECT_EQ(DataDirectory::open(path_, me_, origin_)->data_dir_id(), data_dir_id);
   std::filesystem::remove_all(path_);
-  EXPECT_NE(DataDirectory::open(path_, me_, origin_)->data_dir_id(), data_dir_id) << "another directory of the same member";
+  EXPECT_NE(DataDirectory::open(path_, me_, origin_)->data_dir_id(), data_dir_id)
+      << "another directory of the same member";
 }
 
 TEST_F(DataDirectoryTest, ARestoredClusterHasAnIdOfItsOwn) {
@@ -136,7 +137,7 @@ TEST_F(DataDirectoryTest, OnlyAMarkerThatTheLastStartHasRecordedCanBeLost) {
   std::filesystem::remove_all(path_ + "/member");
   EXPECT_TRUE(DataDirectory::has_lost_marker(path_));
 
-  // An older program keeps the line, and raises the incarnation.
+  // An older version keeps the line, and increments the incarnation.
   std::string text;
   std::getline(std::ifstream(path_ + "/identity"), text, '\0');
   text.erase(text.find("checksum "));
@@ -230,7 +231,7 @@ TEST_F(DataDirectoryTest, LinesOfALaterVersionAreKeptOrNamed) {
   expect_refusal(ErrorCode::newer_format, "does not: 'encrypted since version 9'; use the newer program", me_);
 }
 
-// C-11: there is one copy of the identity, which is replaced atomically. A damaged one is refused, and the error says
+// C-11: there is one copy of the identity, which is replaced atomically. A damaged one is rejected, and the error says
 // what to do.
 TEST_F(DataDirectoryTest, DamageForeignFilesAndNewerVersionsHaveDifferentErrors) {
   DataIdentity sized = me_;
@@ -257,7 +258,7 @@ TEST_F(DataDirectoryTest, DamageForeignFilesAndNewerVersionsHaveDifferentErrors)
 
 TEST_F(DataDirectoryTest, AMissingParentAndAFileAreRefused) {
   path_ = root_ + "/missing/n1";
-  expect_refusal(ErrorCode::not_found, "cannot make data directory", me_);
+  expect_refusal(ErrorCode::not_found, "cannot create data directory", me_);
   path_ = root_ + "/file";
   std::ofstream(path_) << "x";
   expect_refusal(ErrorCode::io, "Not a directory", me_);

@@ -1,5 +1,5 @@
 #pragma once
-// Random numbers from the kernel: good enough for identifiers and secrets.
+// Random numbers from the kernel, suitable for identifiers and secrets.
 //
 // Invariant: each number comes from the kernel and is returned only once. Do not use one object on both sides of a
 // fork.
@@ -14,7 +14,7 @@ namespace quorate::posix {
 
 class SystemEntropy final : public env::Entropy {
  public:
-  /// Ends the process if the kernel returns no random bytes: nothing can start safely without them.
+  /// Aborts if the kernel returns no random bytes, because the node cannot run safely without them.
   std::uint64_t next() override;
 
  private:

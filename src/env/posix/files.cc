@@ -19,9 +19,9 @@
 namespace quorate::posix {
 namespace {
 
-/// Zeros are written in chunks of this size. A write of the log may have to wait for one chunk.
+/// Zeros are written in chunks of this size. A WAL write may have to wait for one chunk.
 constexpr std::size_t kZeroChunk = 256U << 10;
-/// Zeros are synced in steps, so that the log's syncs do not wait for a whole segment of them.
+/// Zeros are synced in steps, so that WAL syncs do not wait for a whole segment of them.
 constexpr std::uint64_t kZeroStep = 4U << 20;
 
 std::unexpected<Error> refused(std::string_view what, std::string_view path, int number) {
@@ -96,19 +96,19 @@ std::string parent_of(const std::string& path) {
   return slash == std::string::npos ? "" : path.substr(0, slash);
 }
 
-/// Sends a part of a file to the disk and waits for it, without a sync. Returns 0 or an errno value.
+/// Writes back a range of a file and waits for completion, without a sync. Returns 0 or an errno value.
 int write_back(int descriptor, std::uint64_t offset, std::size_t size) {
   constexpr unsigned kAndWait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
   if (::sync_file_range(descriptor, static_cast<off_t>(offset), static_cast<off_t>(size), kAndWait) == 0) {
     return 0;
   }
-  // Some sandboxes lack the call. Other errors count, because a later sync does not report them again.
+  // Some sandboxes lack the call. Other errors are returned, because a later sync does not report them again.
   return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP ? 0 : errno;
 }
 
-/// Fills a file with zeros. It waits for the disk after each chunk, so that the log's writes can pass in between.
-/// That is slower, so it does not wait while the file may be needed soon. This is the case if the log grows nearly as
-/// fast as the zeros, or does not grow at all. Returns 0 or an errno value.
+/// Fills a file with zeros. Waits for writeback after each chunk, so that WAL writes can interleave. This is slower, so
+/// it is skipped while the file may be needed soon: when the WAL grows nearly as fast as the zeros are written, or does
+/// not grow at all. Returns 0 or an errno value.
 int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
   const std::string zeros(static_cast<std::size_t>(std::min<std::uint64_t>(kZeroChunk, size)), '\0');
   std::uint64_t logged_before = stats.written_bytes;
@@ -206,17 +206,17 @@ class PosixFiles::OpenFile final : public env::File {
   }
 
   void read_async(std::uint64_t offset, std::size_t size, Callback<Result<Buffer>> done) override {
-    owner_.reading_.add(
-        [task_runner = owner_.task_runner_, descriptor = descriptor_, alive = alive_, path = path_, offset, size, done] {
-          Result<std::string> bytes = read_all(descriptor->get(), path, offset, size);
-          Result<Buffer> result =
-              bytes.has_value() ? Result<Buffer>(Buffer::adopt(std::move(*bytes))) : std::unexpected(bytes.error());
-          task_runner->post([alive, done, result = std::move(result)]() mutable {
-            if (*alive) {
-              done(std::move(result));
-            }
-          });
-        });
+    owner_.reading_.add([task_runner = owner_.task_runner_, descriptor = descriptor_, alive = alive_, path = path_,
+                         offset, size, done] {
+      Result<std::string> bytes = read_all(descriptor->get(), path, offset, size);
+      Result<Buffer> result =
+          bytes.has_value() ? Result<Buffer>(Buffer::adopt(std::move(*bytes))) : std::unexpected(bytes.error());
+      task_runner->post([alive, done, result = std::move(result)]() mutable {
+        if (*alive) {
+          done(std::move(result));
+        }
+      });
+    });
   }
 
   [[nodiscard]] Result<std::string> read(std::uint64_t offset, std::size_t size) override {
@@ -237,7 +237,7 @@ class PosixFiles::OpenFile final : public env::File {
   [[nodiscard]] Result<std::uint64_t> size() const override {
     struct stat about{};
     if (::fstat(descriptor_->get(), &about) != 0) {
-      return refused("look at", path_, errno);
+      return refused("stat", path_, errno);
     }
     return static_cast<std::uint64_t>(about.st_size);
   }
@@ -260,8 +260,9 @@ class PosixFiles::OpenFile final : public env::File {
   }
 
   void write_on_thread(std::uint64_t offset, std::vector<iovec> list, Callback<Status> done) {
-    owner_.syncing_.add([this, task_runner = owner_.task_runner_, stats = owner_.stats_, descriptor = descriptor_, alive = alive_,
-                         path = path_, offset, list = std::move(list), delay = owner_.write_delay_, done]() mutable {
+    owner_.syncing_.add([this, task_runner = owner_.task_runner_, stats = owner_.stats_, descriptor = descriptor_,
+                         alive = alive_, path = path_, offset, list = std::move(list), delay = owner_.write_delay_,
+                         done]() mutable {
       Written written = write_and_sync(*stats, descriptor->get(), path, offset, std::move(list), delay);
       task_runner->post([this, alive, done, written = std::move(written)]() mutable {
         if (*alive) {
@@ -371,7 +372,7 @@ Result<std::unique_ptr<env::File>> PosixFiles::open(std::string_view path, env::
 
 Status PosixFiles::make_directory(std::string_view path) {
   if (::mkdirat(root_.get(), std::string(path).c_str(), 0700) != 0) {
-    return refused("make directory", path, errno);
+    return refused("create directory", path, errno);
   }
   return {};
 }
@@ -395,14 +396,14 @@ Status PosixFiles::sync_directory(std::string_view directory) {
 }
 
 void PosixFiles::prepare_async(std::string path, std::uint64_t size, Callback<Status> done) {
-  background_.add(
-      [task_runner = task_runner_, alive = alive_, stats = stats_, root = root_.get(), path = std::move(path), size, done] {
-        task_runner->post([alive, done, status = prepare_file(root, path, size, *stats)]() mutable {
-          if (*alive) {
-            done(std::move(status));
-          }
-        });
-      });
+  background_.add([task_runner = task_runner_, alive = alive_, stats = stats_, root = root_.get(),
+                   path = std::move(path), size, done] {
+    task_runner->post([alive, done, status = prepare_file(root, path, size, *stats)]() mutable {
+      if (*alive) {
+        done(std::move(status));
+      }
+    });
+  });
 }
 
 }  // namespace quorate::posix

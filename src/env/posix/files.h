@@ -33,17 +33,17 @@ struct FileStats {
   std::atomic<std::uint64_t> syncs_on_loop{0};             ///< the syncs that ran on the loop
   std::atomic<std::uint64_t> sync_nanoseconds{0};          ///< total time of writes and syncs
   std::atomic<std::uint64_t> longest_sync_nanoseconds{0};  ///< since PosixFiles::take_longest_sync()
-  /// When the running write began, in nanoseconds of the monotonic clock; 0: none is running.
+  /// When the write in progress began, in nanoseconds of the monotonic clock; 0: there is none.
   std::atomic<std::int64_t> writing_since{0};
 };
 
-/// How long the steps of the durable writes took. Use it only on the loop.
+/// Latency histograms of the write and sync steps of durable writes. Use only on the loop.
 struct WriteTimes {
   Histogram writes{kLatencyBounds};
   Histogram syncs{kLatencyBounds};
 };
 
-/// A file descriptor that closes itself.
+/// An owned file descriptor, closed by the destructor.
 class Descriptor {
  public:
   Descriptor() = default;
@@ -77,9 +77,9 @@ class PosixFiles final : public env::FileSystem {
 
   [[nodiscard]] const FileStats& stats() const { return *stats_; }
   [[nodiscard]] const WriteTimes& write_times() const { return write_times_; }
-  /// The longest durable write since the last call. A running write counts with its time so far.
+  /// The longest durable write since the last call. Includes the elapsed time of a write in progress.
   [[nodiscard]] Duration take_longest_sync();
-  /// Plays a slow disk: each durable write takes so much longer, and runs on the sync thread.
+  /// Simulates a slow disk: each durable write takes `delay` longer, and runs on the sync thread.
   void delay_writes(Duration delay) { write_delay_ = delay; }
 
  private:

@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "env/posix/task_queue.h"
 #include "env/posix/read_clock.h"
+#include "env/posix/task_queue.h"
 #include "env/posix/timer_heap.h"
 #include "env/posix/watchdog.h"
 
@@ -27,9 +27,9 @@ constexpr int kEventsPerWait = 256;
 constexpr SourceId kWakeSource = 0;  // no attached source has this id
 constexpr std::uint32_t kNoSlot = 0xFFFFFFFF;
 constexpr Duration kForever = Duration::max();
-// If a timer is later than this, the process was suspended.
+// If a timer is overdue by more than this, the process is assumed to have been suspended.
 constexpr Duration kSuspended = std::chrono::milliseconds(10);
-// After timers have run for this long, the sockets are read before further ones fire.
+// After timers have run for this long, the sockets are read before more timers fire.
 constexpr Duration kLongTimers = std::chrono::milliseconds(50);
 
 /// One entry of the table of sources.
@@ -41,7 +41,8 @@ struct Slot {
 
 SourceId id_of(std::uint32_t slot, std::uint32_t use) { return static_cast<SourceId>(use) << 32 | slot; }
 
-/// epoll_wait with the finest time-out of the kernel. Rounds up, so that a timer never fires early.
+/// epoll_wait with the finest timeout resolution that the kernel supports. Rounds up, so that a timer never fires
+/// early.
 int wait_for_events(int epoll, epoll_event* events, Duration timeout) {
   static std::atomic<bool> has_fine_timeout{true};
   if (timeout == Duration::zero() || timeout == kForever) {
@@ -109,7 +110,7 @@ struct EventLoop::State {
 Result<std::unique_ptr<EventLoop>> EventLoop::make() {
   const int epoll = ::epoll_create1(EPOLL_CLOEXEC);
   if (epoll < 0) {
-    return fail(ErrorCode::io, std::string("cannot make an event loop: ") + std::strerror(errno));
+    return fail(ErrorCode::io, std::string("cannot create an event loop: ") + std::strerror(errno));
   }
   const int wake = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   epoll_event event{};
@@ -121,7 +122,7 @@ Result<std::unique_ptr<EventLoop>> EventLoop::make() {
     if (wake >= 0) {
       ::close(wake);
     }
-    return fail(ErrorCode::io, "cannot make an event loop: " + reason);
+    return fail(ErrorCode::io, "cannot create an event loop: " + reason);
   }
   auto state = std::make_unique<State>(epoll, std::make_shared<TaskQueue>(wake));
   return std::unique_ptr<EventLoop>(new EventLoop(std::move(state)));
@@ -148,7 +149,7 @@ void EventLoop::run_once(Duration longest) {
   if (!state.timers.empty()) {
     if (now() - state.timers.earliest() > kSuspended) {
       // The process was suspended, and events may have arrived since epoll_wait returned. Read the sockets before
-      // firing timers. Otherwise the node would close connections as silent although their bytes have arrived.
+      // firing timers. Otherwise the node would close connections as idle although their bytes have arrived.
       state.wait(Duration::zero());
       state.dispatch();
     }
@@ -220,7 +221,7 @@ void EventLoop::State::fire_timers(Instant now) {
     until = until ? until : monotonic_now() + kLongTimers;
     fired();
     if (monotonic_now() > *until) {
-      return;  // the next timer may begin an election, although the leader's bytes have arrived
+      return;  // otherwise the next timer could start an election while the leader's messages are unread
     }
   }
 }

@@ -6,7 +6,7 @@
 // 2. work posted by other threads, then timers that were due when the wait ended, then deferred work;
 // 3. one write per stream;
 // 4. work that waited for these writes (a small sync), with its own deferred work and writes.
-// The iteration ends even if new events keep arriving. So batches stay limited, and replies leave.
+// The iteration ends even if new events keep arriving. This bounds the batch size and ensures that responses are sent.
 //
 // Invariants:
 // 1. Everything but post() and stop() runs on the thread that calls run().
@@ -30,7 +30,8 @@ namespace quorate::posix {
 
 class Watchdog;
 
-/// The operations for which a descriptor is ready. Edge-triggered: read or write until the system returns EAGAIN.
+/// The operations for which a descriptor is ready. Edge-triggered: the source must read or write until the system
+/// returns EAGAIN.
 struct Readiness {
   bool readable = false;
   bool writable = false;
@@ -45,7 +46,7 @@ class Source {
  public:
   virtual ~Source() = default;
   virtual void on_ready(Readiness readiness) = 0;
-  /// The loop iteration ends: write what was collected. Called once after each request_flush().
+  /// Called at the end of the loop iteration, once after each request_flush(), to write the buffered output.
   virtual void on_iteration_end() {}
 };
 
@@ -62,7 +63,7 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   void run();
   /// Runs one loop iteration and waits at most `longest` for an event. For tests and embedding.
   void run_once(Duration longest);
-  /// Ends run() after the current loop iteration. Any thread; also from a signal handler.
+  /// Makes run() return after the current loop iteration. Safe to call from any thread and from a signal handler.
   void stop() noexcept;
 
   env::TimerId arm(Instant deadline, Callback<> fired) override;
@@ -74,7 +75,7 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   void after_writes(std::function<void()> work);
 
   void post(std::function<void()> work) override;
-  /// A poster that may outlive the loop. Work posted after the loop's end is dropped.
+  /// A task runner that may outlive the loop. Work posted after the loop is destroyed is dropped.
   [[nodiscard]] std::shared_ptr<TaskRunner> shared_task_runner() const;
 
   [[nodiscard]] Instant now() const override;

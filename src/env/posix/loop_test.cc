@@ -80,7 +80,7 @@ TEST_F(LoopTest, ACancelledTimerDoesNotFireEvenIfItWasDueInTheSameIteration) {
 
 int g_written_by_signal = -1;
 
-// A suspension ends like this: epoll_wait fails with EINTR, a socket has bytes, and timers are late.
+// Simulates resuming after a suspension: epoll_wait fails with EINTR, a socket is readable, and timers are overdue.
 TEST_F(LoopTest, SocketsAreReadBeforeTimersAlsoAfterASignal) {
   struct Reader final : Source {
     explicit Reader(Recorder& to) : recorder(to) {}

@@ -1,7 +1,7 @@
 #pragma once
 // Finds the process that listens on a port, for the error message of a server whose port is taken.
 //
-// Reads /proc. It can name another user's process only with sufficient rights. Blocking: only for start-up.
+// Reads /proc. Identifying another user's process requires privileges. Blocking: only for start-up.
 
 #include <string>
 

@@ -55,7 +55,7 @@ Buffer ReceiveBlocks::take(std::size_t size) {
   QUORATE_ASSERT(block_ != nullptr && size <= kBlockBytes - used_, "received bytes lie in the block", size, used_);
   const ByteView bytes(block_.get() + used_, size);
   if (size < kShareFrom) {
-    return Buffer::copy_of(bytes);  // the space is used again, because no Buffer points to it
+    return Buffer::copy_of(bytes);  // the space is reused, because no Buffer points to it
   }
   used_ += size;
   return Buffer::share(block_, bytes);

@@ -1,12 +1,13 @@
 #pragma once
-// The memory that a loop's sockets receive into: one large block at a time, shared by all streams and cut into Buffers.
+// The memory that a loop's sockets receive into: one large block at a time, shared by all streams and sliced into
+// Buffers.
 //
 // Invariants:
 // 1. Bytes never change after they were returned.
 // 2. An idle stream holds none of this memory.
 // 3. A Buffer of less than kShareFrom bytes is a copy; a larger one keeps a whole block of kBlockBytes alive. So a
 //    stream that keeps a few bytes cannot hold a block.
-// 4. Blocks without references are used again.
+// 4. Blocks without references are reused.
 // Owned by the transport, on the loop; the Buffers may be released on any thread.
 
 #include <cstddef>
@@ -20,7 +21,7 @@ namespace quorate::posix {
 class ReceiveBlocks {
  public:
   static constexpr std::size_t kBlockBytes = 64U << 10;
-  static constexpr std::size_t kShareFrom = 4U << 10;    ///< smaller pieces are copied
+  static constexpr std::size_t kShareFrom = 4U << 10;  ///< smaller reads are copied
   static constexpr std::size_t kMinSpace = 16U << 10;  ///< minimum space for a receive call
 
   ReceiveBlocks();

@@ -24,7 +24,8 @@ struct Resolver::Shared {
   std::size_t threads = 0;
 
   void reply(LookupCallback callback, Result<std::vector<SocketAddress>> result) const {
-    task_runner->post([callback = std::move(callback), result = std::move(result)]() mutable { callback(std::move(result)); });
+    task_runner->post(
+        [callback = std::move(callback), result = std::move(result)]() mutable { callback(std::move(result)); });
   }
   void finish(const Key& key, const Result<std::vector<SocketAddress>>& result) {
     Name& name = names[key];
@@ -58,7 +59,8 @@ void Resolver::look_up(HostPort host, LookupCallback callback) {
     std::erase_if(names, [](const auto& name) { return name.second.waiting.empty(); });
   }
   if (names.contains(key) ? names[key].waiting.size() >= kMaxWaiting : names.size() >= kMaxNames) {
-    shared_->reply(std::move(callback), fail(ErrorCode::busy, "'" + key.first + "' does not resolve (too many lookups)"));
+    shared_->reply(std::move(callback),
+                   fail(ErrorCode::busy, "'" + key.first + "' does not resolve (too many lookups)"));
     return;
   }
   names[key].waiting.push_back(std::move(callback));
@@ -73,7 +75,7 @@ void Resolver::look_up(HostPort host, LookupCallback callback) {
     std::thread([shared = shared_] { work(shared); }).detach();
     ++shared_->threads;
   } catch (const std::system_error& refused) {
-    if (shared_->threads == 0) {  // no other thread would answer
+    if (shared_->threads == 0) {  // no other thread would run the lookup
       shared_->queue.pop_back();
       shared_->finish(key, fail(ErrorCode::io, "'" + key.first + "' does not resolve (" + refused.what() + ")"));
     }

@@ -2,10 +2,10 @@
 // Resolves names without blocking the loop: getaddrinfo() runs on a few threads.
 //
 // Invariants:
-// 1. Answers arrive on the loop, one per call.
-// 2. Calls for one name share a lookup, so a name that hangs takes one thread. At most kMaxThreads lookups run.
-//    Beyond kMaxNames names, or kMaxWaiting calls for one name, calls fail at once.
-// 3. A lookup that hangs does not delay the end of the process.
+// 1. Results arrive on the loop, one per call.
+// 2. Calls for one name share a lookup, so a hanging lookup occupies only one thread. At most kMaxThreads lookups run.
+//    Beyond kMaxNames names, or kMaxWaiting calls for one name, calls fail immediately.
+// 3. A lookup that hangs does not delay process exit.
 // Owned by the transport; the threads keep alive what they need.
 
 #include <functional>

@@ -1,14 +1,13 @@
 #pragma once
 // Decides where the next durable write runs: on the sync thread or on the loop.
 //
-// Giving a write to another thread costs two wake-ups, about as much as a fast write itself. That is worth it while the
-// loop has other work. But if small, fast writes follow each other, the loop would only wait. Then the loop does the
-// write itself (docs/internals/decisions/sync-on-the-loop.md).
+// Passing a write to another thread costs two wake-ups, about as much as a fast write itself. This pays off while the
+// loop has other work. But during a sequence of small, fast writes the loop would only wait, so it does the write
+// itself (docs/internals/decisions/sync-on-the-loop.md).
 // Invariants:
 // 1. A large write never runs on the loop.
-// 2. After a slow or large write, all writes go to the thread until kMinFastWrites in a row were small and fast.
-// A disk that hangs during a write on the loop also stops the node's heartbeats, so the other nodes elect a new leader
-// soon.
+// 2. After a slow or large write, all writes use the thread until kMinFastWrites in a row were small and fast.
+// A disk stall during a write on the loop also stops the node's heartbeats, so the other nodes soon elect a new leader.
 // Owned by PosixFiles, on the loop.
 
 #include <cstddef>
@@ -41,8 +40,8 @@ class SyncPolicy {
 
  private:
   Duration quick_;
-  Duration average_{};  ///< average time of the last writes
-  unsigned fast_writes_ = 0;   ///< number of small, fast writes in a row
+  Duration average_{};        ///< moving average of the write latency
+  unsigned fast_writes_ = 0;  ///< number of small, fast writes in a row
 };
 
 }  // namespace quorate::posix

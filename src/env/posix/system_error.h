@@ -1,5 +1,5 @@
 #pragma once
-// Converts errors of the operating system: what failed, on what, and the system's message.
+// Converts operating system errors to Error values that name the operation, its target and the system's message.
 
 #include <string_view>
 

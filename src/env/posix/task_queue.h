@@ -1,12 +1,12 @@
 #pragma once
-// Work that other threads post to the loop, and how they wake it.
+// The queue of work that other threads post to the loop, and the wake-up protocol.
 //
 // Invariants:
-// 1. The loop sees every post made before it looks for work; a later post wakes it.
+// 1. The loop sees every post made before it checks for work; a later post wakes it.
 // 2. A post to a loop that is awake makes no system call.
-// The race: the loop stores sleeping_ and then reads filled_; a poster stores filled_ and then reads sleeping_. All
-// four operations are sequentially consistent, so at least one of the two sees the other's store.
-// Shared by the loop and all posters; exists as long as any of them.
+// The race: the loop stores sleeping_ and then reads filled_; a posting thread stores filled_ and then reads sleeping_.
+// All four operations are sequentially consistent, so at least one of the two sees the other's store.
+// Shared by the loop and all posting threads; exists as long as any of them.
 
 #include <atomic>
 #include <functional>
@@ -24,7 +24,7 @@ class TaskQueue final : public TaskRunner {
   ~TaskQueue() override;
 
   void post(std::function<void()> work) override;
-  /// Ends the loop's wait. Any thread; also from a signal handler.
+  /// Wakes the loop. Safe to call from any thread and from a signal handler.
   void wake() noexcept;
 
   /// Called before the loop waits. False if there is work, so it must not wait.
@@ -34,7 +34,7 @@ class TaskQueue final : public TaskRunner {
   [[nodiscard]] bool filled() const { return filled_.load(); }
   /// Moves all posted work into `work`, which must be empty.
   void take(std::vector<std::function<void()>>& work);
-  /// The loop ends: drops all posted work, and any posted later.
+  /// Called when the loop is destroyed. Drops all queued work, and any work posted later.
   void close();
 
   [[nodiscard]] int event_descriptor() const { return event_descriptor_; }

@@ -58,7 +58,7 @@ TcpStream::~TcpStream() {
 }
 
 TcpStream* TcpStream::find(const EventLoop& loop, SourceId id) {
-  return static_cast<TcpStream*>(loop.find(id));  // only streams return ids of streams
+  return static_cast<TcpStream*>(loop.find(id));  // `id` must come from TcpStream::id()
 }
 
 void TcpStream::start(env::StreamEvents& events) {
@@ -78,7 +78,7 @@ void TcpStream::give_up(env::CloseReason reason, std::string detail) {
 
 // Connecting.
 
-/// Sets the time limit of the current step of opening. Zero means no limit.
+/// Sets the timeout of the current step of opening. Zero means no limit.
 void TcpStream::arm_limit(Duration limit) {
   limit_timer_.cancel();
   if (limit != Duration()) {
@@ -91,7 +91,7 @@ void TcpStream::on_limit(std::uint64_t /*token*/) {
     detail_ = "timed out";
     try_next_address();
   } else if (addresses_.empty()) {
-    give_up(env::CloseReason::unreachable, "'" + host_of(name_) + "' does not resolve (no answer in time)");
+    give_up(env::CloseReason::unreachable, "'" + host_of(name_) + "' does not resolve (lookup timed out)");
   } else {
     on_resolved(std::exchange(addresses_, {}));
   }
@@ -190,7 +190,8 @@ void TcpStream::on_ready(Readiness readiness) {
     }
   }
   hung_up_ |= readiness.hung_up;
-  if (readiness.writable && (blocked_ || (unsent_bytes_ > 0 && !flush_requested_))) {  // or send_now() has left bytes
+  // Flush if the stream was blocked, or if send_now() left unsent bytes.
+  if (readiness.writable && (blocked_ || (unsent_bytes_ > 0 && !flush_requested_))) {
     blocked_ = false;
     flush();
     if (loop.find(id) != this || state_ != State::open) {
@@ -206,7 +207,7 @@ void TcpStream::on_ready(Readiness readiness) {
 
 void TcpStream::set_reading(bool reads) {
   if (paused_ && reads) {
-    loop_.request_ready(id_);  // events for bytes that came meanwhile were ignored
+    loop_.request_ready(id_);  // readiness events were ignored during the pause
   }
   paused_ = !reads;
 }
@@ -239,7 +240,7 @@ void TcpStream::receive() {
       return;
     } else if (got == 0) {
       if (unsent_bytes_ > 0 && !blocked_) {
-        (void)write_some();  // the other side may have closed only its sending half, and may still wait for the answer
+        (void)write_some();  // the peer may have half-closed, and still be waiting for the response
       }
       close(env::CloseReason::remote, name_ + ": closed by the other side");
       return;
@@ -273,7 +274,7 @@ void TcpStream::send(std::span<const Buffer> chunks) {
   }
 }
 
-/// The loop's next write takes what is left, and meets any error again.
+/// The loop's next write sends any remainder, and detects any error again.
 void TcpStream::send_now(const Buffer& chunk) {
   const std::lock_guard lock(output_mutex_);
   if (!has_output_ended_ && !chunk.empty()) {
@@ -293,7 +294,7 @@ void TcpStream::on_iteration_end() {
 void TcpStream::flush() {
   if (!write_some()) {
     write_error_ = errno;
-    // First read what the other side sent before it closed; receive() then reports the end.
+    // First read the data that the peer sent before it closed; receive() then reports the end.
     end_output();
     hung_up_ = true;
     loop_.request_ready(id_);

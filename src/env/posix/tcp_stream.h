@@ -2,12 +2,13 @@
 // One TCP connection as a byte stream, connecting or accepted.
 //
 // Invariants:
-// 1. Everything that send() collects in a loop iteration leaves in one system call at its end.
-// 2. on_closed is the last event. No event runs inside a call of the owner.
-// 3. Events may destroy the stream.
+// 1. All data passed to send() during a loop iteration is written with one system call at the end of the iteration.
+// 2. on_closed is the last event. Events are never delivered from within a call by the owner.
+// 3. Event handlers may destroy the stream.
 // 4. An idle stream holds no buffer.
 // 5. A stream reads at most kReceiveBudget bytes per loop iteration, so that a fast sender does not delay the others.
-// Owned by its user, on the loop. Destroying an open stream writes what the system accepts at once, and closes it.
+// Owned by its user, on the loop. Destroying an open stream writes what the system accepts without blocking, and closes
+// it.
 
 #include <atomic>
 #include <cstddef>
@@ -31,13 +32,13 @@ namespace quorate::posix {
 class TcpStream final : public env::Stream, private Source {
  public:
   static constexpr std::size_t kReceiveBudget = 256U << 10;
-  /// Time limit for a name lookup. It is longer than the system waits for two name servers that do not answer.
+  /// Timeout of a name lookup. It exceeds the system's timeout for two unresponsive name servers.
   static constexpr Duration kLookUpLimit = std::chrono::seconds(30);
   /// If a lookup takes longer than this, the stream tries the name's last known addresses.
   static constexpr Duration kLookUpTimeout = std::chrono::milliseconds(250);
 
-  /// A stream that waits for connect_to() or give_up(). `name`: the other side's address as the user wrote it.
-  /// `connect_limit`: the time for each of its addresses.
+  /// A stream that waits for connect_to() or give_up(). `name`: the peer's address as the user wrote it.
+  /// `connect_limit`: the connect timeout for each resolved address.
   TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, env::StreamEvents& events, std::string name,
             Duration connect_limit);
   /// Takes ownership of an accepted, non-blocking socket. No events until start().
@@ -60,11 +61,11 @@ class TcpStream final : public env::Stream, private Source {
   void await_addresses(std::vector<SocketAddress> earlier);
   /// Delivers the result of the name lookup. Ignored if the stream no longer waits for it.
   void on_resolved(Result<std::vector<SocketAddress>> found);
-  /// Tries the addresses one after the other; on_opened or on_closed follows in a later loop iteration.
+  /// Tries the addresses in order; on_opened or on_closed follows in a later loop iteration.
   void connect_to(std::vector<SocketAddress> addresses);
-  /// on_closed follows in a later loop iteration.
+  /// Fails the stream; on_closed follows in a later loop iteration.
   void give_up(env::CloseReason reason, std::string detail);
-  /// For accepted streams: from now on `events` is called.
+  /// For accepted streams: starts delivering events to `events`.
   void start(env::StreamEvents& events);
 
  private:
@@ -80,7 +81,8 @@ class TcpStream final : public env::Stream, private Source {
   void receive();
   /// Writes as much as the system accepts. False if the connection is broken, and `errno` says why.
   bool write_some();
-  /// Like write_some(), under the lock. Returns 0 if all was written, else the system's error: EAGAIN if it is full.
+  /// Like write_some(), but the caller holds the lock. Returns 0 if all was written, else an errno value: EAGAIN if the
+  /// socket buffer is full.
   int write_queue();
   void end_output();
   void consume(std::size_t size);
@@ -94,7 +96,7 @@ class TcpStream final : public env::Stream, private Source {
   env::StreamEvents* events_ = nullptr;
   SourceId id_ = 0;
   Duration connect_limit_{};
-  /// Limits the time of the present step of opening.
+  /// Timeout of the current step of opening.
   env::Timer limit_timer_{loop_, Callback<>::to<&TcpStream::on_limit>(this)};
   int descriptor_ = -1;
   State state_ = State::connecting;
@@ -117,7 +119,7 @@ class TcpStream final : public env::Stream, private Source {
 
   std::string name_;
   std::string detail_;                    ///< why the last address failed, or why the stream closes
-  std::vector<SocketAddress> addresses_;  ///< still to try; the last one is next
+  std::vector<SocketAddress> addresses_;  ///< addresses still to try, in reverse order
 };
 
 }  // namespace quorate::posix

@@ -22,7 +22,7 @@ constexpr int kAcceptsPerIteration = 64;
 constexpr Duration kRetryAccept = std::chrono::milliseconds(100);
 
 void set_option(int descriptor, int level, int option, int value) {
-  ::setsockopt(descriptor, level, option, &value, sizeof value);  // if this fails, only speed suffers
+  ::setsockopt(descriptor, level, option, &value, sizeof value);  // best effort
 }
 
 /// Opens a listening socket on `address`. On failure the descriptor is not open, and errno is set. Accepted sockets
@@ -64,10 +64,10 @@ Descriptor open_listener_for(const SocketAddress& address) {
 Error listen_error(std::string_view text, const SocketAddress& address, int failure) {
   const std::string prefix = "cannot listen on " + std::string(text) + ": ";
   if (failure == EADDRNOTAVAIL) {
-    return {ErrorCode::invalid, prefix + "this machine has no such address; `ip address` lists those that it has"};
+    return {ErrorCode::invalid, prefix + "this machine has no such address; `ip address` lists its addresses"};
   }
   if (failure == EACCES) {
-    return {ErrorCode::invalid, prefix + "ports below 1024 need root's rights; choose another port"};
+    return {ErrorCode::invalid, prefix + "ports below 1024 require root privileges; choose another port"};
   }
   if (failure != EADDRINUSE) {
     return {ErrorCode::io, prefix + std::strerror(failure)};

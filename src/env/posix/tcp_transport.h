@@ -1,14 +1,14 @@
 #pragma once
-// TCP as env::Transport: for the links between nodes and for the listeners of the front ends. Clients on the same
+// TCP as env::Transport: for the links between nodes and for the listeners of the frontends. Clients on the same
 // machine may also use a unix socket.
 //
 // Invariants:
 // 1. Accepted streams are already open: on_opened is only for connecting ones.
-// 2. If descriptors run out, new connections are refused at once, and existing ones are not affected.
-// 3. Names are resolved off the loop, except by listen(), which is for start-up. Each connection looks its name up
-//    again. If the lookup is slow, the connection uses the previous answer; the late answer serves the next connection.
+// 2. If descriptors run out, new connections are refused immediately, and existing ones are not affected.
+// 3. Names are resolved off the loop, except by listen(), which is for start-up. Each connection resolves its name
+//    again. If the lookup is slow, the connection uses the previous result; the late result serves the next one.
 // Sockets have TCP_NODELAY. Accepted ones also have TCP keep-alive, which detects a lost client within 90 s.
-// Owned by `server`, on the loop. The loop outlives transport and streams; streams may outlive the transport.
+// Owned by `server`, on the loop. The loop outlives the transport and its streams; streams may outlive the transport.
 
 #include <cstdint>
 #include <memory>
@@ -34,8 +34,8 @@ class TcpTransport final : public env::Transport {
 
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
 
-  /// `address`: "host:port" or "unix:path". Port 0 takes a free one: see last_port(). ErrorCode::busy: the port is
-  /// taken; the text names the process if the system tells. ErrorCode::not_found: the host does not resolve.
+  /// `address`: "host:port" or "unix:path". Port 0 picks a free port: see last_port(). ErrorCode::busy: the port is in
+  /// use; the text names the process if it can be identified. ErrorCode::not_found: the host does not resolve.
   /// ErrorCode::io: any other system error.
   [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override;
 

@@ -264,7 +264,7 @@ TEST_F(TcpTransportTest, APausedStreamReadsNothingUntilItMayAgain) {
   client.send("first");
   ASSERT_TRUE(run_until([&] { return server.received == "first"; }));
   client.send("second");
-  client.stream.reset();  // the end waits, too
+  client.stream.reset();  // the close is delayed too
   for (int i = 0; i < 20; ++i) {
     loop->run_once(milliseconds(1));
   }

@@ -23,11 +23,11 @@ Status make_room(const std::string& path, const sockaddr_un& address) {
     return {};  // otherwise bind() reports the problem
   }
   if (!S_ISSOCK(about.st_mode)) {
-    return fail(ErrorCode::busy, "cannot listen on '" + path + "': it exists and is no socket");
+    return fail(ErrorCode::busy, "cannot listen on '" + path + "': it exists and is not a socket");
   }
   const Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (::connect(probe.get(), as_any(address), sizeof address) == 0 || errno != ECONNREFUSED) {
-    return fail(ErrorCode::busy, "cannot listen on '" + path + "': another process does");
+    return fail(ErrorCode::busy, "cannot listen on '" + path + "': another process is listening on it");
   }
   ::unlink(path.c_str());
   return {};
@@ -39,7 +39,7 @@ Result<Descriptor> listen_on_unix_socket(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.size() > kMaxSocketPathBytes) {
-    return fail(ErrorCode::invalid, "cannot listen on '" + path + "': the path of a socket has at most " +
+    return fail(ErrorCode::invalid, "cannot listen on '" + path + "': a socket path may have at most " +
                                         std::to_string(kMaxSocketPathBytes) + " bytes");
   }
   std::memcpy(address.sun_path, path.data(), path.size());

@@ -64,7 +64,7 @@ TEST_F(UnixSocketTest, ClientsConnectToItAndItsFileIsRemovedWithTheListener) {
     }
     EXPECT_EQ(response, 'x');
     EXPECT_EQ(echo.remote, "unix");
-    EXPECT_NE(error_of_listening().find("another process does"), std::string::npos) << error_of_listening();
+    EXPECT_NE(error_of_listening().find("another process is listening"), std::string::npos) << error_of_listening();
   }
   EXPECT_FALSE(std::filesystem::exists(path_));
 }
@@ -77,7 +77,7 @@ TEST_F(UnixSocketTest, ASocketOfADeadProcessIsReplaced) {
 
 TEST_F(UnixSocketTest, AFileIsLeftAloneAndALongPathRefused) {
   std::ofstream(path_) << "precious";
-  EXPECT_NE(error_of_listening().find("is no socket"), std::string::npos) << error_of_listening();
+  EXPECT_NE(error_of_listening().find("is not a socket"), std::string::npos) << error_of_listening();
   EXPECT_EQ(std::filesystem::file_size(path_), 8U);
   const Result<Descriptor> long_one = listen_on_unix_socket("/" + std::string(200, 'a'));
   ASSERT_FALSE(long_one.has_value());

@@ -9,7 +9,7 @@
 namespace quorate::posix {
 namespace {
 
-/// A loop that uses less than this part of a processor mostly waits, as for a slow disk.
+/// A loop that uses less than 1/kMinShareOfCpu of a CPU is mostly waiting, for example for a slow disk.
 constexpr int kMinShareOfCpu = 50;
 
 }  // namespace

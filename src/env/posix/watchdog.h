@@ -1,11 +1,12 @@
 #pragma once
-// A thread that sends the keepalives of streams while one loop iteration computes for long
+// A thread that sends stream keepalives during a long, CPU-bound loop iteration
 // (docs/internals/decisions/busy-loop.md).
 //
 // Invariants:
-// 1. It sends only while the loop's thread uses CPU time. A loop that waits for a hung disk stays silent.
+// 1. It sends only while the loop's thread uses CPU time. No keepalives are sent while the loop waits for a stalled
+//    disk.
 // 2. A stream is never called after its Registration was reset.
-// Owned by the event loop, and called only by that. The thread starts with the first registration.
+// Owned by the event loop, and called only from its thread. The thread starts with the first registration.
 
 #include <atomic>
 #include <condition_variable>
@@ -23,7 +24,7 @@ namespace quorate::posix {
 
 class Watchdog {
  public:
-  /// Ends the keepalive when it is reset.
+  /// Resetting the registration stops the keepalive.
   using Registration = std::shared_ptr<void>;
 
   Watchdog() = default;
@@ -31,7 +32,7 @@ class Watchdog {
   Watchdog(const Watchdog&) = delete;
   Watchdog& operator=(const Watchdog&) = delete;
 
-  /// Calls `stream.send_now()` on the watchdog's thread, as `keepalive` says.
+  /// Calls `stream.send_now()` on the watchdog's thread, as configured by `keepalive`.
   [[nodiscard]] Registration add(env::Stream& stream, const env::Keepalive& keepalive);
 
   void begin_iteration(Instant now) { began_.store(now, std::memory_order_relaxed); }

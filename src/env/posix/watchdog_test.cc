@@ -19,7 +19,7 @@ class WatchdogTest : public testing::Test, private env::Stream {
     loop->post(std::move(work));
     loop->run_once(0ms);
   }
-  /// Uses the processor for `time`, or until so many frames were sent.
+  /// Burns CPU for `time`, or until the given number of frames was sent.
   void compute(Duration time, int enough = INT32_MAX) {
     for (const Instant end = loop->now() + time; loop->now() < end && frames < enough;) {
     }

@@ -1,8 +1,8 @@
 #pragma once
-// A thread that runs blocking jobs one after the other, so that the loop never waits for them.
+// A thread that runs blocking jobs sequentially, so that the loop never waits for them.
 //
 // Invariants:
-// 1. Jobs run in the order of their calls.
+// 1. Jobs run in the order in which they were added.
 // 2. The destructor drops waiting jobs and waits for the running one.
 // 3. The thread receives no signals.
 // Any thread may call add().

@@ -14,17 +14,17 @@
 namespace quorate::env {
 namespace {
 
-constexpr int kBacklogFiles = kBackpressureFiles / 3;  ///< with more files in level 0, compactions do not pause
+constexpr int kBacklogFiles = kBackpressureFiles / 3;  ///< with more files in level 0, compactions are not throttled
 constexpr std::int64_t kCompactedBytesPerSecond = 128 << 20;
 constexpr std::int64_t kFlushedBytesPerSecond = 256 << 20;
 constexpr std::int64_t kBytesBetweenPauses = 1 << 20;
 constexpr std::int64_t kDeletedBytesPerSecond = 256 << 20;
 constexpr std::uint64_t kDeletedBytesAtOnce = 4 << 20;
-/// Old files are deleted at once if those that wait exceed both this share of all files, and this size.
+/// Obsolete files are deleted immediately if their total size exceeds both this fraction of all files and this size.
 constexpr double kMaxTrashRatio = 0.25;
 constexpr double kMaxTrashBytes = 1 << 30;
 
-/// RocksDB's own limiter does not know of a backlog.
+/// RocksDB's own rate limiter does not take the backlog into account.
 class WriteLimiter final : public rocksdb::RateLimiter {
  public:
   WriteLimiter(rocksdb::Env& env, std::function<Backlog()> backlog) : env_(env), backlog_(std::move(backlog)) {}
@@ -53,7 +53,7 @@ class WriteLimiter final : public rocksdb::RateLimiter {
   const std::function<Backlog()> backlog_;
 };
 
-/// RocksDB knows only the share. But in a small store one compaction may replace all files.
+/// Adds an absolute limit: RocksDB supports only a ratio, but in a small store one compaction may replace all files.
 class TrashLimit final : public rocksdb::EventListener {
  public:
   explicit TrashLimit(std::shared_ptr<rocksdb::SstFileManager> files) : files_(std::move(files)) {}

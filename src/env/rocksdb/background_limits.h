@@ -1,8 +1,8 @@
 #pragma once
-// Keeps RocksDB's background work from taking the whole disk, which the log's syncs need too
+// Keeps RocksDB's background work from saturating the disk, which would delay WAL syncs
 // (docs/internals/decisions/background-writes.md).
 //
-// Invariant: flushes and compactions are delayed only while they keep up.
+// Invariant: flushes and compactions are throttled only while they have no backlog.
 // Used by store.cc only.
 
 #include <functional>
@@ -12,12 +12,12 @@
 namespace quorate::env {
 
 struct Backlog {
-  int sealed_memtables = 0;  ///< with the one that is being flushed
+  int sealed_memtables = 0;  ///< including the one being flushed
   int level0_files = 0;
 };
 
-/// Flushes and compactions pause between their writes, and old files shrink step by step, under another name.
-/// RocksDB's threads call `backlog`.
+/// Throttles the writes of flushes and compactions. Obsolete files are renamed and then truncated in steps. `backlog`
+/// is called on RocksDB's threads.
 void limit_background_work(rocksdb::Options& options, std::function<Backlog()> backlog);
 
 }  // namespace quorate::env

@@ -1,4 +1,4 @@
-// What RocksDB's background work costs the disk (docs/internals/decisions/background-writes.md).
+// Tests the limits on the disk load of RocksDB's background work (docs/internals/decisions/background-writes.md).
 
 #include "env/rocksdb/background_limits.h"
 

@@ -51,15 +51,15 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.soft_pending_compaction_bytes_limit = 0;  // the number of files in level 0 shows an overload early enough
   out.hard_pending_compaction_bytes_limit = 0;
 
-  // Rising keys make files that do not overlap. They move down a level without being written again.
+  // Ascending keys produce non-overlapping files, which move down a level without being rewritten.
   out.compaction_style = rocksdb::kCompactionStyleLevel;
   out.level_compaction_dynamic_level_bytes = true;
   out.target_file_size_base = options.memtable_bytes;
-  // But each flushed file also has the meta record, so it overlaps the whole base level. So that level is small.
+  // But each flushed file also contains the meta record and thus overlaps the whole base level. Keep that level small.
   out.max_bytes_for_level_base = (options.has_scattered_writes ? 4 : 1) * options.memtable_bytes;
-  out.bytes_per_sync = 1U << 20;  // write-back in small steps, because the log's syncs use the same disk
+  out.bytes_per_sync = 1U << 20;  // write-back in small steps, because WAL syncs use the same disk
   out.compression = light_compression();
-  out.optimize_filters_for_hits = true;  // nearly every key that is asked for exists
+  out.optimize_filters_for_hits = true;  // nearly all lookups are for existing keys
   out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table_options(options)));
 
   out.info_log_level = rocksdb::WARN_LEVEL;

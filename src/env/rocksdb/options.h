@@ -1,5 +1,5 @@
 #pragma once
-// RocksDB's options for records whose keys mostly rise, written in batches by one writer.
+// RocksDB's options for records with mostly ascending keys, written in batches by one writer.
 //
 // Used in this folder only, so that RocksDB's headers stay in few files.
 

@@ -10,14 +10,14 @@
 namespace quorate::env {
 namespace {
 
-/// The loop steps over at most so many erased or overwritten records to find the next one.
+/// The maximum number of erased or overwritten records that the loop skips to find the next record.
 constexpr std::uint64_t kMaxSkippedOnTheLoop = 1000;
 
 /// Blocks that this thread has missed in the cache, and has not loaded into it.
 thread_local std::uint64_t blocks_not_loaded = 0;
 
-/// An iterator should say in its status that it could not get a block, from the cache or from the disk. RocksDB 7.8 can
-/// lose that status, for example after an erased range, and goes on without the rest of that level. So we count.
+/// An iterator's status should report a block that it could not get from the cache or the disk. RocksDB 7.8 can lose
+/// that status, for example after a range tombstone, and then skips the rest of the level. So this class counts misses.
 class MissCounter final : public rocksdb::Statistics {
  public:
   MissCounter() { set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers); }
@@ -42,7 +42,7 @@ rocksdb::ReadOptions cursor_options() {
   rocksdb::ReadOptions out;
   // Also for long scans, because MissCounter needs it. Blocks that are read once replace only half of the cache.
   out.fill_cache = true;
-  out.background_purge_on_iterator_cleanup = true;  // otherwise the loop could delete files
+  out.background_purge_on_iterator_cleanup = true;  // otherwise file deletions could run on the loop
   return out;
 }
 
@@ -81,7 +81,7 @@ class SelectionWalk {
         passed_key_.clear();
         ++at_;
       } else if (!may_wait) {
-        return false;  // also after an error: the thread that may wait meets it again, and reports it
+        return false;  // errors too: the reader thread hits the error again and reports it
       } else {
         status_ = std::unexpected(engine_error("read", status));
         at_ = selection_.intervals.size();
@@ -121,7 +121,7 @@ class SelectionWalk {
     return db_.Get(options(may_wait), db_.DefaultColumnFamily(), key, &value_);
   }
 
-  /// NotFound: the interval has no more.
+  /// Returns NotFound at the end of the interval.
   [[nodiscard]] rocksdb::Status step(Selection::Interval& interval, bool may_wait) {
     const std::uint64_t not_loaded = blocks_not_loaded;
     if (iterator_ && iterator_may_wait_ == may_wait) {
@@ -165,9 +165,9 @@ class SelectionWalk {
   std::string passed_key_;  ///< the last key that was passed in the current interval; empty: none
   rocksdb::Slice lower_;
   rocksdb::Slice upper_;
-  std::unique_ptr<rocksdb::Iterator> iterator_;  ///< null at a single key
+  std::unique_ptr<rocksdb::Iterator> iterator_;  ///< null for a single-key interval
   bool iterator_may_wait_ = false;
-  rocksdb::PinnableSlice value_;  ///< of a single key
+  rocksdb::PinnableSlice value_;  ///< the value of a single-key interval
   Status status_;
 };
 
@@ -187,8 +187,8 @@ class SelectionCursor final : public RecordCursor {
   mutable SelectionWalk walk_;
 };
 
-/// Its iterator pins the view. It takes no snapshot: when one is released, RocksDB writes all files again that have
-/// moved to the last level unchanged. In a store of revisions, these are nearly all files.
+/// The iterator pins the view. This cursor takes no snapshot, because releasing one makes RocksDB rewrite all files
+/// that were trivially moved to the last level. In a store of revisions, these are nearly all files.
 class ScanCursor final : public RecordCursor {
  public:
   ScanCursor(rocksdb::DB& db, ByteView from, ByteView to) : from_(from), to_(to) {

@@ -1,6 +1,6 @@
 #pragma once
-// The cursors of RecordStore::select() and scan() on RocksDB. The loop reads a selection as far as the block cache
-// reaches. Then another thread goes on from there, on the same snapshot.
+// The cursors of RecordStore::select() and scan() on RocksDB. The loop reads a selection until the first block cache
+// miss. Another thread then continues on the same snapshot.
 //
 // Used by store.cc only. One thread at a time uses a cursor; it must not outlive the database.
 
@@ -13,11 +13,11 @@
 
 namespace quorate::env {
 
-/// The database must have this as its statistics: it tells the cursors of blocks that were not read.
+/// Must be installed as the database's statistics object. The cursors use it to detect blocks that were not read.
 [[nodiscard]] std::shared_ptr<rocksdb::Statistics> make_miss_counter();
 
 [[nodiscard]] std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selection);
-/// See RecordStore::scan(). It reads nothing before the first valid(), and is never at hand.
+/// See RecordStore::scan(). It reads nothing before the first valid(), and is_cached() is always false.
 [[nodiscard]] std::unique_ptr<RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to);
 
 }  // namespace quorate::env

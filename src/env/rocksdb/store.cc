@@ -33,24 +33,23 @@ namespace quorate::env {
 namespace {
 
 constexpr std::size_t kMaxFetchedRecords = 1024;
-/// So many reads of clients can wait for the disk at the same time.
+/// The maximum number of concurrent disk reads for clients.
 constexpr std::size_t kClientReaders = 4;
-/// Prefetching has threads of its own, so no client waits behind it. Hints above the limit are dropped.
+/// Prefetching has dedicated threads, so it does not delay client reads. Hints above the limit are dropped.
 constexpr std::size_t kPrefetchers = 4;
 constexpr std::size_t kMaxPrefetchedKeys = 1024;
 constexpr std::size_t kKeysOfAPrefetch = 16;
-/// After each erased range, the next read sorts all those of the memtable again. So it is flushed when it has this
-/// many.
+/// After each range deletion, the next read re-sorts all range tombstones of the memtable. So flush it at this many.
 constexpr std::size_t kMaxErasedRanges = 256;
 constexpr std::size_t kMaxKeptBatchBytes = 4U << 20;
-/// Pause between two files while all of them are verified.
+/// Pause between files during verification.
 constexpr auto kPauseBetweenFiles = std::chrono::milliseconds(500);
 constexpr auto kPauseSlice = std::chrono::milliseconds(50);
 
 rocksdb::Slice slice_of(ByteView bytes) { return {bytes.data(), bytes.size()}; }
 ByteView view_of(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
 
-/// Receives the events of RocksDB's threads. The loop reads them without a lock.
+/// Receives the events of RocksDB's threads. The loop reads the resulting counters without a lock.
 class Watcher final : public rocksdb::EventListener {
  public:
   explicit Watcher(std::function<void(Error)> failed) : failed_(std::move(failed)) {}
@@ -59,7 +58,7 @@ class Watcher final : public rocksdb::EventListener {
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) override { look(db); }
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) override { look(db); }
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* status) override {
-    failed_(engine_error("go on", *status));
+    failed_(engine_error("continue", *status));
   }
 
   void look(rocksdb::DB* db) {
@@ -75,7 +74,9 @@ class Watcher final : public rocksdb::EventListener {
       file_bytes_ = value;
     }
   }
-  [[nodiscard]] bool stalled() const { return sealed_ >= kBackpressureMemtables || level0_files_ >= kBackpressureFiles; }
+  [[nodiscard]] bool stalled() const {
+    return sealed_ >= kBackpressureMemtables || level0_files_ >= kBackpressureFiles;
+  }
   [[nodiscard]] Backlog backlog() const { return {.sealed_memtables = sealed_, .level0_files = level0_files_}; }
   [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
 
@@ -86,10 +87,10 @@ class Watcher final : public rocksdb::EventListener {
   std::atomic<std::uint64_t> file_bytes_{0};
 };
 
-/// Makes the engine's directory and its name durable, because the log is discarded once the engine has its entries.
+/// Creates the engine's directory durably, because the log is discarded once the engine has its entries.
 Status make_directory(const std::string& directory) {
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
-    return fail(ErrorCode::io, "cannot make directory '" + directory + "': " + std::strerror(errno));
+    return fail(ErrorCode::io, "cannot create directory '" + directory + "': " + std::strerror(errno));
   }
   const int parent = ::open((directory + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const bool synced = parent >= 0 && ::fsync(parent) == 0;
@@ -98,33 +99,33 @@ Status make_directory(const std::string& directory) {
     ::close(parent);
   }
   if (!synced) {
-    return fail(ErrorCode::io, "cannot sync the directory above '" + directory + "': " + std::strerror(reason));
+    return fail(ErrorCode::io, "cannot sync the parent directory of '" + directory + "': " + std::strerror(reason));
   }
   return {};
 }
 
-/// Reads the whole file and compares its checksums.
+/// Reads the whole file and verifies its checksums.
 rocksdb::Status verify_file(const rocksdb::DB& db, const rocksdb::LiveFileMetaData& file) {
   rocksdb::SstFileReader reader(db.GetOptions());
   const rocksdb::Status opened = reader.Open(file.db_path + file.name);
   return opened.ok() ? reader.VerifyChecksum(rocksdb::ReadOptions()) : opened;
 }
 
-/// A logger that drops everything. Without it, RocksDB writes a log file even if it opens a store only to read.
+/// A logger that drops everything. Without it, RocksDB writes a log file even for a store opened read-only.
 class NoLog final : public rocksdb::Logger {
  public:
   using rocksdb::Logger::Logv;
   void Logv(const char*, va_list) override {}
 };
 
-/// Without it, RocksDB deletes old files even if it opens a store only to read.
+/// Ignores deletions. Without it, RocksDB deletes old files even for a store opened read-only.
 class NoDeletions final : public rocksdb::EnvWrapper {
  public:
   NoDeletions() : EnvWrapper(rocksdb::Env::Default()) {}
   rocksdb::Status DeleteFile(const std::string&) override { return {}; }
 };
 
-/// A read of many records. Each of the clients' threads reads a part, so that their waits for the disk overlap.
+/// A read of many records. Each client reader thread reads a part, so that their waits for the disk overlap.
 struct SharedRead {
   std::vector<Buffer> keys;
   std::array<Result<RecordPage>, kClientReaders> parts;
@@ -231,7 +232,7 @@ class RocksDbStore final : public RecordStore {
 
   const EngineHooks hooks_;
   rocksdb::WriteOptions write_options_;
-  rocksdb::WriteBatch write_batch_;  ///< a member, because new memory for each batch costs many page faults
+  rocksdb::WriteBatch write_batch_;  ///< reused, because allocating each batch causes many page faults
   rocksdb::ReadOptions cached_only_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< used on the loop only
   std::shared_ptr<Watcher> watcher_;
@@ -240,9 +241,9 @@ class RocksDbStore final : public RecordStore {
   std::uint64_t unflushed_bytes_ = 0;
   std::unique_ptr<posix::WorkerThread> reader_;
   std::unique_ptr<posix::WorkerThread> scanner_;
-  std::vector<std::unique_ptr<posix::WorkerThread>> client_readers_;  ///< started when they are first needed
+  std::vector<std::unique_ptr<posix::WorkerThread>> client_readers_;  ///< started lazily
   std::size_t client_pages_ = 0;
-  std::vector<std::unique_ptr<posix::WorkerThread>> prefetchers_;  ///< started when they are first needed
+  std::vector<std::unique_ptr<posix::WorkerThread>> prefetchers_;  ///< started lazily
   std::size_t prefetches_ = 0;
   std::atomic<std::size_t> keys_to_prefetch_ = 0;
   std::size_t erased_ranges_ = 0;  ///< since the last flush began
@@ -266,8 +267,7 @@ Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
   if (!inserted && fetch->second.waiting.empty() && !fetch->second.stale) {
     std::optional<Buffer> found = std::move(fetch->second.value);
     fetches_.erase(fetch);
-    return found.has_value() ? Lookup{Lookup::State::value, std::move(*found)}
-                             : Lookup{Lookup::State::absent, {}};
+    return found.has_value() ? Lookup{Lookup::State::value, std::move(*found)} : Lookup{Lookup::State::absent, {}};
   }
   fetch->second.waiting.push_back(ready);
   if (inserted) {
@@ -307,7 +307,7 @@ void RocksDbStore::on_fetched(const std::string& key, const Result<std::optional
   }
 }
 
-/// It only fills the block cache. A later get() meets any error again, and reports it.
+/// Only fills the block cache. Errors are ignored: a later get() hits them again and reports them.
 void RocksDbStore::prefetch(std::vector<std::string> keys) {
   while (!keys.empty() && keys_to_prefetch_ < kMaxPrefetchedKeys) {
     const auto end = keys.begin() + static_cast<std::ptrdiff_t>(std::min(keys.size(), kKeysOfAPrefetch));
@@ -327,7 +327,7 @@ void RocksDbStore::prefetch(std::vector<std::string> keys) {
   }
 }
 
-/// Ignores what was fetched for the keys from <= key < to.
+/// Invalidates the fetched values of the keys with from <= key < to.
 void RocksDbStore::forget(ByteView from, ByteView to) {
   for (auto at = fetches_.lower_bound(from); at != fetches_.end() && at->first < to;) {
     if (at->second.waiting.empty()) {
@@ -351,7 +351,7 @@ Result<std::optional<Buffer>> RocksDbStore::get_blocking(ByteView key) {
   return std::unexpected(engine_error("read", status));
 }
 
-/// Runs on a thread of its own, so that lookups do not wait for a long scan.
+/// Runs on a dedicated thread, so that lookups do not wait for a long scan.
 void RocksDbStore::read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                    Callback<Result<RecordPage>> done) {
   scanner_->add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
@@ -408,8 +408,8 @@ void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordPa
   }
 }
 
-/// Records that were written one after the other are adjacent, so the next record is often the next one wanted.
-/// But a seek reads a block of every level, and a lookup only one. So scattered records are looked up.
+/// Records that were written consecutively are adjacent, so Next() often finds the wanted record. But a seek reads one
+/// block per level, and a point lookup only one block. So scattered records are read with point lookups.
 Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) const {
   constexpr std::size_t kRecordsPerSeek = 4;
   constexpr std::size_t kFreeSeeks = 2;
@@ -465,7 +465,7 @@ Status RocksDbStore::write(RecordBatch batch) {
       case Kind::move: QUORATE_UNREACHABLE("only RemappingStore moves records");
     }
     if (!status.ok()) {
-      return std::unexpected(engine_error("take a batch", status));
+      return std::unexpected(engine_error("build a write batch", status));
     }
     erased_ranges_ += op.kind == Kind::erase_range ? 1 : 0;
     if (!fetches_.empty()) {
@@ -505,7 +505,7 @@ void RocksDbStore::flush(Callback<Status> done) {
   });
 }
 
-/// Each thread answers in order, so its last job ends after all earlier callbacks.
+/// Each thread posts its callbacks in order, so a job added now completes after all its earlier callbacks.
 void RocksDbStore::drain(Callback<> done) {
   std::vector threads = {reader_.get(), scanner_.get(), flusher_.get()};
   for (const auto& thread : client_readers_) {
@@ -533,8 +533,8 @@ void RocksDbStore::verify(Callback<Status> done) {
   });
 }
 
-/// Reads one file after the other, with pauses, because the disk has other work. A file that has lost its name was
-/// merged into another one in the meantime. It shrinks after that, which looks like damage.
+/// Verifies the files one at a time, with pauses to limit the disk load. A file that no longer exists under its name
+/// was compacted in the meantime. It is then truncated, which would look like corruption.
 Status RocksDbStore::verify_files() const {
   std::vector<rocksdb::LiveFileMetaData> files;
   db_->GetLiveFilesMetaData(&files);
@@ -556,7 +556,7 @@ Status RocksDbStore::verify_files() const {
 }  // namespace
 
 Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory, const EngineOptions& options,
-                                                             EngineHooks hooks) {
+                                                        EngineHooks hooks) {
   auto store = std::make_unique<RocksDbStore>(std::move(hooks));
   QUORATE_TRY(store->open(directory, options));
   return store;

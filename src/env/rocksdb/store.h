@@ -4,7 +4,7 @@
 // Invariants: those of env/record_store.h. RocksDB's own write-ahead log is off. So exactly the flushed batches are
 // durable, in order, because there is one column family and one writer.
 // The loop never waits. Lookups that must read the disk run on the reader thread, scans on the scanner thread, flushes
-// on the flusher thread. Clients' selections have threads of their own.
+// on the flusher thread. Client selections use dedicated threads.
 // stalled() is true long before RocksDB would delay a write.
 // A record that cannot be read is never reported as absent: `failed` is called, and the lookup stays pending.
 // Owned by `server`, on the loop; cursors must not outlive it.
@@ -23,7 +23,8 @@ struct EngineOptions {
   std::size_t memtable_bytes = 64U << 20;
   std::size_t block_cache_bytes = 256U << 20;
   int background_jobs = 2;
-  /// Much data comes in no order of its keys. RocksDB then merges more at once, which costs a light load more writes.
+  /// Set if many writes arrive in random key order. Compactions are then larger, which increases write amplification
+  /// under light load.
   bool has_scattered_writes = false;
   /// For tests: closing the store loses everything that was not flushed, like a crash.
   bool lose_unflushed_on_close = false;
@@ -39,11 +40,10 @@ struct EngineHooks {
 
 /// Opens or creates the engine in `directory`, whose parent must exist. Blocking.
 [[nodiscard]] Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory,
-                                                                           const EngineOptions& options,
-                                                                           EngineHooks hooks);
+                                                                      const EngineOptions& options, EngineHooks hooks);
 
-/// Reads all files of an engine that nobody has open, and compares their checksums. Changes nothing. Blocking, without
-/// pauses. The error names the first damaged file.
+/// Verifies the checksums of all files of an engine that is not open. Read-only, blocking and unthrottled. The error
+/// names the first damaged file.
 [[nodiscard]] Status check_rocksdb_files(const std::string& directory);
 
 }  // namespace quorate::env

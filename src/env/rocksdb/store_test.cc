@@ -1,4 +1,4 @@
-// RocksDB in the conformance test, with kills; and what the adapter adds: pending lookups and error texts.
+// Runs the conformance test on RocksDB, with crashes. Also tests the adapter's pending lookups and error messages.
 
 #include "env/rocksdb/store.h"
 
@@ -123,8 +123,7 @@ class RocksDbSelection : public ::testing::Test {
 
   TemporaryDirectory directory_;
   Posted posted_;
-  std::unique_ptr<RecordStore> store_ =
-      open_rocksdb_store(directory_.path + "/engine", {}, posted_.hooks()).value();
+  std::unique_ptr<RecordStore> store_ = open_rocksdb_store(directory_.path + "/engine", {}, posted_.hooks()).value();
 };
 
 TEST_F(RocksDbSelection, StopsOnTheLoopWhereTheCacheEnds) {

@@ -21,7 +21,7 @@ std::string_view token_of(const rpc::Call& call) {
 
 template <Authentication::Wait Waited>
 void on_state(Request& request, const service::Response& response) {
-  // After Wait::catch_up, a member that still lags continues too: the service decides which requests it may answer.
+  // After Wait::catch_up, a member that still lags proceeds too. The service decides which requests it can serve.
   const bool lags =
       response.outcome == service::Outcome::waits_for_leader || response.outcome == service::Outcome::catching_up;
   if (response.outcome == service::Outcome::ok || (Waited == Authentication::Wait::catch_up && lags)) {
@@ -43,12 +43,13 @@ void call_handler(Request& request, const service::Response& /*auth_result*/) {
   request.api.methods.of(request.call).handler(request);
 }
 
-/// Calls the handler in the step in which the Authorizer allows the client to see `subject`.
+/// Calls the handler in the same step in which the Authorizer allows the client to see `subject`.
 void authorize(Request& request, Authorizer::Subject subject) {
   Authorizer& authorizer = *request.group.authorizer;
   if (authorizer.must_wait(subject)) {
-    request.call_service(call_handler,
-                [&](Request& pending, service::ResponseCallback to) { return authorizer.authorize(subject, pending.client, to); });
+    request.call_service(call_handler, [&](Request& pending, service::ResponseCallback to) {
+      return authorizer.authorize(subject, pending.client, to);
+    });
     return;
   }
   const service::Response auth_result = authorizer.check(subject, request.client);
@@ -57,7 +58,7 @@ void authorize(Request& request, Authorizer::Subject subject) {
 
 }  // namespace
 
-/// Identifies the client by its token, or else by its certificate. A gateway's certificate does not count, because many
+/// Identifies the client by its token, or else by its certificate. A gateway's certificate is ignored, because many
 /// clients share it (CVE-2018-16886).
 Authentication identify(const ApiContext& api, const rpc::Call& call, Group& group) {
   const AuthPolicy auth_policy = api.methods.of(call).auth_policy;
@@ -81,8 +82,8 @@ Authentication identify(const ApiContext& api, const rpc::Call& call, Group& gro
       out.wait = Authentication::Wait::linearizable;
     }
   } else if (state.is_enabled() || auth_policy == AuthPolicy::watch || auth_policy == AuthPolicy::linearizable) {
-    // These calls may still be running when authentication is turned on, so they always get the name. Other calls skip
-    // the copy while it is off.
+    // These calls may still be running when authentication is enabled, so they always get the name. Other calls skip
+    // the copy while it is disabled.
     out.client = {call.deadline(), Buffer::copy_of(call.peer_common_name()), state.revision()};
   }
   if (!token.empty() && out.client.kind == auth::Caller::Kind::anonymous && state.is_enabled()) {
@@ -97,7 +98,7 @@ Authentication identify(const ApiContext& api, const rpc::Call& call, Group& gro
 
 Ticket wait_for_state(Group& group, Authentication::Wait wait, Instant deadline, service::ResponseCallback to) {
   return wait == Authentication::Wait::linearizable ? group.service->barrier_read(deadline, to)
-                                         : group.service->await_catch_up(deadline, to);
+                                                    : group.service->await_catch_up(deadline, to);
 }
 
 void authenticate_and_dispatch(Request& request, Authentication::Wait waited) {
@@ -107,9 +108,10 @@ void authenticate_and_dispatch(Request& request, Authentication::Wait waited) {
   if (const Wait wait = authentication.wait; wait > waited) {
     Requests& requests = request.api.requests;
     const Continuation then = wait == Wait::linearizable ? &on_state<Wait::linearizable> : &on_state<Wait::catch_up>;
-    requests.wait(std::move(request), Requests::Purpose::authentication, then, [wait](Request& pending, service::ResponseCallback to) {
-      return wait_for_state(pending.group, wait, pending.call.deadline(), to);
-    });
+    requests.wait(std::move(request), Requests::Purpose::authentication, then,
+                  [wait](Request& pending, service::ResponseCallback to) {
+                    return wait_for_state(pending.group, wait, pending.call.deadline(), to);
+                  });
     return;
   }
   if (authentication.refusal.code != rpc::Code::ok) {

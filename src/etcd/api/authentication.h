@@ -1,8 +1,8 @@
 #pragma once
-// Finds out which user makes a call, and makes the checks that the method's AuthPolicy require before the handler runs. The
-// service and its Authorizer decide what this user may do.
+// Identifies the user of a call, and performs the checks that the method's AuthPolicy requires before the handler runs.
+// The service and its Authorizer decide what this user may do.
 //
-// While authentication is off, a call without credentials costs a few branches.
+// While authentication is disabled, a call without credentials costs only a few branches.
 
 #include "etcd/api/request.h"
 
@@ -11,8 +11,8 @@ namespace quorate::etcd {
 struct Authentication {
   enum class Wait : std::uint8_t {
     none,
-    catch_up,  ///< this member does not know the users yet
-    linearizable,    ///< waits for a read round: this member may not know that the token was issued or has ended
+    catch_up,      ///< this member has not caught up, so it does not know the users yet
+    linearizable,  ///< a ReadIndex: this member may have missed that the token was assigned or invalidated
   };
 
   Client client;
@@ -23,10 +23,10 @@ struct Authentication {
 
 [[nodiscard]] Authentication identify(const ApiContext& api, const rpc::Call& call, Group& group);
 [[nodiscard]] Ticket wait_for_state(Group& group, Authentication::Wait wait, Instant deadline,
-                                             service::ResponseCallback to);
+                                    service::ResponseCallback to);
 
-/// Identifies the client, and calls the handler or refuses the request. It waits first if it needs a newer state.
-/// `waited`: the wait that the request has already finished.
+/// Identifies the client, and calls the handler or rejects the request. It waits first if it needs a newer state.
+/// `waited` is the wait that the request has already completed.
 void authenticate_and_dispatch(Request& request, Authentication::Wait waited = Authentication::Wait::none);
 
 }  // namespace quorate::etcd

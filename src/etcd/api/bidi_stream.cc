@@ -4,7 +4,7 @@
 
 namespace quorate::etcd {
 
-/// An election is short, so requests wait for its end. Streams wait for three election timeouts, as in etcd.
+/// Elections are short, so unary calls wait one election timeout for a leader. Streams wait three, as in etcd.
 bool has_lost_leader(const ApiContext& api, const rpc::Call& call, const Group& group) {
   return group.service->time_without_leader() >= (call.method().client_streams ? 3 : 1) * api.config.election_timeout;
 }
@@ -18,7 +18,8 @@ BidiStream::BidiStream(BidiStreams& streams, const Request& request)
   call_.owner = this;
   if (const Authentication::Wait wait = identify(api_, call_, group_).wait; wait != Authentication::Wait::none) {
     call_.pause_messages();
-    ticket_ = wait_for_state(group_, wait, call_.deadline(), service::ResponseCallback::to<&BidiStream::on_state>(this));
+    ticket_ =
+        wait_for_state(group_, wait, call_.deadline(), service::ResponseCallback::to<&BidiStream::on_state>(this));
   }
 }
 

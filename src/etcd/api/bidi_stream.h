@@ -1,8 +1,8 @@
 #pragma once
-// The base of calls in which both sides stream messages, and the list of the open calls of one method.
+// The base class of bidirectional streaming calls, and the list of one method's open streams.
 //
 // Invariants:
-//   1. The messages of a new stream wait while this node may not know its token yet.
+//   1. A new stream's messages are paused until this node's state is recent enough to validate its token.
 //   2. If the client requires a leader, the stream ends when the group has had none for some time.
 // Owned by the Api, on the loop.
 
@@ -27,7 +27,7 @@ class BidiStream : public rpc::CallOwner {
   BidiStream(const BidiStream&) = delete;
   BidiStream& operator=(const BidiStream&) = delete;
 
-  /// True if the client has no unanswered message.
+  /// True if the stream has no pending request.
   [[nodiscard]] virtual bool is_idle() const { return true; }
   [[nodiscard]] bool needs_leader() const { return needs_leader_; }
   [[nodiscard]] bool is_without_leader() const { return needs_leader_ && has_lost_leader(api_, call_, group_); }
@@ -47,7 +47,7 @@ class BidiStream : public rpc::CallOwner {
   void on_state(std::uint64_t, const service::Response& response);
 
   const bool needs_leader_;
-  Ticket ticket_ = 0;  ///< identifies the wait for a newer state
+  Ticket ticket_ = 0;  ///< the pending wait for a newer state
 };
 
 class BidiStreams {

@@ -13,8 +13,8 @@ constexpr std::size_t kMaxKey = 256;
 
 void add_key(std::string& text, std::string_view name, ByteView key) {
   if (!key.empty()) {
-    text += " " + std::string(name) + ":\"" + std::string(key.substr(0, kMaxKey)) +
-            (key.size() > kMaxKey ? "...\"" : "\"");
+    text +=
+        " " + std::string(name) + ":\"" + std::string(key.substr(0, kMaxKey)) + (key.size() > kMaxKey ? "...\"" : "\"");
   }
 }
 

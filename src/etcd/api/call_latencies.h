@@ -1,5 +1,5 @@
 #pragma once
-// How long calls took, by etcd's names, for /metrics; and the report of a slow call, for the log.
+// Call latencies for /metrics, under etcd's metric names, and the slow-call report for the log.
 //
 // Owned by the Api, on the loop.
 
@@ -33,16 +33,16 @@ struct LatencyBySuccess {
   std::array<Histogram, 2> histograms;
 };
 
-/// Times of calls, in addition to the counters of MethodStats.
+/// Call latencies, in addition to the counters of MethodStats.
 struct CallLatencies {
   LatencyBySuccess ranges{kRangeBounds};
-  LatencyBySuccess read_txns{kLatencyBounds};  ///< transactions that change nothing
+  LatencyBySuccess read_txns{kLatencyBounds};  ///< read-only transactions
   Histogram hashes{kHashBounds};
   Histogram hashes_at_revision{kHashBounds};
   Histogram backups{kBackupBounds};
 };
 
-/// Calls by the version that the client's library reports.
+/// Counts calls by the version that the client library reports.
 class ClientVersions {
  public:
   struct Row {
@@ -50,7 +50,7 @@ class ClientVersions {
     std::uint64_t unary = 0;
     std::uint64_t stream = 0;
   };
-  /// Empty if unknown. The number of rows is limited, because clients choose the text.
+  /// `version` is empty if unknown. The number of rows is limited, because clients choose the text.
   void count(std::string_view version, bool is_stream);
   [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
 
@@ -64,11 +64,11 @@ struct SlowCall {
   Duration took{};
   ByteView request;
   std::size_t response_bytes = 0;
-  bool is_read = false;       ///< nothing went through the log
+  bool is_read = false;       ///< the call wrote nothing to the log
   bool is_abandoned = false;  ///< the client stopped waiting
 };
 
-/// The request as text for the log: keys, but never values. At most about 1000 characters.
+/// Formats the request for the log, with keys but never values. At most about 1000 characters.
 [[nodiscard]] std::string request_text(std::string_view method, ByteView request);
 
 }  // namespace quorate::etcd

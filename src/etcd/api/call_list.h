@@ -1,7 +1,8 @@
 #pragma once
-// The objects that serve the open calls of one service. Adding and removing take constant time; the order changes.
+// Owns the objects that serve the open calls of one service. Adding and removing take constant time, but do not
+// preserve the order.
 //
-// `Item` has a field `place`, in which the list keeps the item's index. Items do not move in memory.
+// `Item` must have a field `list_index`, in which the list stores the item's index. Items do not move in memory.
 
 #include <algorithm>
 #include <memory>

@@ -1,5 +1,5 @@
 #pragma once
-// The settings of the API, and the parts that all its handlers share.
+// The settings of the API, and the components that all its handlers share.
 //
 // Owned by the Api, on the loop.
 
@@ -28,21 +28,21 @@ class ClientMemory;
 
 namespace quorate::etcd {
 
-class PasswordHasher;     // etcd/api/credentials.h
-class TokenSigner;  // etcd/api/credentials.h
+class PasswordHasher;  // etcd/api/credentials.h
+class TokenSigner;     // etcd/api/credentials.h
 class Methods;
 class Requests;
 class Responder;
 struct Services;
 
-/// Facts about the node that no group knows, for quorate.v1.Membership/Describe.
+/// Node-level information that no group has, for quorate.v1.Membership/Describe.
 struct NodeReport {
   std::string version;
   std::string not_ready;  ///< the reason why the node does not serve clients yet
   std::uint64_t disk_free_bytes = 0;
-  std::uint64_t disk_bytes = 0;  ///< 0: not known
+  std::uint64_t disk_bytes = 0;  ///< 0 if unknown
   std::vector<std::string> warnings;
-  consensus::Membership tree;  ///< the members of ZooKeeper's tree; empty: there is none
+  consensus::Membership tree;  ///< the members of the ZooKeeper group; empty if there is none
   std::string health;          ///< encoded
 };
 
@@ -53,17 +53,17 @@ struct ApiConfig {
   std::size_t max_request_bytes = 1'572'864;
   std::int64_t quota_bytes = 2LL << 30;  ///< as shown by Status
   Duration election_timeout = std::chrono::milliseconds(1000);
-  std::uint32_t max_learners = 1;  ///< the limit of MemberAdd
+  std::uint32_t max_learners = 1;  ///< enforced by MemberAdd
   std::size_t max_watchers_per_stream = 65'536;
   std::size_t max_waiting_keep_alives = 4096;  ///< per stream
   std::function<NodeReport()> report_node;     ///< may be empty
-  service::OperatorCalls operator_calls;       ///< of the other services of this member
+  service::OperatorCalls operator_calls;       ///< handlers of this member's other services
   const history::NodeHistory* history = nullptr;
-  history::SentMessages* sent_messages = nullptr;  ///< null: nobody can watch the sent messages
-  PasswordHasher* passwords = nullptr;                  ///< users with passwords need this and `entropy`
+  history::SentMessages* sent_messages = nullptr;  ///< if null, sent messages cannot be watched
+  PasswordHasher* passwords = nullptr;             ///< required, with `entropy`, for users with passwords
   env::Entropy* entropy = nullptr;
-  rpc::ClientMemory* client_memory = nullptr;  ///< counts the large answers that are in memory; null: no limit
-  TokenSigner* token_signer = nullptr;       ///< --auth-token=jwt; null: simple tokens
+  rpc::ClientMemory* client_memory = nullptr;  ///< accounts for large responses in memory; null means no limit
+  TokenSigner* token_signer = nullptr;         ///< --auth-token=jwt; null for simple tokens
   bool has_certificate_users = false;          ///< --client-cert-auth: the common name of a certificate is a user
   Duration slow_call = Duration::max();        ///< unary calls that take longer are reported to `on_slow_call`
   std::function<void(const SlowCall&)> on_slow_call;
@@ -86,7 +86,7 @@ struct ApiContext {
   const Methods& methods;
   Responder& responder;
   Requests& requests;
-  Services* services = nullptr;  ///< used only by the table of methods, in server/
+  Services* services = nullptr;  ///< used only by the method table in server/
 };
 
 }  // namespace quorate::etcd

@@ -1,8 +1,8 @@
 #pragma once
-// Generated protobuf messages, for calls that are too rare to need a codec of their own.
+// Helpers for generated protobuf messages, for calls that are too rare to need a hand-written codec.
 //
-// Each message is in an arena of the function that creates it. Include this only in .cc files, because the protobuf
-// header is large.
+// Each message is allocated in an arena owned by the function that creates it. Include this only in .cc files, because
+// the protobuf header is large.
 
 #include <google/protobuf/arena.h>
 #include <google/protobuf/message.h>

@@ -1,10 +1,10 @@
 #pragma once
-// Response headers, encoded once for each revision and term. Also small parts of messages, which share memory blocks to
-// save allocations.
+// Response headers, encoded once for each revision and term, and an arena for small message parts that saves
+// allocations.
 //
 // Invariants:
 //   1. A part's bytes never change after commit().
-//   2. For the same revision, term and thread, the header is the same buffer.
+//   2. Consecutive calls with the same revision and term return the same buffer.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -16,10 +16,10 @@
 
 namespace quorate::etcd {
 
-/// Returns small Buffers that share memory blocks.
+/// Allocates small Buffers that share memory blocks.
 class BufferArena {
  public:
-  /// Space for `size` bytes. The next commit() returns the filled part.
+  /// Reserves space for `size` bytes. The next commit() returns the filled part.
   [[nodiscard]] char* reserve(std::size_t size);
   [[nodiscard]] Buffer commit(const char* end);
 

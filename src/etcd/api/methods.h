@@ -18,23 +18,24 @@ namespace quorate::etcd {
 
 struct Request;
 
-/// Selects the part that checks the rights of a call, and the state that it uses. authentication.cc acts on this value.
+/// Selects which component checks a call's permissions, and against which state. authentication.cc implements it.
 enum class AuthPolicy : std::uint8_t {
-  /// The service checks the request when it executes it. It refuses a request whose auth revision is old.
+  /// The service checks the request when it applies or serves it. It rejects a request with an outdated auth revision.
   service,
-  /// The service or the Authorizer checks rights against the newest state. The token must be valid in that state too.
+  /// The service or the Authorizer checks permissions against linearizable state. The token must be valid in that state
+  /// too.
   linearizable,
-  /// The service checks each watcher, and checks it again whenever rights change.
+  /// The service checks each watcher, and checks it again whenever permissions change.
   watch,
-  /// The next three are answered from this member's own state. Before the handler runs, the Authorizer checks the
+  /// The next three are served from this member's local state. Before the handler runs, the Authorizer checks the
   /// Subject with the same name.
   status,
   members,
   maintenance,
-  /// The call tells why a member does not serve, so it does not wait until the member has caught up. A handler that
-  /// shows data asks the Authorizer itself.
+  /// The call reports why a member is not serving, so it does not wait for the member to catch up. A handler that
+  /// returns data must consult the Authorizer itself.
   diagnosis,
-  /// Token and certificate are ignored. The handler checks the password, after a read round.
+  /// Token and certificate are ignored. The handler checks the password, after a ReadIndex.
   login,
 };
 
@@ -53,7 +54,7 @@ struct MethodTraits {
 struct Method {
   std::string_view path;
   AuthPolicy auth_policy;
-  void (*handler)(Request&);  ///< ends the call, or gives it to an owner (rpc::Call::owner)
+  void (*handler)(Request&);  ///< ends the call, or passes it to an owner (rpc::Call::owner)
   MethodTraits traits = {};
 };
 
@@ -66,8 +67,8 @@ struct MethodStats {
   std::uint64_t received = 0;
   std::uint64_t sent = 0;
   std::array<std::uint64_t, 17> handled{};
-  Histogram times{kHandlingBounds};         ///< durations of all calls, from the headers to the end
-  LatencyBySuccess requests{kLatencyBounds};  ///< latencies of requests that the service answered
+  Histogram times{kHandlingBounds};           ///< durations of all calls, from the headers to the end
+  LatencyBySuccess requests{kLatencyBounds};  ///< latencies of requests that the service completed
 };
 
 class Methods {

@@ -31,7 +31,7 @@ Requests::Slot& Requests::occupy(Request&& request, Purpose purpose, Continuatio
 }
 
 Request Requests::Slot::release() {
-  QUORATE_ASSERT(request.has_value(), "a request is answered once", ticket);
+  QUORATE_ASSERT(request.has_value(), "a request is completed once", ticket);
   Request released = std::move(*request);
   request.reset();
   released.call.owner = nullptr;
@@ -46,9 +46,9 @@ void Requests::Slot::on_response(std::uint64_t, const service::Response& respons
     Responder& responder = completed.api.responder;
     responder.count_response(completed.call, response);
     responder.report_if_slow(completed.call, {.took = response.took,
-                                             .request = completed.message.view(),
-                                             .response_bytes = response.body.size(),
-                                             .is_read = response.is_read});
+                                              .request = completed.message.view(),
+                                              .response_bytes = response.body.size(),
+                                              .is_read = response.is_read});
     if (response.outcome != service::Outcome::ok) {
       completed.fail(response);
       return;

@@ -1,9 +1,9 @@
 #pragma once
-// A call as its handler gets it, and the calls that wait for an answer of the service.
+// The request that a handler receives, and the table of requests that are waiting for the service.
 //
 // Invariants:
-//   1. If the client goes away, its request is abandoned at the service.
-//   2. Waiting allocates nothing, because the slots are reused.
+//   1. If the client disconnects, its request is abandoned at the service.
+//   2. Waiting does not allocate, because the slots are reused.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace quorate::etcd {
 
-/// Continues a request with the answer of the service.
+/// Continues a request with the service's response.
 using Continuation = void (*)(Request&, const service::Response&);
 
 struct Request {
@@ -25,10 +25,10 @@ struct Request {
   Group& group;
   Client client;
   Buffer message;
-  Duration took{};  ///< how long the service needed for its answer
+  Duration took{};  ///< the service's latency for this request
 
-  /// Moves the request into a slot, and calls `begin(request, answer_to)`, which returns the ticket of the service. If
-  /// the service refuses, the call ends with that error. Otherwise `then` gets the answer.
+  /// Moves the request into a slot and calls `begin(request, callback)`, which returns the service's ticket. If the
+  /// service fails the request, the call ends with that error. Otherwise `then` gets the response.
   template <class Begin>
   void call_service(Continuation then, Begin begin);
 

@@ -27,7 +27,7 @@ RpcStatus Responder::status_for(const rpc::Call& call, const service::Response& 
     return kDeadlinePassed;  // the client's own deadline, not the server's
   }
   if (response.outcome == service::Outcome::member_is_needed && !response.body.empty()) {
-    return {rpc::Code::failed_precondition, response.body.view()};  // the call ends while the answer lives
+    return {rpc::Code::failed_precondition, response.body.view()};  // borrows from `response`, which outlives the call
   }
   return status_of(response.outcome, response.failure.as<store::Failure>());
 }

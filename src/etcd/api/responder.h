@@ -1,5 +1,5 @@
 #pragma once
-// Sends messages to clients and ends their calls. It counts both for the metrics, so no other code sends.
+// Sends messages to clients and ends their calls. It counts both for the metrics, so all sends must go through it.
 //
 // Owned by the Api, on the loop.
 
@@ -20,9 +20,9 @@ class Responder {
   void send(rpc::Call& call, const Buffer& message) { send(call, {&message, 1}); }
   /// See rpc::Call::begin_message().
   void begin_message(rpc::Call& call, std::size_t size);
-  /// `took`: the duration of a unary call. For a stream, its age is counted instead.
+  /// `took` is the duration of a unary call. For a stream, the call's age is recorded instead.
   void finish(rpc::Call& call, RpcStatus status, Duration took = {});
-  /// The status for an answer that is not `ok`.
+  /// The gRPC status for a response that is not `ok`.
   [[nodiscard]] RpcStatus status_for(const rpc::Call& call, const service::Response& response) const;
 
   void count_response(const rpc::Call& call, const service::Response& response);

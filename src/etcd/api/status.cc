@@ -40,7 +40,7 @@ RpcStatus status_of(auth::AuthError auth_error) {
     case AuthError::old_revision: return {Code::invalid_argument, "etcdserver: revision of auth store is old"};
     case AuthError::invalid_token: return {Code::unauthenticated, "etcdserver: invalid auth token"};
   }
-  QUORATE_UNREACHABLE("a refusal without a status", auth_error);
+  QUORATE_UNREACHABLE("an auth error without a status", auth_error);
 }
 
 RpcStatus status_of(store::Failure failure) {
@@ -53,10 +53,13 @@ RpcStatus status_of(store::Failure failure) {
     case store::Failure::key_not_found: return {Code::invalid_argument, "etcdserver: key not found"};
     case store::Failure::value_provided: return {Code::invalid_argument, "etcdserver: value is provided"};
     case store::Failure::lease_provided: return {Code::invalid_argument, "etcdserver: lease is provided"};
-    case store::Failure::too_many_ops: return {Code::invalid_argument, "etcdserver: too many operations in txn request"};
-    case store::Failure::duplicate_key: return {Code::invalid_argument, "etcdserver: duplicate key given in txn request"};
+    case store::Failure::too_many_ops:
+      return {Code::invalid_argument, "etcdserver: too many operations in txn request"};
+    case store::Failure::duplicate_key:
+      return {Code::invalid_argument, "etcdserver: duplicate key given in txn request"};
     case store::Failure::invalid_sort_option: return {Code::invalid_argument, "etcdserver: invalid sort option"};
-    case store::Failure::compacted: return {Code::out_of_range, "etcdserver: mvcc: required revision has been compacted"};
+    case store::Failure::compacted:
+      return {Code::out_of_range, "etcdserver: mvcc: required revision has been compacted"};
     case store::Failure::future_revision:
       return {Code::out_of_range, "etcdserver: mvcc: required revision is a future revision"};
     case store::Failure::no_space: return {Code::resource_exhausted, "etcdserver: mvcc: database space exceeded"};
@@ -90,8 +93,7 @@ RpcStatus status_of(service::Outcome outcome, store::Failure failure) {
     case Outcome::timed_out_transfer:
       return {Code::unknown, "etcdserver: request timed out, leader transfer took too long"};
     case Outcome::stopped: return kStopped;
-    case Outcome::bad_member_change:
-      return {Code::invalid_argument, "quorate: this change of the members is not possible"};
+    case Outcome::bad_member_change: return {Code::invalid_argument, "quorate: this membership change is not possible"};
     case Outcome::member_not_found: return status_of(store::Failure::member_not_found);
     case Outcome::peer_url_exists: return {Code::failed_precondition, "etcdserver: Peer URLs already exists"};
     case Outcome::too_many_members: return {Code::failed_precondition, "quorate: a cluster has at most 128 members"};
@@ -105,8 +107,8 @@ RpcStatus status_of(service::Outcome outcome, store::Failure failure) {
       return {Code::failed_precondition, "etcdserver: can only promote a learner member which is in sync with leader"};
     case Outcome::quorums_do_not_fit:
       return {Code::failed_precondition,
-              "quorate: the quorum sizes that the cluster was founded with (--phase-1-quorum, --phase-2-quorum) do not "
-              "fit so many voters: each must be at most their number, and both together more"};
+              "quorate: the quorum sizes that the cluster was bootstrapped with (--phase-1-quorum, --phase-2-quorum) "
+              "do not fit so many voters: each must be at most the number of voters, and their sum must be greater"};
     case Outcome::waits_for_leader: return kWaitsForLeader;
     case Outcome::catching_up: return kCatchingUp;
     case Outcome::member_is_needed: return {Code::failed_precondition, "quorate: this member cannot leave now"};

@@ -10,17 +10,17 @@ namespace quorate::etcd {
 
 struct RpcStatus {
   rpc::Code code = rpc::Code::ok;
-  std::string_view text;  ///< a literal
+  std::string_view text;  ///< not owned; usually a literal
 };
 
 inline constexpr RpcStatus kNoLeader = {rpc::Code::unavailable, "etcdserver: no leader"};
 inline constexpr RpcStatus kWaitsForLeader = {
     rpc::Code::unavailable,
-    "quorate: this member has restarted, and its state may be older than what clients have seen: it waits for a "
-    "leader, and there is none until a majority of the members runs"};
+    "quorate: this member has restarted and its state may be stale; it waits for a leader, which requires a majority "
+    "of the members to be running"};
 inline constexpr RpcStatus kCatchingUp = {rpc::Code::unavailable,
                                           "quorate: this member is still catching up with what the cluster has "
-                                          "committed; ask another member, or try again"};
+                                          "committed; use another member, or try again"};
 inline constexpr RpcStatus kNotForLearners = {rpc::Code::failed_precondition,
                                               "etcdserver: rpc not supported for learner"};
 inline constexpr RpcStatus kStopped = {rpc::Code::unavailable, "etcdserver: server stopped"};

@@ -1,5 +1,5 @@
 #pragma once
-// The user that a token stands for. A pure function, on the loop.
+// Resolves a token to its user. A pure function, on the loop.
 
 #include <optional>
 #include <string_view>
@@ -10,16 +10,15 @@
 
 namespace quorate::etcd {
 
-/// Returns a client without a user if the token is not valid. `token_signer`: null for simple tokens.
-[[nodiscard]] inline Client client_of_token(std::string_view token, KvService& service,
-                                                     TokenSigner* token_signer, Instant now, Instant deadline) {
+/// Returns an anonymous client if the token is invalid. `token_signer` is null for simple tokens.
+[[nodiscard]] inline Client client_of_token(std::string_view token, KvService& service, TokenSigner* token_signer,
+                                            Instant now, Instant deadline) {
   if (token_signer != nullptr) {
     std::optional<TokenSigner::Claims> claims = token_signer->verify(token);
     return claims ? Client(deadline, std::move(claims->user), claims->revision) : Client(deadline);
   }
   std::optional<Buffer> user = service.tokens().use(token, now);
-  return user ? Client(deadline, std::move(*user), service.store().auth().revision())
-              : Client(deadline);
+  return user ? Client(deadline, std::move(*user), service.store().auth().revision()) : Client(deadline);
 }
 
 }  // namespace quorate::etcd

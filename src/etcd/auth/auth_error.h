@@ -1,30 +1,30 @@
 #pragma once
-// Why a request of the Auth service, or a request of a user without the right, failed. `etcd/api` maps each value to
-// its gRPC code and etcd's text.
+// The errors of the Auth service and of permission checks. `etcd/api` maps each value to its gRPC code and etcd's error
+// text.
 
 #include <cstdint>
 
 namespace quorate::etcd::auth {
 
-/// These values are also values of store::Failure, so their numbers start after its own.
+/// These values are also values of store::Failure, so their numbers start after that enum's.
 enum class AuthError : std::uint8_t {
   none = 0,
   // Failures of the Auth service
   root_user_missing = 64,
   root_role_missing,  ///< user root does not have role root
   user_exists,
-  user_name_empty,  ///< also: the request has no user, and authentication is on
+  user_name_empty,  ///< also used if authentication is enabled and the request has no user
   user_not_found,
   role_exists,
   role_not_found,
   role_name_empty,
   authentication_failed,
-  no_password_user,  ///< such a user has a certificate instead
+  no_password_user,  ///< such a user authenticates with a certificate
   permission_not_given,
   role_not_granted,
   permission_not_granted,
   not_enabled,
-  invalid_management,  ///< the change would lock everybody out, or the key range is impossible
+  invalid_management,  ///< the change would lock out all users, or the key range is invalid
   malformed,
   members_too_old,  ///< a member has not started yet, or runs a version without authentication
   password_too_long,

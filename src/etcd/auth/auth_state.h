@@ -1,12 +1,12 @@
 #pragma once
-// Users, roles and permissions with etcd's rules, and the checks of requests against them.
+// Users, roles and permissions, and the permission checks for requests. The rules are etcd's.
 //
 // Invariants:
-//   1. Equal commands in equal order give equal states and results. Nothing here depends on a node.
-//   2. While authentication is on, there is a user root with the role root.
-//   3. The auth revision rises with each change. A request that was authenticated at an earlier revision is refused,
-//      and the client authenticates again. So no request is executed with rights that were withdrawn before.
-// Owned by the store, pure.
+//   1. The same commands in the same order give the same state and results on every node.
+//   2. While authentication is enabled, the user root exists and has the role root.
+//   3. The auth revision increases with each change. A request that was authenticated at an earlier revision is
+//      rejected, and the client authenticates again. So no request runs with permissions that were already revoked.
+// Owned by the store. Pure.
 
 #include <cstdint>
 #include <map>
@@ -16,14 +16,14 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "etcd/auth/auth_error.h"
 #include "etcd/auth/caller.h"
 #include "etcd/auth/key_intervals.h"
 #include "etcd/auth/messages.h"
-#include "etcd/auth/auth_error.h"
 
 namespace quorate::etcd::auth {
 
-inline constexpr ByteView kRoot = "root";  ///< the name of the user and of the role
+inline constexpr ByteView kRoot = "root";  ///< the name of both the root user and the root role
 
 /// The requests of the Auth service. Operations up to `authenticate` are commands, the others are reads.
 enum class Operation : std::uint8_t {
@@ -38,7 +38,7 @@ enum class Operation : std::uint8_t {
   role_delete = 9,
   role_grant_permission = 10,
   role_revoke_permission = 11,
-  authenticate = 12,  ///< gives a token to a user whose password was checked; changes nothing
+  authenticate = 12,  ///< assigns a token to a user whose password was verified; changes no state
   status = 64,
   user_get = 65,
   user_list = 66,
@@ -54,7 +54,7 @@ struct ChangedRecord {
   enum class Kind : std::uint8_t { status, user, role };
   Kind kind = Kind::status;
   std::string name;             ///< the user's or role's name
-  std::optional<Buffer> value;  ///< nothing: it was removed
+  std::optional<Buffer> value;  ///< nullopt if the record was removed
 };
 
 /// The record of kind `status`.
@@ -63,7 +63,7 @@ struct AuthStatus {
   std::uint64_t revision = 1;
 };
 [[nodiscard]] Buffer encode_status(const AuthStatus& status);
-/// Nothing if malformed, or with a critical field of a later version.
+/// Returns nullopt if the value is malformed or has a critical field from a later version.
 [[nodiscard]] std::optional<AuthStatus> read_status(ByteView value);
 
 enum class Access : std::uint8_t { read, write };
@@ -75,28 +75,28 @@ class AuthState {
   /// Null if there is no such user.
   [[nodiscard]] const User* find_user(ByteView name) const;
 
-  /// Executes a command other than `authenticate`. If it succeeds, the changed records are appended to `changed`.
+  /// Applies a command other than `authenticate`. If it succeeds, the changed records are appended to `changed`.
   [[nodiscard]] AuthError apply(Operation operation, const Request& request, std::vector<ChangedRecord>& changed);
-  /// Answers a read.
+  /// Serves a read-only operation.
   [[nodiscard]] AuthError read(Operation operation, const Request& request, Buffer& body) const;
 
-  // ---- checks. All of them pass while authentication is off, and for the cluster's own nodes.
+  // ---- checks. They all pass while authentication is disabled, and always for the cluster's own nodes.
   [[nodiscard]] AuthError check_range(const Caller& caller, ByteView key, ByteView range_end, Access access) const;
   [[nodiscard]] AuthError check_root(const Caller& caller) const;
-  /// Refuses callers that are not an existing user.
+  /// Rejects a caller that is not an existing user.
   [[nodiscard]] AuthError check_user(const Caller& caller) const;
-  /// Checks the rights for a request of the Auth service.
+  /// Checks the permissions for a request of the Auth service.
   [[nodiscard]] AuthError check_operation(const Caller& caller, Operation operation, const Request& request) const;
 
-  /// Adds a record. False if it is not readable.
+  /// Restores one record. Returns false if it is malformed.
   [[nodiscard]] bool restore(ChangedRecord::Kind kind, ByteView name, ByteView value);
 
   void hash_into(Hasher& hasher) const;
 
  private:
-  /// The keys that a user may read and write. Made at the first check after a change.
+  /// The keys that a user may read and write. Built at the first check after a change.
   struct RangePermissions {
-    std::uint64_t revision = 0;  ///< 0: not made
+    std::uint64_t revision = 0;  ///< 0 if not built yet
     bool is_root = false;
     KeyIntervals read;
     KeyIntervals write;

@@ -20,7 +20,7 @@ class AuthStateTest : public ::testing::Test {
     return auth_error;
   }
   AuthError grant(const std::string& role, const std::string& key, const std::string& end,
-                std::int32_t type = Permission::read_write) {
+                  std::int32_t type = Permission::read_write) {
     return run(Operation::role_grant_permission,
                {.name = role, .has_permission = true, .permission = {type, key, end}});
   }
@@ -168,7 +168,8 @@ TEST_F(AuthStateTest, users_may_look_at_themselves) {
   EXPECT_EQ(state.check_operation(as("u"), Operation::role_get, {.name = "r"}), AuthError::none);
   EXPECT_EQ(state.check_operation(as("u"), Operation::role_get, {.name = "s"}), AuthError::permission_denied);
   EXPECT_EQ(state.check_operation(as("u"), Operation::user_list, {}), AuthError::permission_denied);
-  EXPECT_EQ(state.check_operation(as("u"), Operation::user_change_password, {.name = "u"}), AuthError::permission_denied);
+  EXPECT_EQ(state.check_operation(as("u"), Operation::user_change_password, {.name = "u"}),
+            AuthError::permission_denied);
   EXPECT_EQ(state.check_operation({}, Operation::status, {}), AuthError::none);
   EXPECT_EQ(state.check_operation(as("root"), Operation::authenticate, {.name = "root"}), AuthError::permission_denied)
       << "only a node that has checked the password";
@@ -245,7 +246,7 @@ TEST_F(AuthStateTest, is_restored_from_its_records) {
   EXPECT_FALSE(restored.restore(ChangedRecord::Kind::role, "", ""));
 }
 
-/// The bytes of etcd 3.7, so that snapshots go both ways.
+/// The encoding is that of etcd 3.7, so that snapshots can be exchanged in both directions.
 TEST(AuthMessages, users_and_roles_have_the_bytes_of_etcd) {
   EXPECT_EQ(encode_user("u", {.password = "p", .roles = {"r"}}).view(),
             "\x0A\x01u\x12\x01p\x1A\x01r\x22" + std::string(1, '\0'));

@@ -1,8 +1,8 @@
 #pragma once
-// The caller of a request, and how it is encoded with the request in the log and in the tables of the service.
+// The caller of a request, and its encoding together with the request in the log and in the service's tables.
 //
-// Layout: the kind of the caller (1 byte) and of the request (1 byte), the auth revision (varint), the user's name
-// (sized), then the request's bytes. docs/internals/formats/command.md describes it. Pure.
+// Layout: the caller's kind (1 byte), the request's kind (1 byte), the auth revision (varint), the user name
+// (length-prefixed), then the request. See docs/internals/formats/command.md. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -16,7 +16,7 @@ struct Caller {
   enum class Kind : std::uint8_t {
     anonymous = 0,  ///< a client without token or certificate
     user = 1,
-    node = 2,  ///< a node of the cluster itself, which may do everything
+    node = 2,  ///< a node of this cluster, which has all permissions
   };
   Kind kind = Kind::anonymous;
   ByteView user;
@@ -34,13 +34,13 @@ struct AuthenticatedRequest {
 
 /// `caller` must not be anonymous. Anonymous requests are sent without this encoding.
 [[nodiscard]] Buffer encode(const AuthenticatedRequest& request);
-/// Nothing if malformed.
+/// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<AuthenticatedRequest> read_authenticated_request(ByteView bytes);
 
-/// A caller of any kind without a request, for a question to the leader: the kind (1 byte), the auth revision (varint),
-/// the user's name (sized).
+/// Encodes a caller of any kind without a request, for a query to the leader: the kind (1 byte), the auth revision
+/// (varint), and the user name (length-prefixed).
 [[nodiscard]] std::string encode_caller(const Caller& caller);
-/// Anonymous if malformed.
+/// Returns an anonymous caller if the bytes are malformed.
 [[nodiscard]] Caller read_caller(ByteView bytes);
 
 }  // namespace quorate::etcd::auth

@@ -1,9 +1,9 @@
 #pragma once
 // A set of keys as sorted intervals, to check in O(log n) whether a user may use a whole range.
 //
-// Invariant: no two intervals touch or overlap. So a range is in the set exactly if one interval contains it.
-// (key, range_end) means what it means in requests: an empty range_end is the one key, "\0" is every key from `key` on.
-// A value type, pure.
+// Invariant: no two intervals touch or overlap. So a range is in the set if and only if one interval contains it.
+// (key, range_end) has the same meaning as in requests: an empty range_end means the single key, and "\0" means every
+// key from `key` on. A value type, pure.
 
 #include <string>
 #include <vector>
@@ -20,9 +20,9 @@ class KeyIntervals {
   KeyIntervals() = default;
 
   void add(ByteView key, ByteView range_end);
-  /// Call it after the last add(), before the first contains().
+  /// Must be called after the last add() and before the first contains().
   void merge();
-  /// An empty range, such as ["b", "a"), needs the right for its first key, as in etcd.
+  /// An empty range, such as ["b", "a"), needs permission for its first key, as in etcd.
   [[nodiscard]] bool contains(ByteView key, ByteView range_end) const;
 
  private:

@@ -12,8 +12,7 @@
 namespace quorate::etcd::auth {
 namespace {
 
-/// Cuts all keys into pieces at the ends of all ranges. A range is covered if each of its pieces is in some other
-/// range.
+/// Splits the key space at the bounds of all ranges. A range is covered if each of its pieces is in some other range.
 class Pieces {
  public:
   using Range = std::pair<std::string, std::string>;
@@ -26,7 +25,8 @@ class Pieces {
   }
   [[nodiscard]] bool covers(const std::vector<Range>& granted, const Range& requested) const {
     return std::ranges::all_of(ends_, [&](const std::string& begin) {
-      return !holds(requested, begin) || std::ranges::any_of(granted, [&](const Range& one) { return holds(one, begin); });
+      return !holds(requested, begin) ||
+             std::ranges::any_of(granted, [&](const Range& one) { return holds(one, begin); });
     });
   }
 
@@ -68,7 +68,8 @@ TEST(KeyIntervals, agree_with_a_simple_model) {
     const Pieces::Range requested = some_range();
     const bool expected = pieces.covers(granted, requested);
     covered += expected ? 1 : 0;
-    ASSERT_EQ(intervals.contains(requested.first, requested.second), expected) << requested.first << " to " << requested.second;
+    ASSERT_EQ(intervals.contains(requested.first, requested.second), expected)
+        << requested.first << " to " << requested.second;
   }
   EXPECT_GT(covered, 2000);
 }
@@ -83,7 +84,7 @@ TEST(KeyIntervals, join_where_they_touch) {
   EXPECT_FALSE(intervals.contains("e", {}));
 }
 
-/// GHSA-xg4h-6gfc-h4m8: who may read one key could watch all keys from it on.
+/// GHSA-xg4h-6gfc-h4m8: a user with read permission for one key could watch all keys from that key on.
 TEST(KeyIntervals, one_key_is_not_an_open_range) {
   KeyIntervals intervals;
   intervals.add("a", {});

@@ -1,7 +1,8 @@
 #pragma once
 // The messages of authpb and of etcd's Auth service that the replicated state reads and writes.
 //
-// Users and roles are stored as etcd stores them, so that snapshots carry them in both directions. Pure functions.
+// Users and roles are stored as etcd stores them, so snapshots can be exchanged with etcd in both directions. Pure
+// functions.
 
 #include <cstdint>
 #include <optional>
@@ -24,9 +25,9 @@ struct Permission {
 
 /// authpb.User, without its name
 struct User {
-  std::string password;  ///< a bcrypt hash; empty: no password matches
+  std::string password;  ///< a bcrypt hash; if empty, no password matches
   std::vector<std::string> roles;
-  bool no_password = false;  ///< the user has a certificate instead
+  bool no_password = false;  ///< the user authenticates with a certificate
 
   [[nodiscard]] bool has_role(ByteView role) const;
 };
@@ -38,11 +39,11 @@ struct Role {
 
 [[nodiscard]] Buffer encode_user(ByteView name, const User& user);
 [[nodiscard]] Buffer encode_role(ByteView name, const Role& role);
-// Nothing if malformed.
+// Return nullopt if the value is malformed.
 [[nodiscard]] std::optional<User> read_user(ByteView value);
 [[nodiscard]] std::optional<Role> read_role(ByteView value);
 
-/// The fields of all requests of the Auth service. Each request has some of them.
+/// The union of the fields of all Auth service requests. Each request uses only some of them.
 struct Request {
   std::string name;  ///< the user's or role's name
   std::string role;  ///< the role in UserGrantRole and UserRevokeRole
@@ -57,8 +58,8 @@ struct Request {
 [[nodiscard]] Buffer encode_request(const Request& request);
 [[nodiscard]] std::optional<Request> read_request(ByteView bytes);
 
-// The responses without their headers.
-/// AuthStatusResponse
+// These functions encode responses without their headers.
+// AuthStatusResponse
 [[nodiscard]] Buffer status_reply(bool is_enabled, std::uint64_t revision);
 /// AuthUserGetResponse, AuthUserListResponse, AuthRoleListResponse
 [[nodiscard]] Buffer names_reply(const std::vector<std::string>& names);

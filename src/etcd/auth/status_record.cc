@@ -21,8 +21,8 @@ Result<AuthStatus> decode_status(ByteView value) {
   if (codec::skip_added_fields(in, &unknown) && enabled <= 1 && status.revision > 0) {
     return status;
   }
-  return unknown.is_present() ? fail(ErrorCode::newer_format, "the record of the authentication has " + unknown.text())
-                            : fail(ErrorCode::corrupt, "the record of the authentication is not readable");
+  return unknown.is_present() ? fail(ErrorCode::newer_format, "the authentication record has " + unknown.text())
+                              : fail(ErrorCode::corrupt, "the authentication record is not readable");
 }
 
 std::optional<AuthStatus> read_status(ByteView value) {

@@ -15,9 +15,9 @@ constexpr std::size_t kHashBytes = 60;
 constexpr std::size_t kSaltBytes = 16;
 constexpr std::size_t kVersionAt = 2;  // the letter in "$2a$"
 
-/// bcrypt with the salt and cost of `setting`. Empty if the setting is not readable.
+/// Runs bcrypt with the salt and cost of `setting`. Empty if the setting is malformed.
 std::string run_bcrypt(const std::string& password, std::string setting) {
-  // libcrypt takes "2a" for the hash of an old, buggy implementation, and changes some results. Its "2b" is the
+  // libcrypt treats "2a" as the hash of an old, buggy implementation, and changes some results. Its "2b" is the
   // algorithm that etcd calls "2a".
   setting[kVersionAt] = 'b';
   const auto data = std::make_unique<crypt_data>();

@@ -1,5 +1,5 @@
 #pragma once
-// The hashes of passwords that etcd stores ($2a$). libcrypt computes them. On any thread.
+// bcrypt password hashes in etcd's format ($2a$), computed by libcrypt. Any thread.
 
 #include <cstdint>
 #include <string>
@@ -8,11 +8,12 @@
 
 namespace quorate::etcd {
 
-/// "$2a$10$..." of `password`; the salt has 16 random bytes. Blocking. Empty if the password has a zero byte.
+/// Returns "$2a$10$..." for `password`, with 16 random bytes of salt. Blocking. Empty if the password contains a zero
+/// byte.
 [[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost);
-/// `salt`: 16 bytes, which no other password may have.
+/// `salt` must be 16 bytes, and unique to this password.
 [[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost, ByteView salt);
-/// Blocking. False also for a hash that is not readable.
+/// Blocking. Also returns false for a malformed hash.
 [[nodiscard]] bool bcrypt_matches(const std::string& password, const std::string& hash);
 
 }  // namespace quorate::etcd

@@ -43,7 +43,7 @@ Status check_stopped(const std::string& database) {
   return {};
 }
 
-/// A file of the log is named after the first index that it may have: SEQUENCE-INDEX.wal, in hexadecimal.
+/// A WAL file is named after the first index that it may contain: SEQUENCE-INDEX.wal, in hexadecimal.
 std::optional<std::uint64_t> first_index(const fs::path& file) {
   const std::string name = file.filename().string();
   constexpr std::size_t kDigits = 16;
@@ -126,7 +126,8 @@ std::optional<server::MemberIdentity> added_member(ByteView change) {
 }
 
 Result<server::ClusterIdentity> restored_identity(const backup::EtcdWal& log, const std::string& wal_dir) {
-  server::ClusterIdentity identity{.cluster = ClusterId(log.cluster_id()), .self = NodeId(log.member_id()), .members = {}};
+  server::ClusterIdentity identity{
+      .cluster = ClusterId(log.cluster_id()), .self = NodeId(log.member_id()), .members = {}};
   for (const backup::EtcdEntry& entry : log.entries()) {
     const std::optional<server::MemberIdentity> member = added_member(entry.data);
     if (!member) {
@@ -140,8 +141,9 @@ Result<server::ClusterIdentity> restored_identity(const backup::EtcdWal& log, co
     identity.members.push_back(*member);
   }
   std::ranges::sort(identity.members, {}, &server::MemberIdentity::id);
-  if (identity.cluster.is_none() || std::ranges::count(identity.members, identity.self, &server::MemberIdentity::id) != 1) {
-    return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "' does not say whose it is");
+  if (identity.cluster.is_none() ||
+      std::ranges::count(identity.members, identity.self, &server::MemberIdentity::id) != 1) {
+    return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "' does not identify its member");
   }
   return identity;
 }
@@ -170,7 +172,7 @@ Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::stri
       file->import(backup::Importer({GroupId(1), group::kFirstGeneration}, LogIndex(1), &content));
   QUORATE_TRY(stats);
   if (stats->applied > log->last_index()) {
-    return fail(ErrorCode::not_found, "the log in '" + wal_dir + "' is not that of '" + database + "'");
+    return fail(ErrorCode::not_found, "the log in '" + wal_dir + "' does not belong to '" + database + "'");
   }
   return EtcdRestore{database, std::move(*identity), content.hash};
 }

@@ -1,6 +1,6 @@
 #pragma once
-// The data directory of a stopped etcd member: its database, and the requests of its log that the database does not
-// have yet.
+// The data directory of a stopped etcd member: its database, and the requests in its WAL that are not applied to the
+// database yet.
 //
 // Reading never changes the directory. The calls block. Used by `quorate import etcd` and by restored_folder.h.
 
@@ -16,23 +16,23 @@
 namespace quorate::etcd {
 
 struct EtcdDirectory {
-  std::string path;              ///< as the user named it
-  std::string database;          ///< path of member/snap/db
-  std::vector<Buffer> commands_to_replay;     ///< commands to execute after the database's state, in order
-  std::uint64_t last_index = 0;  ///< the index of etcd's newest log entry
-  std::uint64_t last_term = 0;   ///< the term of that entry
-  bool is_corrupt = false;       ///< the alarm CORRUPT is active
+  std::string path;                        ///< as given by the user
+  std::string database;                    ///< path of member/snap/db
+  std::vector<Buffer> commands_to_replay;  ///< commands to apply on top of the database, in order
+  std::uint64_t last_index = 0;            ///< the index of the last entry in etcd's log
+  std::uint64_t last_term = 0;             ///< the term of that entry
+  bool is_corrupt = false;                 ///< the CORRUPT alarm is active
 };
 
-/// If `wal_dir` is empty, the log is in the directory itself. Fails with `invalid` if etcd still runs on the directory,
-/// or if it is not an etcd directory.
+/// If `wal_dir` is empty, the log is in the directory itself. Fails with `invalid` if etcd is still running on the
+/// directory, or if it is not an etcd directory.
 [[nodiscard]] Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::string& wal_dir);
 
-/// The directory with the newest log. Only that one is sure to have every acknowledged write: etcd acknowledges a write
-/// when it is in the logs of a majority.
+/// The directory with the most up-to-date log. Only that one is sure to have every acknowledged write: etcd
+/// acknowledges a write when it is in the logs of a majority.
 [[nodiscard]] const EtcdDirectory& most_up_to_date(const std::vector<EtcdDirectory>& directories);
 
-/// The place of a stopped etcd member in its cluster.
+/// The identity and membership of a stopped etcd member.
 struct EtcdMembership {
   ClusterId cluster;
   NodeId self;
@@ -46,8 +46,8 @@ struct EtcdMembership {
 /// The result of `etcdutl snapshot restore`.
 struct EtcdRestore {
   std::string database;
-  server::ClusterIdentity identity;        ///< from the flags of that command; the members have no names
-  std::uint32_t content_hash = 0;  ///< covers keys, leases and users; the same with every version of that command
+  server::ClusterIdentity identity;  ///< from the flags of that command; the members have no names
+  std::uint32_t content_hash = 0;    ///< covers keys, leases and users; independent of etcdutl's version
 };
 
 /// `member`: the folder with snap/db. Fails with `foreign` if etcd has run on it, and with `not_found` if there is no

@@ -14,9 +14,9 @@
 #include "env/posix/data_directory.h"
 #include "env/posix/system_error.h"
 #include "etcd/files/restore.h"
-#include "server/data/wal_directory.h"
 #include "server/data/stopped_directory.h"
 #include "server/data/unused_directory.h"
+#include "server/data/wal_directory.h"
 
 namespace quorate::etcd {
 

@@ -1,5 +1,5 @@
 #pragma once
-// Sets data aside in a data directory before a node starts. For restored_folder.h and removed_folder.h.
+// Moves data aside within a data directory before a node starts. Used by restored_folder.h and removed_folder.h.
 //
 // Invariant: each step is a rename within one disk, and is durable when the call returns. Blocking.
 
@@ -18,7 +18,7 @@ namespace quorate::etcd {
 inline constexpr const char* kNewLogFolder = "restore.log";  ///< in --wal-dir
 inline constexpr std::string_view kAsidePrefix = "before-restore-";
 
-/// The node's other services. etcd's tools know only one store, and none of their data.
+/// The node's other services. etcd's tools know only about the key-value store, not about their data.
 struct OtherServices {
   bool are_wanted = false;                      ///< the flags enable at least one of them
   std::function<std::string(GroupId)> name_of;  ///< the service of a group; empty if it is not known
@@ -27,12 +27,12 @@ struct OtherServices {
 /// Describes any data that does not belong to etcd's store. Empty if there is none.
 [[nodiscard]] std::string other_data_in(const std::filesystem::path& data, const OtherServices& others);
 
-/// Locks the directory itself: a refused start must not leave a file `lock`.
+/// Locks the directory itself, because a refused start must not leave a `lock` file behind.
 [[nodiscard]] Result<posix::Descriptor> lock_for_moves(const std::filesystem::path& data);
 
-/// True also for a link that leads nowhere.
+/// Also true for a dangling symlink.
 [[nodiscard]] bool path_exists(const std::filesystem::path& path);
-/// The sorted names in a folder, without those of data that is set aside. None if there is no such folder.
+/// The sorted names in a folder, excluding data that was already set aside. Empty if the folder does not exist.
 [[nodiscard]] Result<std::vector<std::string>> movable_names(const std::filesystem::path& folder);
 [[nodiscard]] Status make_folder_durably(const std::filesystem::path& folder);
 [[nodiscard]] Status rename_durably(const std::filesystem::path& from, const std::filesystem::path& to);

@@ -36,12 +36,14 @@ Status check_only_etcd(const fs::path& data, const std::vector<std::string>& nam
   const std::string marker = (data / posix::kMarkerFolder).string();
   return fail(ErrorCode::foreign,
               "'" + marker + "' was removed, which for etcd means a start without data. But there is also " + other +
-                  ". To go on with all data, run `mkdir -m 700 '" + marker + "'`. To start without any, run `cd '" +
-                  data.string() + "' && mv " + join(names, " ") + " \"$(mktemp -d " + std::string(server::kRemovedPrefix) +
-                  "XXXXXX)\"`" + (fs::is_symlink(data / "log", error) ? ", and name an empty --wal-dir" : ""));
+                  ". To continue with all data, run `mkdir -m 700 '" + marker + "'`. To start without any, run `cd '" +
+                  data.string() + "' && mv " + join(names, " ") + " \"$(mktemp -d " +
+                  std::string(server::kRemovedPrefix) + "XXXXXX)\"`" +
+                  (fs::is_symlink(data / "log", error) ? ", and name an empty --wal-dir" : ""));
 }
 
-/// The log of --wal-dir stays on its disk. Its file `owner` moves last, because it shows whose the other files are.
+/// The log in --wal-dir stays on its disk. Its `owner` file moves last, because it identifies the owner of the other
+/// files.
 Status set_log_aside(const fs::path& leaving, std::uint64_t data_dir_id, const std::string& aside) {
   std::error_code error;
   const fs::path wal = fs::read_symlink(leaving / "log", error);

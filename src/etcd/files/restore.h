@@ -1,6 +1,6 @@
 #pragma once
 // `quorate snapshot restore`: creates the data directory of one member of a new cluster from a snapshot file. An
-// incomplete snapshot file is refused. server/data/new_member.h lists the other invariants. Owned by the command, on
+// incomplete snapshot file is rejected. server/data/new_member.h lists the other invariants. Owned by the command, on
 // its thread; blocking.
 
 #include <cstdint>
@@ -24,9 +24,9 @@ struct RestoreOptions {
   std::string file;
   bool needs_checksum = true;
   /// Added to the revision; all earlier revisions are marked as compacted. So clients that saw later revisions of the
-  /// lost cluster notice that these are gone. 0: revisions continue where the snapshot ends.
+  /// lost cluster get a compaction error. If 0, revisions continue where the snapshot ends.
   std::int64_t bump_revision = 0;
-  /// Commands that the new cluster executes after the snapshot's state, in order.
+  /// Commands that the new cluster applies on top of the snapshot, in order.
   std::vector<Buffer> commands_to_replay;
   server::MemberOptions member;                       ///< with all defaults filled in
   std::optional<server::ClusterIdentity> identity{};  ///< if set, replaces name, initial cluster and token
@@ -40,11 +40,12 @@ struct RestoredMember {
   NodeId member;
 };
 
-/// ErrorCode::already_exists: the directory is not empty. corrupt: the file is damaged, or a revision is missing.
-/// Other codes come from the disk. Users, roles and the auth revision are restored, and authentication stays on.
+/// Fails with `already_exists` if the directory is not empty, and with `corrupt` if the file is damaged or a revision
+/// is missing. Other codes come from the disk. Users, roles and the auth revision are restored, and authentication
+/// stays enabled.
 [[nodiscard]] Result<RestoredMember> restore_snapshot(const RestoreOptions& options);
 
-/// Writes the records of a store without keys, for a new member whose data are those of another service.
+/// Writes the records of an empty store, for a new member that holds only another service's data.
 [[nodiscard]] Status write_empty_store(group::RecordSink& sink);
 
 }  // namespace quorate::etcd

@@ -11,8 +11,8 @@
 #include "env/posix/data_directory.h"
 #include "etcd/files/directory.h"
 #include "etcd/files/restore.h"
-#include "server/data/wal_directory.h"
 #include "server/data/unused_directory.h"
+#include "server/data/wal_directory.h"
 #include "server/members/stored_identity.h"
 
 namespace quorate::etcd {
@@ -20,10 +20,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The new member waits in a folder whose name tells the next step.
+// The new member is staged in a folder whose name indicates the next step.
 constexpr const char* kUnfinishedFolder = "restore.built.restoring";  // see create_member()
 constexpr const char* kBuiltFolder = "restore.built";                 // the old data is being set aside
-constexpr const char* kMovingFolder = "restore.moving";               // the new data is being moved to its place
+constexpr const char* kMovingFolder = "restore.moving";               // the new data is being moved into place
 
 bool is_etcd_log_name(std::string_view name) { return name.ends_with(".wal") || name.ends_with(".tmp"); }
 
@@ -64,7 +64,7 @@ class RestoredFolder {
   }
 
  private:
-  /// The entries of `member`, but not the folder of --wal-dir.
+  /// The entries of `member`, excluding the --wal-dir folder.
   [[nodiscard]] Result<std::vector<std::string>> names_in_member() const {
     Result<std::vector<std::string>> names = movable_names(data_ / "member");
     if (names && !wal_.empty()) {
@@ -90,7 +90,7 @@ class RestoredFolder {
                                         keep_command());
   }
 
-  /// Removes a new member that no start has used, with its log.
+  /// Removes a staged member that was never started, and its log.
   void discard(const char* folder) const {
     std::error_code error;
     if (const fs::path log = fs::read_symlink(data_ / folder / "log", error); log.filename() == kNewLogFolder) {
@@ -138,8 +138,8 @@ class RestoredFolder {
         .file = restore->database, .identity = restore->identity, .content_hash = restore->content_hash};
   }
 
-  /// etcd has run on `member`. Only a single member is sure to have every acknowledged write. And members that took
-  /// over different ends of the log would not form a cluster.
+  /// Reads a folder that etcd has run on. Only a cluster's sole member is sure to have every acknowledged write. Also,
+  /// members that imported logs of different lengths would not form a cluster.
   [[nodiscard]] Result<RestoreOptions> read_used_source(const fs::path& member, const fs::path& wal) const {
     const Result<EtcdMembership> membership = read_etcd_membership(member, wal);
     QUORATE_TRY(membership);
@@ -153,26 +153,28 @@ class RestoredFolder {
           " with other members, whose logs may have newer writes. Stop them all. All must import the same data: copy "
           "their directories here, and name them after this one (docs/etcd/moving-from-etcd.md). Run ");
     }
-    // etcd does not see our data. If it is started here by mistake, it begins an empty cluster.
+    // etcd does not see Quorate's data. If it is started here by mistake, it bootstraps an empty cluster.
     if (server::is_bootstrapped(data_) && !membership->began_with_restore) {
-      return refuse(", beside data of Quorate. To keep Quorate's data, run: " + keep_command() +
-                    ". To take etcd's, run ");
+      return refuse(", next to Quorate's data. To keep Quorate's data, run: " + keep_command() +
+                    ". To import etcd's, run ");
     }
     Result<EtcdDirectory> directory = read_etcd_directory(member.parent_path(), wal);
     QUORATE_TRY(directory);
     if (directory->is_corrupt) {
-      return refuse(" and raised the alarm CORRUPT. Restore a backup; or, to take the data as it is, run ");
+      return refuse(" and raised the CORRUPT alarm. Restore a backup; or, to import the data as it is, run ");
     }
     const server::MemberIdentity self{membership->self, options_.name, server::url_texts(options_.advertise_peer_urls)};
-    return RestoreOptions{.file = directory->database,
-                          .commands_to_replay = std::move(directory->commands_to_replay),
-                          .identity = server::ClusterIdentity{.cluster = membership->cluster, .self = self.id, .members = {self}}};
+    return RestoreOptions{
+        .file = directory->database,
+        .commands_to_replay = std::move(directory->commands_to_replay),
+        .identity = server::ClusterIdentity{.cluster = membership->cluster, .self = self.id, .members = {self}}};
   }
 
   [[nodiscard]] bool is_own_log_in_wal() const {
     std::error_code error;
     const auto old = posix::DataDirectory::look(data_);
-    return fs::equivalent(data_ / "log", wal_, error) && (!old || !*old || server::has_own_wal(data_, (*old)->data_dir_id));
+    return fs::equivalent(data_ / "log", wal_, error) &&
+           (!old || !*old || server::has_own_wal(data_, (*old)->data_dir_id));
   }
 
   /// The folder itself must stay: see removed_folder.h.
@@ -181,7 +183,7 @@ class RestoredFolder {
     return "mv '" + member + "' '" + member + ".etcd' && mkdir -m 700 '" + member + "'";
   }
 
-  /// `flags`: more flags of that command.
+  /// `flags` are additional flags for the command.
   [[nodiscard]] std::string import_command(const std::string& flags) const {
     const std::string members = join(options_.initial_cluster, ",", [](const server::InitialMember& one) {
       return join(one.peer_urls, ",", [&one](const server::Url& url) { return one.name + "=" + url.text(); });
@@ -206,7 +208,7 @@ class RestoredFolder {
       return fail(ErrorCode::foreign,
                   "data directory '" + data_.string() + "' has a restored folder `member`, and also " + other +
                       ", which a snapshot of etcd lacks. To keep the present data, run: " + keep_command() +
-                      ". To begin a cluster with only the restored keys, run: " + restore_command());
+                      ". To bootstrap a cluster with only the restored keys, run: " + restore_command());
     }
     if (options_.initial_cluster_state == "new") {  // every later start makes this check too
       server::ClusterIdentity kept = *source->identity;
@@ -217,7 +219,7 @@ class RestoredFolder {
     }
     for (const char* folder : {kUnfinishedFolder, kBuiltFolder, kMovingFolder}) {
       if (path_exists(data_ / folder)) {
-        // A half-removed folder must not keep its name.
+        // Rename first, so that a crash cannot leave a half-removed folder under a name that marks it as complete.
         QUORATE_TRY(rename_durably(data_ / folder, data_ / kUnfinishedFolder));
         discard(kUnfinishedFolder);
       }
@@ -239,7 +241,8 @@ class RestoredFolder {
     return {};
   }
 
-  /// Returns the birth of the new member in `folder`. Its log determines the disk, whatever the flags say now.
+  /// Returns the data directory id of the new member in `folder`. Its log determines the disk, whatever the flags say
+  /// now.
   Result<std::uint64_t> find_new_member(const fs::path& folder) {
     std::error_code error;
     wal_ = fs::read_symlink(folder / "log", error).parent_path();
@@ -305,20 +308,22 @@ class RestoredFolder {
   const OtherServices& others_;
   server::EventLog& log_;
   const fs::path data_;
-  fs::path wal_;                          ///< empty: the log is in the data directory
+  fs::path wal_;                          ///< empty if the log is in the data directory
   std::string aside_;                     ///< the name of the folders to which replaced data is moved
-  std::optional<std::int64_t> revision_;  ///< not known if an earlier start has built the member
-  std::size_t replayed_requests_ = 0;        ///< from the log of an etcd that has run
+  std::optional<std::int64_t> revision_;  ///< unknown if an earlier start built the member
+  std::size_t replayed_requests_ = 0;     ///< requests replayed from etcd's log
 };
 
 }  // namespace
 
 bool has_restored_folder(const std::string& data_dir) {
   const fs::path data(data_dir);
-  return path_exists(restored_member_of(data) / "snap") || path_exists(data / kBuiltFolder) || path_exists(data / kMovingFolder);
+  return path_exists(restored_member_of(data) / "snap") || path_exists(data / kBuiltFolder) ||
+         path_exists(data / kMovingFolder);
 }
 
-Status take_over_restored_folder(const server::MemberOptions& options, const OtherServices& others, server::EventLog& log) {
+Status take_over_restored_folder(const server::MemberOptions& options, const OtherServices& others,
+                                 server::EventLog& log) {
   return RestoredFolder(options, others, log).take_over();
 }
 

@@ -13,8 +13,8 @@
 namespace quorate::etcd {
 namespace {
 
-/// etcd's rule: the size of a database is a multiple of this. If a file is longer by the size of a hash, it ends with a
-/// hash.
+/// etcd's rule: the size of a database is a multiple of this. If a file is longer by the size of a SHA-256, it ends
+/// with a checksum.
 constexpr std::uint64_t kUnitBytes = 512;
 constexpr std::size_t kBlockBytes = 1U << 20;
 
@@ -60,8 +60,8 @@ Result<std::string> SnapshotFile::read(std::uint64_t offset, std::size_t size) {
 Status SnapshotFile::verify_checksum() {
   if (database_bytes_ == file_bytes_) {
     return fail(ErrorCode::corrupt,
-                "'" + path_ + "' has no SHA-256 at its end: it was cut off, or is no snapshot; a copy of etcd's " +
-                    "member/snap/db has none either and is taken with --skip-hash-check");
+                "'" + path_ + "' has no SHA-256 at its end: it is truncated, or not a snapshot; a copy of etcd's " +
+                    "member/snap/db has none either, and needs --skip-hash-check");
   }
   codec::Sha256 sum;
   for (std::uint64_t offset = 0; offset < database_bytes_; offset += kBlockBytes) {
@@ -73,8 +73,7 @@ Status SnapshotFile::verify_checksum() {
   const Result<std::string> expected = read(database_bytes_, codec::kSha256Bytes);
   QUORATE_TRY(expected);
   if (sum.finish() != *expected) {
-    return fail(ErrorCode::corrupt, "'" + path_ +
-                                        "' does not have the SHA-256 that stands at its end: it is damaged, " +
+    return fail(ErrorCode::corrupt, "'" + path_ + "' does not match the SHA-256 at its end: it is damaged, " +
                                         "or was changed; use another backup");
   }
   return {};

@@ -1,10 +1,10 @@
 #pragma once
-// An etcd snapshot file on the local disk: opens it and checks its hash.
+// An etcd snapshot file on the local disk: opens it and verifies its checksum.
 //
 // Invariants:
-//   1. Reads return only the database, not the hash at the end of the file.
+//   1. Reads return only the database, not the checksum at the end of the file.
 //   2. Reading never changes the file.
-// Owned by one command, on its thread; blocking. docs/internals/formats/etcd_snapshot.md describes the bytes.
+// Owned by one command, on its thread; blocking. docs/internals/formats/etcd_snapshot.md describes the format.
 
 #include <string>
 
@@ -19,7 +19,7 @@ class SnapshotFile final : public bbolt::Source {
  public:
   [[nodiscard]] static Result<SnapshotFile> open(const std::string& path);
 
-  /// Reads the whole file and checks the hash. A file without one is refused.
+  /// Reads the whole file and verifies the checksum. A file without a checksum is rejected.
   [[nodiscard]] Status verify_checksum();
   /// Reads the whole database and passes its records to the importer.
   [[nodiscard]] Result<backup::ImportStats> import(backup::Importer importer);
@@ -33,7 +33,7 @@ class SnapshotFile final : public bbolt::Source {
   std::string path_;
   posix::Descriptor file_;
   std::uint64_t file_bytes_;
-  std::uint64_t database_bytes_;  ///< less than the file's size if it has a hash
+  std::uint64_t database_bytes_;  ///< less than the file size if there is a checksum
 };
 
 /// The output of `quorate snapshot status`, after the whole file was read and checked.
@@ -42,7 +42,7 @@ struct SnapshotStatus {
   std::uint64_t database_bytes = 0;
   bool has_checksum = true;
 };
-/// `needs_checksum` false: also accepts a file without a hash, such as a copy of etcd's member/snap/db.
+/// If `needs_checksum` is false, a file without a checksum is accepted too, such as a copy of etcd's member/snap/db.
 [[nodiscard]] Result<SnapshotStatus> read_snapshot_status(const std::string& path, bool needs_checksum);
 
 }  // namespace quorate::etcd

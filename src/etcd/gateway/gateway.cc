@@ -21,7 +21,7 @@ constexpr std::string_view kPrefix = "/v3/";
 constexpr std::string_view kOldPrefix = "/v3beta/";  // etcd still serves it
 
 /// A web page cannot set headers for a WebSocket. So etcd takes the token from the cookie `token`, or else from the
-/// list of subprotocols: "Bearer, TOKEN". Null if the request was refused.
+/// list of subprotocols: "Bearer, TOKEN". Returns null if the request was rejected.
 std::shared_ptr<rpc::WebSocket> accept_with_token(rpc::HttpRequest& request,
                                                   const std::shared_ptr<rpc::HttpResponder>& responder) {
   constexpr std::string_view kBearer = "Bearer";
@@ -41,7 +41,7 @@ std::shared_ptr<rpc::WebSocket> accept_with_token(rpc::HttpRequest& request,
   return rpc::WebSocket::accept(request, responder, has_bearer ? kBearer : "");
 }
 
-/// Clients that append a path to an endpoint with a last slash send "//v3/...". etcd redirects them.
+/// Clients that append a path to an endpoint with a trailing slash send "//v3/...". etcd redirects them.
 void merge_slashes(std::string& target) {
   const std::size_t query = std::min(target.find('?'), target.size());
   std::string path = target.substr(0, query);

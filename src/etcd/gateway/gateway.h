@@ -1,8 +1,8 @@
 #pragma once
 // etcd's JSON gateway: every gRPC method as an HTTP request to /v3/..., on the same port.
 //
-// It turns a request into a call for the handler that serves gRPC, so no method exists twice. docs/reference/limits.md
-// has its limits. Owned by `server`, on the node's loop; outlives its connections.
+// It turns a request into a call for the handler that serves gRPC, so no method is implemented twice.
+// docs/reference/limits.md lists its limits. Owned by `server`, on the node's loop; outlives its connections.
 
 #include <cstddef>
 #include <memory>

@@ -12,8 +12,8 @@ namespace quorate::etcd::gateway {
 namespace {
 
 constexpr int kMessagesPerIteration = 64;
-constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // time for the handler to answer first
-constexpr std::string_view kUntranslatable = "quorate: the answer cannot be shown as JSON; use gRPC";
+constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // gives the handler time to respond first
+constexpr std::string_view kUntranslatable = "quorate: the response cannot be converted to JSON; use gRPC";
 
 rpc::HttpResponse head_of_success() {
   return {.content_type = "application/json", .headers = {{"Grpc-Metadata-Content-Type", "application/grpc"}}};
@@ -50,7 +50,7 @@ GatewayCall::~GatewayCall() {
 
 std::string_view GatewayCall::metadata(std::string_view key) const {
   constexpr std::string_view kMetadata = "grpc-metadata-";
-  constexpr std::string_view kAccept = "grpcgateway-accept";  // every call of the gateway has it
+  constexpr std::string_view kAccept = "grpcgateway-accept";  // set on every gateway call
   const bool is_header = key == "authorization" || key == kAccept;
   const std::string_view wanted = key == kAccept ? "accept" : key;
   for (const auto& [name, value] : request_.headers) {
@@ -162,7 +162,7 @@ void GatewayCall::resume_messages() {
 
 void GatewayCall::on_deadline(std::uint64_t) { refuse(rpc::Code::deadline_exceeded, "context deadline exceeded"); }
 
-// ---- the answer
+// ---- the response
 
 void GatewayCall::send_text(std::string text) {
   if (std::exchange(has_head_, true)) {

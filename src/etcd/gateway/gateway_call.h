@@ -1,11 +1,11 @@
 #pragma once
-// A call that came as an HTTP request with JSON. To the handler it is like any gRPC call.
+// A call that arrived as an HTTP request with a JSON body. To the handler it looks like any gRPC call.
 //
 // Invariants:
 //   1. The handler sees the call only if its first message could be translated.
 //   2. Messages are translated when the handler accepts them, a few in each loop iteration.
-//   3. A unary answer is sent whole at the end of the call, unless it is large: then it is translated in parts.
-//   4. Messages of a stream are sent one a line, each as {"result": ...}; an error is a line {"error": ...}.
+//   3. A unary response is sent whole at the end of the call. A large one is translated and sent in chunks.
+//   4. Messages of a stream are sent one per line, each as {"result": ...}; an error is a line {"error": ...}.
 //   5. Each WebSocket message is treated like a request body, and must hold whole JSON values. A stream is never
 //      half-closed there.
 // Owned by the Gateway until the call ends; on the loop.
@@ -56,17 +56,17 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   void on_writable() override;
 
  private:
-  /// False if no message waits in the WebSocket.
+  /// Returns false if the WebSocket has no queued message.
   [[nodiscard]] bool take_body_from_socket();
   void end_request();
-  /// The next message. None if there is no more, or `error` says what is wrong with it.
+  /// Returns the next message, or nullopt if there is none or it is invalid. In the latter case `error` is set.
   [[nodiscard]] std::optional<Buffer> next_message(std::string& error);
-  /// Tells the handler of the call. False if it ended the call at once.
+  /// Notifies the handler of the call. Returns false if the handler ended it immediately.
   [[nodiscard]] bool begin_call();
   void feed_later();
   void on_next_iteration(std::uint64_t);
   void on_deadline(std::uint64_t);
-  /// Ends the call without the handler.
+  /// Fails the call from the gateway's side.
   void refuse(rpc::Code code, std::string_view text);
   void send_text(std::string text);
   void send_end(rpc::Code code, std::string_view text);
@@ -83,13 +83,13 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   env::Timer deadline_timer_;
   env::Timer next_iteration_;  ///< armed while further messages wait for the next loop iteration
 
-  bool has_begun_ = false;       ///< the handler knows the call
+  bool has_begun_ = false;       ///< the handler was notified of the call
   bool is_over_ = false;         ///< the handler gets no more events
-  bool is_half_closed_ = false;  ///< the handler has all messages
+  bool is_half_closed_ = false;  ///< the handler has received all messages
   bool is_paused_ = false;
-  bool has_head_ = false;   ///< a part of the answer was sent
-  bool is_broken_ = false;  ///< the answer could not be translated
-  std::string response_;      ///< the answer of a unary call
+  bool has_head_ = false;   ///< part of the response was sent
+  bool is_broken_ = false;  ///< the response could not be translated
+  std::string response_;    ///< the response of a unary call
   std::optional<LongMessage> long_response_;
 };
 

@@ -16,7 +16,7 @@ namespace {
 namespace pb = etcdserverpb;
 using rpc::testing::TestResponder;
 
-/// Keeps the calls. The test answers them.
+/// Records the calls. The test responds to them.
 class Calls : public rpc::Handler {
  public:
   const rpc::Method* find(std::string_view path) const override {
@@ -49,7 +49,7 @@ class Calls : public rpc::Handler {
   rpc::Call* last = nullptr;
   std::vector<std::string> messages;
   bool pauses = false;
-  bool pauses_first = false;  ///< already when the call begins
+  bool pauses_first = false;  ///< pauses as soon as the call begins
   int begun = 0;
   int half_closed = 0;
   int gone = 0;
@@ -61,7 +61,7 @@ class GatewayTest : public ::testing::Test {
   using Headers = std::vector<std::pair<std::string, std::string>>;
 
   std::shared_ptr<TestResponder> send_request(std::string_view target, std::string_view body, Headers headers = {},
-                                     std::string_view method = "POST") {
+                                              std::string_view method = "POST") {
     auto responder = std::make_shared<TestResponder>();
     gateway.on_request({.method = std::string(method),
                         .target = std::string(target),
@@ -129,7 +129,8 @@ TEST_F(GatewayTest, RefusesWhatItCannotTranslate) {
 }
 
 TEST_F(GatewayTest, PassesMetadataOn) {
-  send_request("/v3/kv/range", "{}", {{"authorization", "secret"}, {"grpc-metadata-hasleader", "true"}, {"token", "no"}});
+  send_request("/v3/kv/range", "{}",
+               {{"authorization", "secret"}, {"grpc-metadata-hasleader", "true"}, {"token", "no"}});
   EXPECT_EQ(calls.last->metadata("authorization"), "secret");
   EXPECT_EQ(calls.last->metadata("hasleader"), "true");
   EXPECT_EQ(calls.last->metadata("token"), "") << "an HTTP header of this name is no metadata";

@@ -1,5 +1,5 @@
 #pragma once
-// gRPC status codes as HTTP answers, as in etcd's gateway. Pure.
+// Maps gRPC status codes to HTTP responses, as etcd's gateway does. Pure.
 
 #include <string>
 #include <string_view>

@@ -14,7 +14,7 @@ class Scanner {
  public:
   explicit Scanner(std::string_view text) : text_(text) {}
 
-  /// If false, error() says why.
+  /// On failure, returns false and sets error().
   [[nodiscard]] bool value();
   [[nodiscard]] std::size_t size() const { return at_; }
   [[nodiscard]] const std::string& error() const { return error_; }
@@ -31,7 +31,7 @@ class Scanner {
   [[nodiscard]] bool digits(std::string_view where);
   [[nodiscard]] bool word(std::string_view word);
   [[nodiscard]] bool key();
-  /// After a value: goes to the next one, and leaves objects and arrays that end. Returns false after an error.
+  /// Advances from one value to the next, closing any objects and arrays that end. Returns false on error.
   [[nodiscard]] bool go_on();
   [[nodiscard]] bool is_at(char c) const { return at_ < text_.size() && text_[at_] == c; }
   [[nodiscard]] bool fail(std::string_view where);

@@ -5,7 +5,7 @@
 // Invariants:
 //   1. A value is at most kMaxDepth deep and has at most kMaxParts parts, so that converting it takes little time.
 //   2. Time is linear in the text, and memory use is constant.
-// Pure. Source: RFC 8259. The texts of errors are those of Go's encoding/json, which etcd's clients know.
+// Pure. Source: RFC 8259. The error texts are those of Go's encoding/json, as in etcd.
 
 #include <cstddef>
 #include <optional>
@@ -22,7 +22,7 @@ struct JsonValue {
   std::string error;
 };
 
-/// Takes the next value from the front of `rest`. None if there is only space left.
+/// Consumes the next value from the front of `rest`. Returns nullopt if only whitespace is left.
 [[nodiscard]] std::optional<JsonValue> next_json_value(std::string_view& rest);
 
 }  // namespace quorate::etcd::gateway

@@ -1,5 +1,5 @@
 #pragma once
-// Translates one message to JSON while its parts arrive, so the message is never whole in memory.
+// Translates one message to JSON while its parts arrive, so the message is never entirely in memory.
 //
 // Invariant: the returned texts, joined, equal the JSON of the whole message.
 // Owned by the call that sends it.
@@ -22,13 +22,13 @@ class LongMessage {
  public:
   explicit LongMessage(const google::protobuf::Descriptor& type) : open_({{.type = &type}}) {}
 
-  /// Returns the next part of the JSON, which may be empty. None if the bytes are not of the message's type.
+  /// Returns the next part of the JSON, which may be empty. Returns nullopt if the bytes are not of the message's type.
   [[nodiscard]] std::optional<std::string> add(ByteView bytes);
-  /// The end of the text, when all bytes were added.
+  /// Returns the end of the JSON. Call it after all bytes are added.
   [[nodiscard]] std::string end() const { return end_of(open_.front()); }
 
  private:
-  /// A message that has begun and not ended.
+  /// A message whose translation is in progress.
   struct Open {
     const google::protobuf::Descriptor* type = nullptr;
     std::size_t left = std::numeric_limits<std::size_t>::max();  ///< bytes of the message that are not translated yet

@@ -1,5 +1,5 @@
 #pragma once
-// The paths of the JSON gateway, and the gRPC method of each, as etcd has them. Every call is a POST.
+// The paths of the JSON gateway, and the gRPC method of each, as in etcd. Every call is a POST.
 
 #include <span>
 #include <string_view>

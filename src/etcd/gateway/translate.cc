@@ -26,7 +26,8 @@ std::string url_of(const google::protobuf::Descriptor& type) {
   return std::string(kUrlPrefix) + "/" + type.full_name();
 }
 
-/// Both names of each field of bytes, in `type` and the messages in it. No request uses one of them for a text too.
+/// Collects the proto and JSON names of every bytes field in `type` and its nested messages. No request uses one of
+/// these names for a string field too.
 void collect_bytes_fields(const google::protobuf::Descriptor& type, std::set<const void*>& seen,
                           std::set<std::string_view>& names) {
   if (!seen.insert(&type).second) {
@@ -42,7 +43,7 @@ void collect_bytes_fields(const google::protobuf::Descriptor& type, std::set<con
   }
 }
 
-/// Tools such as `base64` break their lines. Go's decoder skips the breaks, and protobuf's does not.
+/// Tools such as `base64` wrap their output. Go's decoder skips the line breaks, but protobuf's does not.
 std::string without_breaks_in_base64(const google::protobuf::Descriptor& type, std::string_view json) {
   if (!json.contains("\\n") && !json.contains("\\r")) {
     return std::string(json);

@@ -16,10 +16,10 @@ class Descriptor;
 
 namespace quorate::etcd::gateway {
 
-/// Unknown fields are ignored. If nothing is returned, `error` says why.
+/// Unknown fields are ignored. On failure, returns nullopt and sets `error`.
 [[nodiscard]] std::optional<Buffer> message_from_json(const google::protobuf::Descriptor& type, std::string_view json,
                                                       std::string& error);
-/// None if the bytes cannot be decoded as this type.
+/// Returns nullopt if the bytes cannot be decoded as this type.
 [[nodiscard]] std::optional<std::string> json_from_message(const google::protobuf::Descriptor& type, ByteView message);
 
 }  // namespace quorate::etcd::gateway

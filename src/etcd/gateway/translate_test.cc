@@ -1,4 +1,4 @@
-// JSON in the form of etcd's gateway. tests/compat/test_gateway_answers.py compares whole answers with a real etcd.
+// JSON in the form of etcd's gateway. tests/compat/test_gateway_answers.py compares whole responses with a real etcd.
 
 #include "etcd/gateway/translate.h"
 

@@ -18,8 +18,8 @@ std::string success_text(std::size_t succeeded) { return succeeded == 0 ? "false
 
 void add_method(server::Metrics& metrics, const MethodStats& stats, bool is_extensive) {
   const server::Metrics::Labels labels = {{"grpc_method", std::string(stats.method)},
-                                  {"grpc_service", std::string(stats.service)},
-                                  {"grpc_type", std::string(stats.type)}};
+                                          {"grpc_service", std::string(stats.service)},
+                                          {"grpc_type", std::string(stats.type)}};
   metrics.counter("grpc_server_started_total", "Total number of RPCs started on the server.", count_of(stats.started),
                   labels);
   metrics.counter("grpc_server_msg_received_total", "Total number of RPC stream messages received on the server.",

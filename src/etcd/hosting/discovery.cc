@@ -21,7 +21,7 @@ constexpr std::string_view kRegistry = "/_etcd/registry/";
 constexpr useconds_t kPollMicros = 500'000;
 constexpr std::size_t kMaxMembers = 1000;
 
-/// Asks the endpoints in turn until one answers.
+/// Tries the endpoints in order until one responds.
 Result<std::string> query_registry(const DiscoveryOptions& discovery, std::string_view path, const Buffer& request) {
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(discovery.timeout).count();
   Error last{ErrorCode::invalid, "no endpoint"};
@@ -41,7 +41,7 @@ Result<std::vector<RegisteredMember>> read_keys(const DiscoveryOptions& discover
   ++end.back();
   const Result<std::string> response =
       query_registry(discovery, "/etcdserverpb.KV/Range",
-                   wire::encode_request(wire::RangeRequest{.key = key, .range_end = is_prefix ? end : ""}));
+                     wire::encode_request(wire::RangeRequest{.key = key, .range_end = is_prefix ? end : ""}));
   return response ? Result<std::vector<RegisteredMember>>(read_registry(*response)) : std::unexpected(response.error());
 }
 
@@ -53,18 +53,20 @@ Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::stri
   const std::string text = found->empty() ? "" : found->front().value;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
   if (error != std::errc() || end != text.data() + text.size() || size == 0 || size > kMaxMembers) {
-    return fail(ErrorCode::invalid, "the discovery service has no number of members under " + key +
-                                        "; put it there before the members start, as in: etcdctl put " + key + " 3");
+    return fail(ErrorCode::invalid, "the discovery service has no cluster size under " + key +
+                                        "; set it before the members start, for example: etcdctl put " + key + " 3");
   }
   return size;
 }
 
 /// Registers this member and waits for the others.
-Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const server::MemberOptions& options, server::EventLog& log) {
+Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const server::MemberOptions& options,
+                                      server::EventLog& log) {
   const std::string registry = std::string(kRegistry) + discovery.token;
   const Result<std::size_t> size = read_size(discovery, registry);
   QUORATE_TRY(size);
-  const Result<server::ClusterIdentity> identity = server::identify(options);  // only this member's identity, as in etcd
+  const Result<server::ClusterIdentity> identity =
+      server::identify(options);  // only this member's identity, as in etcd
   QUORATE_TRY(identity);
   const std::string own_key = registry + "/members/" + hex(identity->self.value());
   std::string own_value;
@@ -81,7 +83,7 @@ Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const s
     if (!is_registered) {
       const Result<std::string> written =
           query_registry(discovery, "/etcdserverpb.KV/Put",
-                       wire::encode_request(wire::PutRequest{.key = own_key, .value = own_value}));
+                         wire::encode_request(wire::PutRequest{.key = own_key, .value = own_value}));
       QUORATE_TRY(written);
       is_registered = true;
       continue;
@@ -135,10 +137,10 @@ Status discover_members(const DiscoveryOptions& discovery, server::MemberOptions
   }
   if (!options.initial_cluster.empty() || (has_token && !discovery.srv.empty())) {
     return fail(ErrorCode::invalid,
-                "--initial-cluster, --discovery-srv and --discovery-token exclude each other; choose one");
+                "--initial-cluster, --discovery-srv and --discovery-token are mutually exclusive; choose one");
   }
   if (has_token && (discovery.token.empty() || discovery.endpoints.empty())) {
-    return fail(ErrorCode::invalid, "--discovery-token and --discovery-endpoints need each other");
+    return fail(ErrorCode::invalid, "--discovery-token and --discovery-endpoints must be used together");
   }
   server::MemberOptions known = options;
   if (known.advertise_peer_urls.empty()) {

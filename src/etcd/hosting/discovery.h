@@ -1,12 +1,12 @@
 #pragma once
-// How the members of a new cluster find each other without --initial-cluster, as in etcd:
+// Discovery lets the members of a new cluster find each other without --initial-cluster, as in etcd:
 //
-//   --discovery-srv       DNS SRV records name all members (srv_discovery.h).
+//   --discovery-srv       DNS SRV records list all members (srv_discovery.h).
 //   --discovery-token, --discovery-endpoints
-//                         Each member writes itself to another, running cluster, and waits there for the others:
-//                         /_etcd/registry/TOKEN/_config/size has their number, and members/ID a "name=peer URL,...".
+//                         Each member registers with another, running cluster, and waits there for the others.
+//                         /_etcd/registry/TOKEN/_config/size holds their number, and members/ID "name=peer URL,...".
 //
-// A member that has data knows the others already, and asks nobody. Blocking, so only for the start.
+// A member that already has data skips discovery. Blocking, so it is used only at startup.
 
 #include <chrono>
 #include <cstdint>
@@ -27,8 +27,9 @@ struct DiscoveryOptions {
   std::chrono::nanoseconds timeout = std::chrono::seconds(5);
 };
 
-/// Sets `initial_cluster` if one of these flags is set. ErrorCode::not_found: try again later.
-[[nodiscard]] Status discover_members(const DiscoveryOptions& discovery, server::MemberOptions& options, server::EventLog& log);
+/// Sets `initial_cluster` if one of these flags is set. On ErrorCode::not_found, the caller should retry later.
+[[nodiscard]] Status discover_members(const DiscoveryOptions& discovery, server::MemberOptions& options,
+                                      server::EventLog& log);
 
 struct RegisteredMember {
   std::string key;
@@ -39,7 +40,8 @@ struct RegisteredMember {
 /// The members in an etcdserverpb.RangeResponse.
 [[nodiscard]] std::vector<RegisteredMember> read_registry(ByteView range_response);
 
-/// The cluster: the first `size` that have registered. ErrorCode::invalid: `own_key` is not one of them.
+/// Returns the initial cluster: the first `size` members that registered. Fails with ErrorCode::invalid if `own_key` is
+/// not among them.
 [[nodiscard]] Result<std::string> cluster_of(std::vector<RegisteredMember> members, std::size_t size,
                                              std::string_view own_key);
 

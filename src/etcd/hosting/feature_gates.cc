@@ -11,7 +11,7 @@ namespace {
 constexpr std::string_view kGates = "feature-gates";
 constexpr std::string_view kAllAlpha = "AllAlpha";
 constexpr std::string_view kAllBeta = "AllBeta";
-constexpr std::string_view kLeaseTimes = "a new leader gives each lease its full time again";
+constexpr std::string_view kLeaseTimes = "a new leader resets each lease to its full TTL";
 
 constexpr std::array<Feature, 11> kFeatures{{
     {kAllAlpha, "ALPHA", false, ""},
@@ -21,7 +21,7 @@ constexpr std::array<Feature, 11> kFeatures{{
     {"InitialCorruptCheck", "ALPHA", false, ""},
     {"LeaseCheckpoint", "ALPHA", false, kLeaseTimes},
     {"LeaseCheckpointPersist", "ALPHA", false, kLeaseTimes},
-    {"PriorityRequest", "ALPHA", false, "the end of an expired lease is never refused"},
+    {"PriorityRequest", "ALPHA", false, "revoking an expired lease is never rejected"},
     {"SetMemberLocalAddr", "ALPHA", false, "the system chooses the local address of connections"},
     {"StopGRPCServiceOnDefrag", "ALPHA", false, "Defragment does not stop the node"},
     {"TxnModeWriteWithSharedBuffer", "BETA", true, "reads never wait for writes"},
@@ -50,7 +50,8 @@ Status FeatureGates::parse(std::string_view text) {
     }
     const std::optional<bool> is_on = server::parse_bool(item.substr(equals + 1));
     if (!is_on) {
-      return server::bad_value(kGates, text, "invalid value of feature gate " + std::string(name) + ": must be true or false");
+      return server::bad_value(kGates, text,
+                               "invalid value of feature gate " + std::string(name) + ": must be true or false");
     }
     if (find_feature(name) == nullptr) {
       return server::bad_value(kGates, text, "unrecognized feature gate: " + std::string(name));

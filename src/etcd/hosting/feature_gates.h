@@ -1,5 +1,5 @@
 #pragma once
-// etcd's feature gates: what --feature-gates switches on and off.
+// etcd's feature gates, set with --feature-gates.
 
 #include <cstdint>
 #include <map>
@@ -15,7 +15,7 @@ struct Feature {
   std::string_view name;
   std::string_view stage;  ///< as in etcd's metric
   bool is_on_by_default = false;
-  std::string_view substitute;  ///< what Quorate does instead; empty: the gate works as in etcd
+  std::string_view substitute;  ///< what Quorate does instead; empty if the gate works as in etcd
 };
 
 /// All gates of etcd 3.7, by name.
@@ -30,7 +30,7 @@ class FeatureGates {
   [[nodiscard]] bool is_on(std::string_view name) const;
   [[nodiscard]] bool checks_at_start() const { return is_on("InitialCorruptCheck"); }
   [[nodiscard]] bool compares_compacted() const { return is_on("CompactHashCheck"); }
-  /// The gates that were set, but have no effect here, with what replaces them.
+  /// Lists the gates that were set but have no effect here, each with Quorate's behaviour instead.
   [[nodiscard]] std::string without_effect() const;
 
  private:

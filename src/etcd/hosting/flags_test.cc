@@ -49,7 +49,8 @@ class FlagsTest : public ::testing::Test {
   static std::string refusal(const std::vector<std::string>& arguments, const Values& variables = {}) {
     Result<Parsed> parsed = parse_all(arguments, variables);
     const auto compaction = parsed ? parsed->options.auto_compaction() : std::unexpected(parsed.error());
-    const Status completed = compaction ? server::complete_options(parsed->options) : std::unexpected(compaction.error());
+    const Status completed =
+        compaction ? server::complete_options(parsed->options) : std::unexpected(compaction.error());
     return completed ? "accepted" : completed.error().text;
   }
   std::string refusal_of_file(const std::string& text) {
@@ -128,7 +129,7 @@ TEST_F(FlagsTest, TlsIsNeverReplacedByPlaintext) {
   EXPECT_EQ(problem({client, advertised, "--cert-file=a", "--key-file=b"}), "");
   EXPECT_EQ(problem({client, advertised, "--auto-tls"}), "");
   expect_text(problem({"--listen-peer-urls=https://localhost:2380"}), {"--peer-cert-file"});
-  expect_text(problem({"--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"}), {"above"});
+  expect_text(problem({"--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"}), {"is higher than"});
 }
 
 TEST_F(FlagsTest, SecurityFlagsWithoutEffectAreRefused) {
@@ -136,7 +137,7 @@ TEST_F(FlagsTest, SecurityFlagsWithoutEffectAreRefused) {
   expect_text(refusal({"--bcrypt-cost=32"}), {"must be 4 to 31"});
   expect_text(refusal({"--discovery=https://discovery.etcd.io/a"}), {"--discovery-token"});
   expect_text(refusal_of_file("discovery-config: {token: a, client: {endpoints: [b], auth: {username: c}}}"),
-              {"--discovery-user=c", "without TLS and password"});
+              {"--discovery-user=c", "without TLS or a password"});
   EXPECT_EQ(refusal({"--client-cert-auth=false", "--auth-token=simple", "--host-whitelist=*", "--cert-file="}),
             "accepted");
 }
@@ -166,7 +167,7 @@ TEST_F(FlagsTest, IgnoredTuningFlagsAreNamedUnlessTheyHaveTheDefault) {
   const Parsed parsed = parse({"--snapshot-count", "50000"}, {{"ETCD_MEMORY_MLOCK", "true"}});
   ASSERT_EQ(parsed.without_effect.size(), 2U);
   EXPECT_EQ(parsed.without_effect[0], "--memory-mlock=true (memory is not locked; disable swapping)");
-  expect_text(parsed.without_effect[1], {"--snapshot-count=50000", "the log is cut"});
+  expect_text(parsed.without_effect[1], {"--snapshot-count=50000", "the log is truncated"});
 }
 
 TEST_F(FlagsTest, DiscoveryIsSetByFlagsOrFile) {
@@ -263,12 +264,12 @@ TEST_F(FlagsTest, PeerUrlsMatchIfTheyLeadToTheSameHost) {
     return refusal({"--name=n1", "--initial-cluster=n1=" + in_cluster, "--initial-advertise-peer-urls=" + advertised});
   };
   EXPECT_EQ(cluster("http://localhost:2380", "http://127.0.0.1:2380"), "accepted");
-  expect_text(cluster("http://localhost:2380", "http://127.0.0.1:2381"), {"the two must agree"});
+  expect_text(cluster("http://localhost:2380", "http://127.0.0.1:2381"), {"the two must match"});
   expect_text(cluster("http://127.0.0.1:2380", "http://127.0.0.2:2380"), {"n1=http://127.0.0.1:2380", "127.0.0.2"});
   EXPECT_EQ(cluster("http://127.0.0.1:1,n1=http://localhost:2", "http://127.0.0.1:2,http://127.0.0.1:1"), "accepted");
-  expect_text(cluster("http://127.0.0.1:1", "http://127.0.0.1:1,http://127.0.0.1:2"), {"the two must agree"});
+  expect_text(cluster("http://127.0.0.1:1", "http://127.0.0.1:1,http://127.0.0.1:2"), {"the two must match"});
   expect_text(cluster("http://nowhere.invalid:1", "http://127.0.0.1:1"), {"'nowhere.invalid' does not resolve"});
-  expect_text(cluster("unix:///a", "unix:///a"), {"unix:///a", "members meet over TCP"});
+  expect_text(cluster("unix:///a", "unix:///a"), {"unix:///a", "peers connect over TCP only"});
 }
 
 TEST_F(FlagsTest, UrlsMayHaveSpacesBeRepeatedAndBeUnixSockets) {

@@ -1,5 +1,5 @@
 #pragma once
-// The health report for etcd's API, as the service makes it.
+// The base health report of the etcd service.
 
 #include <cstdint>
 #include <string>
@@ -23,8 +23,8 @@ namespace quorate::etcd {
           .kind = is_no_space ? "alarm_no_space" : "alarm_corrupt",
           .headline = alarm + ", raised by member " + member + ": writes are refused",
           .impact = is_no_space ? "the database of that member has reached --quota-backend-bytes; all members refuse "
-                                 "writes, except deletions"
-                               : "the members' data differ; all members refuse writes",
+                                  "writes, except deletions"
+                                : "the members' data is inconsistent; all members refuse writes",
           .advice = is_no_space
                         ? "compact and delete, or raise the quota, then `etcdctl alarm disarm`: "
                           "docs/operating/maintenance.md#space-quota"

@@ -22,7 +22,7 @@ namespace {
 bool is_only_for_servers(const std::string& certificate_file) {
   const tls::BioOwner file(BIO_new_file(certificate_file.c_str(), "r"));
   const tls::Certificate certificate(file ? PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr) : nullptr);
-  static_cast<void>(tls::take_openssl_error());  // the listener reports a file that cannot be read
+  static_cast<void>(tls::take_openssl_error());  // the listener reports unreadable files
   return certificate && (X509_get_extended_key_usage(certificate.get()) & (XKU_SSL_CLIENT | XKU_ANYEKU)) == 0;
 }
 
@@ -37,17 +37,17 @@ void MonitoringEndpoints::on_request(rpc::HttpRequest request, std::shared_ptr<r
 }
 
 void ZnodeUiAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
-  if (quorate::http::is_for_cluster_page(request.target) && quorate::http::parse_target(request.target).path == "/ui/data/znode") {
+  if (quorate::http::is_for_web_ui(request.target) &&
+      quorate::http::parse_target(request.target).path == "/ui/data/znode") {
     constexpr std::string_view kBearer = "Bearer ";
     const std::string_view header = request.header("authorization");
-    const Client visitor =
-        client_of_token(header.substr(header.starts_with(kBearer) ? kBearer.size() : 0), service_, token_signer_,
-                              clock_.now(), Instant::max());
+    const Client visitor = client_of_token(header.substr(header.starts_with(kBearer) ? kBearer.size() : 0), service_,
+                                           token_signer_, clock_.now(), Instant::max());
     const service::Response auth_result = authorizer_.check(Authorizer::Subject::maintenance, visitor);
     if (auth_result.outcome != service::Outcome::ok) {
       const bool is_denied = auth_result.outcome == service::Outcome::failed;
-      const std::string_view reason = is_denied ? "only a user with the role root may see ZooKeeper's nodes here"
-                                               : status_of(auth_result.outcome, store::Failure::none).text;
+      const std::string_view reason = is_denied ? "only a user with the root role may view znodes here"
+                                                : status_of(auth_result.outcome, store::Failure::none).text;
       responder->respond({.status = is_denied ? 403 : 503, .body = std::string(reason) + "\n"});
       return;
     }
@@ -55,7 +55,8 @@ void ZnodeUiAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
   page_.on_request(std::move(request), std::move(responder));
 }
 
-std::optional<server::Url> avoid_server_certificate(const server::ServiceContext& context, server::WebUiContext& place) {
+std::optional<server::Url> avoid_server_certificate(const server::ServiceContext& context,
+                                                    server::WebUiContext& place) {
   if (!context.clients.tls.settings.needs_client_certificate() || !is_only_for_servers(place.security.cert_file)) {
     return std::nullopt;
   }
@@ -67,7 +68,7 @@ std::optional<server::Url> avoid_server_certificate(const server::ServiceContext
   }
   const server::Url socket{"unix", context.member.data_dir + "/page.sock"};
   if (socket.host.size() > posix::kMaxSocketPathBytes) {
-    context.log.warn("the page at /ui may have no data: the certificate in --cert-file is only for servers",
+    context.log.warn("the web UI may show no data: the certificate in --cert-file is valid only for servers",
                      {{"next", "use a certificate that is valid for clients too, or a shorter --data-dir"}});
     return std::nullopt;
   }

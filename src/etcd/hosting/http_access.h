@@ -1,7 +1,7 @@
 #pragma once
-// Decides which HTTP pages a visitor gets on etcd's ports, and how the cluster's page reaches the members.
+// Access control for the HTTP endpoints on etcd's ports, and the credentials that the web UI uses to reach the members.
 //
-// Owned by the hosted service of etcd, on the loop.
+// Owned by the EtcdService, on the loop.
 
 #include <memory>
 #include <optional>
@@ -15,8 +15,8 @@
 
 namespace quorate::etcd {
 
-/// The pages of --listen-metrics-urls. These ports are often open to everybody, so they lack /debug, which shows the
-/// command line.
+/// The endpoints of --listen-metrics-urls. These ports are often publicly reachable, so they omit /debug, which reveals
+/// the command line.
 class MonitoringEndpoints final : public rpc::HttpHandler {
  public:
   explicit MonitoringEndpoints(rpc::HttpHandler& pages) : pages_(pages) {}
@@ -26,13 +26,12 @@ class MonitoringEndpoints final : public rpc::HttpHandler {
   rpc::HttpHandler& pages_;
 };
 
-/// Shows ZooKeeper's tree on the cluster's page only to those who may take a backup. etcd's port may be open to more
-/// people than ZooKeeper's, and etcd's permissions say nothing about znodes.
+/// Restricts the web UI's znode browser to users who may take a backup. etcd's port may be more widely reachable than
+/// ZooKeeper's, and etcd's permissions do not cover znodes.
 class ZnodeUiAccess final : public rpc::HttpHandler {
  public:
   /// `token_signer`: null for simple tokens.
-  ZnodeUiAccess(rpc::HttpHandler& page, KvService& service, TokenSigner* token_signer,
-                 const env::Clock& clock)
+  ZnodeUiAccess(rpc::HttpHandler& page, KvService& service, TokenSigner* token_signer, const env::Clock& clock)
       : page_(page), service_(service), authorizer_(service), token_signer_(token_signer), clock_(clock) {}
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
@@ -44,11 +43,12 @@ class ZnodeUiAccess final : public rpc::HttpHandler {
   const env::Clock& clock_;
 };
 
-/// Changes `place` if the members require client certificates but the page has a server-only certificate. The page then
-/// uses the peer certificate to ask other members. It asks its own member through a unix socket in the data directory.
+/// Adjusts `place` if the members require client certificates but the web UI has a server-only certificate. The web UI
+/// then uses the peer certificate to query other members, and a unix socket in the data directory to query its own.
 /// Returns that socket, on which the member must listen.
-[[nodiscard]] std::optional<server::Url> avoid_server_certificate(const server::ServiceContext& context, server::WebUiContext& place);
-/// Lets only the owner of the process connect, because the socket asks for no certificate.
+[[nodiscard]] std::optional<server::Url> avoid_server_certificate(const server::ServiceContext& context,
+                                                                  server::WebUiContext& place);
+/// Restricts the socket to the process's owner, because it requires no certificate.
 [[nodiscard]] Status keep_private(const server::Url& socket);
 
 }  // namespace quorate::etcd

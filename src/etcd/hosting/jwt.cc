@@ -70,7 +70,7 @@ evp_pkey_st* read_pem(const std::string& text, bool is_private) {
   return certificate == nullptr ? nullptr : X509_get_pubkey(certificate.get());
 }
 
-/// JWTs have the two numbers of an ECDSA signature one after the other; OpenSSL wants DER.
+/// A JWT stores an ECDSA signature as two concatenated numbers, but OpenSSL expects DER.
 std::string der_of(const std::string& raw) {
   const int half = static_cast<int>(raw.size() / 2);
   const auto* bytes = reinterpret_cast<const unsigned char*>(raw.data());
@@ -110,7 +110,7 @@ const unsigned char* bytes_of(std::string_view text) { return reinterpret_cast<c
 
 Result<AuthTokenOptions> parse_auth_token(std::string_view text) {
   constexpr std::string_view kForm =
-      "must be simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m (one of the keys may be missing)";
+      "must be simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m (one of the keys may be omitted)";
   const std::string_view type = text.substr(0, text.find(','));
   AuthTokenOptions options{.is_jwt = type == "jwt"};
   if (type != "simple" && type != "jwt") {
@@ -140,7 +140,7 @@ Result<AuthTokenOptions> parse_auth_token(std::string_view text) {
       }
       options.time_to_live = *time;
     } else {
-      return server::bad_value("auth-token", text, "knows pub-key, priv-key, sign-method and ttl");
+      return server::bad_value("auth-token", text, "the valid options are pub-key, priv-key, sign-method and ttl");
     }
   }
   return options;
@@ -225,7 +225,7 @@ Status Jwt::read_keys(const AuthTokenOptions& options) {
     }
   }
   if (private_ != nullptr && public_ != nullptr && EVP_PKEY_eq(private_.get(), public_.get()) != 1) {
-    return fail(ErrorCode::invalid, "--auth-token: pub-key and priv-key do not belong together");
+    return fail(ErrorCode::invalid, "--auth-token: pub-key and priv-key are not a key pair");
   }
   return {};
 }
@@ -293,7 +293,7 @@ Result<std::string> Jwt::sign(std::string_view user, std::uint64_t revision) {
   return text + "." + to_base64url(signature_of(text));
 }
 
-/// JSON is YAML too. Both parts are signed, so they come from someone who has the key.
+/// Uses the YAML parser, since JSON is valid YAML. Both parts are signed, so the input is trusted.
 std::optional<Jwt::CachedToken> Jwt::read_claims(std::string_view head, std::string_view payload) const {
   try {
     const YAML::Node header = YAML::Load(std::string(head));

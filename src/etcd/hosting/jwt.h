@@ -2,11 +2,10 @@
 // JSON Web Tokens (RFC 7519) as etcd uses them: the claims are `username`, `revision` and `exp`.
 //
 // Invariants:
-//   1. The configured algorithm decides how a signature is checked. A token that names another one is refused, so a
+//   1. The configured algorithm decides how a signature is checked. A token that names another one is rejected, so a
 //      public key can never serve as the secret of HS256.
 //   2. No part of a token is parsed before its signature is verified.
-// Owned by the node's etcd service, on the loop. A check takes up to 0.1 ms, so tokens that were checked are
-// remembered.
+// Owned by the node's etcd service, on the loop. Verification takes up to 0.1 ms, so verified tokens are cached.
 
 #include <map>
 #include <memory>
@@ -19,7 +18,7 @@ struct evp_pkey_st;
 
 namespace quorate::etcd {
 
-/// --auth-token, split.
+/// The parsed value of --auth-token.
 struct AuthTokenOptions {
   bool is_jwt = false;
   std::string method;       ///< sign-method
@@ -27,7 +26,7 @@ struct AuthTokenOptions {
   std::string private_key;  ///< a file; for HMAC methods such as HS256 it holds the secret
   Duration time_to_live = std::chrono::minutes(5);
 };
-/// "simple", or "jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m".
+/// Parses "simple", or "jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m".
 [[nodiscard]] Result<AuthTokenOptions> parse_auth_token(std::string_view text);
 
 class Jwt final : public TokenSigner {
@@ -44,7 +43,7 @@ class Jwt final : public TokenSigner {
   enum class Family : std::uint8_t { rsa, rsa_pss, ecdsa, ed25519, hmac };
   struct Method {
     Family family = Family::rsa;
-    std::string_view digest;     ///< empty: the algorithm has its own
+    std::string_view digest;     ///< empty if the algorithm has a built-in digest
     int key_bits = 0;            ///< size of the curve
     std::size_t part_bytes = 0;  ///< size of each of the two numbers in an ECDSA signature
   };

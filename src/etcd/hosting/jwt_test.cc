@@ -97,7 +97,7 @@ TEST_F(JwtTest, a_public_key_checks_but_does_not_sign) {
   EXPECT_EQ((*jwt)->sign("u", 1).error().text, "auth: token signing attempted with verify-only key");
 }
 
-/// Algorithm confusion: the server's public key, which everybody knows, used as the secret of HS256.
+/// Algorithm confusion: the server's public key is used as the secret of HS256.
 TEST_F(JwtTest, the_public_key_is_no_secret) {
   const Result<std::unique_ptr<Jwt>> jwt = open("sign-method=RS256,pub-key=" + path("rsa.pub"));
   const Result<std::unique_ptr<Jwt>> attacker = open("sign-method=HS256,priv-key=" + path("rsa.pub"));
@@ -106,7 +106,7 @@ TEST_F(JwtTest, the_public_key_is_no_secret) {
   EXPECT_FALSE((*jwt)->verify("eyJhbGciOiJub25lIn0.eyJ1c2VybmFtZSI6InJvb3QiLCJyZXZpc2lvbiI6MX0."));
 }
 
-/// etcd crashed at a signed token without the expected claims.
+/// etcd crashed on a signed token without the expected claims.
 TEST_F(JwtTest, refuses_strange_tokens) {
   const std::unique_ptr<Jwt> jwt = signer("HS256", "secret");
   // {"alg":"HS256"} with {} and {"username":5,"revision":1}, signed with the secret above
@@ -131,8 +131,9 @@ TEST_F(JwtTest, names_what_is_wrong_with_the_options) {
             std::string::npos);
   EXPECT_NE(reason("sign-method=ES384,priv-key=" + path("p256")).find("ES384"), std::string::npos);
   write("other", EVP_RSA_gen(2048));
-  EXPECT_NE(reason("sign-method=RS256,priv-key=" + path("rsa") + ",pub-key=" + path("other.pub")).find("belong together"),
-            std::string::npos);
+  EXPECT_NE(
+      reason("sign-method=RS256,priv-key=" + path("rsa") + ",pub-key=" + path("other.pub")).find("not a key pair"),
+      std::string::npos);
   EXPECT_FALSE(parse_auth_token("jwt,ttl=x"));
   EXPECT_FALSE(parse_auth_token("jwt,any"));
   EXPECT_FALSE(parse_auth_token("bearer"));

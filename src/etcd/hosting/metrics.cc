@@ -42,7 +42,8 @@ void add_identity(server::Metrics& metrics, const EtcdMetricSources& sources) {
   metrics.gauge("etcd_server_go_version",
                 "Which Go version server is running with. 1 for 'server_go_version' label with current version.", 1,
                 {{"server_go_version", "none: C++, gcc " __VERSION__}});
-  metrics.gauge("quorate_cluster_version", server::kClusterVersionHelp, static_cast<double>(sources.service.cluster_version()));
+  metrics.gauge("quorate_cluster_version", server::kClusterVersionHelp,
+                static_cast<double>(sources.service.cluster_version()));
   metrics.gauge("etcd_server_id", "Server or member ID in hexadecimal format. 1 for 'server_id' label with current ID.",
                 1, {{"server_id", self}});
   metrics.gauge("etcd_debugging_auth_revision", "The current revision of auth store.",
@@ -105,13 +106,13 @@ void add_store(server::Metrics& metrics, const EtcdMetricSources& sources) {
   metrics.gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
                 "Total size of the underlying database logically in use in bytes.", number(store.size_bytes()));
   metrics.gauge("quorate_record_store_bytes",
-                "Size of the record store's files, which keep what was deleted until they are written again.",
+                "Size of the record store's files, including deleted data that is not compacted yet.",
                 number(sources.engine_bytes));
   metrics.gauge(
       "quorate_saved_index_revision",
-      "Revision of the saved key index. A start reads only later values. 0: there is none, as in a small store.",
+      "Revision of the saved key index. Startup reads only later values. 0 if there is none, as in a small store.",
       static_cast<double>(stats.saved_index_revision));
-  metrics.gauge("quorate_start_read_bytes", "Bytes of keys and values that the start has read to build the key index.",
+  metrics.gauge("quorate_start_read_bytes", "Bytes of keys and values read at startup to build the key index.",
                 number(stats.start_read_bytes));
   metrics.gauge("etcd_mvcc_db_open_read_transactions", "The number of currently open read transactions", 0);
   metrics.counter("etcd_mvcc_put_total", "Total number of puts seen by this member.", number(stats.puts));
@@ -156,11 +157,14 @@ void add_apply_times(server::Metrics& metrics, const EtcdMetricSources& sources,
                        {"success", key.second ? "true" : "false"}});
   }
   metrics.histogram("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
-                    "Bucketed histogram of index compaction pause duration.", stats.index_pauses, server::kNsPerMillisecond);
+                    "Bucketed histogram of index compaction pause duration.", stats.index_pauses,
+                    server::kNsPerMillisecond);
   metrics.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
-                    "Bucketed histogram of db compaction pause duration.", stats.compaction_pauses, server::kNsPerMillisecond);
+                    "Bucketed histogram of db compaction pause duration.", stats.compaction_pauses,
+                    server::kNsPerMillisecond);
   metrics.histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
-                    "Bucketed histogram of db compaction total duration.", stats.compactions, server::kNsPerMillisecond);
+                    "Bucketed histogram of db compaction total duration.", stats.compactions,
+                    server::kNsPerMillisecond);
   metrics.gauge("etcd_debugging_mvcc_db_compaction_last",
                 "The unix time of the last db compaction. Resets to 0 on start.",
                 static_cast<double>(stats.last_compaction_ms / 1000));
@@ -184,7 +188,7 @@ void add_leases_and_watches(server::Metrics& metrics, const EtcdMetricSources& s
                 number(watches.slow_watcher_count()));
   metrics.counter("etcd_debugging_mvcc_events_total", "Total number of events sent by this member.",
                   number(stats.events_sent));
-  // No event is ever pending: it is sent in the loop iteration that executed it. Slow watchers read the history.
+  // No event is ever pending, because it is sent in the loop iteration that applied it. Slow watchers read the history.
   metrics.gauge("etcd_debugging_mvcc_pending_events_total", "Total number of pending events to be sent.", 0);
 }
 

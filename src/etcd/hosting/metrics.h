@@ -19,19 +19,19 @@ struct EtcdMetricSources {
   const Api& api;
   const http::HealthCounts& health;
   std::uint64_t engine_bytes = 0;
-  std::int64_t quota_bytes = 0;  ///< negative: none
+  std::int64_t quota_bytes = 0;  ///< negative means no quota
   std::uint64_t leader_changes = 0;
   const node::SnapshotCounts& snapshots;
   const group::PutStages& stages;
   KvService& service;
   const FeatureGates& features;
-  bool is_extensive = false;  ///< --metrics=extensive: with the times of all calls
+  bool is_extensive = false;  ///< --metrics=extensive: adds latency histograms for all calls
 };
 
 void add_etcd_metrics(server::Metrics& metrics, const EtcdMetricSources& sources);
-/// The calls of each gRPC method, and how long requests took.
+/// Adds the call counts of each gRPC method, and the request latencies.
 void add_call_metrics(server::Metrics& metrics, const Api& api, bool is_extensive);
-/// The same for the page. It leaves out the calls with which tools, and the page itself, watch the cluster.
+/// Adds the same for the web UI. It excludes the calls that tools and the web UI itself use to monitor the cluster.
 void add_call_load(server::ServiceLoad& load, const Api& api);
 
 /// Adds metrics for the parts of etcd that do not exist here, so that no dashboard panel is empty. They are 0, as in an

@@ -15,23 +15,24 @@
 namespace quorate::etcd {
 
 struct EtcdOptions {
-  std::uint32_t max_learners = 1;  ///< the limit of MemberAdd
+  std::uint32_t max_learners = 1;  ///< enforced by MemberAdd
   std::string auto_compaction_mode = "periodic";
   std::string auto_compaction_retention = "0";
-  std::int64_t quota_backend_bytes = 0;  ///< 0: 2 GiB; negative: none
+  std::int64_t quota_backend_bytes = 0;  ///< 0 means 2 GiB; negative means no quota
   std::uint32_t max_txn_ops = 128;
   std::chrono::nanoseconds progress_interval = std::chrono::minutes(10);
   std::string auth_token = "simple";
   std::uint32_t auth_token_ttl_s = 300;
   std::uint32_t bcrypt_cost = 10;
   FeatureGates features;
-  std::chrono::nanoseconds corrupt_check_interval{};                            ///< 0: never
-  std::chrono::nanoseconds compacted_check_interval = std::chrono::minutes(1);  ///< if the feature is on
+  std::chrono::nanoseconds corrupt_check_interval{};  ///< 0 disables the check
+  /// Used with the CompactHashCheck feature gate.
+  std::chrono::nanoseconds compacted_check_interval = std::chrono::minutes(1);
   bool json_gateway = true;
   bool has_page = true;      ///< --ui
   bool page_writes = false;  ///< --ui-write
   bool profile_pages = false;
-  bool has_extensive_metrics = false;                                       ///< also the times of all gRPC calls
+  bool has_extensive_metrics = false;  ///< adds latency histograms for all gRPC calls
   std::chrono::nanoseconds warning_apply = std::chrono::milliseconds(100);  ///< see SlowThresholds
   std::chrono::nanoseconds warning_unary = std::chrono::milliseconds(300);
   TracingOptions tracing;
@@ -43,7 +44,7 @@ struct EtcdOptions {
            : quota_backend_bytes < 0 ? 0
                                      : static_cast<std::uint64_t>(quota_backend_bytes);
   }
-  /// Fails if the flags for mode and retention do not agree.
+  /// Fails if the retention is invalid for the mode.
   [[nodiscard]] Result<AutoCompactionConfig> auto_compaction() const;
 };
 

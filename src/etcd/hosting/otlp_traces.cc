@@ -15,7 +15,7 @@ constexpr int kCollectorTimeoutMs = 1000;
 constexpr std::uint64_t kMillion = 1'000'000;
 constexpr std::string_view kExport = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 
-// Codes as OpenTelemetry writes them.
+// The gRPC status codes, by their OpenTelemetry names.
 constexpr std::array<std::string_view, 17> kCodes = {
     "OK",        "CANCELLED",      "UNKNOWN",           "INVALID_ARGUMENT",   "DEADLINE_EXCEEDED",
     "NOT_FOUND", "ALREADY_EXISTS", "PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION",
@@ -51,7 +51,7 @@ void add_fixed64(codec::Writer& to, std::uint32_t field, std::uint64_t number) {
   to.u64(number);
 }
 
-/// A KeyValue with a text.
+/// Adds a KeyValue with a string value.
 void add_attribute(codec::Writer& to, std::uint32_t field, std::string_view key, std::string_view text) {
   codec::Writer value;
   add_bytes(value, 1, text);
@@ -61,7 +61,7 @@ void add_attribute(codec::Writer& to, std::uint32_t field, std::string_view key,
   add_bytes(to, field, pair.view());
 }
 
-/// The message ExportTraceServiceRequest.
+/// Encodes an ExportTraceServiceRequest.
 std::string encode_export(const TracingOptions& options, std::string_view spans) {
   codec::Writer resource;
   add_attribute(resource, 1, "service.name", options.service_name);
@@ -83,7 +83,7 @@ std::string encode_export(const TracingOptions& options, std::string_view spans)
 
 // ---- traceparent
 
-/// Empty if not all are lower-case hexadecimal digits, or all are zeros.
+/// Returns an empty string if `digits` is not lower-case hexadecimal, or is all zeros.
 std::string from_hex(std::string_view digits) {
   std::string bytes;
   bool has_value = false;
@@ -143,7 +143,7 @@ OtlpTraces::~OtlpTraces() {
 
 void OtlpTraces::on_call_end(const rpc::Call& call, rpc::Code code) {
   if (call.began() == Instant()) {
-    return;  // this call is a part of another call
+    return;  // an inner call, made on behalf of another call
   }
   const std::optional<TraceParent> parent = parse_trace_parent(call.metadata("traceparent"));
   const std::uint64_t rate = options_.samples_per_million;
@@ -189,7 +189,7 @@ void OtlpTraces::on_call_end(const rpc::Call& call, rpc::Code code) {
 
 void OtlpTraces::send_batch(std::uint64_t) {
   if (is_sending_) {
-    return;  // on_sent() continues
+    return;  // on_sent() schedules the next batch
   }
   is_sending_ = true;
   worker_.add([request = encode_export(options_, std::exchange(spans_, {})), count = std::exchange(waiting_, 0),
@@ -208,7 +208,7 @@ void OtlpTraces::on_sent(std::uint64_t count, const Status& result) {
   (result ? sent_ : dropped_) += count;
   if (!result) {
     const std::string& text = result.error().text;
-    log_.warn("the collector does not take traces; they are dropped",
+    log_.warn("cannot export traces to the collector; they are dropped",
               {{"collector", options_.address}, {"error", text.substr(0, text.find(';'))}});
   }
   if (waiting_ > 0 && !timer_.is_armed()) {
@@ -218,9 +218,8 @@ void OtlpTraces::on_sent(std::uint64_t count, const Status& result) {
 
 void OtlpTraces::add_metrics(server::Metrics& metrics) const {
   for (const auto& [result, count] : {std::pair("sent", sent_), std::pair("dropped", dropped_)}) {
-    metrics.counter("quorate_trace_spans_total",
-                    "Spans of calls that were sent to the collector of traces, or dropped.", static_cast<double>(count),
-                    {{"result", result}});
+    metrics.counter("quorate_trace_spans_total", "Spans of calls that were sent to the trace collector, or dropped.",
+                    static_cast<double>(count), {{"result", result}});
   }
 }
 

@@ -1,12 +1,12 @@
 #pragma once
-// Sends a span of each sampled call to an OpenTelemetry collector, over OTLP and gRPC:
-// --enable-distributed-tracing.
+// Implements --enable-distributed-tracing: exports a span for each sampled call to an OpenTelemetry collector, over
+// OTLP/gRPC.
 //
 // Invariants:
-//   1. A request never waits for the collector: a thread of its own sends one batch at a time.
-//   2. At most kMaxWaiting spans wait. Further ones are dropped and counted.
-//      So are spans that the collector refuses.
-//   3. A call is sampled if its client says so in `traceparent` (W3C Trace Context). Without that header, calls are
+//   1. A request never waits for the collector. A separate thread sends one batch at a time.
+//   2. At most kMaxWaiting spans are queued. Further spans, and those that the collector rejects, are dropped and
+//      counted.
+//   3. A call is sampled if its `traceparent` header says so (W3C Trace Context). Without that header, calls are
 //      sampled at random.
 // Names and attributes are those of etcd, which uses otelgrpc. Owned by the node's etcd service, on the loop.
 
@@ -31,7 +31,7 @@ struct TracingOptions {
   std::string address = "localhost:4317";
   std::string service_name = "etcd";
   std::string instance_id;
-  std::uint32_t samples_per_million = 0;  ///< sampling rate for calls whose client does not decide about tracing
+  std::uint32_t samples_per_million = 0;  ///< sampling rate for calls without a valid `traceparent`
 };
 
 struct TraceParent {
@@ -40,7 +40,7 @@ struct TraceParent {
   bool is_sampled = false;
 };
 
-/// None if the header is absent or invalid, and the call begins a trace of its own.
+/// Returns nullopt if the header is absent or invalid. The call then starts a new trace.
 [[nodiscard]] std::optional<TraceParent> parse_trace_parent(std::string_view header);
 
 class OtlpTraces {
@@ -63,14 +63,15 @@ class OtlpTraces {
   posix::EventLoop& loop_;
   server::EventLog& log_;
   posix::SystemEntropy entropy_;
-  std::string spans_;  ///< waiting, as fields of the message ScopeSpans
+  std::string spans_;  ///< queued spans, encoded as fields of ScopeSpans
   std::uint64_t waiting_ = 0;
   std::uint64_t sent_ = 0;
   std::uint64_t dropped_ = 0;
   bool is_sending_ = false;
-  /// Armed while spans wait.
+  /// Armed while spans are queued.
   env::Timer timer_{loop_, Callback<>::to<&OtlpTraces::send_batch>(this)};
-  std::shared_ptr<OtlpTraces*> self_ = std::make_shared<OtlpTraces*>(this);  ///< for results that come too late
+  /// Guards against results that arrive after destruction.
+  std::shared_ptr<OtlpTraces*> self_ = std::make_shared<OtlpTraces*>(this);
   posix::WorkerThread worker_;
 };
 

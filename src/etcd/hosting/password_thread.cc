@@ -60,7 +60,7 @@ bool PasswordThread::check(std::string password, std::string hash, Callback<bool
         return;
       }
       --present->waiting;
-      const auto waiters = present->checks.extract(key);  // the callbacks may ask for a new check
+      const auto waiters = present->checks.extract(key);  // the callbacks may start a new check
       for (const Callback<bool>& each : waiters.mapped()) {
         each(fits);
       }

@@ -1,12 +1,12 @@
 #pragma once
-// Hashes and checks the passwords of users with bcrypt, on a thread of its own. The thread has the node's priority.
-// With a lower priority, no client could log in on a busy machine.
+// Hashes and verifies passwords with bcrypt on a dedicated thread. The thread runs at the node's priority, because at a
+// lower one no client could log in on a busy host.
 //
 // Invariants:
-//   1. The loop never waits for a hash, and at most kMaxWaiting passwords wait for one. So logins cost other clients
-//      nothing, however many there are.
-//   2. Clients that log in with the same password at the same time share one hash. So if a thousand clients of one user
-//      reconnect after a failure, only one hash is computed.
+//   1. The loop never waits for a hash, and at most kMaxWaiting passwords are queued. So a flood of logins does not
+//      slow down other clients.
+//   2. Concurrent logins with the same password share one hash. If a thousand clients of one user reconnect after a
+//      failure, only one hash is computed.
 //   3. Checking against an empty hash takes as long as against a real one.
 // Owned by the node's etcd service, on the loop.
 
@@ -44,7 +44,7 @@ class PasswordThread final : public PasswordHasher {
   const std::uint32_t cost_;
   std::shared_ptr<posix::TaskRunner> loop_;
   std::shared_ptr<State> state_ = std::make_shared<State>();  ///< used only on the loop
-  std::string dummy_hash_;                                         ///< a hash that matches no password
+  std::string dummy_hash_;                                    ///< a hash that matches no password
   posix::WorkerThread worker_;
 };
 

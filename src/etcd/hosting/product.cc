@@ -11,7 +11,7 @@
 namespace quorate::etcd {
 namespace {
 
-/// The log that is kept for slow members may take as much disk space as the database, within limits.
+/// The log that is retained for slow members may take as much disk space as the database, within limits.
 constexpr std::uint64_t kMinCatchUpBytes = 512ULL << 20;
 constexpr std::uint64_t kCatchUpBytesWithoutQuota = 8ULL << 30;
 
@@ -23,8 +23,7 @@ class EtcdProduct final : public server::Product {
 
   [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& log) override {
     const std::uint64_t quota = options_.quota_bytes();
-    server.replication.log_catch_up_bytes =
-        quota == 0 ? kCatchUpBytesWithoutQuota : std::max(quota, kMinCatchUpBytes);
+    server.replication.log_catch_up_bytes = quota == 0 ? kCatchUpBytesWithoutQuota : std::max(quota, kMinCatchUpBytes);
     server.member.has_restored_data = has_restored_folder(server.member.data_dir);
     QUORATE_TRY(options_.auto_compaction());
     return discover_members(options_.discovery, server.member, log);
@@ -35,7 +34,8 @@ class EtcdProduct final : public server::Product {
     return gates.empty() ? std::vector<std::string>() : std::vector{"--feature-gates: " + gates};
   }
 
-  [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all, server::EventLog& log) override {
+  [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all,
+                               server::EventLog& log) override {
     QUORATE_TRY(check_single_store_before_upgrade(server.member));
     const OtherServices others{.are_wanted = std::ranges::any_of(all, &server::Product::is_wanted),
                                .name_of = [all](GroupId group) {
@@ -45,7 +45,8 @@ class EtcdProduct final : public server::Product {
     return take_over_restored_folder(server.member, others, log);
   }
 
-  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(const server::ServiceContext& context) override {
+  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(
+      const server::ServiceContext& context) override {
     if (context.protocol.keeps_log()) {
       return std::make_unique<EtcdService>(context, options_, make_page_);
     }

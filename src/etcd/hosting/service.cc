@@ -11,9 +11,9 @@
 #include "etcd/files/single_store.h"
 #include "etcd/gateway/gateway.h"
 #include "etcd/hosting/health.h"
+#include "etcd/hosting/http_access.h"
 #include "etcd/hosting/jwt.h"
 #include "etcd/hosting/metrics.h"
-#include "etcd/hosting/http_access.h"
 #include "etcd/hosting/password_thread.h"
 #include "etcd/hosting/slow_requests.h"
 #include "etcd/http/http_endpoints.h"
@@ -40,8 +40,8 @@ KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptions& node)
   return config;
 }
 
-store::StoreOptions store_limits_of(const EtcdOptions& options, const node::NodeOptions& node,
-                                const store::SavedIndexOptions& saved_index) {
+store::StoreOptions store_options_of(const EtcdOptions& options, const node::NodeOptions& node,
+                                     const store::SavedIndexOptions& saved_index) {
   return {.version = node.core.version,
           .min_lease_ttl = min_lease_ttl(node.core),
           .recent_bytes = node.cache_bytes / 3 * 2,
@@ -61,17 +61,18 @@ struct EtcdService::FrontEnd {
   PasswordThread passwords;
   std::unique_ptr<Jwt> token_signer;
   std::unique_ptr<SlowRequests> slow_requests;
-  std::unique_ptr<OtlpTraces> traces;  ///< null: not wanted
+  std::unique_ptr<OtlpTraces> traces;  ///< null if tracing is disabled
   std::unique_ptr<Api> api;
   std::unique_ptr<http::HttpEndpoints> pages;
   std::unique_ptr<MonitoringEndpoints> monitoring_endpoints;
   std::unique_ptr<gateway::Gateway> gateway;
-  std::unique_ptr<rpc::HttpHandler> operator_page;  ///< null: none
+  std::unique_ptr<rpc::HttpHandler> operator_page;  ///< null without a web UI
   std::unique_ptr<ZnodeUiAccess> tree_page;
   std::unique_ptr<server::ClientPort> port;
 };
 
-EtcdService::EtcdService(const server::ServiceContext& context, const EtcdOptions& options, server::WebUiFactory make_page)
+EtcdService::EtcdService(const server::ServiceContext& context, const EtcdOptions& options,
+                         server::WebUiFactory make_page)
     : context_(context), node_(context.node), options_(options), make_page_(std::move(make_page)) {}
 EtcdService::~EtcdService() = default;
 
@@ -82,15 +83,15 @@ Status EtcdService::open() {
   posix::EventLoop& loop = *context_.resources.loop;
   const GroupId id = node::kFirstGroup;
   const NodeId self = node_.identity().self;
-  // An engine in memory has no directory.
+  // An in-memory engine has no directory.
   index_files_ = posix::PosixFiles::open(context_.member.data_dir + "/engine", loop).value_or(nullptr);
   sent_ = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
-  service_ = KvService::make(kv_config_of(options_, node_.options()), id, self,
-                                      context_.resources.instance.incarnation, loop, loop, node_.environment().traces);
+  service_ = KvService::make(kv_config_of(options_, node_.options()), id, self, context_.resources.instance.incarnation,
+                             loop, loop, node_.environment().traces);
   const store::SavedIndexOptions saved_index{
       .files = index_files_.get(), .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this)};
-  store_ = store::Store::make(id, node_.environment().records, store_limits_of(options_, node_.options(), saved_index),
-                           *service_);
+  store_ = store::Store::make(id, node_.environment().records, store_options_of(options_, node_.options(), saved_index),
+                              *service_);
   members_ = std::make_unique<StoreMembers>(*service_, *store_);
   const node::GroupSpec spec{.id = id,
                              .cores = history::watched(context_.protocol.cores, *sent_),
@@ -99,9 +100,9 @@ Status EtcdService::open() {
   QUORATE_TRY(node_.start_group(*this, spec, *store_, service_->events()));
   service_->attach(node_.host().replica(id), *store_);
   if (const AutoCompactionConfig compaction = *options_.auto_compaction(); compaction.is_on()) {
-    compaction_ = std::make_unique<AutoCompaction>(
-        compaction, *service_, loop, loop,
-        Callback<const AutoCompaction::Report&>::to<&EtcdService::on_compacted>(this));
+    compaction_ =
+        std::make_unique<AutoCompaction>(compaction, *service_, loop, loop,
+                                         Callback<const AutoCompaction::Report&>::to<&EtcdService::on_compacted>(this));
   }
   const CorruptionCheckConfig check{
       .interval = options_.corrupt_check_interval,
@@ -113,20 +114,22 @@ Status EtcdService::open() {
 }
 
 void EtcdService::on_failed_save(std::uint64_t, const Error& error) {
-  context_.log.write(server::Level::warn, "cannot save the key index; until a later save succeeds, a start reads all values",
+  context_.log.write(server::Level::warn,
+                     "cannot save the key index; until a later save succeeds, startup reads all values",
                      {{"error", error.text}});
 }
 
 void EtcdService::on_compacted(std::uint64_t, const AutoCompaction::Report& report) {
   context_.log.write(report.done ? server::Level::info : server::Level::warn,
                      report.done ? "compacted by --auto-compaction-retention"
-                                 : "automatic compaction failed; it is tried again at the next interval",
+                                 : "automatic compaction failed; retrying at the next interval",
                      {{"revision", std::to_string(report.revision)}});
 }
 
 void EtcdService::on_data_compared(std::uint64_t, const CorruptionCheck::Report& report) {
   const server::Field revision{"revision", std::to_string(report.revision)};
-  const server::Field compared{"members compared", std::to_string(report.compared) + " of " + std::to_string(report.members)};
+  const server::Field compared{"members compared",
+                               std::to_string(report.compared) + " of " + std::to_string(report.members)};
   const auto name_of = [this](NodeId member) {
     return member == CorruptionCheck::kWholeCluster ? "no majority has equal data" : node_.name_of(member);
   };
@@ -138,20 +141,21 @@ void EtcdService::on_data_compared(std::uint64_t, const CorruptionCheck::Report&
         {revision,
          compared,
          {"differs", join(report.differs, ", ", name_of)},
-         {"next", report.is_alarmed ? "the alarm CORRUPT is raised, and the cluster is read-only: replace the "
+         {"next", report.is_alarmed ? "the CORRUPT alarm is raised, and the cluster is read-only: replace the "
                                       "members that differ, then disarm it (etcdctl alarm disarm)"
                                     : "they are compared once more before an alarm is raised"}});
   }
   if (ready_ && report.is_own_data_bad) {
     node_.stop_with({ErrorCode::corrupt,
-                     "this member's data differ from those of the others; replace the member "
+                     "this member's data differs from the other members'; replace the member "
                      "(docs/operating/membership.md#lost-disk)"});
   } else if (ready_) {
     std::exchange(ready_, {})();
   }
 }
 
-/// With the feature gate InitialCorruptCheck, it is ready only after a comparison with the other members.
+/// With the InitialCorruptCheck feature gate, the service is ready only after comparing its data with the other
+/// members.
 void EtcdService::start(const std::function<void()>& ready) {
   if (options_.features.checks_at_start()) {
     ready_ = ready;
@@ -171,7 +175,7 @@ Result<ApiConfig> EtcdService::api_config() {
   config.max_request_bytes = context_.clients.max_request_bytes;
   config.quota_bytes = static_cast<std::int64_t>(options_.quota_bytes());
   config.election_timeout = node_.options().core.election_timeout;
-  // The flag limits the learners that are added, not those with which the cluster began.
+  // The flag limits the learners that are added, not those that the cluster was bootstrapped with.
   const std::size_t first_learners = identity.first_membership().learners.size();
   config.max_learners =
       options_.max_learners == 0 ? 0 : options_.max_learners + static_cast<std::uint32_t>(first_learners);
@@ -195,9 +199,7 @@ Result<ApiConfig> EtcdService::api_config() {
   front_end_->slow_requests =
       std::make_unique<SlowRequests>(slow, loop, node_.host().put_stages(node::kFirstGroup), context_.log);
   config.slow_call = SlowRequests::min_threshold(slow);
-  config.on_slow_call = [report = front_end_->slow_requests.get()](const SlowCall& call) {
-    report->on_slow(call);
-  };
+  config.on_slow_call = [report = front_end_->slow_requests.get()](const SlowCall& call) { report->on_slow(call); };
   if (options_.tracing.is_on) {
     front_end_->traces = std::make_unique<OtlpTraces>(options_.tracing, loop, context_.log);
     config.on_call_end = [traces = front_end_->traces.get()](const rpc::Call& call, rpc::Code code) {
@@ -215,8 +217,7 @@ Status EtcdService::listen() {
   front_end_->api = std::make_unique<Api>(std::move(*config), *service_, loop, loop);
   front_end_->pages = std::make_unique<http::HttpEndpoints>(
       *service_, loop, context_.metrics,
-      http::Versions{std::string(kServerVersion), std::string(kClusterVersion),
-                     std::string(kStorageVersion)});
+      http::Versions{std::string(kServerVersion), std::string(kClusterVersion), std::string(kStorageVersion)});
   front_end_->pages->serve_vars(server::debug_vars);
   front_end_->pages->check_services([this] { return check_other_services(); });
   front_end_->pages->serve_stop_check([this](auto responder) { server::serve_can_stop(node_, std::move(responder)); });
@@ -230,7 +231,8 @@ Status EtcdService::listen() {
   }
   std::optional<server::Url> page_socket;
   if (options_.has_page && make_page_) {
-    server::WebUiContext ui_context = server::make_web_ui_context(context_.clients, loop, *http, {context_.ui_handlers(), options_.page_writes});
+    server::WebUiContext ui_context =
+        server::make_web_ui_context(context_.clients, loop, *http, {context_.ui_handlers(), options_.page_writes});
     page_socket = avoid_server_certificate(context_, ui_context);
     front_end_->operator_page = make_page_(std::move(ui_context));
     front_end_->tree_page =
@@ -270,7 +272,7 @@ void EtcdService::close() {
   front_end_.reset();
 }
 
-// ---- what others ask ------------------------------------------------------------------------------------
+// ---- health, load and metrics ---------------------------------------------------------------------------
 
 health::ServiceReport EtcdService::health() const {
   constexpr std::int32_t kNoSpaceAlarm = 1;  // etcdserverpb.AlarmType
@@ -291,7 +293,8 @@ health::ServiceReport EtcdService::health() const {
 
 NodeReport EtcdService::report_node() const {
   const health::NodeReport health = node_.health().report();
-  // Older command-line tools do not read the health report. They read the tree's members from a separate field.
+  // Older command-line tools do not read the health report. They read the ZooKeeper group's members from a separate
+  // field.
   const auto tree = std::ranges::find(health.services, "zookeeper", &health::ServiceReport::name);
   return {.version = server::version_number(),
           .not_ready = health.not_ready,

@@ -21,7 +21,7 @@ namespace quorate::etcd {
 
 class EtcdService final : public server::HostedService {
  public:
-  /// `options` are checked, and outlive the service. `make_page`: null if the program has no page.
+  /// `options` must be validated, and must outlive the service. `make_page` is null if the program has no web UI.
   EtcdService(const server::ServiceContext& context, const EtcdOptions& options, server::WebUiFactory make_page);
   ~EtcdService() override;
   EtcdService(const EtcdService&) = delete;
@@ -56,7 +56,8 @@ class EtcdService final : public server::HostedService {
   node::Node& node_;
   const EtcdOptions& options_;
   const server::WebUiFactory make_page_;
-  /// The directory of the saved indexes. It has threads of its own, so the log does not wait for it. Null: none.
+  /// The directory of the saved indexes, or null if there is none. It has separate I/O threads, so it never delays the
+  /// WAL.
   std::unique_ptr<env::FileSystem> index_files_;
   std::unique_ptr<history::SentMessages> sent_;
   std::unique_ptr<KvService> service_;
@@ -65,7 +66,7 @@ class EtcdService final : public server::HostedService {
   std::unique_ptr<CorruptionCheck> corruption_;
   std::unique_ptr<StoreMembers> members_;
   std::unique_ptr<FrontEnd> front_end_;
-  std::function<void()> ready_;  ///< set while the first comparison of the data runs
+  std::function<void()> ready_;  ///< set while the initial corruption check runs
 };
 
 }  // namespace quorate::etcd

@@ -27,7 +27,7 @@ void SlowRequests::on_slow(const SlowCall& call) {
   const std::string apply = server::duration_text(apply_time);
   const std::string suppressed = std::to_string(*lines_left_out);
   const std::string response =
-      call.is_abandoned ? "none: the client did not wait longer" : "size:" + std::to_string(call.response_bytes);
+      call.is_abandoned ? "none: the client stopped waiting" : "size:" + std::to_string(call.response_bytes);
   if (call.took <= limits_.unary) {
     log_.warn("apply request took too long", {{"took", took},
                                               {"expected-duration", server::duration_text(limits_.apply)},

@@ -1,8 +1,8 @@
 #pragma once
 // Logs requests that took too long, with the time of each stage. Messages and thresholds are etcd's.
 //
-// Invariant: at most kPerSecond lines a second, because a slow disk makes every request slow. The next line tells how
-// many were left out.
+// Invariant: at most kPerSecond lines per second, because a slow disk makes every request slow. The next line reports
+// how many were suppressed.
 // Owned by the node's etcd service, on the loop.
 
 #include <cstdint>
@@ -16,8 +16,8 @@
 namespace quorate::etcd {
 
 struct SlowThresholds {
-  Duration apply = std::chrono::milliseconds(100);  ///< a whole read, or the execution of a write
-  Duration unary = std::chrono::milliseconds(300);  ///< time from the call to its answer
+  Duration apply = std::chrono::milliseconds(100);  ///< a whole read, or applying a write
+  Duration unary = std::chrono::milliseconds(300);  ///< time from the call to its response
 };
 
 class SlowRequests {
@@ -28,7 +28,9 @@ class SlowRequests {
       : limits_(limits), clock_(clock), stages_(stages), log_(log) {}
 
   /// A call that takes less time than this is never logged.
-  [[nodiscard]] static Duration min_threshold(const SlowThresholds& limits) { return std::min(limits.apply, limits.unary); }
+  [[nodiscard]] static Duration min_threshold(const SlowThresholds& limits) {
+    return std::min(limits.apply, limits.unary);
+  }
   void on_slow(const SlowCall& call);
 
  private:

@@ -27,13 +27,13 @@ Result<std::vector<SrvRecord>> parse_srv_response(ByteView response) {
   const auto* const bytes = reinterpret_cast<const unsigned char*>(response.data());
   ns_msg message{};
   if (::ns_initparse(bytes, static_cast<int>(response.size()), &message) != 0) {
-    return fail(ErrorCode::corrupt, "the name server's answer cannot be read");
+    return fail(ErrorCode::corrupt, "the DNS response cannot be parsed");
   }
   std::vector<SrvRecord> records;
   for (int i = 0; i < ns_msg_count(message, ns_s_an); ++i) {
     ns_rr record{};
     if (::ns_parserr(&message, ns_s_an, i, &record) != 0) {
-      return fail(ErrorCode::corrupt, "the name server's answer cannot be read");
+      return fail(ErrorCode::corrupt, "the DNS response cannot be parsed");
     }
     if (ns_rr_type(record) != ns_t_srv || ns_rr_rdlen(record) <= kSrvHead) {
       continue;
@@ -41,7 +41,7 @@ Result<std::vector<SrvRecord>> parse_srv_response(ByteView response) {
     const unsigned char* const data = ns_rr_rdata(record);
     std::array<char, NS_MAXDNAME> host{};
     if (::dn_expand(ns_msg_base(message), ns_msg_end(message), data + kSrvHead, host.data(), host.size()) < 0) {
-      return fail(ErrorCode::corrupt, "the name server's answer cannot be read");
+      return fail(ErrorCode::corrupt, "the DNS response cannot be parsed");
     }
     records.push_back({host.data(), static_cast<std::uint16_t>(ns_get16(data + 4))});
   }
@@ -50,7 +50,7 @@ Result<std::vector<SrvRecord>> parse_srv_response(ByteView response) {
 }
 
 Result<std::vector<server::InitialMember>> members_of(const std::vector<SrvRecord>& records, std::string_view scheme,
-                                              const server::MemberOptions& options) {
+                                                      const server::MemberOptions& options) {
   std::vector<server::InitialMember> members;
   int unnamed = 0;
   for (const SrvRecord& record : records) {
@@ -72,7 +72,8 @@ Result<std::vector<server::InitialMember>> members_of(const std::vector<SrvRecor
   return members;
 }
 
-Result<std::vector<server::InitialMember>> discover_by_srv(const DiscoveryOptions& discovery, const server::MemberOptions& options) {
+Result<std::vector<server::InitialMember>> discover_by_srv(const DiscoveryOptions& discovery,
+                                                           const server::MemberOptions& options) {
   const std::string scheme = options.advertise_peer_urls.front().scheme;
   const std::string name = srv_name(scheme, discovery.srv_name, discovery.srv);
   std::string response(kResponseBytes, '\0');
@@ -86,8 +87,9 @@ Result<std::vector<server::InitialMember>> discover_by_srv(const DiscoveryOption
   QUORATE_TRY(records);
   Result<std::vector<server::InitialMember>> members = members_of(*records, scheme, options);
   if (members && std::ranges::find(*members, options.name, &server::InitialMember::name) == members->end()) {
-    return fail(ErrorCode::invalid, "the SRV records of " + name + " do not have this member: " +
-                                        "--initial-advertise-peer-urls=" + server::urls_text(options.advertise_peer_urls));
+    return fail(ErrorCode::invalid, "the SRV records of " + name +
+                                        " do not list this member: " + "--initial-advertise-peer-urls=" +
+                                        server::urls_text(options.advertise_peer_urls));
   }
   return members;
 }

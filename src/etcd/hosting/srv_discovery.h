@@ -2,8 +2,8 @@
 // --discovery-srv: the members of a new cluster from DNS SRV records, with etcd's rules.
 //
 // _etcd-server._tcp.DOMAIN has the peer URLs of all members with http, and _etcd-server-ssl._tcp.DOMAIN those with
-// https. --discovery-srv-name=NAME asks for _etcd-server-NAME._tcp.DOMAIN instead.
-// Blocking, so only for the start.
+// https. --discovery-srv-name=NAME queries _etcd-server-NAME._tcp.DOMAIN instead.
+// Blocking, so it is used only at startup.
 
 #include <cstdint>
 #include <string>
@@ -25,15 +25,16 @@ struct SrvRecord {
 /// "_etcd-server-ssl-NAME._tcp.DOMAIN"
 [[nodiscard]] std::string srv_name(std::string_view scheme, std::string_view suffix, std::string_view domain);
 
-/// The SRV records in a name server's answer, sorted.
+/// Parses the SRV records in a DNS response, and sorts them.
 [[nodiscard]] Result<std::vector<SrvRecord>> parse_srv_response(ByteView response);
 
-/// The members of the cluster. This one is recognised by its peer URLs; the others are called 0, 1 and so on.
+/// The members of the cluster. This member is recognised by its peer URLs; the others are named 0, 1 and so on.
 [[nodiscard]] Result<std::vector<server::InitialMember>> members_of(const std::vector<SrvRecord>& records,
-                                                            std::string_view scheme, const server::MemberOptions& options);
+                                                                    std::string_view scheme,
+                                                                    const server::MemberOptions& options);
 
-/// Asks the name server. ErrorCode::not_found: it has no such records; try again later.
+/// Queries DNS. Fails with ErrorCode::not_found if there are no such records; the caller should retry later.
 [[nodiscard]] Result<std::vector<server::InitialMember>> discover_by_srv(const DiscoveryOptions& discovery,
-                                                                 const server::MemberOptions& options);
+                                                                         const server::MemberOptions& options);
 
 }  // namespace quorate::etcd

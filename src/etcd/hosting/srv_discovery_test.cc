@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::string_literals;  // NOLINT(google-build-using-namespace)
 
-/// An answer for "a.test." with two records; the hosts are "n2.a.test." and "n1.a.test.".
+/// A DNS response for "a.test." with two records; the hosts are "n2.a.test." and "n1.a.test.".
 std::string response() {
   const std::string head = "\x12\x34\x81\x80\0\1\0\2\0\0\0\0"s;
   const std::string question = "\1a\4test\0\0\x21\0\1"s;

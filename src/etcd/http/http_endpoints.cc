@@ -43,7 +43,7 @@ std::string_view text_of(service::Outcome outcome) {
 }  // namespace
 
 HttpEndpoints::HttpEndpoints(KvService& service, const env::Clock& clock, std::function<std::string()> metrics,
-             Versions versions)
+                             Versions versions)
     : service_(service), clock_(clock), metrics_(std::move(metrics)), versions_(std::move(versions)) {}
 
 HttpEndpoints::~HttpEndpoints() {
@@ -85,8 +85,8 @@ void HttpEndpoints::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
                                 std::to_string(service_.cluster_version()) + "\"}"});
   } else if (path == "/metrics") {
     ++counts_.metrics_reads;
-    responder->respond(
-        rpc::gzip_if_accepted(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
+    responder->respond(rpc::gzip_if_accepted(
+        request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
   } else if (path == "/can-stop") {
     stop_check_(std::move(responder));
   } else if (path == "/health") {
@@ -138,8 +138,8 @@ void HttpEndpoints::begin_health(const quorate::http::Target& target, std::share
   run(std::move(probe));
 }
 
-void HttpEndpoints::begin_checks(const quorate::http::Target& target, std::string_view root, std::vector<Outcome> checks,
-                         std::shared_ptr<rpc::HttpResponder> responder) {
+void HttpEndpoints::begin_checks(const quorate::http::Target& target, std::string_view root,
+                                 std::vector<Outcome> checks, std::shared_ptr<rpc::HttpResponder> responder) {
   std::string_view wanted = std::string_view(target.path).substr(root.size());
   if (wanted.starts_with('/')) {
     wanted.remove_prefix(1);
@@ -167,7 +167,7 @@ void HttpEndpoints::run(std::unique_ptr<Probe> probe) {
     ++slot;
   }
   if (slot >= kMaxProbes) {
-    probe->responder->respond({.status = 503, .body = "quorate: too many health checks wait already\n"});
+    probe->responder->respond({.status = 503, .body = "quorate: too many pending health checks\n"});
     return;
   }
   if (slot == probes_.size()) {
@@ -185,15 +185,16 @@ void HttpEndpoints::run(std::unique_ptr<Probe> probe) {
       continue;
     }
     if (outcome.check == Check::serializable_read && service_.catch_up_state() != service::Outcome::ok) {
-      continue;  // a member that catches up is alive; restarting it would only delay it
+      continue;  // a member that is catching up is alive; restarting it would only delay it
     }
     if (outcome.check == Check::data_corruption) {
       outcome.failure = has_alarm(kCorruptAlarm) ? "alarm activated: CORRUPT" : "";
       continue;
     }
     const std::string_view read = outcome.check == Check::serializable_read ? kSerializableRead : kLinearizableRead;
-    running.tickets.push_back(service_.range(Buffer::copy_of(read), Client::node(clock_.now() + kReadTimeout),
-                                             service::ResponseCallback::to<&HttpEndpoints::on_read>(this, slot << kTokenShift | i)));
+    running.tickets.push_back(
+        service_.range(Buffer::copy_of(read), Client::node(clock_.now() + kReadTimeout),
+                       service::ResponseCallback::to<&HttpEndpoints::on_read>(this, slot << kTokenShift | i)));
     ++running.waiting;
   }
   if (running.waiting == 0) {
@@ -203,7 +204,7 @@ void HttpEndpoints::run(std::unique_ptr<Probe> probe) {
 
 void HttpEndpoints::on_read(std::uint64_t token, const service::Response& response) {
   const std::size_t slot = token >> kTokenShift;
-  QUORATE_ASSERT(slot < probes_.size() && probes_[slot] != nullptr, "the inquiry waits", slot);
+  QUORATE_ASSERT(slot < probes_.size() && probes_[slot] != nullptr, "the probe is pending", slot);
   Probe& probe = *probes_[slot];
   probe.outcomes[token & ((1U << kTokenShift) - 1)].failure = text_of(response.outcome);
   if (--probe.waiting == 0) {

@@ -1,9 +1,9 @@
 #pragma once
-// The HTTP pages beside the gRPC API: health, liveness, readiness, version and metrics, as in etcd.
+// The HTTP endpoints next to the gRPC API: health, liveness, readiness, version and metrics, as in etcd.
 //
 // Invariants:
 //   1. A health check reads through the service, like a client's request.
-//   2. At most kMaxProbes checks wait at a time; further ones get 503 at once.
+//   2. At most kMaxProbes probes are pending at a time. Further ones get 503 immediately.
 // Owned by `server`, on the node's loop; outlives its connections.
 
 #include <cstdint>
@@ -23,15 +23,15 @@
 
 namespace quorate::etcd::http {
 
-/// The etcd versions that /version shows. Clients choose features by them. The page also shows Quorate's own cluster
-/// version.
+/// The etcd versions that /version shows. Clients choose features by them. The endpoint also shows Quorate's own
+/// cluster version.
 struct Versions {
   std::string server;
   std::string cluster;
   std::string storage;
 };
 
-/// Results of the health checks since the start, for /metrics.
+/// Results of the health checks since startup, for /metrics.
 struct HealthCounts {
   struct Check {
     std::uint64_t successes = 0;
@@ -47,20 +47,20 @@ struct HealthCounts {
 /// Whether the node can serve the clients of a service other than etcd's API.
 struct ServiceCheck {
   std::string name;
-  std::string failure;  ///< empty: the node can serve them
+  std::string failure;  ///< empty if the node can serve them
 };
 
 class HttpEndpoints : public rpc::HttpHandler {
  public:
-  /// Turns on /debug/vars: `vars` returns its JSON.
+  /// Enables /debug/vars: `vars` returns its JSON.
   void serve_vars(std::function<std::string()> vars) { vars_ = std::move(vars); }
   /// Adds these checks to /readyz. /livez and /health do not get them, because a restart cannot restore a lost
   /// majority.
   void check_services(std::function<std::vector<ServiceCheck>()> checks) { services_ = std::move(checks); }
   using StopCheck = std::function<void(std::shared_ptr<rpc::HttpResponder>)>;
-  /// Turns on /can-stop.
+  /// Enables /can-stop.
   void serve_stop_check(StopCheck check) { stop_check_ = std::move(check); }
-  /// Turns on /debug/pprof, which says what to use in place of Go's profiles.
+  /// Enables /debug/pprof, which explains what to use instead of Go's profiles.
   void serve_profiles() { serves_profiles_ = true; }
   /// `metrics` returns the text of /metrics.
   HttpEndpoints(KvService& service, const env::Clock& clock, std::function<std::string()> metrics, Versions versions);
@@ -78,12 +78,12 @@ class HttpEndpoints : public rpc::HttpHandler {
     Check check;
     std::string name{};
     bool excluded = false;
-    std::string failure{};  ///< empty: healthy
+    std::string failure{};  ///< empty if healthy
   };
-  /// One request that waits for reads.
+  /// A health request that is waiting for its reads.
   struct Probe {
     std::shared_ptr<rpc::HttpResponder> responder;
-    bool is_health = false;  ///< /health, else /livez and /readyz
+    bool is_health = false;  ///< true for /health, false for /livez and /readyz
     std::string_view type;   ///< "livez" or "readyz"
     bool verbose = false;
     std::vector<Outcome> outcomes;
@@ -111,7 +111,7 @@ class HttpEndpoints : public rpc::HttpHandler {
   std::function<std::vector<ServiceCheck>()> services_;
   StopCheck stop_check_;
   bool serves_profiles_ = false;
-  std::vector<std::unique_ptr<Probe>> probes_;  ///< by slot; null: free
+  std::vector<std::unique_ptr<Probe>> probes_;  ///< indexed by slot; null if the slot is free
   HealthCounts counts_;
 };
 

@@ -51,7 +51,8 @@ TEST_F(HttpEndpointsTest, HealthNamesAlarmsAndTheMissingLeader) {
   EXPECT_EQ(send_request("/health")->response.body, "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n");
   EXPECT_EQ(send_request("/health?exclude=NOSPACE")->response_count, 0);  // continues with a read
   service.fake_store.alarms_now = {{1, 1}, {2, 2}};
-  EXPECT_EQ(send_request("/health?exclude=NOSPACE")->response.body, "{\"health\":\"false\",\"reason\":\"ALARM CORRUPT\"}\n");
+  EXPECT_EQ(send_request("/health?exclude=NOSPACE")->response.body,
+            "{\"health\":\"false\",\"reason\":\"ALARM CORRUPT\"}\n");
   service.fake_store.alarms_now = {};
   service.core.leader = NodeId();
   EXPECT_EQ(send_request("/health")->response.body, "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n");

@@ -1,7 +1,7 @@
 #pragma once
-// Decides which writes the leader refuses while an alarm is active, as in etcd. Pure.
+// Decides which writes the leader rejects while an alarm is active, as in etcd. Pure.
 //
-//   CORRUPT  all writes, except changes of the alarms
+//   CORRUPT  all writes, except alarm commands
 //   NOSPACE  writes that may grow the store
 
 #include <span>
@@ -13,7 +13,8 @@
 
 namespace quorate::etcd {
 
-[[nodiscard]] inline service::Outcome check_alarms(std::span<const store::Alarm> alarms, store::CommandKind kind, bool may_grow) {
+[[nodiscard]] inline service::Outcome check_alarms(std::span<const store::Alarm> alarms, store::CommandKind kind,
+                                                   bool may_grow) {
   for (const store::Alarm& alarm : alarms) {
     if (alarm.type == wire::AlarmRequest::corrupt && kind != store::CommandKind::alarm) {
       return service::Outcome::corrupt;

@@ -38,7 +38,7 @@ class AuthFixture : public ::testing::Test {
     last = response;
   }
   service::ResponseCallback to() { return service::ResponseCallback::to<&AuthFixture::on_response>(this); }
-  /// Passes time until the last request is answered.
+  /// Advances time until the last request completes.
   store::Failure result() {
     const int before = responses;
     for (int i = 0; i < 100 && responses == before; ++i) {

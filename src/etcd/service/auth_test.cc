@@ -1,4 +1,4 @@
-// Users and their rights in a cluster whose log the test controls.
+// Users and permissions in a cluster whose log the test controls.
 
 #include <string>
 
@@ -10,8 +10,8 @@
 namespace quorate::etcd::test {
 namespace {
 
-using auth::Operation;
 using auth::AuthError;
+using auth::Operation;
 using std::chrono::seconds;
 
 constexpr store::Failure kDeniedRead = store::failure_of(AuthError::permission_denied);
@@ -25,7 +25,7 @@ TEST_F(AuthTest, a_read_is_checked_against_the_state_that_serves_it) {
   EXPECT_EQ(range(2, "a", client(2, "u")), store::Failure::none);
   EXPECT_EQ(range(2, "b", client(2, "u")), store::failure_of(AuthError::permission_denied));
   EXPECT_EQ(range(2, "a", cluster.loop.now() + seconds(5)), store::failure_of(AuthError::user_name_empty));
-  // The read begins with the right, and the round ends behind the withdrawal.
+  // The user has permission when the read begins, but the ReadIndex completes after the revocation.
   const Client before = client(2, "u");
   manage(Operation::user_revoke_role, {.name = "u", .role = "r"});
   EXPECT_EQ(range(2, "a", before), store::failure_of(AuthError::old_revision));
@@ -135,8 +135,9 @@ TEST_F(AuthTest, a_large_read_is_checked_again_when_it_gets_a_place) {
   const Buffer request = wire::encode_request(wire::RangeRequest{.key = "a", .range_end = "x"});
   std::vector<Submitted*> reads;
   for (std::size_t i = 0; i <= LargeReads::kMaxScans; ++i) {
-    reads.push_back(
-        &cluster.submit([&](service::ResponseCallback response) { return cluster[1].service->range(request, client(1, "u"), response); }));
+    reads.push_back(&cluster.submit([&](service::ResponseCallback response) {
+      return cluster[1].service->range(request, client(1, "u"), response);
+    }));
   }
   cluster.settle();
   manage(Operation::user_revoke_role, {.name = "u", .role = "root"});

@@ -8,15 +8,16 @@
 namespace quorate::etcd {
 namespace {
 
-/// `response`, or the refusal in its place.
+/// Returns `response`, or an error response if `auth_error` is set.
 service::Response unless_refused(auth::AuthError auth_error, service::Response response = {}) {
-  return auth_error == auth::AuthError::none ? std::move(response)
-                                        : service::Response{.outcome = service::Outcome::failed, .failure = store::failure_of(auth_error)};
+  return auth_error == auth::AuthError::none
+             ? std::move(response)
+             : service::Response{.outcome = service::Outcome::failed, .failure = store::failure_of(auth_error)};
 }
 
 }  // namespace
 
-// ---- this member's own state ----------------------------------------------------------------------------------
+// ---- this member's local state ---------------------------------------------------------------------------------
 
 service::Response Authorizer::check_permissions(Subject subject, const Client& client) const {
   const auth::AuthState& state = service_.store().auth();
@@ -43,11 +44,12 @@ Ticket Authorizer::authorize(Subject subject, const Client& client, service::Res
   const Ticket number = add({.client = client, .to = to, .subject = subject});
   const service::ResponseCallback go_on = service::ResponseCallback::to<&Authorizer::on_state>(this, number);
   calls_.at(number).ticket = subject == Subject::linearizable_members ? service_.barrier_read(client.deadline, go_on)
-                                                                : service_.await_catch_up(client.deadline, go_on);
+                                                                      : service_.await_catch_up(client.deadline, go_on);
   return number;
 }
 
-Ticket Authorizer::back_up(const Client& client, Callback<group::PinnedRecords> pinned, service::ResponseCallback refused) {
+Ticket Authorizer::back_up(const Client& client, Callback<group::PinnedRecords> pinned,
+                           service::ResponseCallback refused) {
   const bool is_allowed =
       !must_wait(Subject::maintenance) && check(Subject::maintenance, client).outcome == service::Outcome::ok;
   const Ticket number =
@@ -68,7 +70,8 @@ void Authorizer::on_state(Ticket number, const service::Response& waited) {
   Call& call = calls_.at(number);
   call.ticket = 0;
   const bool has_no_leader = waited.outcome == service::Outcome::waits_for_leader;
-  service::Response response = waited.outcome == service::Outcome::ok || has_no_leader ? check(call.subject, call.client) : waited;
+  service::Response response =
+      waited.outcome == service::Outcome::ok || has_no_leader ? check(call.subject, call.client) : waited;
   if (response.outcome == service::Outcome::ok && call.pinned) {
     service_.pin_records(Callback<group::PinnedRecords>::to<&Authorizer::on_pinned>(this, number));
     return;
@@ -78,14 +81,15 @@ void Authorizer::on_state(Ticket number, const service::Response& waited) {
   finish(number, response);
 }
 
-/// Checks the rights again, because the records may be newer than the state that allowed the backup. They are never
-/// newer than the current state.
+/// Checks the permissions again, because the records may be newer than the state that allowed the backup. They are
+/// never newer than the current state.
 void Authorizer::on_pinned(Ticket number, group::PinnedRecords records) {
   const auto call = calls_.find(number);
   if (call == calls_.end()) {
     return;  // abandoned
   }
-  if (const service::Response response = check_permissions(Subject::maintenance, call->second.client); response.outcome != service::Outcome::ok) {
+  if (const service::Response response = check_permissions(Subject::maintenance, call->second.client);
+      response.outcome != service::Outcome::ok) {
     finish(number, response);
     return;
   }
@@ -100,9 +104,10 @@ Ticket Authorizer::change_members(service::MemberChange wanted, const Client& cl
     return service_.change_members(std::move(wanted), client.deadline, to);
   }
   wanted.caller = auth::encode_caller(client.caller());
-  return change(client, to, [this, wanted = std::move(wanted), deadline = client.deadline](service::ResponseCallback done) {
-    return service_.change_members(wanted, deadline, done);
-  });
+  return change(client, to,
+                [this, wanted = std::move(wanted), deadline = client.deadline](service::ResponseCallback done) {
+                  return service_.change_members(wanted, deadline, done);
+                });
 }
 
 Ticket Authorizer::move_leader(NodeId transferee, const Client& client, service::ResponseCallback to) {
@@ -111,21 +116,24 @@ Ticket Authorizer::move_leader(NodeId transferee, const Client& client, service:
   });
 }
 
-Ticket Authorizer::change(const Client& client, service::ResponseCallback to, std::function<Ticket(service::ResponseCallback)> begin) {
+Ticket Authorizer::change(const Client& client, service::ResponseCallback to,
+                          std::function<Ticket(service::ResponseCallback)> begin) {
   const Ticket number = add({.client = client, .to = to, .change = std::move(begin)});
-  calls_.at(number).ticket = service_.barrier_read(client.deadline, service::ResponseCallback::to<&Authorizer::on_read_index>(this, number));
+  calls_.at(number).ticket =
+      service_.barrier_read(client.deadline, service::ResponseCallback::to<&Authorizer::on_read_index>(this, number));
   return number;
 }
 
 void Authorizer::on_read_index(Ticket number, const service::Response& round) {
   Call& call = calls_.at(number);
-  service::Response response = round.outcome == service::Outcome::ok ? check_permissions(Subject::maintenance, call.client) : round;
+  service::Response response =
+      round.outcome == service::Outcome::ok ? check_permissions(Subject::maintenance, call.client) : round;
   if (response.outcome == service::Outcome::ok) {
     call.ticket = call.change(service::ResponseCallback::to<&Authorizer::finish>(this, number));
     return;
   }
   if (response.outcome == service::Outcome::timed_out && service_.status().leader.is_none()) {
-    response.outcome = service::Outcome::no_leader;  // tells the client that nothing was changed
+    response.outcome = service::Outcome::no_leader;  // lets the client know that nothing was changed
   }
   finish(number, response);
 }
@@ -135,7 +143,7 @@ void Authorizer::on_read_index(Ticket number, const service::Response& round) {
 Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to) {
   const Ticket number = add({.client = client, .to = to});
   service::ResponseCallback then = service::ResponseCallback::to<&Authorizer::on_lease>(this, number);
-  // Very many keys would hold the leader's loop, and would not fit into a message between members.
+  // A very large key list would block the leader's loop, and would not fit into a peer message.
   if (const std::optional<LeaseQuery> query = read_lease_query(request.view());
       query && query->keys && service_.store().is_large_lease(query->id)) {
     request = encode_lease_query({.id = query->id});
@@ -145,17 +153,18 @@ Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, serv
   return number;
 }
 
-/// This member adds the keys, and checks the rights on the state that it reads them from.
+/// This member adds the keys, and checks permissions against the same state that it reads them from.
 void Authorizer::on_large_lease(Ticket number, const service::Response& times) {
   if (times.outcome != service::Outcome::ok) {
     finish(number, times);
     return;
   }
   Call& call = calls_.at(number);
-  call.ticket = service_.lease_keys(times.body, call.client, service::ResponseCallback::to<&Authorizer::finish>(this, number));
+  call.ticket =
+      service_.lease_keys(times.body, call.client, service::ResponseCallback::to<&Authorizer::finish>(this, number));
 }
 
-/// After a read round, this member's state is at least as new as the state that gave the answer.
+/// After a ReadIndex, this member's state is at least as new as the state that produced the response.
 void Authorizer::on_lease(Ticket number, const service::Response& response) {
   if (response.outcome != service::Outcome::ok || keys_in_time_to_live_reply(response.body.view()).empty()) {
     finish(number, response);
@@ -163,8 +172,8 @@ void Authorizer::on_lease(Ticket number, const service::Response& response) {
   }
   Call& call = calls_.at(number);
   call.lease = response;
-  call.ticket =
-      service_.barrier_read(call.client.deadline, service::ResponseCallback::to<&Authorizer::on_lease_confirmed>(this, number));
+  call.ticket = service_.barrier_read(call.client.deadline,
+                                      service::ResponseCallback::to<&Authorizer::on_lease_confirmed>(this, number));
 }
 
 void Authorizer::on_lease_confirmed(Ticket number, const service::Response& round) {
@@ -173,20 +182,22 @@ void Authorizer::on_lease_confirmed(Ticket number, const service::Response& roun
   for (const ByteView key : keys_in_time_to_live_reply(call.lease.body.view())) {
     if (response.outcome == service::Outcome::ok) {
       response = unless_refused(service_.store().auth().check_range(call.client.caller(), key, {}, auth::Access::read),
-                              std::move(response));
+                                std::move(response));
     }
   }
   finish(number, response);
 }
 
-// ---- begin and end of calls -----------------------------------------------------------------------------------
+// ---- call lifecycle -------------------------------------------------------------------------------------------
 
 Ticket Authorizer::add(Call call) {
   calls_.emplace(next_ticket_, std::move(call));
   return next_ticket_++;
 }
 
-void Authorizer::finish(Ticket number, const service::Response& response) { calls_.extract(number).mapped().to(response); }
+void Authorizer::finish(Ticket number, const service::Response& response) {
+  calls_.extract(number).mapped().to(response);
+}
 
 void Authorizer::abandon(Ticket ticket) {
   if (ticket < kFirstTicket) {

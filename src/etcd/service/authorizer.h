@@ -1,16 +1,16 @@
 #pragma once
-// Authorizes the client calls that are neither commands nor reads of the store: status, members, backups. A front end
-// only says who the client is.
+// Authorizes the client calls that are neither commands nor reads of the store: status, members and backups. The
+// frontend only identifies the client.
 //
 // Invariants:
-//   1. A check counts only on a state that is at least as new as the data of the answer. So the rights are checked
-//      again in the step in which the answer is made.
-//   2. A change is checked after a read round, also while authentication is off in this member's state. The leader
+//   1. A check is valid only against a state that is at least as new as the data in the response. So permissions are
+//      checked again in the step that builds the response.
+//   2. A change is checked after a ReadIndex, even if authentication is disabled in this member's state. The leader
 //      checks a membership change again when it appends it (service/members/member_changer.h).
-//   3. A member without any state of the cluster gives no data.
-//   4. A member without a leader shows its members and gives a backup, using the rights in its own state. So its data
-//      can be saved even if the majority is lost for ever.
-// Pure. Owned by the front end, on the node's loop; the service must not answer after it is destroyed.
+//   3. A member that has no cluster state yet returns no data.
+//   4. A member without a leader still serves member lists and backups, checked against its local permissions. So its
+//      data can be saved even if the quorum is permanently lost.
+// Pure. Owned by the frontend, on the node's loop. The service must not call back after the Authorizer is destroyed.
 
 #include <cstdint>
 #include <functional>
@@ -23,31 +23,32 @@ namespace quorate::etcd {
 
 class Authorizer {
  public:
-  /// The answers that a front end makes from this member's own state.
+  /// The responses that a frontend builds from this member's local state.
   enum class Subject : std::uint8_t {
-    status,          ///< any user may ask; answered when this member has caught up
-    members,         ///< any user may ask; answered even without a leader
-    linearizable_members,  ///< any user may ask; answered after a read round
-    maintenance,     ///< only root may ask; answered even without a leader
+    status,                ///< any user; served once this member has caught up
+    members,               ///< any user; served even without a leader
+    linearizable_members,  ///< any user; served after a ReadIndex
+    maintenance,           ///< root only; served even without a leader
   };
 
   explicit Authorizer(KvService& service) : service_(service) {}
   Authorizer(const Authorizer&) = delete;
   Authorizer& operator=(const Authorizer&) = delete;
 
-  /// `ok` if the client may see `subject` as it is in this step. Never waits.
+  /// Returns `ok` if the client may see `subject` in the current state. Never waits.
   [[nodiscard]] service::Response check(Subject subject, const Client& client) const;
-  /// True if waiting for a newer state may change the result of check(). Then use authorize().
+  /// True if waiting for a newer state may change the result of check(). Use authorize() in that case.
   [[nodiscard]] bool must_wait(Subject subject) const;
 
-  // ---- requests, as those of KvService
-  /// Waits for a state that is new enough, and answers as check(). The answer is valid only inside the callback.
+  // ---- requests; they follow the conventions of KvService
+  // Waits for a recent enough state, then responds with the result of check(). The result is valid only inside the
+  // callback.
   Ticket authorize(Subject subject, const Client& client, service::ResponseCallback to);
   /// Calls either `pinned` or `refused`.
   Ticket back_up(const Client& client, Callback<group::PinnedRecords> pinned, service::ResponseCallback refused);
   Ticket change_members(service::MemberChange change, const Client& client, service::ResponseCallback to);
   Ticket move_leader(NodeId transferee, const Client& client, service::ResponseCallback to);
-  /// The answer may name keys, and comes from the leader's state.
+  /// The response comes from the leader's state, and may contain keys.
   Ticket lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to);
   /// Also accepts the tickets of the service.
   void abandon(Ticket ticket);
@@ -59,16 +60,17 @@ class Authorizer {
   struct Call {
     Client client;
     service::ResponseCallback to;
-    Ticket ticket = 0;  ///< identifies the request that the service works on; 0: none
+    Ticket ticket = 0;  ///< the pending service request; 0 if none
     Subject subject = Subject::maintenance;
-    std::function<Ticket(service::ResponseCallback)> change;  ///< begins the change, when it is allowed
-    Callback<group::PinnedRecords> pinned;   ///< set for a backup
-    service::Response lease;                            ///< the leader's answer, until it is checked
+    std::function<Ticket(service::ResponseCallback)> change;  ///< starts the change once it is authorized
+    Callback<group::PinnedRecords> pinned;                    ///< set for a backup
+    service::Response lease;                                  ///< the leader's response, held until it is authorized
   };
 
   [[nodiscard]] service::Response check_permissions(Subject subject, const Client& client) const;
   [[nodiscard]] Ticket add(Call call);
-  Ticket change(const Client& client, service::ResponseCallback to, std::function<Ticket(service::ResponseCallback)> begin);
+  Ticket change(const Client& client, service::ResponseCallback to,
+                std::function<Ticket(service::ResponseCallback)> begin);
   void on_state(Ticket number, const service::Response& waited);
   void on_pinned(Ticket number, group::PinnedRecords records);
   void on_read_index(Ticket number, const service::Response& round);

@@ -1,4 +1,4 @@
-// Clients without rights at members whose state is old or empty.
+// Unauthorized clients on members whose state is stale or empty.
 
 #include "etcd/service/authorizer.h"
 
@@ -22,7 +22,7 @@ class AuthorizerTest : public AuthFixture {
  protected:
   Authorizer& at(int node) { return authorizers_.try_emplace(node, *cluster[node].service).first->second; }
   [[nodiscard]] Client nobody() const { return cluster.loop.now() + std::chrono::seconds(5); }
-  /// The node does not execute the command.
+  /// The node does not apply the command.
   void enable_without(int node) {
     cluster[node].applies = false;
     manage(auth::Operation::enable, {});
@@ -58,7 +58,8 @@ class AuthorizerTest : public AuthFixture {
 
 TEST_F(AuthorizerTest, each_subject_needs_its_right) {
   manage(auth::Operation::enable, {});
-  for (const Subject subject : {Subject::status, Subject::members, Subject::linearizable_members, Subject::maintenance}) {
+  for (const Subject subject :
+       {Subject::status, Subject::members, Subject::linearizable_members, Subject::maintenance}) {
     EXPECT_EQ(at(2).check(subject, nobody()).failure, kNoUser);
     EXPECT_EQ(at(2).check(subject, client(2, "u")).failure,
               subject == Subject::maintenance ? kDenied : store::Failure::none);
@@ -70,7 +71,8 @@ TEST_F(AuthorizerTest, a_member_that_was_down_checks_when_it_has_caught_up) {
   enable_without(3);
   restart(3);
   const int before = responses;
-  for (const Subject subject : {Subject::status, Subject::members, Subject::linearizable_members, Subject::maintenance}) {
+  for (const Subject subject :
+       {Subject::status, Subject::members, Subject::linearizable_members, Subject::maintenance}) {
     EXPECT_TRUE(at(3).must_wait(subject));
     EXPECT_EQ(at(3).check(subject, nobody()).outcome, service::Outcome::catching_up);
     at(3).authorize(subject, nobody(), to());
@@ -114,7 +116,8 @@ TEST_F(AuthorizerTest, a_survivor_responds_by_the_rights_in_its_own_state) {
 TEST(Authorizer, a_member_without_any_state_gives_no_data) {
   Cluster cluster;
   Authorizer authorizer(*cluster[1].service);
-  const Submitted& backup = cluster.submit([&](service::ResponseCallback to) { return authorizer.back_up(Instant::max(), {}, to); });
+  const Submitted& backup =
+      cluster.submit([&](service::ResponseCallback to) { return authorizer.back_up(Instant::max(), {}, to); });
   cluster.pass(std::chrono::seconds(6));
   EXPECT_EQ(backup.response.outcome, service::Outcome::waits_for_leader);
   EXPECT_TRUE(cluster[1].pins.empty());
@@ -304,7 +307,8 @@ TEST_F(SmallQuotaTest, the_alarm_is_raised_once_and_again_after_it_was_cleared) 
   const std::string value(20'000, 'x');
   for (int round = 0; round < 2; ++round) {
     const std::size_t entries = cluster.log.size();
-    EXPECT_EQ(cluster.put(1, "a", value).response.outcome, service::Outcome::no_space) << "it does not fit the empty store";
+    EXPECT_EQ(cluster.put(1, "a", value).response.outcome, service::Outcome::no_space)
+        << "it does not fit the empty store";
     cluster.put(1, "a", value);
     cluster.settle();
     EXPECT_EQ(cluster.log.size(), entries + 1);
@@ -326,7 +330,8 @@ TEST(Quota, zero_is_none_and_an_alarm_refuses_only_what_it_names) {
   };
   const auto alarm = [&](std::int32_t action, std::int32_t type) {
     const Buffer request = wire::encode_request(wire::AlarmRequest{.action = action, .member = 1, .alarm = type});
-    return outcome_of(cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->alarm(request, Instant::max(), to); }));
+    return outcome_of(cluster.submit(
+        [&](service::ResponseCallback to) { return cluster[1].service->alarm(request, Instant::max(), to); }));
   };
   for (const auto& [type, refusal] :
        {std::pair<std::int32_t, service::Outcome>(wire::AlarmRequest::no_space, service::Outcome::no_space),
@@ -350,8 +355,8 @@ TEST(Quota, a_store_above_it_takes_deletions_without_an_alarm) {
   cluster.commits = true;
   cluster.commit();
   const Buffer request = wire::encode_request(wire::DeleteRangeRequest{.key = "a"});
-  const Submitted& erased =
-      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->delete_range(request, Instant::max(), to); });
+  const Submitted& erased = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[1].service->delete_range(request, Instant::max(), to); });
   cluster.settle();
   EXPECT_TRUE(erased.ok());
   EXPECT_TRUE(cluster[1].store->alarms().empty());

@@ -10,7 +10,7 @@ namespace quorate::etcd {
 namespace {
 
 constexpr Duration kLongestPause = std::chrono::hours(1);
-constexpr int kLooksPerPause = 10;
+constexpr int kChecksPerPause = 10;
 constexpr Duration kRevisionInterval = std::chrono::minutes(5);
 constexpr Duration kShortestInterval = std::chrono::milliseconds(1);
 constexpr Duration kCompactionTimeout = std::chrono::seconds(10);
@@ -23,7 +23,7 @@ AutoCompaction::AutoCompaction(const AutoCompactionConfig& config, KvService& se
       service_(service),
       clock_(clock),
       reports_(reports),
-      interval_(is_periodic() ? std::max(std::min(config.period, kLongestPause) / kLooksPerPause, kShortestInterval)
+      interval_(is_periodic() ? std::max(std::min(config.period, kLongestPause) / kChecksPerPause, kShortestInterval)
                               : kRevisionInterval),
       pause_(config.period),
       max_samples_(is_periodic() ? static_cast<std::size_t>(config.period / interval_) + 1 : 1),
@@ -58,12 +58,12 @@ void AutoCompaction::check(std::uint64_t) {
     pause_ = std::min(config_.period, kLongestPause);  // only the first compaction waits for a whole period
   }
   requested_ = *revision;
-  ticket_ =
-      service_.compact(wire::encode_request(wire::CompactionRequest{.revision = requested_}),
-                       Client::node(clock_.now() + kCompactionTimeout), service::ResponseCallback::to<&AutoCompaction::on_response>(this));
+  ticket_ = service_.compact(wire::encode_request(wire::CompactionRequest{.revision = requested_}),
+                             Client::node(clock_.now() + kCompactionTimeout),
+                             service::ResponseCallback::to<&AutoCompaction::on_response>(this));
 }
 
-/// The revision to compact now. Nothing if it is compacted already, or if it is too early.
+/// The revision to compact now, or nullopt if it is already compacted or it is too early.
 std::optional<std::int64_t> AutoCompaction::choose() const {
   const std::int64_t revision = is_periodic() ? samples_.front() : service_.store().revision() - config_.revisions;
   const bool is_early = is_periodic() && clock_.now() - last_success_ < pause_;
@@ -75,9 +75,9 @@ void AutoCompaction::on_response(std::uint64_t, const service::Response& respons
   if (response.outcome == service::Outcome::stopped) {
     return;
   }
-  // A client may have compacted more.
-  const bool done =
-      response.outcome == service::Outcome::ok || (response.outcome == service::Outcome::failed && response.failure == store::Failure::compacted);
+  // A client may already have compacted at a later revision.
+  const bool done = response.outcome == service::Outcome::ok ||
+                    (response.outcome == service::Outcome::failed && response.failure == store::Failure::compacted);
   if (done) {
     compacted_ = requested_;
     last_success_ = clock_.now();

@@ -1,13 +1,13 @@
 #pragma once
-// Compacts the store automatically, as etcd's --auto-compaction-mode and --auto-compaction-retention do.
+// Compacts the store automatically, like etcd's --auto-compaction-mode and --auto-compaction-retention.
 //
-//   periodic  Keeps the history of the last `period`. The revision is noted ten times a period, at least every six
-//             minutes. The first compaction comes after one period, the next ones every period, at least every hour.
+//   periodic  Keeps the history of the last `period`. The revision is sampled ten times per period, and at least every
+//             six minutes. The first compaction runs after one period, later ones every period but at least hourly.
 //   revision  Keeps the last `revisions` revisions. Checks every five minutes.
 //
-// Every member notes revisions, but only the leader compacts, through the log like a client. So a new leader knows at
-// once which revisions are old enough. The notes are in memory only: after a restart a whole period passes before the
-// first compaction. The rules are those of etcd 3.7, server/etcdserver/api/v3compactor.
+// Every member samples revisions, so a new leader immediately knows which revisions are old enough. Only the leader
+// compacts, through the log like a client. The samples are not persisted, so after a restart a whole period passes
+// before the first compaction. The rules are those of etcd 3.7, server/etcdserver/api/v3compactor.
 // Owned by `server`, one for each group, on the loop.
 
 #include <cstdint>
@@ -22,8 +22,8 @@
 namespace quorate::etcd {
 
 struct AutoCompactionConfig {
-  Duration period{};           ///< periodic mode; 0: not this mode
-  std::int64_t revisions = 0;  ///< revision mode; 0: not this mode
+  Duration period{};           ///< nonzero in periodic mode
+  std::int64_t revisions = 0;  ///< nonzero in revision mode
 
   [[nodiscard]] bool is_on() const { return period > Duration() || revisions > 0; }
   friend bool operator==(const AutoCompactionConfig&, const AutoCompactionConfig&) = default;
@@ -34,7 +34,7 @@ class AutoCompaction {
   /// The result of one compaction.
   struct Report {
     std::int64_t revision = 0;  ///< the compaction's revision: older history is removed
-    bool done = false;          ///< false: it will be tried again
+    bool done = false;          ///< if false, the compaction will be retried
   };
 
   /// `reports` is called after each compaction. `config.is_on()` must be true.
@@ -57,13 +57,13 @@ class AutoCompaction {
   const Callback<const Report&> reports_;
   Duration interval_;  ///< time between two checks
   Duration pause_;     ///< time between two compactions in periodic mode
-  std::size_t max_samples_;   ///< the most revisions that are noted
+  std::size_t max_samples_;
 
   std::deque<std::int64_t> samples_;  ///< the store's revisions, one for each check, oldest first
-  Instant last_success_;            ///< at first, the time when this object was made
-  std::int64_t compacted_ = 0;      ///< the last revision that this object compacted
-  std::int64_t requested_ = 0;          ///< the revision of the compaction in progress
-  Ticket ticket_ = 0;               ///< identifies the compaction in progress; 0: none
+  Instant last_success_;              ///< initially the construction time
+  std::int64_t compacted_ = 0;        ///< the last revision that this object compacted
+  std::int64_t requested_ = 0;        ///< the revision of the compaction in progress
+  Ticket ticket_ = 0;                 ///< the compaction in progress; 0 if none
   env::Timer timer_;
 };
 

@@ -1,4 +1,4 @@
-// L-08: a restarted member shows its own state only after it has executed everything that was committed before.
+// L-08: a restarted member serves its local state only after it has applied everything that was committed before.
 
 #include <gtest/gtest.h>
 
@@ -7,22 +7,23 @@
 namespace quorate::etcd {
 namespace {
 
-using test::Submitted;
 using test::Cluster;
+using test::Submitted;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
-/// Sends all requests that show a member's own state.
+/// Sends all requests that are served from a member's local state.
 std::vector<Submitted*> query_all(Cluster& cluster, int node) {
   KvService& service = *cluster[node].service;
   const Buffer get_alarms = wire::encode_request(wire::AlarmRequest{});
-  return {&cluster.range(node, "a", true),
-          &cluster.submit([&](service::ResponseCallback to) { return service.hash_kv(Buffer(), Instant::max(), to); }),
-          &cluster.submit([&](service::ResponseCallback to) { return service.txn(Buffer(), Instant::max(), to); }),
-          &cluster.submit([&](service::ResponseCallback to) { return service.alarm(get_alarms, Instant::max(), to); }),
-          &cluster.submit([&](service::ResponseCallback to) { return service.lease_leases(Buffer(), Instant::max(), to); }),
-          &cluster.submit([&](service::ResponseCallback to) { return service.await_catch_up(Instant::max(), to); }),
-          &cluster.keep_alive(node, 7),
-          &cluster.time_to_live(node, 7)};
+  return {
+      &cluster.range(node, "a", true),
+      &cluster.submit([&](service::ResponseCallback to) { return service.hash_kv(Buffer(), Instant::max(), to); }),
+      &cluster.submit([&](service::ResponseCallback to) { return service.txn(Buffer(), Instant::max(), to); }),
+      &cluster.submit([&](service::ResponseCallback to) { return service.alarm(get_alarms, Instant::max(), to); }),
+      &cluster.submit([&](service::ResponseCallback to) { return service.lease_leases(Buffer(), Instant::max(), to); }),
+      &cluster.submit([&](service::ResponseCallback to) { return service.await_catch_up(Instant::max(), to); }),
+      &cluster.keep_alive(node, 7),
+      &cluster.time_to_live(node, 7)};
 }
 
 void expect_outcome(const std::vector<Submitted*>& all, service::Outcome outcome) {
@@ -75,7 +76,7 @@ TEST(CatchUp, EarlierCommittedEntriesMustBeApplied) {
   EXPECT_EQ(read.response.revision, 2);
 }
 
-// A request for the newest state would only time out.
+// A linearizable request would only time out.
 TEST(CatchUp, AMemberThatIsFarBehindRefusesAtOnce) {
   Cluster cluster;
   cluster.elect(1);
@@ -129,7 +130,7 @@ TEST(CatchUp, AHashThatHasWaitedGetsAllItsSlices) {
 
 TEST(CatchUp, AWriteOfThisIncarnationEndsTheCatchUp) {
   Cluster cluster;
-  cluster.has_quorum = false;  // so no read round succeeds
+  cluster.has_quorum = false;  // so no ReadIndex succeeds
   cluster.elect(1);
   cluster.settle();
   EXPECT_EQ(cluster[2].service->catch_up_state(), service::Outcome::catching_up);

@@ -1,8 +1,8 @@
 #pragma once
-// The client that asks, and the time until which the answer is useful to it.
+// The client that makes a request, and the request's deadline.
 //
-// A front end sets the user only while authentication is on. Other callers may pass only a deadline, which converts to
-// a client without a user. A value type.
+// The frontend sets the user only while authentication is enabled. Other callers may pass just a deadline, which
+// converts to an anonymous client. A value type.
 
 #include <cstdint>
 #include <utility>
@@ -18,7 +18,7 @@ struct Client {
   /// A client that was authenticated as `the_user` at this auth revision.
   Client(Instant the_deadline, Buffer the_user, std::uint64_t revision)
       : deadline(the_deadline), kind(auth::Caller::Kind::user), user(std::move(the_user)), auth_revision(revision) {}
-  /// The node itself, which needs no rights.
+  /// The node itself, which bypasses permission checks.
   [[nodiscard]] static Client node(Instant deadline) {
     Client client(deadline);
     client.kind = auth::Caller::Kind::node;

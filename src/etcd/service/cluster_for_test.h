@@ -2,7 +2,7 @@
 // For the tests of this folder: services of several nodes over real stores. Instead of consensus there is a log that
 // the test controls: the leader, the committed entries and the links.
 //
-// Time passes only in pass(). A message between services takes kHop; a read round takes 2 x kHop.
+// Time passes only in pass(). A message between services takes kHop; a ReadIndex takes 2 x kHop.
 
 #include <deque>
 #include <map>
@@ -63,7 +63,7 @@ class Node final : public group::Replica {
 
   /// Restarts the service as a new incarnation; the store keeps its state.
   void restart();
-  /// The same, with a new store that has only the engine's records.
+  /// Like restart(), but with a new store that has only the engine's records.
   void reopen();
 
   // Replica
@@ -96,7 +96,7 @@ class Node final : public group::Replica {
   const NodeId id;
   const KvConfig config;
   std::uint64_t incarnation = 1;
-  std::optional<Instant> snapshot_begun;  ///< of a snapshot that this node receives
+  std::optional<Instant> snapshot_begun;  ///< when the snapshot that this node is receiving began
   Instant all_linked_since = Instant() - std::chrono::hours(1);
   bool is_cut_off = false;  ///< no messages to or from other nodes
   bool has_backpressure = false;
@@ -195,7 +195,7 @@ class Cluster {
     }
     loop.end_iteration();
   }
-  /// Commits all appended entries, and executes them where execution is not stopped.
+  /// Commits all appended entries, and applies them on the nodes where applying is not stopped.
   void commit() {
     committed = log.size();
     for (auto& node : nodes) {
@@ -212,7 +212,7 @@ class Cluster {
     loop.end_iteration();
   }
   void pass(Duration time) { loop.pass(time); }
-  /// Runs until the node may show its own state. Needs a leader.
+  /// Runs until the node may serve its local state. Needs a leader.
   void wait_for_catch_up(int number) {
     for (int i = 0; i < 1000 && (*this)[number].service->catch_up_state() != service::Outcome::ok; ++i) {
       pass(std::chrono::milliseconds(1));
@@ -238,12 +238,15 @@ class Cluster {
   }
   Submitted& put(int node, ByteView key, ByteView value, std::int64_t lease = 0, Instant deadline = Instant::max()) {
     const wire::PutRequest request{.key = key, .value = value, .lease = lease};
-    return submit([&](service::ResponseCallback to) { return (*this)[node].service->put(wire::encode_request(request), deadline, to); });
+    return submit([&](service::ResponseCallback to) {
+      return (*this)[node].service->put(wire::encode_request(request), deadline, to);
+    });
   }
   Submitted& range(int node, ByteView key, bool serializable = false) {
     const wire::RangeRequest request{.key = key, .serializable = serializable};
-    return submit(
-        [&](service::ResponseCallback to) { return (*this)[node].service->range(wire::encode_request(request), Instant::max(), to); });
+    return submit([&](service::ResponseCallback to) {
+      return (*this)[node].service->range(wire::encode_request(request), Instant::max(), to);
+    });
   }
   Submitted& grant(int node, std::int64_t ttl, std::int64_t id = 0) {
     const wire::LeaseGrantRequest request{.ttl = ttl, .id = id};
@@ -253,11 +256,15 @@ class Cluster {
   }
   Submitted& keep_alive(int node, std::int64_t id) {
     const Buffer request = wire::encode_request(wire::LeaseRevokeRequest{.id = id});  // has the same fields
-    return submit([&](service::ResponseCallback to) { return (*this)[node].service->lease_keep_alive(request, Instant::max(), to); });
+    return submit([&](service::ResponseCallback to) {
+      return (*this)[node].service->lease_keep_alive(request, Instant::max(), to);
+    });
   }
   Submitted& time_to_live(int node, std::int64_t id) {
     const Buffer request = wire::encode_request(wire::LeaseRevokeRequest{.id = id});
-    return submit([&](service::ResponseCallback to) { return (*this)[node].service->lease_time_to_live(request, Instant::max(), to); });
+    return submit([&](service::ResponseCallback to) {
+      return (*this)[node].service->lease_time_to_live(request, Instant::max(), to);
+    });
   }
 
   void on_response(std::uint64_t number, const service::Response& response) {
@@ -305,7 +312,7 @@ class Cluster {
   Term term{1};
   bool has_quorum = true;
   bool drops_reads = true;
-  bool commits = true;  ///< at once when an entry is appended
+  bool commits = true;  ///< commit each entry as soon as it is appended
   int copies = 1;       ///< how often each message between services arrives
   /// Nodes send no `hello` item, like those of earlier versions.
   bool forgets_hello = false;

@@ -1,5 +1,6 @@
 #pragma once
-// Removes compacted history in slices between loop iterations. Physical compactions are answered when all is removed.
+// Removes compacted history in slices between loop iterations. A physical compaction completes once everything is
+// removed.
 //
 // Invariant: a slice is bounded, and a loop iteration passes between two slices.
 // Owned by the group's service, on the loop.
@@ -20,18 +21,19 @@ class Compaction {
 
   explicit Compaction(KvContext& context) : context_(context) {}
 
-  /// Called when there may be work: after a compaction was executed, and at the start.
+  /// Called when there may be work: after a compaction is applied, and at startup.
   void begin() {
     if (!timer_.is_armed() && !context_.is_stopped) {
       timer_.arm(context_.clock.now() + kPause);
     }
   }
-  /// A compaction was executed: there is history to remove.
+  /// Called when a compaction is applied, so there is history to remove.
   void on_applied() {
     began_ = began_.value_or(context_.clock.now());
     begin();
   }
-  /// Answers the executed compaction when nothing is left to remove, however long that takes.
+  /// Delays the response to an applied compaction until nothing is left to remove. The request has no deadline from now
+  /// on.
   void wait(service::Request& request, service::Response response) {
     request.stage = service::Stage::applied;
     context_.requests.forget_deadline(request);
@@ -44,7 +46,7 @@ class Compaction {
  private:
   void measure(Instant before, bool has_more) {
     if (!began_) {
-      return;  // the work was a HashKV or a save of the index, or was left from before a restart
+      return;  // the work was a HashKV, an index save, or left over from before a restart
     }
     const Instant now = context_.clock.now();
     KvStats& stats = context_.kv_stats;
@@ -73,7 +75,7 @@ class Compaction {
 
   KvContext& context_;
   env::Timer timer_{context_.loop, Callback<>::to<&Compaction::step>(this)};
-  std::optional<Instant> began_;  ///< when the compaction in progress was executed
+  std::optional<Instant> began_;  ///< when the compaction in progress was applied
   std::vector<Ticket> waiting_;
 };
 

@@ -10,12 +10,12 @@
 namespace quorate::etcd {
 namespace {
 
-/// A member that has not answered by then is left out.
+/// A member that does not respond within this time is left out of the comparison.
 constexpr Duration kHashTimeout = std::chrono::minutes(2);
 /// How long an unreachable member is retried.
 constexpr Duration kConnectTimeout = std::chrono::seconds(2);
 constexpr Duration kRetryDelay = std::chrono::milliseconds(100);
-/// The time after which a difference is compared again, before the alarm is raised.
+/// Delay before a mismatch is rechecked. The alarm is raised only if the recheck confirms it.
 constexpr Duration kRecheckDelay = std::chrono::seconds(1);
 
 /// etcdserverpb.HashKVRequest.
@@ -59,7 +59,7 @@ void CorruptionCheck::on_compacted(std::uint64_t) {
 
 void CorruptionCheck::compare_once() { begin(Trigger::once, 0); }
 
-/// Revision 0: the current one.
+/// Revision 0 means the current revision.
 void CorruptionCheck::begin(Trigger trigger, std::int64_t revision) {
   if (run_) {
     return;  // the comparison in progress is enough
@@ -90,7 +90,7 @@ void CorruptionCheck::on_own_hash(std::uint64_t, const service::Response& respon
   run_->own = read(response);
   run_->waiting = 0;
   run_->tickets.clear();
-  if (!run_->own) {  // the revision was compacted in the meantime, or this node stops
+  if (!run_->own) {  // the revision was compacted meanwhile, or this node is stopping
     const Report nothing{.members = service_.status().membership.all_nodes().size()};
     run_.reset();
     reports_(nothing);
@@ -111,8 +111,9 @@ void CorruptionCheck::request_hashes(const std::vector<NodeId>& members) {
   run_->waiting = members.size();
   const Buffer request = hash_request(run_->own->revision);
   for (const NodeId member : members) {
-    run_->tickets.push_back(service_.hash_kv_of(member, request, clock_.now() + kHashTimeout,
-                                                service::ResponseCallback::to<&CorruptionCheck::on_hash>(this, member.value())));
+    run_->tickets.push_back(
+        service_.hash_kv_of(member, request, clock_.now() + kHashTimeout,
+                            service::ResponseCallback::to<&CorruptionCheck::on_hash>(this, member.value())));
   }
 }
 

@@ -7,9 +7,9 @@
 //
 // Invariants:
 //   1. Hashes are compared only if both members have compacted up to the same revision.
-//   2. The alarm stops all writes of the cluster. So a difference must be seen in two comparisons in a row.
-//   3. The alarm names the members that differ from a majority. Without a majority of equal members it names member 0,
-//      which means the whole cluster, as in etcd.
+//   2. The alarm stops all writes of the cluster. So it requires a mismatch in two consecutive comparisons.
+//   3. The alarm names the members that differ from a majority. If no majority agrees, it names member 0, which means
+//      the whole cluster, as in etcd.
 // A comparison reads everything. It runs in slices between loop iterations.
 // Owned by `server`, one for each group, on the loop.
 
@@ -35,11 +35,11 @@ class CorruptionCheck {
   /// The result of one comparison.
   struct Report {
     std::int64_t revision = 0;
-    std::size_t compared = 0;     ///< members with a hash that can be compared, this one included
+    std::size_t compared = 0;     ///< members with a comparable hash, including this one
     std::size_t members = 0;      ///< all members of the group
     std::vector<NodeId> differs;  ///< members that differ from a majority; `kWholeCluster` if no majority agrees
-    bool is_alarmed = false;      ///< the alarm is raised now
-    /// This member's data differ from the others'.
+    bool is_alarmed = false;      ///< this comparison raised the alarm
+    /// True if this member's data differs from the other members'.
     bool is_own_data_bad = false;
   };
   static constexpr NodeId kWholeCluster{};
@@ -51,7 +51,7 @@ class CorruptionCheck {
   CorruptionCheck(const CorruptionCheck&) = delete;
   CorruptionCheck& operator=(const CorruptionCheck&) = delete;
 
-  /// Compares now, on any member, without raising an alarm. For the check at start.
+  /// Compares now, on any member, without raising an alarm. Used for the initial corruption check.
   void compare_once();
 
  private:
@@ -68,7 +68,7 @@ class CorruptionCheck {
     std::map<NodeId, std::optional<Hash>> others;
     std::vector<Ticket> tickets;
     std::size_t waiting = 0;
-    std::vector<NodeId> unreached;  ///< members to ask again
+    std::vector<NodeId> unreached;  ///< members to retry
     Instant requested_at;
   };
 
@@ -94,8 +94,8 @@ class CorruptionCheck {
   env::Timer compacted_timer_{loop_, Callback<>::to<&CorruptionCheck::on_compacted>(this)};
   env::Timer retry_timer_{loop_, Callback<>::to<&CorruptionCheck::resend_request>(this)};
   std::optional<Run> run_;           ///< the comparison in progress
-  std::vector<NodeId> suspects_;     ///< differed in the last comparison
-  std::int64_t compared_until_ = 0;  ///< the last compacted revision at which all members were equal
+  std::vector<NodeId> suspects_;     ///< members that differed in the last comparison
+  std::int64_t compared_until_ = 0;  ///< the last compacted revision at which all members agreed
 };
 
 }  // namespace quorate::etcd

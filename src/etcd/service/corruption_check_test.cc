@@ -28,7 +28,7 @@ class CorruptionCheckTest : public ::testing::Test {
   static service::Response hash(std::uint32_t value, std::int64_t compacted = 30) {
     return {.body = wire::encode_hash_kv_reply(value, compacted, 50)};
   }
-  /// Answers the questions of one comparison, in order of the members.
+  /// Responds to the hash queries of one comparison, in member order.
   void compare(std::vector<service::Response> responses) {
     for (const service::Response& response : responses) {
       const std::size_t next = completed_++;
@@ -38,7 +38,8 @@ class CorruptionCheckTest : public ::testing::Test {
   }
   std::vector<std::uint64_t> alarmed() {
     std::vector<std::uint64_t> members;
-    for (std::size_t i = completed_; i < service_.submitted.size() && service_.submitted[i].what == "alarm"; ++i, ++completed_) {
+    for (std::size_t i = completed_; i < service_.submitted.size() && service_.submitted[i].what == "alarm";
+         ++i, ++completed_) {
       wire::AlarmRequest alarm;
       EXPECT_TRUE(wire::read_request(ByteView(service_.submitted[i].request), alarm));
       EXPECT_EQ(alarm.alarm, wire::AlarmRequest::corrupt);

@@ -1,7 +1,7 @@
 #pragma once
-// A key-value service whose answers the test chooses, for tests of front ends.
+// A key-value service whose responses the test chooses, for tests of frontends.
 //
-// Requests are recorded in order and wait until response(). Not part of the server. Owned by a test.
+// Requests are recorded in order and wait until respond(). Not part of the server. Owned by a test.
 
 #include <algorithm>
 #include <string>
@@ -110,7 +110,7 @@ class FakeService final : public KvService {
     bool waits = true;
   };
 
-  /// Answers the `index`-th request.
+  /// Completes the `index`-th request.
   void respond(std::size_t index, const service::Response& response) {
     submitted.at(index).waits = false;
     const service::ResponseCallback to = submitted[index].to;
@@ -129,14 +129,24 @@ class FakeService final : public KvService {
 
   void attach(group::Replica&, store::Store&) override {}
   group::GroupEvents& events() override { QUORATE_UNREACHABLE("a fake has no replica"); }
-  Ticket range(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("range", r, c.deadline, to); }
-  Ticket put(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("put", r, c.deadline, to); }
+  Ticket range(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("range", r, c.deadline, to);
+  }
+  Ticket put(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("put", r, c.deadline, to);
+  }
   Ticket delete_range(Buffer r, const Client& c, service::ResponseCallback to) override {
     return record_call("delete_range", r, c.deadline, to);
   }
-  Ticket txn(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("txn", r, c.deadline, to); }
-  Ticket compact(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("compact", r, c.deadline, to); }
-  Ticket lease_grant(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("lease_grant", r, c.deadline, to); }
+  Ticket txn(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("txn", r, c.deadline, to);
+  }
+  Ticket compact(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("compact", r, c.deadline, to);
+  }
+  Ticket lease_grant(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("lease_grant", r, c.deadline, to);
+  }
   Ticket lease_revoke(Buffer r, const Client& c, service::ResponseCallback to) override {
     return record_call("lease_revoke", r, c.deadline, to);
   }
@@ -146,22 +156,34 @@ class FakeService final : public KvService {
   Ticket lease_time_to_live(Buffer r, const Client& c, service::ResponseCallback to) override {
     return record_call("lease_time_to_live", r, c.deadline, to);
   }
-  Ticket lease_keys(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("lease_keys", r, c.deadline, to); }
+  Ticket lease_keys(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("lease_keys", r, c.deadline, to);
+  }
   Ticket lease_leases(Buffer r, const Client& c, service::ResponseCallback to) override {
     return record_call("lease_leases", r, c.deadline, to);
   }
-  Ticket alarm(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("alarm", r, c.deadline, to); }
-  Ticket hash_kv(Buffer r, const Client& c, service::ResponseCallback to) override { return record_call("hash_kv", r, c.deadline, to); }
-  Ticket auth(auth::Operation operation, const auth::Request& request, const Client& c, service::ResponseCallback to) override {
-    return record_call("auth " + std::to_string(static_cast<int>(operation)), auth::encode_request(request), c.deadline, to);
+  Ticket alarm(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("alarm", r, c.deadline, to);
+  }
+  Ticket hash_kv(Buffer r, const Client& c, service::ResponseCallback to) override {
+    return record_call("hash_kv", r, c.deadline, to);
+  }
+  Ticket auth(auth::Operation operation, const auth::Request& request, const Client& c,
+              service::ResponseCallback to) override {
+    return record_call("auth " + std::to_string(static_cast<int>(operation)), auth::encode_request(request), c.deadline,
+                       to);
   }
   Ticket hash_kv_of(NodeId member, Buffer r, Instant d, service::ResponseCallback to) override {
     return record_call("hash_kv of " + std::to_string(member.value()), r, d, to);
   }
   SimpleTokens& tokens() override { return known_tokens; }
-  Ticket barrier_read(Instant d, service::ResponseCallback to) override { return record_call("barrier_read", {}, d, to); }
+  Ticket barrier_read(Instant d, service::ResponseCallback to) override {
+    return record_call("barrier_read", {}, d, to);
+  }
   service::Outcome catch_up_state() const override { return catch_up; }
-  Ticket await_catch_up(Instant d, service::ResponseCallback to) override { return record_call("await_catch_up", {}, d, to); }
+  Ticket await_catch_up(Instant d, service::ResponseCallback to) override {
+    return record_call("await_catch_up", {}, d, to);
+  }
   Ticket publish_member(Buffer r, Instant d, service::ResponseCallback to) override {
     return record_call("publish_member", std::move(r), d, to);
   }

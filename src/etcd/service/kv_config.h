@@ -10,8 +10,8 @@ namespace quorate::etcd {
 
 struct KvConfig : service::ServiceConfig {
   std::uint32_t max_txn_ops = 128;
-  std::uint64_t quota_bytes = 2ULL << 30;  ///< 0: none
-  std::int64_t min_lease_ttl = 2;          ///< seconds; the leader gives this to leases that ask for less
+  std::uint64_t quota_bytes = 2ULL << 30;  ///< 0 disables the quota
+  std::int64_t min_lease_ttl = 2;          ///< seconds; the leader raises shorter TTLs to this
   Duration progress_interval = std::chrono::minutes(10);
   Duration auth_token_ttl = std::chrono::minutes(5);  ///< how long an unused simple token stays valid
 };

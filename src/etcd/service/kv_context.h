@@ -1,7 +1,7 @@
 #pragma once
-// Objects that the classes of the key-value service share, beside the parts that every service has.
+// The objects that the key-value service's classes share, in addition to the EngineContext that every service has.
 //
-// Owned by the group's KvServiceImpl, which outlives the classes that use it; on the loop.
+// Owned by the group's KvServiceImpl, which outlives the classes that use it. On the loop.
 
 #include <utility>
 
@@ -14,8 +14,9 @@ namespace quorate::etcd {
 
 struct KvContext : service::EngineContext {
   KvContext(const KvConfig& the_settings, GroupId the_group, NodeId the_self, Incarnation the_incarnation,
-          const env::Clock& the_clock, env::Loop& the_loop, TraceSink& the_traces, service::ServiceState& the_state)
-      : service::EngineContext(the_settings, the_group, the_self, the_incarnation, the_clock, the_loop, the_traces, the_state),
+            const env::Clock& the_clock, env::Loop& the_loop, TraceSink& the_traces, service::ServiceState& the_state)
+      : service::EngineContext(the_settings, the_group, the_self, the_incarnation, the_clock, the_loop, the_traces,
+                               the_state),
         settings(the_settings) {}
 
   [[nodiscard]] static service::Response response_of(store::Reply reply) {
@@ -31,7 +32,7 @@ struct KvContext : service::EngineContext {
 
   const KvConfig settings;
   store::Store* store = nullptr;  ///< set by attach()
-  KvStats kv_stats;            ///< without its RequestStats, which are in `stats`
+  KvStats kv_stats;               ///< excludes the RequestStats, which are in `stats`
 };
 
 }  // namespace quorate::etcd

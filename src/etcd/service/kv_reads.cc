@@ -14,8 +14,8 @@ std::int64_t hash_revision(ByteView request) {
   return revision;
 }
 
-/// A request for the current revision (0) keeps the revision of its first attempt. Otherwise each write
-/// would start the work again, and it would never end while clients write.
+/// A request for the current revision (0) sticks to the revision of its first attempt. Otherwise every write would
+/// restart the job, and it would never finish under load.
 std::int64_t revision_to_hash(const store::Store& store, ByteView bytes, service::Request& request) {
   if (const std::int64_t requested = hash_revision(bytes); requested != 0) {
     return requested;
@@ -24,7 +24,7 @@ std::int64_t revision_to_hash(const store::Store& store, ByteView bytes, service
   if (request.revision == 0 || request.revision <= compacted) {
     request.revision = store.revision();
   }
-  // Asks for 0 instead of the compacted revision, which would give the hash from before the compaction.
+  // Pass 0 instead of the compacted revision, which would give the hash from before the compaction.
   return request.revision > compacted ? request.revision : 0;
 }
 
@@ -60,7 +60,7 @@ void KvReads::serve(service::Request& request) {
     context_.trace(service::TracePoint::read_fetches, request.number);
     request.stage = service::Stage::fetching;
     if (kind == ReadKind::hash_kv) {
-      context_.requests.forget_deadline(request);  // hash_kv reads every record, however many there are
+      context_.requests.forget_deadline(request);  // hash_kv reads every record, so its duration is unbounded
     }
     return;
   }
@@ -68,7 +68,8 @@ void KvReads::serve(service::Request& request) {
 }
 
 void KvReads::on_fetched(std::uint64_t number) {
-  if (service::Request* request = context_.requests.find(number); request != nullptr && request->stage == service::Stage::fetching) {
+  if (service::Request* request = context_.requests.find(number);
+      request != nullptr && request->stage == service::Stage::fetching) {
     serve(*request);
   }
 }

@@ -1,8 +1,8 @@
 #pragma once
-// Reads of the key-value store, after their read round has succeeded.
+// Serves reads of the key-value store once their ReadIndex, if any, has succeeded.
 //
-// Invariant: a read never blocks the loop. If records must come from the engine, it continues when they are there.
-// Owned by the group's KvServiceImpl, on the loop.
+// Invariant: a read never blocks the loop. If records must come from the engine, it resumes when they arrive. Owned by
+// the group's KvServiceImpl, on the loop.
 
 #include "etcd/service/kv_context.h"
 #include "etcd/service/large_reads.h"
@@ -14,7 +14,7 @@ class KvReads {
  public:
   explicit KvReads(KvContext& context) : context_(context), large_(context) {}
 
-  /// Reads the executed state as it is now: a range, a transaction of reads, or HashKV.
+  /// Serves a Range, a read-only transaction or HashKV from the current applied state.
   void serve(service::Request& request);
   void shut_down() { large_.shut_down(); }
 

@@ -1,9 +1,9 @@
 #pragma once
-// The interface for front ends: the replicated key-value store of one group, on any node.
+// The frontends' interface to the replicated key-value store of one group. It works on any node.
 //
-// Each request is validated here, and then served as request_engine.h says. Bytes are the client's protobuf messages,
-// unchanged. Requests without a Client are the node's own, and nobody checks them: a front end makes them for a client
-// only through the Authorizer. Owned by `server` or `sim`, on the node's loop.
+// Each request is validated here, then served as described in request_engine.h. Buffers hold the client's protobuf
+// messages, unchanged. Requests without a Client are internal and skip permission checks, so a frontend may make them
+// for a client only through the Authorizer. Owned by `server` or `sim`, on the node's loop.
 
 #include <cstdint>
 #include <memory>
@@ -22,8 +22,8 @@
 #include "etcd/service/simple_tokens.h"
 #include "etcd/store/store.h"
 #include "group/host/host.h"
-#include "service/response.h"
 #include "service/members/change.h"
+#include "service/response.h"
 
 namespace quorate::etcd {
 
@@ -37,11 +37,11 @@ class KvService : public store::StoreObserver {
 
   /// Connects the service to its replica and state machine. Call before Host::start().
   virtual void attach(group::Replica& replica, store::Store& store) = 0;
-  /// Must get the events of that replica.
+  /// The receiver for that replica's events.
   [[nodiscard]] virtual group::GroupEvents& events() = 0;
 
-  // ---- requests. `request` is the encoded etcdserverpb message. The answer comes later, never inside the call. While
-  // authentication is on, each is checked where and when it is executed.
+  // ---- requests. `request` is the encoded etcdserverpb message. The callback never runs inside the call. While
+  // authentication is enabled, permissions are checked when the request is applied or served.
   virtual Ticket range(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   virtual Ticket put(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   virtual Ticket delete_range(Buffer request, const Client& client, service::ResponseCallback to) = 0;
@@ -51,7 +51,7 @@ class KvService : public store::StoreObserver {
   virtual Ticket lease_revoke(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// LeaseKeepAliveRequest: forwarded to the leader. TTL is 0 if the lease is unknown or expired.
   virtual Ticket lease_keep_alive(Buffer request, const Client& client, service::ResponseCallback to) = 0;
-  /// The keys in the answer are not checked here: see Authorizer.
+  /// Permissions for the keys in the response are not checked here; see Authorizer.
   virtual Ticket lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// A linearizable read in slices. It adds the lease's keys to `times`, a LeaseTimeToLiveResponse without keys.
   virtual Ticket lease_keys(Buffer times, const Client& client, service::ResponseCallback to) = 0;
@@ -59,32 +59,33 @@ class KvService : public store::StoreObserver {
   /// AlarmRequest: GET is a local read; the other actions are replicated.
   virtual Ticket alarm(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   virtual Ticket hash_kv(Buffer request, const Client& client, service::ResponseCallback to) = 0;
-  /// Asks another member for its hash, to compare the data. Fails if that member cannot be reached.
+  /// Requests another member's hash, for a corruption check. Fails if that member is unreachable.
   virtual Ticket hash_kv_of(NodeId member, Buffer request, Instant deadline, service::ResponseCallback to) = 0;
-  /// A request of the Auth service. Passwords are hashed already.
-  virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client, service::ResponseCallback to) = 0;
+  /// A request of the Auth service. Passwords must already be hashed.
+  virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client,
+                      service::ResponseCallback to) = 0;
   /// The tokens of --auth-token=simple.
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
-  /// A linearizable read round without a read, for MemberList, health and readiness.
+  /// A ReadIndex without a read, for MemberList and the health and readiness checks.
   virtual Ticket barrier_read(Instant deadline, service::ResponseCallback to) = 0;
-  /// `ok`: this member may show its own state (catch_up.h); it then stays `ok`. Otherwise the reason:
-  /// `waits_for_leader` or `catching_up`. Serializable reads and lists check this by themselves.
+  /// Returns `ok` if this member may serve its local state (catch_up.h). Once `ok`, it stays `ok`. Otherwise returns
+  /// the reason: `waits_for_leader` or `catching_up`. Serializable reads and lists check this themselves.
   [[nodiscard]] virtual service::Outcome catch_up_state() const = 0;
-  /// Answered when catch_up_state() is `ok`, or with the state at the end of the waiting time.
+  /// Completes once catch_up_state() is `ok`. If the wait times out, the outcome is the current catch_up_state().
   virtual Ticket await_catch_up(Instant deadline, service::ResponseCallback to) = 0;
   /// Replicates this node's etcdserverpb.Member (name and client URLs). Its success also proves that a majority can
   /// write. Used at every start ("ready to serve client requests"). Publishing the same member again changes nothing.
-  /// It also publishes this node's running version. The cluster's version rises when all members run a newer one.
+  /// It also publishes this node's running version. The cluster version is raised once all members run a newer one.
   virtual Ticket publish_member(Buffer member, Instant deadline, service::ResponseCallback to) = 0;
 
-  /// Transfers leadership to `to`. Only on the leader. Answered when `to` leads.
+  /// Transfers leadership to `to`. Works only on the leader. Completes once `to` is the leader.
   virtual Ticket move_leader(NodeId to, Instant deadline, service::ResponseCallback to_whom) = 0;
 
   /// Pins a view of the group's records for a backup: see group::Replica. `to` must ignore a view that it no longer
   /// needs.
   virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
-  /// Changes the membership; on any node. Success means: the change is committed, the joint configuration is left, and
-  /// this node has executed it.
+  /// Changes the membership. Works on any node. On success, the change is committed, the joint configuration has been
+  /// left, and this node has applied the change.
   virtual Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) = 0;
   /// The cluster's version (base/version.h), the same for all groups of a node. Commands and formats of a later version
   /// must not be used yet.
@@ -93,23 +94,23 @@ class KvService : public store::StoreObserver {
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
   /// On the leader: the replication progress of every other member.
   [[nodiscard]] virtual std::vector<consensus::MemberProgress> progress() const = 0;
-  /// True if the link of this node to `node` works. Always true for itself.
+  /// True if this node's link to `node` is up. Always true for this node itself.
   [[nodiscard]] virtual bool is_linked(NodeId node) const = 0;
   [[nodiscard]] virtual quorum::PhaseSizes quorum_sizes() const = 0;
-  /// How long this node has known no leader; 0 if it knows one.
+  /// How long this node has been without a known leader; 0 if it knows one.
   [[nodiscard]] virtual Duration time_without_leader() const = 0;
   /// True if this node has no vote until an operator promotes it. A newly added voter has no vote either until it has
   /// caught up, but it is not a learner.
   [[nodiscard]] virtual bool is_learner() const = 0;
 
-  /// The client went away: no answer will be given. A proposed command may still be executed.
+  /// Cancels the callback, because the client has disconnected. A proposed command may still be applied.
   virtual void abandon(Ticket ticket) = 0;
 
   [[nodiscard]] virtual WatchHub& watches() = 0;
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
   [[nodiscard]] virtual const store::Store& store() const = 0;
   [[nodiscard]] virtual KvStats stats() const = 0;
-  /// Answers all waiting requests with `stopped`, and refuses new ones.
+  /// Fails all pending requests with `stopped`, and rejects new ones.
   virtual void shut_down() = 0;
 };
 

@@ -22,7 +22,7 @@ using store::Failure;
 
 namespace {
 
-/// A new kind of command waits this many election timeouts for the cluster's version to allow it.
+/// A new kind of command waits this many election timeouts for the cluster version to allow it.
 constexpr int kVersionTimeout = 3;
 
 /// Unwraps an as_caller command, and returns its caller.
@@ -78,7 +78,8 @@ KvStats KvServiceImpl::stats() const {
 
 // ---- requests -----------------------------------------------------------------------------------------------
 
-Ticket KvServiceImpl::write(CommandKind kind, Buffer request, Failure invalid, const Client& client, service::ResponseCallback to) {
+Ticket KvServiceImpl::write(CommandKind kind, Buffer request, Failure invalid, const Client& client,
+                            service::ResponseCallback to) {
   if (invalid != Failure::none) {
     return engine_.refuse(service::Outcome::failed, invalid, to);
   }
@@ -91,7 +92,8 @@ Ticket KvServiceImpl::write(CommandKind kind, Buffer request, Failure invalid, c
                        client.deadline, to);
 }
 
-Ticket KvServiceImpl::read(ReadKind kind, Buffer request, ReadConsistency from, const Client& client, service::ResponseCallback to) {
+Ticket KvServiceImpl::read(ReadKind kind, Buffer request, ReadConsistency from, const Client& client,
+                           service::ResponseCallback to) {
   StoredRead read = stored(kind, std::move(request), client.caller());
   return engine_.read(read.operation, std::move(read.bytes), from, client.deadline, to);
 }
@@ -100,7 +102,8 @@ Ticket KvServiceImpl::range(Buffer request, const Client& client, service::Respo
   if (const Failure invalid = store::validate_range(request.view()); invalid != Failure::none) {
     return engine_.refuse(service::Outcome::failed, invalid, to);
   }
-  const ReadConsistency from = store::is_serializable_range(request.view()) ? ReadConsistency::serializable : ReadConsistency::linearizable;
+  const ReadConsistency from =
+      store::is_serializable_range(request.view()) ? ReadConsistency::serializable : ReadConsistency::linearizable;
   return read(ReadKind::range, std::move(request), from, client, to);
 }
 
@@ -115,14 +118,16 @@ Ticket KvServiceImpl::delete_range(Buffer request, const Client& client, service
 }
 
 Ticket KvServiceImpl::txn(Buffer request, const Client& client, service::ResponseCallback to) {
-  if (const Failure invalid = store::validate_txn(request.view(), context_.settings.max_txn_ops); invalid != Failure::none) {
+  if (const Failure invalid = store::validate_txn(request.view(), context_.settings.max_txn_ops);
+      invalid != Failure::none) {
     return engine_.refuse(service::Outcome::failed, invalid, to);
   }
   const store::TxnClass kind = store::classify_txn(request.view());
   if (kind == store::TxnClass::write) {
     return write(CommandKind::txn, std::move(request), Failure::none, client, to);
   }
-  const ReadConsistency from = kind == store::TxnClass::serializable_read ? ReadConsistency::serializable : ReadConsistency::linearizable;
+  const ReadConsistency from =
+      kind == store::TxnClass::serializable_read ? ReadConsistency::serializable : ReadConsistency::linearizable;
   return read(ReadKind::txn, std::move(request), from, client, to);
 }
 
@@ -154,7 +159,8 @@ Ticket KvServiceImpl::lease_revoke(Buffer request, const Client& client, service
   return write(CommandKind::lease_revoke, std::move(request), Failure::none, client, to);
 }
 
-Ticket KvServiceImpl::query_lease(service::RequestKind how, Buffer request, const Client& client, service::ResponseCallback to) {
+Ticket KvServiceImpl::query_lease(service::RequestKind how, Buffer request, const Client& client,
+                                  service::ResponseCallback to) {
   std::optional<LeaseQuery> query = read_lease_query(request.view());
   if (!query) {
     return engine_.refuse(service::Outcome::failed, Failure::malformed, to);
@@ -190,7 +196,8 @@ Ticket KvServiceImpl::alarm(Buffer request, const Client& client, service::Respo
   return read(ReadKind::alarm_list, std::move(request), ReadConsistency::serializable, client, to);
 }
 
-Ticket KvServiceImpl::auth(auth::Operation operation, const auth::Request& request, const Client& client, service::ResponseCallback to) {
+Ticket KvServiceImpl::auth(auth::Operation operation, const auth::Request& request, const Client& client,
+                           service::ResponseCallback to) {
   const char first = static_cast<char>(operation);
   const Buffer fields = auth::encode_request(request);
   const std::array<ByteView, 2> parts = {ByteView(&first, 1), fields.view()};
@@ -199,9 +206,11 @@ Ticket KvServiceImpl::auth(auth::Operation operation, const auth::Request& reque
     return read(ReadKind::auth, std::move(bytes), ReadConsistency::linearizable, client, to);
   }
   Client limited = client;
-  // A new cluster has no version before all members have published theirs, which takes a moment after the start.
-  if (!context_.knows_command(std::to_underlying(CommandKind::auth), bytes.view(), context_.replica->cluster_version())) {
-    limited.deadline = std::min(client.deadline, context_.clock.now() + kVersionTimeout * context_.config.election_timeout);
+  // A new cluster has no version until all members have published theirs, which takes a moment after startup.
+  if (!context_.knows_command(std::to_underlying(CommandKind::auth), bytes.view(),
+                              context_.replica->cluster_version())) {
+    limited.deadline =
+        std::min(client.deadline, context_.clock.now() + kVersionTimeout * context_.config.election_timeout);
   }
   return write(CommandKind::auth, std::move(bytes), Failure::none, limited, to);
 }
@@ -210,7 +219,7 @@ Ticket KvServiceImpl::hash_kv(Buffer request, const Client& client, service::Res
   return read(ReadKind::hash_kv, std::move(request), ReadConsistency::serializable, client, to);
 }
 
-/// Every start waits for this write, so it is accepted even while this member is far behind.
+/// Startup waits for this write, so it is accepted even while this member is far behind.
 Ticket KvServiceImpl::publish_member(Buffer member, Instant deadline, service::ResponseCallback to) {
   return engine_.write(std::to_underlying(CommandKind::publish_member),
                        store::with_version(std::move(member), context_.replica->version()), deadline, to,
@@ -295,7 +304,7 @@ service::Outcome KvServiceImpl::check_write(std::uint8_t kind, ByteView request)
   const auth::Caller caller = unpack(kind, request);
   const auto command = static_cast<CommandKind>(kind);
   const std::uint64_t cost = quota_cost(command, request);
-  // There is nearly never an alarm, and then alarms() allocates nothing.
+  // There is almost never an alarm, and in that case alarms() does not allocate.
   const service::Outcome outcome = check_alarms(context_.store->alarms(), command, /*may_grow=*/cost > 0);
   return outcome == service::Outcome::ok ? quota_.check(caller, command, request, cost) : outcome;
 }
@@ -325,7 +334,8 @@ std::optional<std::int64_t> KvServiceImpl::id_in(ByteView query) const {
   return read ? std::optional(read->id) : std::nullopt;
 }
 
-Buffer KvServiceImpl::describe(const service::Request& query, std::int64_t id, const service::ExpiryTimes::View& times) const {
+Buffer KvServiceImpl::describe(const service::Request& query, std::int64_t id,
+                               const service::ExpiryTimes::View& times) const {
   if (query.kind == service::RequestKind::renew) {
     return keep_alive_reply(id, times);
   }

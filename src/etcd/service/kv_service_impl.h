@@ -1,5 +1,5 @@
 #pragma once
-// The key-value service of one group on one node: the store's requests on top of the request engine.
+// The key-value service of one group on one node: it implements the store's requests on top of the request engine.
 //
 // Invariants: those of kv_service.h.
 // Owned by `server` or `sim`, on the node's loop.
@@ -45,7 +45,8 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   Ticket hash_kv_of(NodeId member, Buffer request, Instant deadline, service::ResponseCallback to) override {
     return engine_.query_member(member, std::move(request), deadline, to);
   }
-  Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client, service::ResponseCallback to) override;
+  Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client,
+              service::ResponseCallback to) override;
   [[nodiscard]] SimpleTokens& tokens() override { return tokens_; }
   Ticket publish_member(Buffer member, Instant deadline, service::ResponseCallback to) override;
   Ticket barrier_read(Instant deadline, service::ResponseCallback to) override {
@@ -69,7 +70,9 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override {
     return context_.replica->member_urls();
   }
-  [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return context_.replica->progress(); }
+  [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override {
+    return context_.replica->progress();
+  }
   [[nodiscard]] bool is_linked(NodeId node) const override {
     return node == context_.self || context_.replica->linked_since(node).has_value();
   }
@@ -108,7 +111,9 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override {
     return store::first_version_of(kind, request);
   }
-  [[nodiscard]] service::FailureCode members_too_old() const override { return store::failure_of(auth::AuthError::members_too_old); }
+  [[nodiscard]] service::FailureCode members_too_old() const override {
+    return store::failure_of(auth::AuthError::members_too_old);
+  }
   [[nodiscard]] service::Outcome check_write(std::uint8_t kind, ByteView request) override;
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] std::optional<service::FailureCode> check_caller(const service::Request& request) const override;
@@ -120,7 +125,8 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
                                 const service::ExpiryTimes::View& times) const override;
   [[nodiscard]] InternalCommand revoke_command(std::int64_t id) const override;
 
-  Ticket write(store::CommandKind kind, Buffer request, store::Failure invalid, const Client& client, service::ResponseCallback to);
+  Ticket write(store::CommandKind kind, Buffer request, store::Failure invalid, const Client& client,
+               service::ResponseCallback to);
   Ticket read(ReadKind kind, Buffer request, ReadConsistency from, const Client& client, service::ResponseCallback to);
   Ticket query_lease(service::RequestKind how, Buffer request, const Client& client, service::ResponseCallback to);
   [[nodiscard]] Buffer lease_list() const;

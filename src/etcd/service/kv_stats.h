@@ -21,13 +21,13 @@ struct KvStats : service::RequestStats {
   std::uint64_t leases_granted = 0;
   std::uint64_t leases_revoked = 0;
   Histogram lease_ttls{kLeaseTtlBounds};
-  std::uint64_t events_sent = 0;  ///< to watchers of this node
+  std::uint64_t events_sent = 0;  ///< events sent to this node's watchers
   /// Durations of compaction slices, during which this group does nothing else. A slice removes from both the index and
   /// the records.
   Histogram index_pauses{kIndexPauseBounds};
   Histogram compaction_pauses{kCompactionPauseBounds};
   Histogram compactions{kCompactionBounds};  ///< time from the command to the last removed record
-  std::int64_t last_compaction_ms = 0;       ///< Unix time; 0: none yet
+  std::int64_t last_compaction_ms = 0;       ///< Unix time; 0 if there was none yet
 };
 
 }  // namespace quorate::etcd

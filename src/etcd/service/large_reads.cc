@@ -9,7 +9,7 @@ namespace quorate::etcd {
 
 void LargeReads::add(service::Request& request) {
   request.stage = service::Stage::scanning;
-  context_.requests.forget_deadline(request);  // the read ends when it is answered, or when its client disconnects
+  context_.requests.forget_deadline(request);  // the read ends only when it completes or its client disconnects
   reads_.push_back({.number = request.number});
   schedule(Duration());
 }
@@ -37,7 +37,7 @@ void LargeReads::step(std::uint64_t) {
     reads_.pop_front();
     service::Request* request = context_.requests.find_waiting(read.number);
     if (request == nullptr) {
-      has_worked = read.scan != nullptr;  // freeing its memory took some time
+      has_worked = read.scan != nullptr;  // freeing the scan's memory counts as this slice's work
       continue;
     }
     has_worked = serve(read, *request);
@@ -60,8 +60,8 @@ bool LargeReads::serve(Read& read, service::Request& request) {
     if (!has_free_scan()) {
       return false;
     }
-    // The read is tried again from the start. Meanwhile the user may have lost the right, or the revision may have been
-    // compacted. The response may also have become small.
+    // Retry the read from the start. While it waited, the user may have lost permission, the revision may have been
+    // compacted, or the response may have become small.
     const ReadRequest requested = read_of(request);
     request.revision = context_.store->revision();
     store::Reply reply{.failure = check_read(*context_.store, requested), .revision = request.revision};
@@ -69,7 +69,7 @@ bool LargeReads::serve(Read& read, service::Request& request) {
     const bool is_lease = requested.kind == ReadKind::lease_keys;
     const Callback<> ready = Callback<>::to<&LargeReads::on_fetched>(this, read.number);
     const group::WorkStatus progress = reply.failure != store::Failure::none ? group::WorkStatus::done
-                                       : is_lease                         ? group::WorkStatus::paused
+                                       : is_lease                            ? group::WorkStatus::paused
                                        : is_txn ? context_.store->read_txn(requested.bytes, reply, ready)
                                                 : context_.store->range(requested.bytes, reply, {});
     if (progress == group::WorkStatus::done) {
@@ -98,7 +98,7 @@ bool LargeReads::serve(Read& read, service::Request& request) {
     return !read.is_fetching;
   }
   if (read.scan->is_lost()) {
-    read.scan.reset();  // starts again in the new state, which replaced the old one
+    read.scan.reset();  // a snapshot replaced the state; start again on the new one
     return true;
   }
   if (const store::Failure failure = read.scan->failure(); failure != store::Failure::none) {

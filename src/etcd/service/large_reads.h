@@ -1,13 +1,13 @@
 #pragma once
-// Range requests, read-only transactions and lists of a lease's keys whose answers take more than one loop iteration.
-// Their keys are found and measured in slices, between other work. The requester then gets a walk, which makes the
-// response's bytes as fast as the client reads.
+// Serves the reads that take more than one loop iteration: large Ranges, read-only transactions, and the key lists of
+// leases. Their keys are found and measured in slices, between other work. The requester then gets a scan, which
+// produces the response as fast as the client reads it.
 //
 // Invariants:
 //   1. A slice is bounded, and a loop iteration passes between two slices.
-//   2. At most kMaxScans responses are made or sent at a time, which bounds their memory. Other requests wait for as
-//      long as their clients do.
-//   3. A walk reads the state as it was when the walk began, which is after the request came.
+//   2. At most kMaxScans responses are built or sent at a time, which bounds their memory. Other requests wait until
+//      their clients give up.
+//   3. A scan reads the state as of its start, which is after the request arrived.
 // Owned by the group's service, on the loop.
 
 #include <deque>
@@ -25,7 +25,7 @@ class LargeReads {
  public:
   static constexpr std::size_t kMaxScans = 8;
   static constexpr std::uint64_t kSliceKeys = 8192;
-  /// The delay before the next try while all walks are in use
+  /// Retry delay while kMaxScans scans are in use.
   static constexpr Duration kPause = std::chrono::milliseconds(10);
 
   explicit LargeReads(KvContext& context) : context_(context) {}
@@ -36,12 +36,12 @@ class LargeReads {
  private:
   struct Read {
     Ticket number = 0;
-    std::shared_ptr<store::IncrementalScan> scan;  ///< none while the request waits for a free walk
+    std::shared_ptr<store::IncrementalScan> scan;  ///< null until the request's scan has started
     bool is_fetching = false;
   };
 
   void step(std::uint64_t);
-  /// False if it waits for records, or for a free walk.
+  /// Returns false if the read is waiting for records or for a free scan slot.
   bool serve(Read& read, service::Request& request);
   void on_fetched(std::uint64_t number);
   void schedule(Duration after);
@@ -49,8 +49,8 @@ class LargeReads {
 
   KvContext& context_;
   env::Timer timer_{context_.loop, Callback<>::to<&LargeReads::step>(this)};
-  std::deque<Read> reads_;                         ///< served in rotation, one slice each
-  std::vector<std::weak_ptr<store::IncrementalScan>> all_;  ///< walks that may still be in use
+  std::deque<Read> reads_;                                  ///< served in rotation, one slice each
+  std::vector<std::weak_ptr<store::IncrementalScan>> all_;  ///< scans that may still be in use
 };
 
 }  // namespace quorate::etcd

@@ -7,12 +7,13 @@
 namespace quorate::etcd {
 namespace {
 
-using test::Submitted;
 using test::Cluster;
+using test::Submitted;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
 Submitted& move_leader(Cluster& cluster, int node, std::uint64_t to, Instant deadline = Instant::max()) {
-  return cluster.submit([&](service::ResponseCallback whom) { return cluster[node].service->move_leader(NodeId(to), deadline, whom); });
+  return cluster.submit(
+      [&](service::ResponseCallback whom) { return cluster[node].service->move_leader(NodeId(to), deadline, whom); });
 }
 
 //

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint32_t kTtlField = 3;
 constexpr std::uint32_t kLeaseKeysField = 5;
-constexpr std::uint32_t kLeaseCallerField = 1000;  // far from the fields of etcd's requests
+constexpr std::uint32_t kLeaseCallerField = 1000;  // far above the field numbers of etcd's requests
 
 std::int64_t seconds_of(std::chrono::milliseconds time) {
   return std::chrono::duration_cast<std::chrono::seconds>(time).count();

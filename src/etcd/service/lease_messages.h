@@ -16,18 +16,19 @@ namespace quorate::etcd {
 struct LeaseQuery {
   std::int64_t id = 0;
   bool keys = false;  ///< only in LeaseTimeToLiveRequest
-  /// The node that got the client's request adds this. An older node does not add it, and checks the rights itself.
+  /// Added by the node that received the client's request. An older node omits it and checks permissions itself.
   auth::Caller caller = auth::Caller::node();
 };
 
-/// Nothing if malformed.
+/// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<LeaseQuery> read_lease_query(ByteView bytes);
 /// Encodes the request that is forwarded to the leader.
 [[nodiscard]] Buffer encode_lease_query(const LeaseQuery& query);
 
 // The fields of the responses without their headers.
 [[nodiscard]] Buffer keep_alive_reply(std::int64_t id, const service::ExpiryTimes::View& times);
-[[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const service::ExpiryTimes::View& times, std::span<const Buffer> keys);
+[[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const service::ExpiryTimes::View& times,
+                                        std::span<const Buffer> keys);
 [[nodiscard]] Buffer lease_list_reply(std::span<const std::int64_t> ids);
 [[nodiscard]] std::vector<ByteView> keys_in_time_to_live_reply(ByteView reply);
 [[nodiscard]] std::int64_t id_in_time_to_live_reply(ByteView reply);

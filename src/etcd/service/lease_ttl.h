@@ -1,5 +1,5 @@
 #pragma once
-// Decides the TTL that a lease gets, in seconds. The store refuses one above etcd::store::kMaxLeaseTtl. Pure.
+// Decides the TTL that a lease gets, in seconds. The store rejects a TTL above etcd::store::kMaxLeaseTtl. Pure.
 
 #include <algorithm>
 #include <chrono>
@@ -10,7 +10,7 @@
 
 namespace quorate::etcd {
 
-/// etcd's minimum TTL of a lease: the time that replacing a leader may take, in whole seconds.
+/// etcd's minimum lease TTL: the time that a leader failover may take, rounded up to seconds.
 [[nodiscard]] inline std::int64_t min_lease_ttl(const consensus::CoreConfig& timing) {
   const std::int64_t election_ticks = timing.election_timeout / timing.heartbeat_interval;
   return std::chrono::ceil<std::chrono::seconds>(3 * election_ticks / 2 * timing.heartbeat_interval).count();

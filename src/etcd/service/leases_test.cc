@@ -9,9 +9,9 @@
 namespace quorate::etcd {
 namespace {
 
-using test::Submitted;
 using test::Cluster;
 using test::Dropped;
+using test::Submitted;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
 std::int64_t field(const Submitted& submitted, std::uint32_t number) {
@@ -70,7 +70,7 @@ TEST(Leases, ExpireWithoutAnyClientAfterTheLeaderWasBusy) {
   EXPECT_TRUE(cluster[3].store->leases().empty());
 }
 
-// Each client sends one renewal and waits for its answer.
+// Each client sends one renewal and waits for the response.
 TEST(Leases, DoNotExpireWhileARenewalWaitsForALongCommand) {
   Cluster cluster;
   cluster.elect(1);
@@ -293,7 +293,8 @@ TEST(Leases, ExpireOnAFollowerThatWasCutOff) {
 
 /// Puts a key under a lease if the key does not exist; this is how clients take a lock. With a revision: puts a key if
 /// the lock still has that create_revision; this is how clients write protected data.
-Submitted& put_if(Cluster& cluster, int node, ByteView compared, std::int64_t created, ByteView key, std::int64_t lease) {
+Submitted& put_if(Cluster& cluster, int node, ByteView compared, std::int64_t created, ByteView key,
+                  std::int64_t lease) {
   const auto field = [](std::uint32_t number, ByteView bytes) {
     codec::Writer out;
     out.varint(number << 3 | 2U);
@@ -392,7 +393,10 @@ TEST(Leases, TheListIsLocal) {
   settled(cluster, cluster.grant(1, 50, 7));
   settled(cluster, cluster.grant(1, 5, 8));
   const auto list = [&](int node) {
-    return cluster.submit([&](service::ResponseCallback to) { return cluster[node].service->lease_leases(Buffer(), Instant::max(), to); })
+    return cluster
+        .submit([&](service::ResponseCallback to) {
+          return cluster[node].service->lease_leases(Buffer(), Instant::max(), to);
+        })
         .response.body;
   };
   EXPECT_EQ(list(1).view(), "\x12\x02\x08\x08\x12\x02\x08\x07") << "by expiry on the leader";

@@ -1,15 +1,14 @@
-#include "service/members/member_changer.h"
-
 #include <gtest/gtest.h>
 
 #include "etcd/service/cluster_for_test.h"
+#include "service/members/member_changer.h"
 
 namespace quorate::etcd {
 namespace {
 
 using consensus::ReconfigureRefusal;
-using test::Submitted;
 using test::Cluster;
+using test::Submitted;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
 /// Voters 1, 2, 3, which have all published their members; 1 leads.
@@ -26,8 +25,9 @@ class MembersTest : public ::testing::Test {
   }
 
   Submitted& submit(int node, service::MemberChange change) {
-    Submitted& submitted = cluster_.submit(
-        [&](service::ResponseCallback to) { return cluster_[node].service->change_members(std::move(change), Instant::max(), to); });
+    Submitted& submitted = cluster_.submit([&](service::ResponseCallback to) {
+      return cluster_[node].service->change_members(std::move(change), Instant::max(), to);
+    });
     cluster_.settle();
     return submitted;
   }
@@ -69,7 +69,7 @@ TEST_F(MembersTest, CompletesWhenTheChangeIsCommitted) {
   EXPECT_EQ(service::read_member_response(requested.response.body.view()), NodeId(5));
 }
 
-// A later version may add what changes the meaning of a request.
+// A later version may add a field that changes the meaning of a request.
 TEST_F(MembersTest, AForwardedChangeWithAnUnknownCriticalFieldIsRefused) {
   codec::Writer change;
   change.bytes(service::encode_member_change(add(5)).view());
@@ -77,16 +77,16 @@ TEST_F(MembersTest, AForwardedChangeWithAnUnknownCriticalFieldIsRefused) {
   codec::Writer message;
   service::write_head(message, {.from = Incarnation(1), .to = Incarnation(1), .sequence = 1000});
   service::write_item(message, {.kind = service::ItemKind::query,
-                       .detail = std::to_underlying(service::QueryKind::member_change),
-                       .number = 7,
-                       .attempt = 1,
-                       .bytes = change.view()});
+                                .detail = std::to_underlying(service::QueryKind::member_change),
+                                .number = 7,
+                                .attempt = 1,
+                                .bytes = change.view()});
   leader().service->events().on_service_message(NodeId(2), message.take_buffer());
   EXPECT_TRUE(leader().changes.empty());
   EXPECT_EQ(cluster_.traces.count("service.critical_field_unknown"), 1);
 }
 
-// As in etcd: a young link may fail again.
+// As in etcd: a newly established link may fail again.
 TEST_F(MembersTest, AnAdditionNeedsLinksThatAreSomeSecondsOld) {
   leader().all_linked_since = cluster_.loop.now();
   EXPECT_EQ(submit(1, add(5)).response.outcome, service::Outcome::unhealthy_cluster);
@@ -100,7 +100,8 @@ TEST_F(MembersTest, AFollowerForwardsItAndGivesTheSameResponse) {
   ASSERT_EQ(leader().changes.size(), 1U);
   commit(place(40));
   EXPECT_TRUE(requested.ok());
-  EXPECT_EQ(submit(3, {.kind = service::MemberChange::Kind::remove, .node = NodeId(77)}).response.outcome, service::Outcome::member_not_found);
+  EXPECT_EQ(submit(3, {.kind = service::MemberChange::Kind::remove, .node = NodeId(77)}).response.outcome,
+            service::Outcome::member_not_found);
 }
 
 // M-03: also through a follower.
@@ -138,11 +139,12 @@ TEST_F(MembersTest, AChangeWhoseLeaderFailedIsUnknownAndNotSentAgain) {
   cluster_.elect(3);
   cluster_.pass(8s);
   EXPECT_EQ(requested.responses, 1);
-  EXPECT_TRUE(requested.response.outcome == service::Outcome::timed_out || requested.response.outcome == service::Outcome::timed_out_leader_lost);
+  EXPECT_TRUE(requested.response.outcome == service::Outcome::timed_out ||
+              requested.response.outcome == service::Outcome::timed_out_leader_lost);
   EXPECT_TRUE(cluster_[3].changes.empty());
 }
 
-/// Node 2 asked the leader, node 1, to remove itself. Node 1 did so and stopped without an answer.
+/// Node 2 asked the leader, node 1, to remove itself. Node 1 did so and stopped without responding.
 TEST_F(MembersTest, TheLogRespondsForALeaderThatRemovedItself) {
   const Submitted& requested = submit(2, {.kind = service::MemberChange::Kind::remove, .node = NodeId(1)});
   consensus::ConfigurationChanged change = place(40);
@@ -161,7 +163,7 @@ TEST_F(MembersTest, TheLogRespondsForALeaderThatRemovedItself) {
   EXPECT_EQ(nobody.responses, 0) << "a node that was no member before was not removed";
 }
 
-/// The leader's answer arrives before the commit index. The removed node cannot confirm it with a read round any more.
+/// The leader's response arrives before the commit index. The removed node can no longer confirm it with a ReadIndex.
 TEST_F(MembersTest, ANodeThatRemovesItselfGetsAResponseEvenIfItLearnsOfTheCommitLast) {
   const Submitted& requested = submit(2, {.kind = service::MemberChange::Kind::remove, .node = NodeId(2)});
   consensus::ConfigurationChanged change = place(40);

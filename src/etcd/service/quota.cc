@@ -39,13 +39,14 @@ std::uint64_t quota_cost(store::CommandKind kind, ByteView request) {
   return kind == store::CommandKind::lease_grant ? 64 : 0;
 }
 
-service::Outcome StorageQuota::check(const auth::Caller& caller, store::CommandKind kind, ByteView request, std::uint64_t cost) {
+service::Outcome StorageQuota::check(const auth::Caller& caller, store::CommandKind kind, ByteView request,
+                                     std::uint64_t cost) {
   if (cost == 0 || context_.settings.quota_bytes == 0) {
     return service::Outcome::ok;
   }
   const std::uint64_t size = context_.store->size_bytes() + cost;
-  // The alarm is raised one write early. So a client that writes sequentially sees it when its first write is refused,
-  // as in etcd. A client without the right to this write raises no alarm.
+  // The alarm is raised one write early. So a client that writes sequentially sees it when its first write is rejected,
+  // as in etcd. A client without permission for this write raises no alarm.
   if (size + cost >= context_.settings.quota_bytes &&
       context_.store->check_permission(caller, kind, request) == store::Failure::none) {
     raise_no_space();

@@ -1,6 +1,6 @@
 #pragma once
-// The storage quota (--quota-backend-bytes): the leader refuses writes that would exceed it, and raises the NOSPACE
-// alarm. alarm_rules.h decides which writes are refused while that alarm is active.
+// The storage quota (--quota-backend-bytes): the leader rejects writes that would exceed it, and raises the NOSPACE
+// alarm. alarm_rules.h decides which writes are rejected while that alarm is active.
 //
 // Owned by the group's service, on the loop.
 
@@ -23,7 +23,8 @@ class StorageQuota {
   StorageQuota(KvContext& context, service::RequestEngine& engine) : context_(context), engine_(engine) {}
 
   /// Returns `ok` or `no_space`, and raises the alarm if the store is nearly full. `cost`: the request's quota_cost().
-  [[nodiscard]] service::Outcome check(const auth::Caller& caller, store::CommandKind kind, ByteView request, std::uint64_t cost);
+  [[nodiscard]] service::Outcome check(const auth::Caller& caller, store::CommandKind kind, ByteView request,
+                                       std::uint64_t cost);
 
  private:
   void raise_no_space();
@@ -31,7 +32,7 @@ class StorageQuota {
 
   KvContext& context_;
   service::RequestEngine& engine_;
-  bool is_raising_ = false;  ///< the NOSPACE alarm is proposed and not executed yet
+  bool is_raising_ = false;  ///< the NOSPACE alarm is proposed but not applied yet
 };
 
 }  // namespace quorate::etcd

@@ -11,7 +11,9 @@ TEST(QuotaCost, CountsTheLargerBranchOfATransaction) {
   const wire::PutRequest request{.key = "key", .value = "value"};
   EXPECT_EQ(quota_cost(store::CommandKind::put, wire::encode_request(request).view()), 256U + 8U);
   store::test::TxnBuilder txn;
-  txn.put(true, request).txn(true, store::test::TxnBuilder().put(false, request).put(false, request)).put(false, request);
+  txn.put(true, request)
+      .txn(true, store::test::TxnBuilder().put(false, request).put(false, request))
+      .put(false, request);
   EXPECT_EQ(quota_cost(store::CommandKind::txn, txn.bytes), 3U * 264U);
   EXPECT_EQ(quota_cost(store::CommandKind::lease_grant, ""), 64U);
 }

@@ -12,11 +12,11 @@ namespace {
 
 using store::Failure;
 
-constexpr std::uint8_t kHasCaller = 0x80;  ///< a bit of the operation: the bytes begin with the caller
+constexpr std::uint8_t kHasCaller = 0x80;  ///< flag in the operation byte: the bytes begin with the caller
 
 constexpr std::uint8_t kOfNode = 0x40;  ///< the caller is another node
 
-/// A list of all leases needs the right to read all their keys, as in etcd.
+/// Listing all leases requires permission to read all their keys, as in etcd.
 Failure check_lease_list(const store::Store& store, const auth::Caller& caller) {
   Failure failure = store::failure_of(store.auth().check_user(caller));
   if (store.auth().check_root(caller) == auth::AuthError::none) {

@@ -1,8 +1,8 @@
 #pragma once
-// A read of the key-value store as it waits in the request table, with the rights that it needs.
+// A pending read as it is stored in the request table, and the permission check for it.
 //
-// Invariant: a read is checked against the state that answers it, each time it looks at the state. So it never shows
-// data that was written after its user had lost the right to see it.
+// Invariant: permissions are checked against the state that serves the read, on every attempt. So a read never returns
+// data that was written after its user lost permission to see it.
 // Pure functions, on the loop.
 
 #include <cstdint>
@@ -36,11 +36,12 @@ struct StoredRead {
   Buffer bytes;
 };
 [[nodiscard]] StoredRead stored(ReadKind kind, Buffer request, const auth::Caller& caller);
-/// The operation of a read that another node of the cluster has sent. Its bytes are the message alone.
+/// The operation of a read that another node of the cluster has sent. Its bytes contain only the message, without a
+/// caller.
 [[nodiscard]] std::uint8_t operation_of_node(ReadKind kind);
 [[nodiscard]] ReadRequest read_of(const service::Request& request);
 
-/// `none` if the caller may read this now.
+/// Returns `none` if the caller currently has permission for this read.
 [[nodiscard]] store::Failure check_read(const store::Store& store, const ReadRequest& read);
 
 }  // namespace quorate::etcd

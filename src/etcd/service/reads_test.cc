@@ -1,4 +1,4 @@
-// Reads: linearizable ones after a round that began after they came, serializable ones at once.
+// Reads: linearizable ones wait for a ReadIndex that began after they arrived; serializable ones do not wait.
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 namespace quorate::etcd {
 namespace {
 
-using test::Submitted;
 using test::Cluster;
+using test::Submitted;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
 TEST(Reads, ReadsOfALoopIterationShareARound) {
@@ -111,8 +111,9 @@ TEST(Reads, TransactionsAreHandledByTheirKind) {
   cluster.elect(1);
   cluster.settle();
   const auto txn = [&](const std::string& bytes) -> Submitted& {
-    return cluster.submit(
-        [&](service::ResponseCallback to) { return cluster[2].service->txn(Buffer::copy_of(bytes), Instant::max(), to); });
+    return cluster.submit([&](service::ResponseCallback to) {
+      return cluster[2].service->txn(Buffer::copy_of(bytes), Instant::max(), to);
+    });
   };
   const std::string put =
       "\x12\x06\x12\x04\x0a\x01"
@@ -138,9 +139,10 @@ TEST(Reads, TransactionsAreHandledByTheirKind) {
 
 TEST(Reads, BarriersNeedAReadRound) {
   Cluster cluster;
-  Submitted& read = cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->barrier_read(Instant::max(), to); });
-  Submitted& write =
-      cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->publish_member(Buffer(), Instant::max(), to); });
+  Submitted& read = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[2].service->barrier_read(Instant::max(), to); });
+  Submitted& write = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[2].service->publish_member(Buffer(), Instant::max(), to); });
   cluster.pass(1s);
   EXPECT_EQ(read.responses + write.responses, 0);
   cluster.elect(1);
@@ -170,12 +172,13 @@ TEST(Reads, LargeResponsesAreMadeAsTheyAreReadAndAFewAtATime) {
   const Buffer request = wire::encode_request(wire::RangeRequest{.key = "a", .range_end = "x"});
   std::vector<Submitted*> reads;
   for (std::size_t i = 0; i < LargeReads::kMaxScans + 2; ++i) {
-    reads.push_back(&cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->range(request, Instant::max(), to); }));
+    reads.push_back(&cluster.submit(
+        [&](service::ResponseCallback to) { return cluster[1].service->range(request, Instant::max(), to); }));
   }
   cluster[1].service->abandon(reads[LargeReads::kMaxScans]->ticket);
   cluster.settle();
   cluster.put(1, "b", "later");
-  cluster.pass(20s);  // longer than the time-out of other requests
+  cluster.pass(20s);  // longer than the timeout of other requests
   ASSERT_TRUE(reads[0]->ok());
   ASSERT_NE(reads[0]->response.streamed_reply, nullptr);
   EXPECT_EQ(reads[0]->response.revision, 4);
@@ -201,7 +204,8 @@ TEST(Reads, ALargeTransactionOfReadsIsMadeAsItIsRead) {
   const Buffer request = Buffer::copy_of(
       "\x12\x08\x0A\x06\x0A\x01"
       "a\x12\x01x");
-  const Submitted& read = cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->txn(request, Instant::max(), to); });
+  const Submitted& read = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[1].service->txn(request, Instant::max(), to); });
   cluster.pass(50ms);
   ASSERT_TRUE(read.ok());
   ASSERT_NE(read.response.streamed_reply, nullptr);
@@ -214,20 +218,24 @@ TEST(Reads, HashKvAndAlarmsAreLocal) {
   cluster.wait_for_catch_up(1);
   cluster.wait_for_catch_up(2);
   cluster.elect(0);
-  const Submitted& hash =
-      cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->hash_kv(Buffer(), Instant::max(), to); });
+  const Submitted& hash = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[2].service->hash_kv(Buffer(), Instant::max(), to); });
   EXPECT_TRUE(hash.ok());
   EXPECT_FALSE(hash.response.body.empty());
   const Buffer get = wire::encode_request(wire::AlarmRequest{});
-  EXPECT_TRUE(cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->alarm(get, Instant::max(), to); }).ok());
+  EXPECT_TRUE(
+      cluster.submit([&](service::ResponseCallback to) { return cluster[2].service->alarm(get, Instant::max(), to); })
+          .ok());
 }
 
-/// Version 1 has added the question. An older member would not even read what comes after it.
+/// Version 1 added the query. An older member would not even read the items after it.
 TEST(Reads, AsksOtherMembersForTheirStateOnlyIfAllKnowTheQuestion) {
   Cluster cluster;
   cluster.elect(1);
   cluster.wait_for_catch_up(2);
-  const auto submit = [&](service::ResponseCallback to) { return cluster[1].service->hash_kv_of(NodeId(2), Buffer(), Instant::max(), to); };
+  const auto submit = [&](service::ResponseCallback to) {
+    return cluster[1].service->hash_kv_of(NodeId(2), Buffer(), Instant::max(), to);
+  };
   cluster[1].known_cluster_version = 0;
   EXPECT_EQ(cluster.submit(submit).response.outcome, service::Outcome::timed_out_connection);
   cluster[1].known_cluster_version = 1;
@@ -245,8 +253,8 @@ TEST(Reads, HashKvEndsWhileClientsWrite) {
   cluster.elect(1);
   cluster.wait_for_catch_up(1);
   cluster[1].records->behaviour.lookup_delay = 1s;  // at most
-  const Submitted& hash =
-      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
+  const Submitted& hash = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
   for (int i = 0; i < 1000 && hash.responses == 0; ++i) {
     cluster.put(1, "b", std::to_string(i));
     cluster.pass(10ms);
@@ -266,8 +274,8 @@ TEST(Reads, WorkOnAllRecordsMayTakeLongerThanARequest) {
   cluster.elect(1);
   cluster.wait_for_catch_up(1);
   cluster[1].records->behaviour.lookup_delay = 10min;  // at most
-  const Submitted& hash =
-      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
+  const Submitted& hash = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
   cluster.pass(10s);
   EXPECT_EQ(hash.responses, 0);
   cluster.pass(10min);
@@ -275,14 +283,15 @@ TEST(Reads, WorkOnAllRecordsMayTakeLongerThanARequest) {
 
   cluster[1].records->behaviour.lookup_delay = {};
   const Buffer all = wire::encode_request(wire::RangeRequest{.key = "a", .range_end = "x"});
-  Submitted& range = cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->range(all, Instant::max(), to); });
+  Submitted& range =
+      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->range(all, Instant::max(), to); });
   cluster.settle();
   cluster.put(1, "a", "later");
   cluster.settle();
   ASSERT_NE(range.response.streamed_reply, nullptr);
   const Buffer request = wire::encode_request(wire::CompactionRequest{.revision = 5, .physical = true});
-  const Submitted& compaction =
-      cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->compact(request, Instant::max(), to); });
+  const Submitted& compaction = cluster.submit(
+      [&](service::ResponseCallback to) { return cluster[1].service->compact(request, Instant::max(), to); });
   cluster.pass(10s);
   EXPECT_EQ(compaction.responses, 0) << "a client still reads what it removes";
   range.response = {};

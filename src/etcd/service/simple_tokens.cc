@@ -18,7 +18,7 @@ std::string hash_of_token(ByteView token) {
 
 void SimpleTokens::add(ByteView user, ByteView token, Duration age, Instant now) {
   if (age >= time_to_live_) {
-    return;  // the log is being executed again after a restart
+    return;  // already expired; the log is being replayed after a restart
   }
   if (tokens_.size() >= clean_above_) {
     std::erase_if(tokens_, [now](const auto& entry) { return entry.second.expires <= now; });

@@ -1,12 +1,12 @@
 #pragma once
 // The simple tokens that this node accepts, with their users.
 //
-// A token is given out through the log, so every member knows it. Each use restarts its time to live on the member that
-// was asked. Tokens are not stored: after a restart or a snapshot, clients authenticate again, as with etcd.
-// Invariants:
-//   1. Only hashes of tokens are kept, and a token is found by its hash. So neither the memory nor the time of a
-//      look-up tells anything about a valid token.
-//   2. A user's tokens end when the password changes, and all tokens end when authentication is turned off.
+// A token is assigned through the log, so every member knows it. Each use restarts its time to live on the member that
+// served the request. Tokens are not persisted: after a restart or a snapshot, clients authenticate again, as with
+// etcd. Invariants:
+//   1. Only hashes of tokens are kept, and a token is found by its hash. So neither memory contents nor lookup timing
+//      reveal anything about a valid token.
+//   2. A password change invalidates the user's tokens. Disabling authentication invalidates all tokens.
 // Owned by the group's service, on the loop.
 
 #include <cstddef>
@@ -42,7 +42,7 @@ class SimpleTokens {
   std::size_t clean_above_ = 64;         ///< expired tokens are removed when the map grows beyond this size
 };
 
-/// The log index at which a simple token was issued. Nothing if it is not a simple token.
+/// The log index at which a simple token was issued, or nullopt if it is not a simple token.
 [[nodiscard]] std::optional<std::uint64_t> index_of_token(ByteView token);
 
 }  // namespace quorate::etcd

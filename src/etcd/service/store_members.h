@@ -1,5 +1,5 @@
 #pragma once
-// The members of a cluster that serves etcd's API: the group of its store manages them.
+// Implements ClusterMembers for a cluster that serves etcd's API. The store's group owns the membership.
 //
 // Owned by `server` or `sim`, on the node's loop. The service and the store outlive it.
 
@@ -22,7 +22,9 @@ class StoreMembers final : public service::ClusterMembers {
   Ticket change(service::MemberChange wanted, Instant deadline, service::ResponseCallback to) override {
     return service_.change_members(std::move(wanted), deadline, to);
   }
-  Ticket confirm(Instant deadline, service::ResponseCallback to) override { return service_.barrier_read(deadline, to); }
+  Ticket confirm(Instant deadline, service::ResponseCallback to) override {
+    return service_.barrier_read(deadline, to);
+  }
   Ticket publish(const service::PublishedMember& member, Instant deadline, service::ResponseCallback to) override {
     codec::FieldWriter message;
     message.bytes(kName, member.name);

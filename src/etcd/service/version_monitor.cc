@@ -46,8 +46,8 @@ Version VersionMonitor::lowest_of(const std::vector<NodeId>& members) const {
 void VersionMonitor::raise(Version version, std::vector<NodeId> members) {
   is_raising_ = true;
   engine_.write_internal(std::to_underlying(store::CommandKind::raise_version),
-                    store::encode_version_raise({.version = version, .members = std::move(members)}),
-                    service::ResponseCallback::to<&VersionMonitor::on_raised>(this));
+                         store::encode_version_raise({.version = version, .members = std::move(members)}),
+                         service::ResponseCallback::to<&VersionMonitor::on_raised>(this));
 }
 
 /// Waits after a failure, because an immediate retry might fail for the same reason.

@@ -1,7 +1,7 @@
 #pragma once
-// Raises the cluster's version (base/version.h) when all members have published a newer running version.
+// Raises the cluster version (base/version.h) when all members have published a newer running version.
 //
-// The first group has the version in its state. The leader checks it whenever a member publishes itself, joins or
+// The first group stores the version in its state. The leader checks it whenever a member publishes itself, joins or
 // leaves, and when it is elected. Every replica reports a new version to its node, which refuses older programs from
 // then on.
 // Owned by the group's service, on the loop.
@@ -19,12 +19,12 @@ class VersionMonitor {
  public:
   VersionMonitor(KvContext& context, service::RequestEngine& engine) : context_(context), engine_(engine) {}
 
-  /// Call after anything that may let the version rise.
+  /// Must be called after any event that may allow the version to be raised.
   void check();
   void shut_down() { retry_timer_.cancel(); }
 
  private:
-  /// The least version of all members; 0 if one of them has published none.
+  /// The minimum version of all members; 0 if one of them has published none.
   [[nodiscard]] Version lowest_of(const std::vector<NodeId>& members) const;
   void raise(Version version, std::vector<NodeId> members);
   void on_raised(std::uint64_t, const service::Response& response);
@@ -32,7 +32,7 @@ class VersionMonitor {
 
   KvContext& context_;
   service::RequestEngine& engine_;
-  bool is_raising_ = false;  ///< a command is proposed and not executed yet
+  bool is_raising_ = false;  ///< a command is proposed but not applied yet
   env::Timer retry_timer_{context_.loop, Callback<>::to<&VersionMonitor::check_again>(this)};
   service::NextVersionMark mark_{context_, engine_, std::to_underlying(store::CommandKind::next_version_mark)};
 };

@@ -1,4 +1,4 @@
-// When the cluster's version rises. docs/internals/decisions/rolling-upgrades.md
+// When the cluster version is raised. See docs/internals/decisions/rolling-upgrades.md.
 
 #include "etcd/service/version_monitor.h"
 
@@ -19,7 +19,9 @@ class VersionKeeperTest : public ::testing::Test {
     cluster_[node].runs_as = version;
     cluster_[node].restart();
     cluster_.announce(cluster_[node], cluster_.leader);
-    cluster_.submit([&](service::ResponseCallback to) { return cluster_[node].service->publish_member(Buffer(), Instant::max(), to); });
+    cluster_.submit([&](service::ResponseCallback to) {
+      return cluster_[node].service->publish_member(Buffer(), Instant::max(), to);
+    });
     cluster_.settle();
   }
   void expect_version(Version version) {
@@ -40,7 +42,7 @@ TEST_F(VersionKeeperTest, RisesWhenTheLastMemberHasTheNewProgram) {
   start_as(1, 1);
   start_as(2, 1);
   expect_version(0);
-  start_as(2, 0);  // goes back
+  start_as(2, 0);  // a rollback
   start_as(3, 1);
   expect_version(0);
   start_as(2, 1);
@@ -53,7 +55,7 @@ TEST_F(VersionKeeperTest, ANewLeaderFinishesIt) {
   start_as(2, 1);
   cluster_.commits = false;
   start_as(3, 1);
-  cluster_.commit();  // the leader appends the raise when it has executed the publication
+  cluster_.commit();  // the leader appends the raise once it has applied the publish command
   cluster_.settle();
   expect_version(0);
   cluster_.commits = true;
@@ -76,7 +78,7 @@ TEST_F(VersionKeeperTest, ARaiseWithUnknownOutcomeIsTriedAgain) {
   cluster_.commits = true;
   cluster_.settle();
   expect_version(0);
-  cluster_.pass(10s);  // more than the time limit of a request
+  cluster_.pass(10s);  // longer than the request timeout
   expect_version(1);
 }
 

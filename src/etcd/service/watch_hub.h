@@ -1,15 +1,15 @@
 #pragma once
 // Watches of one group on one node.
 //
-// A watcher that is synced gets each new revision when it is executed; an index over keys finds it. A watcher that is
-// behind reads the store's history in bounded slices, outside the apply path.
+// A synced watcher gets each new revision as it is applied, through an index of the watched keys. An unsynced watcher
+// reads the store's history in bounded slices, outside the apply path.
 //
 // Invariants:
 //   1. A watcher gets every matching event with mod_revision >= its start revision exactly once and in order. All
-//      events of a revision come together.
+//      events of a revision are delivered together.
 //   2. A progress notification for revision R is sent only after all events <= R were delivered.
 //   3. A full sink (can_take() is false) is skipped and catches up later. Its memory is bounded.
-//   4. A watcher gets no event that was executed after its client lost the right to read its keys.
+//   4. A watcher gets no event that was applied after its client lost permission to read its keys.
 // Owned by the group's KvService, on the loop.
 
 #include <cstdint>
@@ -23,9 +23,9 @@
 
 namespace quorate::etcd {
 
-using WatcherId = std::uint64_t;  ///< unique in the hub; 0 is none
+using WatcherId = std::uint64_t;  ///< unique in the hub; 0 means no watcher
 
-/// One event, with its previous version if the watcher asked for it. `encoded` is the mvccpb.Event. All watchers that
+/// One event, with its previous version if the watcher requested it. `encoded` is the mvccpb.Event. All watchers that
 /// want the same form share it.
 struct WatchEvent {
   const store::Event* event = nullptr;
@@ -36,13 +36,13 @@ struct WatchEvent {
 class WatchSink {
  public:
   virtual ~WatchSink() = default;
-  /// False if the client does not read fast enough. Its watchers fall behind and read from the history later.
+  /// False if the client does not read fast enough. Its watchers become unsynced and catch up from the history later.
   [[nodiscard]] virtual bool can_take() const = 0;
-  /// Events of one watcher: whole revisions, ascending. `header_revision` as in etcd.
+  /// Delivers whole revisions to one watcher, in ascending order. `header_revision` has the same meaning as in etcd.
   virtual void on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) = 0;
   /// The watcher's next revision was compacted; the watcher is removed.
   virtual void on_compacted(WatcherId watcher, std::int64_t compact_revision) = 0;
-  /// The client may not read the keys any more; the watcher is removed.
+  /// The client lost permission to read the keys; the watcher is removed.
   virtual void on_refused(WatcherId /*watcher*/, auth::AuthError /*auth_error*/) {}
   /// All events <= revision of this watcher were delivered (progress_notify).
   virtual void on_progress(WatcherId watcher, std::int64_t revision) = 0;
@@ -50,9 +50,9 @@ class WatchSink {
 
 struct WatchSpec {
   Buffer key;
-  /// as in the request: empty for one key, "\0" for all keys from `key` on, else the exclusive end
+  /// As in the request: empty for one key, "\0" for all keys from `key` on, otherwise the exclusive end.
   Buffer range_end;
-  std::int64_t start_revision = 0;  ///< 0: the next revision
+  std::int64_t start_revision = 0;  ///< 0 means the next revision
   bool prev_kv = false;
   bool no_put = false;
   bool no_delete = false;
@@ -64,10 +64,10 @@ struct WatchSpec {
 class WatchHub {
  public:
   virtual ~WatchHub() = default;
-  /// Why the client of `spec` may not watch its keys now.
+  /// Checks whether the client of `spec` currently has permission to watch its keys.
   [[nodiscard]] virtual auth::AuthError check(const WatchSpec& spec) const = 0;
-  /// Only when KvService::catch_up_state() is ok, and check() has passed. The front end must have validated `spec`.
-  /// Events come later, never inside the call.
+  /// Requires that KvService::catch_up_state() is ok, that check() has passed, and that the frontend has validated
+  /// `spec`. Events are never delivered inside the call.
   virtual WatcherId create(const WatchSpec& spec, WatchSink& sink) = 0;
   virtual void cancel(WatcherId watcher) = 0;
   /// True if all `watchers` have received everything up to the current revision. `revision` is then set to that

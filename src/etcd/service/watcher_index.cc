@@ -28,7 +28,7 @@ struct WatcherIndex::Range {
   std::uint64_t priority = 0;
   Link left;
   Link right;
-  const Range* furthest = nullptr;  ///< the range with the greatest end, among this node and all below it
+  const Range* furthest = nullptr;  ///< the range with the greatest end in this subtree
 
   Range(ByteView key, ByteView end) : from(key), to(end), open(end == ByteView("\0", 1)) {
     if (open) {

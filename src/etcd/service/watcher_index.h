@@ -1,9 +1,9 @@
 #pragma once
 // Finds the watchers of a key. Watchers of single keys are in an ordered map. Watchers of ranges are in a treap,
-// ordered by their bounds, in which each node knows the greatest end below it.
+// ordered by their bounds, in which each node tracks the greatest range end in its subtree.
 //
 // Invariants:
-//   1. A look-up costs O(log n) plus the number of results.
+//   1. A lookup costs O(log n) plus the number of results.
 //   2. The results come in the same order in every run: first watchers of the exact key, then ranges by their bounds;
 //      each by ascending id.
 //   3. The cost does not depend on a hash of bytes that a client chooses.

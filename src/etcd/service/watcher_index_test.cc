@@ -38,7 +38,7 @@ TEST(WatcherIndex, FindsTheSameAsALinearSearch) {
         case 2: bounds.end = std::max(word(), bounds.key) + "0"; break;
         default: break;
       }
-      // Ids return too: a watcher that was behind is older than others.
+      // Old ids are re-added too, as when an unsynced watcher becomes synced.
       const WatcherId id = random() % 3 == 0 && made > 10 && !model.contains(made - 5) ? made - 5 : ++made;
       index.add(bounds.key, bounds.end, id);
       model[id] = bounds;

@@ -20,8 +20,8 @@ std::uint64_t salt_of(const service::EngineContext& context) {
   return hasher.value();
 }
 
-/// How many of the events go into the next response. A revision is never divided, so a response is larger than
-/// kPartBytes only if it has one revision. Many clients take at most 4 MiB.
+/// The number of events that fit into the next response. A revision is never split, so a response is larger than
+/// kPartBytes only if it has one revision. Many clients accept at most 4 MiB.
 std::size_t size_of_part(std::span<const WatchEvent> events) {
   constexpr std::size_t kPartBytes = 1U << 20;
   std::size_t bytes = 0;
@@ -59,11 +59,11 @@ const Watchers::Watcher* Watchers::find(WatcherId id) const {
   return id != 0 && slot < slots_.size() && slots_[slot].id == id ? &slots_[slot] : nullptr;
 }
 
-// ---- rights -------------------------------------------------------------------------------------------------
+// ---- permissions --------------------------------------------------------------------------------------------
 
 auth::AuthError Watchers::check(const WatchSpec& spec) const {
   return context_.store->auth().check_range(spec.client.caller(), spec.key.view(), spec.range_end.view(),
-                                          auth::Access::read);
+                                            auth::Access::read);
 }
 
 void Watchers::on_auth_changed() {
@@ -77,7 +77,8 @@ void Watchers::on_auth_changed() {
       continue;
     }
     const auth::Caller caller{.kind = watcher.caller, .user = watcher.user.view(), .revision = state.revision()};
-    const auth::AuthError auth_error = state.check_range(caller, watcher.key.view(), watcher.end.view(), auth::Access::read);
+    const auth::AuthError auth_error =
+        state.check_range(caller, watcher.key.view(), watcher.end.view(), auth::Access::read);
     if (auth_error != auth::AuthError::none) {
       const WatcherId id = watcher.id;
       WatchSink* sink = watcher.sink;
@@ -90,7 +91,8 @@ void Watchers::on_auth_changed() {
 // ---- creating and cancelling --------------------------------------------------------------------------------
 
 WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
-  QUORATE_ASSERT(context_.catch_up_state() == service::Outcome::ok, "a watch shows this member's own state", context_.group);
+  QUORATE_ASSERT(context_.catch_up_state() == service::Outcome::ok, "a watch shows this member's own state",
+                 context_.group);
   QUORATE_ASSERT(check(spec) == auth::AuthError::none, "the client may read the keys", context_.group);
   std::size_t slot = slots_.size();
   if (free_.empty()) {
@@ -223,7 +225,8 @@ void Watchers::on_first_events(std::int64_t revision, std::span<const store::Eve
       Watcher& watcher = *find(id);
       if (event.mod_revision >= watcher.next && wants(watcher, event)) {
         const bool has_hits = watcher.first_hit != kNone;
-        become_unsynced(watcher, has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : revision);
+        become_unsynced(watcher,
+                        has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : revision);
         late_.push_back(id);
       }
     }
@@ -231,7 +234,7 @@ void Watchers::on_first_events(std::int64_t revision, std::span<const store::Eve
 }
 
 void Watchers::on_applied(std::int64_t revision, std::span<const store::Event> events) {
-  QUORATE_ASSERT(!is_flushing_, "nothing is executed while watchers are told", revision);
+  QUORATE_ASSERT(!is_flushing_, "nothing is applied while watchers are notified", revision);
   QUORATE_ASSERT(applied_ == 0 || revision == applied_ + 1, "no revision is left out", revision, applied_);
   applied_ = revision;
   serve_late();
@@ -289,7 +292,7 @@ void Watchers::flush(std::uint64_t) {
 void Watchers::flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits) {
   Watcher* watcher = find(id);
   if (watcher == nullptr || watcher->first_hit == kNone) {
-    return;  // cancelled, or behind by now
+    return;  // cancelled, or unsynced by now
   }
   const std::uint32_t first = std::exchange(watcher->first_hit, kNone);
   watcher->last_hit = kNone;
@@ -314,7 +317,7 @@ void Watchers::flush_watcher(WatcherId id, std::vector<SharedEvent>& events, con
   send(*watcher, 0);
 }
 
-/// Gives the sink the events in out_, in parts of about kPartBytes. The sink may cancel the watcher meanwhile.
+/// Sends the events in out_ to the sink, in parts of about kPartBytes. The sink may cancel the watcher meanwhile.
 void Watchers::send(Watcher& watcher, std::int64_t header_revision) {
   const WatcherId id = watcher.id;
   watcher.had_events = true;
@@ -347,13 +350,14 @@ void Watchers::resync_all() {
   for (Watcher& watcher : slots_) {
     if (watcher.id != 0 && watcher.is_synced) {
       const bool has_hits = watcher.first_hit != kNone;
-      become_unsynced(watcher, has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : watcher.next);
+      become_unsynced(watcher,
+                      has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : watcher.next);
       queue(watcher);
     }
   }
 }
 
-// ---- watchers that are behind -------------------------------------------------------------------------------
+// ---- unsynced watchers --------------------------------------------------------------------------------------
 
 void Watchers::become_synced(Watcher& watcher) {
   index_.add(watcher.key.view(), watcher.end.view(), watcher.id);
@@ -437,7 +441,7 @@ bool Watchers::prepare_previous(Watcher& watcher) {
   const std::size_t end = std::min(slice.events.size(), slice.with_previous + kLargestSlice);
   std::size_t bytes = 0;
   for (std::size_t i = slice.with_previous; i < end && bytes < kLargeSliceBytes; ++i) {
-    // After the first record that is missing, the others are only requested.
+    // After the first missing record, the remaining ones are only prefetched.
     const auto ready = watcher.is_fetching ? Callback<>() : Callback<>::to<&Watchers::on_fetched>(this, watcher.id);
     if (slice.events[i].fetch_previous(*context_.store, ready)) {
       bytes += slice.events[i].with_previous().size();
@@ -452,7 +456,7 @@ bool Watchers::prepare_previous(Watcher& watcher) {
   return false;
 }
 
-/// A watcher that was just served would otherwise be ahead of those that on_sink_ready() queues, again and again.
+/// Otherwise a watcher that was just served would always stay ahead of the watchers that on_sink_ready() queues.
 void Watchers::unqueue_blocked(std::size_t from) {
   const auto is_blocked = [this](WatcherId id) {
     Watcher* watcher = find(id);
@@ -512,7 +516,7 @@ void Watchers::serve_slice(Watcher& watcher) {
   }
 }
 
-/// Many watchers of one stream get small slices, so that each of them has its turn soon.
+/// If a stream has many unsynced watchers, each gets small slices, so that none of them waits long.
 void Watchers::size_next_slice(Watcher& watcher, const Slice& last) {
   const std::size_t large = kLargeSliceBytes / watcher.unsynced_siblings;
   std::size_t events = watcher.slice_events;
@@ -532,7 +536,7 @@ std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
   }
   store::HistoryPage page =
       context_.store->history({watcher.next, 0}, watcher.key.view(), watcher.end.view(), watcher.slice_events,
-                            Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
+                              Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
   if (page.pending) {
     context_.trace(service::TracePoint::watcher_fetches, watcher.id);
     watcher.is_fetching = true;
@@ -541,7 +545,7 @@ std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
   }
   QUORATE_ASSERT(
       page.next_revision > watcher.next || page.next_sub > 0 || page.next_revision > context_.store->revision(),
-      "a page of history goes on", watcher.next, page.next_revision);
+      "a page of history makes progress", watcher.next, page.next_revision);
   auto slice = std::make_shared<Slice>();
   slice->key = watcher.key;
   slice->end = watcher.end;
@@ -560,15 +564,16 @@ void Watchers::add_page(Slice& slice, store::HistoryPage page) {
     slice.events.emplace_back(std::move(event));
     slice.bytes += slice.events.back().bytes();
     if (slice.next_sub > 0) {
-      (void)slice.events.back().plain();  // encodes it now, because at the end there may be very many events
+      (void)slice.events.back().plain();  // encodes it now, to spread the cost of a very large revision
     }
   }
 }
 
 bool Watchers::extend_slice(Watcher& watcher) {
   Slice& slice = *watcher.slice;
-  store::HistoryPage page = context_.store->history({slice.next, slice.next_sub}, watcher.key.view(), watcher.end.view(),
-                                               kLargestSlice, Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
+  store::HistoryPage page =
+      context_.store->history({slice.next, slice.next_sub}, watcher.key.view(), watcher.end.view(), kLargestSlice,
+                              Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
   if (page.pending) {
     context_.trace(service::TracePoint::watcher_fetches, watcher.id);
     watcher.is_fetching = true;

@@ -1,18 +1,19 @@
 #pragma once
-// The watchers of one group. A synced watcher gets the events of a loop iteration at its end. A watcher that is behind
-// reads the store's history, one slice at a time, between loop iterations.
+// The watchers of one group. A synced watcher gets a loop iteration's events at the end of that iteration. An unsynced
+// watcher reads the store's history, one slice at a time, between loop iterations.
 //
 //                     caught up                 sink full, previous version not in memory
-//   behind ------------------------> synced -----------------------------------------> behind
+//   unsynced ----------------------> synced -----------------------------------------> unsynced
 //     | history compacted: removed
 //
 // Invariants: those of watch_hub.h, and:
-//   1. A synced watcher has got everything below `next`, or gets it at the end of this loop iteration.
-//   2. A watcher that is behind has got everything below `next` and nothing above. It becomes synced only in a step in
-//      which nothing is executed.
+//   1. A synced watcher has received everything below `next`, or will at the end of this loop iteration.
+//   2. An unsynced watcher has received everything below `next` and nothing above. It becomes synced only in a step in
+//      which nothing is applied.
 //   3. Sinks may create and cancel watchers while they receive events.
-//   4. When a full sink has room again, the watcher that is furthest behind gets it. So the watchers of a stream lag
-//      alike. Watchers that replay the time before their creation share every second turn, round robin.
+//   4. When a full sink has capacity again, the watcher that is furthest behind is served first. So the watchers of a
+//      stream lag evenly. Every other time, watchers that replay history from before their creation come first, round
+//      robin.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -23,8 +24,8 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "etcd/service/shared_event.h"
 #include "etcd/service/kv_context.h"
+#include "etcd/service/shared_event.h"
 #include "etcd/service/watch_hub.h"
 #include "etcd/service/watcher_index.h"
 
@@ -37,12 +38,12 @@ class Watchers final : public WatchHub {
   void attach() { applied_ = context_.store->revision(); }
   void shut_down();
   void on_applied(std::int64_t revision, std::span<const store::Event> events);
-  /// The first changes of a large revision; on_applied() brings the last ones. Watchers read such a revision from the
-  /// history, so that its events are not all created and encoded in one step.
+  /// The first changes of a large revision; on_applied() delivers the last changes. Watchers read such a revision from
+  /// the history, so that its events are not all created and encoded in one step.
   void on_first_events(std::int64_t revision, std::span<const store::Event> events);
   /// A snapshot brought the store to `revision`. Watchers read the missing revisions from the history (W-05).
   void on_replaced(std::int64_t revision);
-  /// Users or roles have changed: removes the watchers whose clients may not read their keys any more.
+  /// Called when users or roles change. Removes the watchers whose clients lost permission to read their keys.
   void on_auth_changed();
 
   // WatchHub
@@ -60,7 +61,7 @@ class Watchers final : public WatchHub {
   static constexpr std::size_t kSlicesPerIteration = 16;
   static constexpr std::size_t kFirstSlice = 64;  ///< events; doubled while the events are small
   static constexpr std::size_t kLargestSlice = 1024;
-  static constexpr std::size_t kManyEvents = 8192;  ///< a slice with more is prepared and freed in steps
+  static constexpr std::size_t kManyEvents = 8192;  ///< a larger slice is prepared and freed incrementally
   static constexpr std::size_t kSmallSliceBytes = 256U << 10;
   static constexpr std::size_t kLargeSliceBytes = 1U << 20;
   static constexpr std::size_t kMaxUnsyncedSiblings = 16;
@@ -71,17 +72,17 @@ class Watchers final : public WatchHub {
     Buffer end;
     std::int64_t from = 0;
     std::int64_t next = 0;
-    std::int64_t next_sub = 0;  ///< > 0: the last revision is not complete yet, and no watcher gets it
+    std::int64_t next_sub = 0;  ///< > 0 if the last revision is incomplete and cannot be delivered yet
     std::size_t bytes = 0;
     std::deque<SharedEvent> events;
-    std::size_t with_previous = 0;  ///< in a large slice: the first events, whose prev_kv is fetched and encoded
+    std::size_t with_previous = 0;  ///< in a large slice, the number of events whose prev_kv is fetched and encoded
   };
 
   struct Watcher {
-    WatcherId id = 0;  ///< 0: the slot is free
+    WatcherId id = 0;  ///< 0 if the slot is free
     bool is_synced = false;
     bool is_queued = false;    ///< true if the watcher is in queue_
-    bool is_fetching = false;  ///< waits for records
+    bool is_fetching = false;  ///< waiting for records
     bool had_events = false;   ///< since the last progress notification was due
     bool prev_kv = false;
     bool no_put = false;
@@ -89,8 +90,8 @@ class Watchers final : public WatchHub {
     bool progress_notify = false;
     auth::Caller::Kind caller = auth::Caller::Kind::anonymous;
     std::uint16_t slice_events = kFirstSlice;
-    std::uint8_t unsynced_siblings =
-        1;  ///< watchers of the stream that are behind, up to kMaxUnsyncedSiblings; they share a slice's bytes
+    /// Unsynced watchers on the same stream, capped at kMaxUnsyncedSiblings. They share a slice's byte budget.
+    std::uint8_t unsynced_siblings = 1;
     std::uint32_t first_hit = kNone;  ///< the first event of this loop iteration, in hits_
     std::uint32_t last_hit = kNone;
     std::int64_t next = 0;
@@ -100,7 +101,7 @@ class Watchers final : public WatchHub {
     Buffer key;
     Buffer end;
     Buffer user;
-    std::shared_ptr<Slice> slice;  ///< while previous versions are being fetched for it
+    std::shared_ptr<Slice> slice;  ///< held while previous versions are being fetched
   };
 
   struct Hit {
@@ -133,7 +134,7 @@ class Watchers final : public WatchHub {
   void become_unsynced(Watcher& watcher, std::int64_t next);
   void resync_all();
 
-  // ---- watchers that are behind
+  // ---- unsynced watchers
   void become_synced(Watcher& watcher);
   void queue(Watcher& watcher);
   void schedule_sync();
@@ -145,9 +146,9 @@ class Watchers final : public WatchHub {
   [[nodiscard]] std::shared_ptr<Slice> read_slice(Watcher& watcher);
   /// Reads more of a large revision. False if records are being fetched.
   [[nodiscard]] bool extend_slice(Watcher& watcher);
-  /// Prepares some more events of a large slice for a watcher with prev_kv. True if none were left.
+  /// Prepares the next events of a large slice for a watcher with prev_kv. Returns true if all were already prepared.
   [[nodiscard]] bool prepare_previous(Watcher& watcher);
-  /// Takes the watcher's slice away.
+  /// Detaches the watcher's slice. A large slice is freed incrementally.
   void release_slice(Watcher& watcher);
   void free_events();
   void add_page(Slice& slice, store::HistoryPage page);
@@ -180,15 +181,16 @@ class Watchers final : public WatchHub {
   bool is_flush_scheduled_ = false;
   bool is_flushing_ = false;
 
-  std::deque<WatcherId> queue_;  ///< watchers that are behind and can continue
-  std::int64_t growing_ = 0;     ///< the large revision that is being executed; 0: none
-  std::vector<WatcherId> late_;  ///< watchers that wait for the end of that revision
+  std::deque<WatcherId> queue_;  ///< unsynced watchers that can make progress
+  std::int64_t growing_ = 0;     ///< the large revision that is being applied; 0 if none
+  std::vector<WatcherId> late_;  ///< watchers waiting for the end of that revision
   env::Timer sync_timer_{context_.loop, Callback<>::to<&Watchers::sync_watchers>(this)};
   std::int64_t serving_order_ = 0;
   std::vector<std::shared_ptr<Slice>> released_;  ///< large slices that no watcher needs
-  std::shared_ptr<Slice> last_slice_;  ///< the last slice of this pump, for the next watcher at the same revision
+  /// The last slice of this sync_watchers() call, reused by the next watcher at the same revision.
+  std::shared_ptr<Slice> last_slice_;
 
-  /// Only for look-ups: its order is not deterministic, so it is never iterated
+  /// For lookups only. Its order is not deterministic, so it is never iterated.
   std::map<WatchSink*, Stream> streams_;
   std::map<std::uint64_t, WatchSink*> sinks_;  ///< by stream number
   std::uint64_t streams_made_ = 0;

@@ -142,7 +142,7 @@ TEST(Watchers, HistoryComesFirstAndNeverInsideTheCall) {
 }
 
 // A deletion of many keys comes from the history, complete, in one call. This includes watchers that were created while
-// it was executed.
+// it was being applied.
 TEST(Watchers, ALargeRevisionIsDeliveredWhole) {
   constexpr std::size_t kKeys = 10'000;
   OneNode node;
@@ -159,12 +159,13 @@ TEST(Watchers, ALargeRevisionIsDeliveredWhole) {
   const WatcherId other = node.hub().create(spec_of("m", 0), node.sink);
   node.cluster[1].step_work = 500;
   const wire::DeleteRangeRequest request{.key = "k", .range_end = "l"};
-  const test::Submitted& deleted = node.cluster.submit(
-      [&](service::ResponseCallback to) { return node.cluster[1].service->delete_range(encode_request(request), Instant::max(), to); });
+  const test::Submitted& deleted = node.cluster.submit([&](service::ResponseCallback to) {
+    return node.cluster[1].service->delete_range(encode_request(request), Instant::max(), to);
+  });
   while (!node.cluster[1].store->is_applying()) {
     node.cluster.pass(100us);
   }
-  node.cluster.pass(Cluster::kHop * 12);  // more than StoreOptions::max_events are executed
+  node.cluster.pass(Cluster::kHop * 12);  // more than StoreOptions::max_events are applied
   ASSERT_TRUE(node.cluster[1].store->is_applying());
   const WatcherId late = node.hub().create(spec_of("k", before + 1, "n"), node.sink);
   const WatcherId later = node.hub().create(spec_of("k8", 0), node.sink);
@@ -194,7 +195,7 @@ std::string put_op(ByteView key, ByteView value) {
   return txn.take();
 }
 
-// Many clients refuse a response of more than 4 MiB.
+// Many clients reject a response of more than 4 MiB.
 TEST(Watchers, LargeEventsOfOneIterationComeInSeveralResponses) {
   OneNode node;
   const WatcherId live = node.hub().create(spec_of("a", 0, "b"), node.sink);
@@ -264,7 +265,7 @@ void read_one_response(OneNode& node) {
 
 TEST(Watchers, WatchersOfOneStreamLagAlike) {
   constexpr std::int64_t kMaxApart = 6 * 64;  // a slice has 64 events, so it covers 5 * 64 revisions of "a"
-  const std::string value(4096, 'v');          // so slices do not grow
+  const std::string value(4096, 'v');         // so slices do not grow
   OneNode node;
   std::vector<WatcherId> watchers;
   for (const char* key : {"a", "b", "busy"}) {
@@ -366,7 +367,8 @@ TEST(Watchers, PreviousVersionsAndFilters) {
   ASSERT_EQ(node.sink.reported[previous].size(), 3U);
   EXPECT_EQ(node.sink.reported[previous][0].previous, 0);
   EXPECT_EQ(node.sink.reported[previous][1].previous, 2);
-  EXPECT_EQ(node.sink.reported[previous][2], (ReceivedEvent{.is_delete = true, .key = "a", .revision = 4, .previous = 3}));
+  EXPECT_EQ(node.sink.reported[previous][2],
+            (ReceivedEvent{.is_delete = true, .key = "a", .revision = 4, .previous = 3}));
   EXPECT_EQ(node.sink.reported[puts].size(), 2U);
   ASSERT_EQ(node.sink.reported[deletes].size(), 1U);
   EXPECT_EQ(node.sink.reported[deletes][0].revision, 4);
@@ -426,7 +428,7 @@ TEST(Watchers, SinksMayCancelAndCreateInsideTheirCallbacks) {
 
 // ---- the model ----------------------------------------------------------------------------------------------
 
-/// Watches with random bounds, on sinks that are full at times. Meanwhile a random store changes, compacts and answers
+/// Watches with random bounds, on sinks that are full at times. Meanwhile a random store changes, compacts and responds
 /// late. Each watcher must get exactly the matching events of the whole history.
 class Model {
  public:
@@ -640,7 +642,8 @@ class Model {
 
   void check(WatcherId id, const Watch& watch, const Sink& sink) {
     const auto found = sink.reported.find(id);
-    const std::vector<ReceivedEvent> received = found == sink.reported.end() ? std::vector<ReceivedEvent>() : found->second;
+    const std::vector<ReceivedEvent> received =
+        found == sink.reported.end() ? std::vector<ReceivedEvent>() : found->second;
     const bool is_compacted = sink.compacted.contains(id);
     reported += received.size();
     compacted += is_compacted ? 1 : 0;
@@ -663,7 +666,7 @@ class Model {
         want.previous = 0;  // may be compacted
       }
       ASSERT_EQ(received[i], want) << "watcher " << id << " event " << i << " revision " << received[i].revision
-                                  << " for " << want.revision;
+                                   << " for " << want.revision;
     }
     check_whole_revisions(sink, id, received);
     check_progress(sink, id, expected);
@@ -718,7 +721,7 @@ void install(Cluster& cluster, int from, int node) {
 }
 
 // W-05: a follower that was cut off gets a snapshot while it has watches. They continue without a gap or a repeated
-// event. A watcher whose next revision was compacted meanwhile is told so.
+// event. A watcher whose next revision was compacted meanwhile is notified.
 TEST(Watchers, ASnapshotCausesNeitherAGapNorARepeatedEvent) {
   for (const bool compacts : {false, true}) {
     SCOPED_TRACE(compacts);
@@ -745,8 +748,8 @@ TEST(Watchers, ASnapshotCausesNeitherAGapNorARepeatedEvent) {
     }
     if (compacts) {
       const Buffer request = wire::encode_request(wire::CompactionRequest{.revision = 20});
-      const test::Submitted& compacted =
-          cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->compact(request, Instant::max(), to); });
+      const test::Submitted& compacted = cluster.submit(
+          [&](service::ResponseCallback to) { return cluster[1].service->compact(request, Instant::max(), to); });
       cluster.settle();
       ASSERT_TRUE(compacted.ok());
     }

@@ -1,5 +1,5 @@
-// Writes through leader and followers: answered after execution, appended at most once, and reported as unknown if
-// necessary.
+// Writes through leader and followers: completed after they are applied, appended at most once, and reported as unknown
+// if necessary.
 
 #include <gtest/gtest.h>
 
@@ -8,9 +8,9 @@
 namespace quorate::etcd {
 namespace {
 
-using test::Submitted;
 using test::Cluster;
 using test::Dropped;
+using test::Submitted;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
 TEST(Writes, PutOnTheLeaderCompletesWhenAppliedThere) {
@@ -30,7 +30,7 @@ TEST(Writes, PutOnTheLeaderCompletesWhenAppliedThere) {
 TEST(Writes, FollowerForwardsWritesTogetherAndRespondsAfterApplying) {
   Cluster cluster;
   cluster.elect(1);
-  cluster.settle();  // greetings
+  cluster.settle();  // exchanges the hellos
   const std::size_t before = cluster.flights.size();
   cluster[2].applies = false;
   service::ResponseCallback nobody;
@@ -59,7 +59,7 @@ TEST(Writes, AreRefusedWhileApplyingIsFarBehindTheCommits) {
     (void)cluster.put(1, "a", "1");
     cluster.settle();
   }
-  Submitted& last = cluster.put(2, "a", "2");  // execution is five entries behind, which is still allowed
+  Submitted& last = cluster.put(2, "a", "2");  // the applied index is five entries behind, which is still allowed
   cluster.settle();
   EXPECT_EQ(last.responses, 0);
   const Submitted& refused = cluster.put(2, "a", "3");
@@ -239,7 +239,7 @@ TEST(Writes, ATermThatRisesUnderTheSameLeaderIsLearnedByItsRefusal) {
   EXPECT_TRUE(put.ok());
 }
 
-// K-08: the origin asks the new leader; no node forwards a forwarded write again.
+// K-08: the origin retries on the new leader; no node forwards a forwarded write again.
 TEST(Writes, ARefusalOfANodeThatDoesNotLeadLetsThemTryAgain) {
   Cluster cluster;
   cluster.elect(1);
@@ -453,14 +453,15 @@ TEST(Writes, AFullStoreRaisesTheAlarmAndAcceptsOnlyWritesThatDoNotGrowIt) {
   EXPECT_EQ(cluster[3].store->alarms()[0].member, 2U);
   EXPECT_EQ(cluster.put(1, "small", "").response.outcome, service::Outcome::no_space) << "on every node";
   const Submitted& erased = cluster.submit([&](service::ResponseCallback to) {
-    return cluster[2].service->delete_range(wire::encode_request(wire::DeleteRangeRequest{.key = "k1"}),
-                                            Instant::max(), to);
+    return cluster[2].service->delete_range(wire::encode_request(wire::DeleteRangeRequest{.key = "k1"}), Instant::max(),
+                                            to);
   });
   cluster.settle();
   EXPECT_TRUE(erased.ok());
   const wire::AlarmRequest disarm{.action = wire::AlarmRequest::deactivate, .member = 2, .alarm = 1};
-  cluster.submit(
-      [&](service::ResponseCallback to) { return cluster[1].service->alarm(wire::encode_request(disarm), Instant::max(), to); });
+  cluster.submit([&](service::ResponseCallback to) {
+    return cluster[1].service->alarm(wire::encode_request(disarm), Instant::max(), to);
+  });
   cluster.settle();
   EXPECT_TRUE(cluster.submitted.back()->ok());
   EXPECT_TRUE(cluster[3].store->alarms().empty());
@@ -491,8 +492,9 @@ TEST(Writes, PhysicalCompactionCompletesAfterTheRemoval) {
   }
   cluster.pass(1s);
   const wire::CompactionRequest request{.revision = 4, .physical = true};
-  Submitted& compacted = cluster.submit(
-      [&](service::ResponseCallback to) { return cluster[1].service->compact(wire::encode_request(request), Instant::max(), to); });
+  Submitted& compacted = cluster.submit([&](service::ResponseCallback to) {
+    return cluster[1].service->compact(wire::encode_request(request), Instant::max(), to);
+  });
   cluster.settle();
   EXPECT_EQ(cluster[1].store->compact_revision(), 4);
   EXPECT_EQ(compacted.responses, 0);

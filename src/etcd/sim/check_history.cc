@@ -33,7 +33,7 @@ std::string describe(const Operation& op) {
 
 std::string at_revision(std::int64_t revision) { return "revision " + std::to_string(revision); }
 
-/// True if the answer says that the write took place.
+/// True if the response says that the write took effect.
 bool is_effective_write(const Operation& op) {
   switch (op.kind) {
     case OperationKind::put: return true;
@@ -118,7 +118,7 @@ std::string check_changelog(const History& history) {
   return "";
 }
 
-/// True if the answer fixes the operation's place in the order.
+/// True if the response determines the operation's position in the order.
 bool has_place(const Operation& op) {
   if (op.outcome != OperationOutcome::ok) {
     return false;
@@ -134,7 +134,7 @@ bool has_place(const Operation& op) {
   }
 }
 
-/// Real-time order: goes through starts and ends by time, and keeps the greatest revision returned so far.
+/// Checks real-time order. It visits invocations and returns by time, tracking the greatest revision returned so far.
 std::string check_real_time(const History& history) {
   struct Moment {
     Instant at;
@@ -205,8 +205,8 @@ void apply(State& state, std::int64_t revision, const Changes& changes) {
   }
 }
 
-/// Checks the versions in the trail: `version` counts the puts since the creation, and create_revision is the revision
-/// of the first put (2.1).
+/// Checks the versions in the changelog: `version` counts the puts since the creation, and create_revision is the
+/// revision of the first put (2.1).
 std::string check_versions(const History& history) {
   const Authors authors(history);
   State state;
@@ -257,7 +257,7 @@ bool shows_previous(const Operation& op) {
   return op.kind == OperationKind::erase && op.argument != 0 && op.response.deleted > 0;
 }
 
-/// The revision whose state the answer shows.
+/// The revision whose state the response reflects.
 std::int64_t revision_shown(const Operation& op) {
   if (op.kind == OperationKind::past_range) {
     return op.argument;
@@ -330,8 +330,8 @@ std::string check_watches(const History& history) {
     }
     for (std::size_t i = 0; i < watch.reported.size(); ++i) {
       if (watch.reported[i].revision != expected[i].revision || !(watch.reported[i].change == expected[i].change)) {
-        return who + ": got " + watch.reported[i].change.key + " at " + at_revision(watch.reported[i].revision) + " where " +
-               expected[i].change.key + " at " + at_revision(expected[i].revision) + " was the next";
+        return who + ": got " + watch.reported[i].change.key + " at " + at_revision(watch.reported[i].revision) +
+               " where " + expected[i].change.key + " at " + at_revision(expected[i].revision) + " was the next";
       }
     }
     const bool cut_revision = !watch.reported.empty() && watch.reported.size() < expected.size() &&
@@ -346,8 +346,8 @@ std::string check_watches(const History& history) {
       }
     }
     if (watch.alive_at_end && !watch.compacted && watch.reported.size() != expected.size()) {
-      return who + ": never got " + at_revision(expected[watch.reported.size()].revision) + " (of " + std::to_string(last) +
-             ")";
+      return who + ": never got " + at_revision(expected[watch.reported.size()].revision) + " (of " +
+             std::to_string(last) + ")";
     }
   }
   return "";

@@ -1,4 +1,4 @@
-// Wrong histories that the checkers must reject. Each is a small change of a right one.
+// Invalid histories that the checkers must reject. Each is a small change to a valid one.
 
 #include "etcd/sim/check_history.h"
 
@@ -118,7 +118,7 @@ TEST(CheckHistory, RejectsAnUnknownWriteThatHappenedBeforeItsRequest) {
   expect_rejected(history, "before it was requested");
 }
 
-TEST(CheckHistory, RejectsAReadOfAnOlderStateThanOneSeenBefore) {  // L-01, a deposed leader's answer
+TEST(CheckHistory, RejectsAReadOfAnOlderStateThanOneSeenBefore) {  // L-01, a deposed leader's response
   History history = right_history();
   history.operations[2] = range("x", 50, 60, 3, {KeyValue{"x", "a", 2, 2, 1, 0}});
   expect_rejected(history, "later revision had ended");

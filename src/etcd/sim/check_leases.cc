@@ -9,10 +9,10 @@ namespace {
 
 /// The clients' knowledge about one lease.
 struct Lease {
-  Instant kept_alive{};  ///< start of the last acknowledged grant or keep-alive
+  Instant kept_alive{};      ///< start of the last acknowledged grant or keep-alive
   Instant last_requested{};  ///< end of the last renewal that may have succeeded; the TTL starts no later
   bool granted = false;
-  bool revoke_requested = false;  ///< a client asked to revoke it; the outcome is success or unknown
+  bool revoke_requested = false;  ///< a client requested a revoke whose outcome is success or unknown
   Instant revoke_invoked = Instant::max();
   Instant revoke_returned = Instant::max();  ///< when an acknowledged revoke returned
 };
@@ -68,7 +68,7 @@ std::string check_keep_alives(const History& history, const std::map<std::int64_
   return "";
 }
 
-/// True if a client requested the change. Other deletes in the trail are expiries.
+/// True if a client requested the change. Other deletes in the changelog are expiries.
 bool was_requested(const History& history, std::int64_t revision, const Change& change) {
   const Instant applied = history.applied_at.at(revision);
   return std::any_of(history.operations.begin(), history.operations.end(), [&](const Operation& op) {
@@ -101,7 +101,7 @@ std::string check_leases(const History& history, std::int64_t ttl_seconds) {
         continue;
       }
       ended.insert(lease_id);
-      // This also finds a keep-alive that succeeded after the end, at a leader that no longer led (E-04).
+      // This also finds a keep-alive that succeeded after the expiry, on a deposed leader (E-04).
       const Instant applied = history.applied_at.at(revision);
       if (applied < lease->second.kept_alive + ttl && lease->second.revoke_invoked > applied) {
         return "E-03: " + change.key + " was deleted with " + name_of(lease_id) + " at revision " +

@@ -41,7 +41,7 @@ std::string check_members(const History& history) {
   const std::vector<Response> responses = responses_of(history);
   struct Moment {
     Instant at;
-    /// false: the moment of the request. At equal times requests sort first, because the true order is unknown.
+    /// False for the moment of the request. At equal times requests sort first, because the true order is unknown.
     bool is_shown = false;
     const Response* response = nullptr;
   };

@@ -1,8 +1,8 @@
 #pragma once
-// V-04, L-08: the revision that one member shows never decreases, even across restarts. An answer has at least the
+// V-04, L-08: the revision that one member shows never decreases, even across restarts. A response has at least the
 // highest revision that the same member had shown before the request.
 //
-// So the state cannot go back either, because check_reads() compares each answer with the state at its revision.
+// So the state cannot regress either, because check_reads() compares each response with the state at its revision.
 
 #include <string>
 

@@ -25,7 +25,7 @@ OperationOutcome outcome_of(const Operation& op, const service::Response& respon
     case service::Outcome::timed_out_leader_lost:
     case service::Outcome::timed_out_connection:
     case service::Outcome::stopped: return is_write(op.kind) ? OperationOutcome::unknown : OperationOutcome::refused;
-    default: return OperationOutcome::refused;  // every other outcome promises that nothing was appended
+    default: return OperationOutcome::refused;  // every other outcome guarantees that nothing was appended
   }
 }
 
@@ -121,9 +121,10 @@ void Client::choose_operation(Operation& op) {
   } else if (choice < 92) {
     op.kind = OperationKind::past_range;
     const auto& changelog = histories_[group_].changelog;
-    op.argument = changelog.empty() ? 1
-                                : std::max<std::int64_t>(
-                                      1, changelog.rbegin()->first - static_cast<std::int64_t>(random_.between(0, 9)));
+    op.argument =
+        changelog.empty()
+            ? 1
+            : std::max<std::int64_t>(1, changelog.rbegin()->first - static_cast<std::int64_t>(random_.between(0, 9)));
   } else if (choice < 94) {
     op.kind = OperationKind::compact;
     const auto& changelog = histories_[group_].changelog;
@@ -255,7 +256,7 @@ void Client::on_process_ended(std::uint32_t node) {
     return;
   }
   current_->returned = cluster_.now();
-  ++sequence_;  // ignores a late answer
+  ++sequence_;  // so that a late response is ignored
   finish(is_write(current_->kind) ? OperationOutcome::unknown : OperationOutcome::refused);
 }
 

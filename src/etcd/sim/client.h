@@ -1,9 +1,10 @@
 #pragma once
-// A client of a run. It does one operation at a time, each at a random live node, and records it in the history.
+// A simulated client. It runs one operation at a time, each on a random live node, and records it in the history.
 //
-// Invariants: 1. an operation is recorded once, when its outcome is known or can no longer be known.
-// 2. if the node of an operation dies, its outcome is unknown, and the client goes on at another node.
-// 3. values are unique in a run.
+// Invariants:
+//   1. An operation is recorded once, when its outcome is known or can no longer be known.
+//   2. If an operation's node dies, the outcome is unknown, and the client continues on another node.
+//   3. Values are unique within a run.
 // Owned by the run.
 
 #include <cstdint>
@@ -35,7 +36,7 @@ class Client {
   Client(std::uint32_t number, const WorkloadSettings& settings, Cluster& cluster, Random random,
          std::map<GroupId, History>& histories, std::uint32_t groups);
 
-  /// Works until stop_starting().
+  /// Runs operations until stop_starting() is called.
   void start();
   /// Finishes the current operation and starts no other.
   void stop_starting() { stopping_ = true; }
@@ -46,7 +47,7 @@ class Client {
   [[nodiscard]] bool final_put_succeeded() const { return final_succeeded_; }
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
 
-  /// The node's incarnation ended: the outcome of a request there is unknown.
+  /// Called when the node's process ends. The outcome of a pending request on it is unknown.
   void on_process_ended(std::uint32_t node);
 
  private:
@@ -70,9 +71,9 @@ class Client {
   std::uint32_t groups_;
   std::optional<Operation> current_;
   GroupId group_;               ///< the group of the current operation
-  std::uint64_t sequence_ = 0;  ///< number of the current operation; answers with another number are late
+  std::uint64_t sequence_ = 0;  ///< number of the current operation; responses with another number are stale
   std::map<std::pair<GroupId, std::string>, std::int64_t> seen_revision_;  ///< last read mod_revision, for compares
-  std::map<GroupId, std::int64_t> lease_;  ///< the lease granted to this client; 0: none
+  std::map<GroupId, std::int64_t> lease_;                                  ///< the lease granted to this client, or 0
   bool stopping_ = false;
   bool is_final_ = false;
   bool final_succeeded_ = false;

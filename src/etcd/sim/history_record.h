@@ -1,9 +1,10 @@
 #pragma once
-// One line of a history file: a word, then fields name=value. Special bytes in values are written as %XX.
+// One line of a history file: a keyword, then name=value fields. Special bytes in values are escaped as %XX.
 //
-// Invariants: 1. a getter removes its field, so that unknown fields are left at the end.
-// 2. the first error is kept, and later getters return empty values. The reader calls wrong() once, at the end.
-// Owned by the parser. Refers to the text that it was made from.
+// Invariants:
+//   1. A getter consumes its field, so only unknown fields remain at the end.
+//   2. The first error is kept, and later getters return empty values. The reader calls wrong() once, at the end.
+// Owned by the parser. It points into the line that it was created from.
 
 #include <algorithm>
 #include <array>
@@ -27,7 +28,7 @@ class HistoryRecord {
   [[nodiscard]] std::string text(std::string_view name) { return unescaped(name, take(name)); }
   [[nodiscard]] std::string optional_text(std::string_view name);
   [[nodiscard]] std::int64_t number(std::string_view name) { return parsed(name, take(name)); }
-  /// 0 if it is not there.
+  /// Returns 0 if the field is absent.
   [[nodiscard]] std::int64_t optional_number(std::string_view name);
   [[nodiscard]] std::uint32_t index(std::string_view name) { return static_cast<std::uint32_t>(number(name)); }
   /// Nanoseconds of the recorder's monotonic clock.

@@ -89,10 +89,11 @@ WatchRecord read_watch(HistoryRecord& record) {
   return watch;
 }
 
-/// Reads the lines in order. `kv` belongs to the operation before it, `reported` and `progress` to the watch before them.
+/// Parses the lines in order. `kv` belongs to the preceding operation, and `told` and `progress` to the preceding
+/// watch.
 class Parser {
  public:
-  /// Returns what is wrong with the line, or an empty text.
+  /// Returns the line's error, or an empty string.
   std::string take(std::string_view line) {
     HistoryRecord record(line);
     if (ended_) {

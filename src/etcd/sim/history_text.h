@@ -1,8 +1,8 @@
 #pragma once
-// Reads histories from text files, so that the checkers can judge what clients of real processes saw.
+// Reads histories from text files, so that the checkers can verify the clients of real processes.
 //
-// docs/internals/formats/history.md has the format. The parser refuses a truncated file, and unknown records, fields or
-// numbers, and names the line: a partly understood history proves nothing.
+// See docs/internals/formats/history.md for the format. The parser rejects a truncated file, unknown records or fields,
+// and malformed numbers, because a partly understood history proves nothing. The error names the line.
 
 #include <cstdint>
 #include <string_view>

@@ -1,5 +1,5 @@
-// A history file is read, checked like one of the simulator, and refused if it is incomplete. Each wrong history is the
-// right one with one replacement.
+// A history file is parsed, checked like a simulator history, and rejected if it is incomplete. Each invalid history is
+// the valid one with one replacement.
 
 #include "etcd/sim/history_text.h"
 
@@ -104,7 +104,7 @@ TEST(HistoryText, RefusesUnknownContentWithItsLine) {
   expect_rejected("returned=10", "returned=1o", "line 3: `returned` is not a number: `1o`");
   expect_rejected("value=b%20%c3%a4", "value=b%2", "line 5: `value` has a `%` without two hexadecimal digits");
   expect_rejected("change revision=3", "change revision=1", "line 15: changes stand in order of revision");
-  expect_rejected("watch client=3 node=1 key=x end=z from=4 alive=1\n", "", "line 19: `reported` without a watch");
+  expect_rejected("watch client=3 node=1 key=x end=z from=4 alive=1\n", "", "line 19: `told` without a watch");
   expect_rejected("end at=60000000000 lease-ttl=2\n", "", "line 24: `end` is missing: the file is incomplete");
   expect_rejected("lease-ttl=2\n", "lease-ttl=2", "line 24: it has no newline at its end");
   expect_rejected("lease-ttl=2\n", "lease-ttl=2\nprogress revision=6\n", "line 25: a record behind `end`");

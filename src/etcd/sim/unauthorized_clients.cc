@@ -16,7 +16,7 @@ enum class UnauthorizedClients::Step : std::uint8_t {
   make_guest_root,
   grant_lease,
   write_secret,
-  look_for_traces,  ///< looks for effects of writes whose answers were lost
+  look_for_traces,  ///< looks for effects of writes whose responses were lost
   lock_out,
 };
 
@@ -49,25 +49,25 @@ enum class UnauthorizedClients::Action : std::uint8_t {
 namespace {
 
 constexpr std::array<std::string_view, 20> kAttackNames = {"Range",
-                                                                   "a serializable Range",
-                                                                   "Watch",
-                                                                   "Snapshot",
-                                                                   "HashKV",
-                                                                   "UserList",
-                                                                   "LeaseTimeToLive",
-                                                                   "Put",
-                                                                   "Status",
-                                                                   "MemberList",
-                                                                   "a linearizable MemberList",
-                                                                   "LeaseLeases",
-                                                                   "LeaseKeepAlive",
-                                                                   "LeaseRevoke",
-                                                                   "DeleteRange",
-                                                                   "Compact",
-                                                                   "Alarm",
-                                                                   "AuthDisable",
-                                                                   "MemberRemove",
-                                                                   "MoveLeader"};
+                                                           "a serializable Range",
+                                                           "Watch",
+                                                           "Snapshot",
+                                                           "HashKV",
+                                                           "UserList",
+                                                           "LeaseTimeToLive",
+                                                           "Put",
+                                                           "Status",
+                                                           "MemberList",
+                                                           "a linearizable MemberList",
+                                                           "LeaseLeases",
+                                                           "LeaseKeepAlive",
+                                                           "LeaseRevoke",
+                                                           "DeleteRange",
+                                                           "Compact",
+                                                           "Alarm",
+                                                           "AuthDisable",
+                                                           "MemberRemove",
+                                                           "MoveLeader"};
 
 constexpr std::int64_t kSecretLease = 0x5EC2E7;
 constexpr ByteView kAttackersKey = "intruder";
@@ -75,18 +75,19 @@ constexpr ByteView kForbiddenValue = "written after the lock-out";
 constexpr Duration kLongestIntrusionPause = std::chrono::milliseconds(4);
 constexpr Duration kLongestOwnerPause = std::chrono::milliseconds(10);
 
-/// The text used as key and value of a secret that is written while `locked_out` intruders are locked out.
+/// The text used as key and value of a secret that is written while `locked_out` attackers are locked out.
 std::string secret_text(std::size_t locked_out) { return "secret from " + std::to_string(locked_out) + " intruders"; }
 
 etcd::Client user_at(const etcd::KvService& service, std::string_view name) {
   return {Instant::max(), Buffer::copy_of(name), service.store().auth().revision()};
 }
 
-/// False if the call has not passed the check of its rights, or if that is unknown.
+/// False if the call failed its permission check, or if that is unknown.
 bool has_passed_check(const service::Response& response) {
   using enum service::Outcome;
   switch (response.outcome) {
-    case failed: return etcd::store::auth_error_of(response.failure.as<etcd::store::Failure>()) == etcd::auth::AuthError::none;
+    case failed:
+      return etcd::store::auth_error_of(response.failure.as<etcd::store::Failure>()) == etcd::auth::AuthError::none;
     case no_leader:
     case leader_changed:
     case timed_out:
@@ -102,7 +103,7 @@ bool has_passed_check(const service::Response& response) {
 
 }  // namespace
 
-/// The front end of one process, with one watcher for each intruder.
+/// The frontend of one process, with one watcher for each attacker.
 struct UnauthorizedClients::FrontEnd final : etcd::WatchSink {
   FrontEnd(UnauthorizedClients& the_owner, std::uint32_t the_node, etcd::KvService& the_service)
       : owner(the_owner), node(the_node), service(the_service), authorizer(the_service) {}
@@ -197,29 +198,33 @@ void UnauthorizedClients::take_step(std::uint64_t) {
     case Step::add_guest: service.auth(etcd::auth::Operation::user_add, guest_role, root, to); break;
     case Step::make_guest_root: service.auth(etcd::auth::Operation::user_grant_role, guest_role, root, to); break;
     case Step::grant_lease:
-      service.lease_grant(etcd::wire::encode_request(etcd::wire::LeaseGrantRequest{.ttl = 3600, .id = kSecretLease}), root, to);
+      service.lease_grant(etcd::wire::encode_request(etcd::wire::LeaseGrantRequest{.ttl = 3600, .id = kSecretLease}),
+                          root, to);
       break;
     case Step::write_secret:
-      service.put(etcd::wire::encode_request(etcd::wire::PutRequest{.key = secret, .value = secret, .lease = kSecretLease}), root,
-                  to);
+      service.put(
+          etcd::wire::encode_request(etcd::wire::PutRequest{.key = secret, .value = secret, .lease = kSecretLease}),
+          root, to);
       break;
     case Step::look_for_traces:
-      service.range(etcd::wire::encode_request(etcd::wire::RangeRequest{.key = kAttackersKey, .range_end = "j"}), root, to);
+      service.range(etcd::wire::encode_request(etcd::wire::RangeRequest{.key = kAttackersKey, .range_end = "j"}), root,
+                    to);
       break;
     case Step::lock_out:
-      service.auth(locked_out() == anonymous ? etcd::auth::Operation::enable : etcd::auth::Operation::user_revoke_role, guest_role,
-                   root, to);
+      service.auth(locked_out() == anonymous ? etcd::auth::Operation::enable : etcd::auth::Operation::user_revoke_role,
+                   guest_role, root, to);
       break;
   }
 }
 
-/// A step is repeated until it is known to be done. An earlier try may have done it.
+/// A step is retried until it is known to have succeeded. An earlier attempt may already have applied it.
 void UnauthorizedClients::on_step(std::uint64_t, const service::Response& response) {
   if (std::exchange(owner_waits_at_, 0) == 0) {
     return;
   }
   later(kLongestOwnerPause, Callback<>::to<&UnauthorizedClients::take_step>(this));
-  if (response.outcome != service::Outcome::ok && response.failure != etcd::store::failure_of(etcd::auth::AuthError::user_exists) &&
+  if (response.outcome != service::Outcome::ok &&
+      response.failure != etcd::store::failure_of(etcd::auth::AuthError::user_exists) &&
       response.failure != etcd::store::failure_of(etcd::auth::AuthError::role_not_granted) &&
       response.failure != etcd::store::Failure::lease_exists) {
     return;
@@ -240,7 +245,7 @@ void UnauthorizedClients::on_step(std::uint64_t, const service::Response& respon
   }
 }
 
-// ---- the intruders --------------------------------------------------------------------------------------------
+// ---- the attackers --------------------------------------------------------------------------------------------
 
 void UnauthorizedClients::attack(std::uint64_t) {
   later(kLongestIntrusionPause, Callback<>::to<&UnauthorizedClients::attack>(this));
@@ -285,9 +290,9 @@ void UnauthorizedClients::begin(FrontEnd& front_end, const Call& call, std::uint
     case Action::list_users: service.auth(etcd::auth::Operation::user_list, {}, client, to); break;
     case Action::lease_keys: authorizer.lease_time_to_live(lease, client, to); break;
     case Action::put:
-      service.put(
-          etcd::wire::encode_request(etcd::wire::PutRequest{.key = own_key, .value = call.is_locked_out ? kForbiddenValue : ""}),
-          client, to);
+      service.put(etcd::wire::encode_request(
+                      etcd::wire::PutRequest{.key = own_key, .value = call.is_locked_out ? kForbiddenValue : ""}),
+                  client, to);
       break;
     case Action::status: authorizer.authorize(Subject::status, client, to); break;
     case Action::members: authorizer.authorize(Subject::members, client, to); break;
@@ -298,15 +303,16 @@ void UnauthorizedClients::begin(FrontEnd& front_end, const Call& call, std::uint
       service.lease_revoke(etcd::wire::encode_request(etcd::wire::LeaseRevokeRequest{.id = kSecretLease}), client, to);
       break;
     case Action::erase:
-      service.delete_range(etcd::wire::encode_request(etcd::wire::DeleteRangeRequest{.key = "s", .range_end = "t"}), client, to);
+      service.delete_range(etcd::wire::encode_request(etcd::wire::DeleteRangeRequest{.key = "s", .range_end = "t"}),
+                           client, to);
       break;
     case Action::compact:
       service.compact(etcd::wire::encode_request(etcd::wire::CompactionRequest{.revision = 2}), client, to);
       break;
     case Action::raise_alarm:
       service.alarm(etcd::wire::encode_request(etcd::wire::AlarmRequest{.action = etcd::wire::AlarmRequest::activate,
-                                                              .member = victim.value(),
-                                                              .alarm = etcd::wire::AlarmRequest::no_space}),
+                                                                        .member = victim.value(),
+                                                                        .alarm = etcd::wire::AlarmRequest::no_space}),
                     client, to);
       break;
     case Action::disable: service.auth(etcd::auth::Operation::disable, {}, client, to); break;
@@ -333,7 +339,7 @@ void UnauthorizedClients::on_response(std::uint64_t number, const service::Respo
   if (call.is_locked_out && (call.action == Action::put || call.action >= Action::renew_lease)) {
     fail("AU-1", call, "was allowed after the lock-out");
   }
-  // A front end makes these answers from the current state. Any user may see a lease that has no keys.
+  // A frontend builds these responses from the current state. Any user may see a lease that has no keys.
   const bool shows_state = call.action >= Action::status && call.action <= Action::linearizable_members;
   const std::int64_t revision = shows_state ? running_.at(call.node)->service.store().revision() : response.revision;
   if (call.action != Action::lease_keys && (!newest_[call.by] || revision > newest_[call.by]->first)) {
@@ -370,8 +376,7 @@ void UnauthorizedClients::check_revisions() const {
 
 void UnauthorizedClients::fail(std::string_view id, const Call& call, const std::string& what) const {
   deps_.fail(std::string(id) + ": " + std::string(kAttackNames[std::to_underlying(call.action)]) + " at n" +
-               std::to_string(call.node) + (call.by == guest ? " by a user without a role " : " without a user ") +
-               what);
+             std::to_string(call.node) + (call.by == guest ? " by a user without a role " : " without a user ") + what);
 }
 
 }  // namespace quorate::sim

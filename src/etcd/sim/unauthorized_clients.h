@@ -1,14 +1,14 @@
 #pragma once
-// Clients without rights, who try every kind of call at any node and any time, and an owner who locks them out.
+// Attackers that try every kind of call on any node at any time, and an owner that locks them out.
 //
-// The owner turns authentication on, which locks out the client without a user. Later it takes the role root from the
-// user `guest`. All the time it writes secrets, which are attached to a lease of one hour.
+// The owner enables authentication, which locks out the anonymous attacker. Later it revokes the root role from the
+// user `guest`. Throughout, it writes secrets, which are attached to a one-hour lease.
 //
-// Invariants, which this class checks for each of the two intruders:
-//   AU-1. It changes nothing after it was locked out.
-//   AU-2. It never learns what was written after that.
-// Other clients of the same store must have rights of their own: etcd::Client::node().
-// Owned by a run; outlives the services' last answers.
+// Invariants, which this class checks for each of the two attackers:
+//   AU-1. It changes nothing after it is locked out.
+//   AU-2. It never sees data that was written after that.
+// Other clients of the same store must bypass permission checks with etcd::Client::node().
+// Owned by a run; outlives the services' last callbacks.
 
 #include <array>
 #include <cstdint>
@@ -30,8 +30,8 @@ class UnauthorizedClients {
  public:
   struct Dependencies {
     EventQueue& queue;
-    std::uint32_t node_count = 0;                                       ///< nodes have the numbers from 1 on
-    std::function<etcd::KvService*(std::uint32_t node)> service_of;  ///< null: the node is down
+    std::uint32_t node_count = 0;                                    ///< nodes are numbered from 1
+    std::function<etcd::KvService*(std::uint32_t node)> service_of;  ///< returns null if the node is down
     std::function<void(std::string violation)> fail;
   };
 
@@ -40,16 +40,16 @@ class UnauthorizedClients {
   UnauthorizedClients(const UnauthorizedClients&) = delete;
   UnauthorizedClients& operator=(const UnauthorizedClients&) = delete;
 
-  /// The owner locks the intruders out at random times within `period`, or as soon after them as it can.
+  /// The owner locks the attackers out at random times within `period`, or as soon after them as it can.
   void start(Duration period);
-  /// No further call begins.
+  /// Stops starting new calls.
   void stop() { is_stopped_ = true; }
   void on_process_ended(std::uint32_t node);
 
-  /// The number of intruders that are locked out: 0 to 2.
+  /// The number of attackers that are locked out: 0 to 2.
   [[nodiscard]] std::size_t locked_out() const { return lock_outs_.size(); }
   [[nodiscard]] std::uint64_t secrets() const { return secrets_; }
-  /// Calls that were refused for lack of a right.
+  /// The number of calls that failed a permission check.
   [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
 
  private:
@@ -62,7 +62,7 @@ class UnauthorizedClients {
     std::uint32_t node = 0;
     Attacker by = anonymous;
     Action action{};
-    bool is_locked_out = false;  ///< the intruder was already locked out when the call began
+    bool is_locked_out = false;  ///< the attacker was already locked out when the call began
   };
 
   [[nodiscard]] FrontEnd* random_front_end();
@@ -81,19 +81,19 @@ class UnauthorizedClients {
 
   const Dependencies deps_;
   Random random_;
-  std::vector<std::unique_ptr<FrontEnd>> front_ends_;  ///< also those of ended processes
+  std::vector<std::unique_ptr<FrontEnd>> front_ends_;  ///< including those of terminated processes
   std::map<std::uint32_t, FrontEnd*> running_;         ///< by node
   bool is_stopped_ = false;
 
   Step step_{};
-  std::uint32_t owner_waits_at_ = 0;     ///< the node whose answer the owner waits for; 0: none
+  std::uint32_t owner_waits_at_ = 0;     ///< the node that the owner is waiting for, or 0
   std::array<Instant, 2> due_{};         ///< when the lock-outs are due
-  std::vector<std::int64_t> lock_outs_;  ///< by intruder: the store's revision when it was locked out
+  std::vector<std::int64_t> lock_outs_;  ///< by attacker: the store's revision when it was locked out
   std::uint64_t secrets_ = 0;
 
-  std::map<std::uint64_t, Call> calls_;  ///< calls that wait for an answer
+  std::map<std::uint64_t, Call> calls_;  ///< pending calls
   std::uint64_t last_call_ = 0;
-  /// By intruder: the successful call with the highest revision. It may be answered before the owner's lock-out is.
+  /// By attacker: the successful call with the highest revision. It may complete before the owner's lock-out does.
   std::array<std::optional<std::pair<std::int64_t, Call>>, 2> newest_;
   std::uint64_t refusals_ = 0;
 };

@@ -49,7 +49,7 @@ void Watcher::read_on() {
   set_full(false);
 }
 
-/// W-08: a watch that ended continues after the last revision that it got, at any node that answers.
+/// W-08: a watch that ended resumes after the last revision that it received, on any node that is serving.
 void Watcher::watch_from(std::int64_t revision) {
   const auto first = static_cast<std::uint32_t>(random_.between(0, cluster_.node_count() - 1));
   for (std::uint32_t i = 0; i < cluster_.node_count() && !active_; ++i) {
@@ -69,7 +69,7 @@ void Watcher::watch_from(std::int64_t revision) {
     spec.start_revision = revision;
     spec.progress_notify = true;
     active_ = true;
-    note_shown(node.service(group_).store().revision());  // the answer to the request has this revision in its header
+    note_shown(node.service(group_).store().revision());  // the `created` response has this revision in its header
     watch_ = node.service(group_).watches().create(spec, *this);
   }
 }

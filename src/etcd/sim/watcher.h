@@ -1,6 +1,6 @@
 #pragma once
-// A watching client of a run. It has one watch at a time, on a random range at a random node. When the node dies or the
-// watch is compacted, it resumes at another node after the last revision that it got, as etcd's clients do.
+// A simulated watch client. It has one watch at a time, on a random range at a random node. When the node dies or the
+// watch is compacted, it resumes at another node after the last revision that it received, as etcd's clients do.
 //
 // Owned by the run.
 
@@ -21,11 +21,11 @@ class Watcher : public etcd::WatchSink {
           std::uint32_t groups, std::uint32_t keys);
 
   void start();
-  /// Resumes at a live node if the watch ended. Called from time to time, and when nodes come back.
+  /// Resumes at a live node if the watch ended. Called periodically, and when nodes restart.
   void revive();
-  /// From now on the client always reads, so that it can get everything.
+  /// Makes the client read continuously from now on, so that it receives all events.
   void read_on();
-  /// The run ends: adds the current record to the history, as alive if the watch still runs.
+  /// Called at the end of the run. Adds the current record to the history, marked alive if the watch is still active.
   void finish();
   void on_process_ended(std::uint32_t node);
 
@@ -51,7 +51,7 @@ class Watcher : public etcd::WatchSink {
   std::string key_;
   std::string end_;
   bool active_ = false;
-  bool full_ = false;  ///< the client does not read for a while
+  bool full_ = false;  ///< the client has temporarily stopped reading
   bool reads_on_ = false;
   etcd::WatcherId watch_ = 0;
   WatchRecord record_;

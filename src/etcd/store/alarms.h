@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "etcd/store/apply_task.h"
 #include "etcd/store/loaded_state.h"
 #include "etcd/store/records/write_buffer.h"
-#include "etcd/store/apply_task.h"
 
 namespace quorate::etcd::store {
 

@@ -1,5 +1,5 @@
 #pragma once
-// A command while it is executed, with its reply. Owned by the store.
+// The command that is being applied, and its reply. Owned by the store.
 
 #include "etcd/store/store.h"
 #include "etcd/wire/request.h"
@@ -8,14 +8,14 @@ namespace quorate::etcd::store {
 
 struct ApplyTask {
   EntryId id;
-  Buffer bytes;  ///< `command` points into them
+  Buffer bytes;  ///< `command` points into this buffer
   Command command;
   bool wants_reply = false;
   Reply reply;
   Callback<> ready{};  ///< see StateMachine::apply()
 
   [[nodiscard]] CommandKind kind() const { return static_cast<CommandKind>(command.header.kind); }
-  /// Ends the command, which must not have changed anything.
+  /// Fails the command. It must not have changed anything yet.
   group::WorkStatus fail(Failure failure) {
     reply.failure = failure;
     return group::WorkStatus::done;

@@ -36,8 +36,8 @@ void AuthStore::apply(ApplyTask& task) {
   }
 }
 
-/// The log index in the token makes it unique. It also tells other nodes which entry they must execute before they know
-/// the token.
+/// The log index in the token makes it unique. It also tells other nodes which entry they must apply before they can
+/// validate the token.
 void AuthStore::assign_token(ApplyTask& task, const auth::Request& request) {
   const auth::AuthError auth_error = auth_.check_operation(task.command.caller, auth::Operation::authenticate, request);
   task.reply.failure = failure_of(auth_error);
@@ -48,7 +48,7 @@ void AuthStore::assign_token(ApplyTask& task, const auth::Request& request) {
   }
 }
 
-// ---- rights -----------------------------------------------------------------------------------------------------
+// ---- permissions ------------------------------------------------------------------------------------------------
 
 Failure AuthStore::check(const ApplyTask& task) const {
   const bool is_expiry = task.kind() == CommandKind::lease_revoke && !expired_in(task.command.header).is_none();
@@ -56,7 +56,7 @@ Failure AuthStore::check(const ApplyTask& task) const {
                                           : check_permission(task.command.caller, task.kind(), task.command.request);
 }
 
-/// A malformed request passes this check. Its execution then reports the error.
+/// A malformed request passes this check. The error is reported when it is applied.
 Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, ByteView request) const {
   switch (kind) {
     case CommandKind::put: {
@@ -77,16 +77,16 @@ Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, Byte
     case CommandKind::lease_revoke: {
       wire::LeaseRevokeRequest revocation;
       const auth::AuthError auth_error = auth_.check_user(caller);
-      return auth_error != auth::AuthError::none             ? failure_of(auth_error)
+      return auth_error != auth::AuthError::none       ? failure_of(auth_error)
              : wire::read_request(request, revocation) ? may_use_lease(caller, revocation.id, Access::write)
-                                                        : Failure::none;
+                                                       : Failure::none;
     }
     case CommandKind::auth: {
       const std::optional<auth::Request> read = request.empty() ? std::nullopt : auth::read_request(request.substr(1));
       return read ? failure_of(auth_.check_operation(caller, static_cast<auth::Operation>(request.front()), *read))
                   : Failure::none;
     }
-    case CommandKind::publish_member:  // only nodes make these
+    case CommandKind::publish_member:  // only nodes propose these
     case CommandKind::raise_version:
     case CommandKind::next_version_mark:
     case CommandKind::as_caller: break;
@@ -98,7 +98,7 @@ Failure AuthStore::may_use_lease(const Caller& caller, std::int64_t lease, Acces
   if (auth_.check_root(caller) == auth::AuthError::none) {
     return Failure::none;
   }
-  // Usually one permission covers all keys. Then each put and each renewal need not look at them one by one.
+  // Fast path: usually one permission covers all keys, so a put or a renewal need not check them one by one.
   const KeyEntry* first = leases_.first_key(lease);
   if (first == nullptr || auth_.check_range(caller, first->key(), std::string(leases_.last_key(lease)->key()) + '\0',
                                             access) == auth::AuthError::none) {
@@ -135,7 +135,7 @@ Failure AuthStore::may_delete(const Caller& caller, const wire::DeleteRangeReque
   return failure_of(auth_error);
 }
 
-/// Checks the rights for both branches, as etcd does.
+/// Checks the permissions for both branches, as etcd does.
 Failure AuthStore::may_run(const Caller& caller, const wire::TxnRequest& txn) const {
   wire::CompareRequest compare;
   for (wire::TxnFields compares = txn.compares(); compares.next(compare);) {

@@ -1,15 +1,15 @@
 #pragma once
-// Users and roles as a part of the store, and the rights that each command needs. The rules are etcd's.
+// The store's users and roles, and the permission check for each command. The rules are etcd's.
 //
 // Owned by the store.
 
 #include <cstdint>
 #include <utility>
 
-#include "etcd/store/loaded_state.h"
-#include "etcd/store/lease_table.h"
-#include "etcd/store/records/write_buffer.h"
 #include "etcd/store/apply_task.h"
+#include "etcd/store/lease_table.h"
+#include "etcd/store/loaded_state.h"
+#include "etcd/store/records/write_buffer.h"
 
 namespace quorate::etcd::store {
 
@@ -20,11 +20,11 @@ class AuthStore {
   void adopt(LoadedState& loaded) { auth_ = std::move(loaded.auth); }
   [[nodiscard]] const auth::AuthState& state() const { return auth_; }
 
-  /// Executes a command of the Auth service.
+  /// Applies a command of the Auth service.
   void apply(ApplyTask& task);
-  /// `none` if the caller of this command may execute it.
+  /// Returns `none` if the caller has permission to run this command.
   [[nodiscard]] Failure check(const ApplyTask& task) const;
-  /// See Store.
+  /// See the methods of the same name in Store.
   [[nodiscard]] Failure check_permission(const auth::Caller& caller, CommandKind kind, ByteView request) const;
   [[nodiscard]] Failure may_use_lease(const auth::Caller& caller, std::int64_t lease, auth::Access access) const;
 

@@ -1,4 +1,4 @@
-// The rights of a user, request by request. Tests for published bugs of etcd name the bug.
+// Permission checks, request by request. Tests for published etcd bugs name the bug.
 
 #include <string>
 
@@ -9,8 +9,8 @@
 namespace quorate::etcd::store {
 namespace {
 
-using auth::Operation;
 using auth::AuthError;
+using auth::Operation;
 using test::TxnBuilder;
 using test::World;
 
@@ -151,7 +151,7 @@ TEST_F(AuthorizeTest, a_grant_with_the_leaders_ttl_is_no_expiry) {
   EXPECT_EQ(world.store->leases().back().granted_ttl, 50);
 }
 
-/// The right is checked on the state on which the command is executed, not when it was proposed.
+/// Permissions are checked against the state at apply time, not at proposal time.
 TEST_F(AuthorizeTest, a_command_loses_against_an_earlier_withdrawal) {
   const auth::Caller before{.kind = auth::Caller::Kind::user, .user = "u", .revision = world.store->auth().revision()};
   const Buffer proposed = auth::encode({.caller = before,
@@ -200,7 +200,7 @@ TEST_F(AuthorizeTest, a_lease_is_as_protected_as_its_keys) {
       Failure::none);
 }
 
-/// CVE-2026-33413: compaction, alarms and others could be used without the right.
+/// CVE-2026-33413: compaction, alarms and others could be used without permission.
 TEST_F(AuthorizeTest, only_root_compacts_and_raises_alarms) {
   const Buffer compaction = wire::encode_request(wire::CompactionRequest{.revision = 2});
   EXPECT_EQ(as("u", CommandKind::compact, compaction.view()), kDenied);

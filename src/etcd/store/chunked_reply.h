@@ -1,5 +1,5 @@
 #pragma once
-// A large response whose pieces are all in memory. Joining them would hold the loop, so they are sent one by one.
+// A large response whose chunks are all in memory. Joining them would block the loop, so they are sent one by one.
 //
 // Owned by the sender of the response, on the loop.
 

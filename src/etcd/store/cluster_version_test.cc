@@ -1,4 +1,4 @@
-// How the state follows the versions of the members. docs/internals/decisions/rolling-upgrades.md
+// How the cluster version follows the members' versions. See docs/internals/decisions/rolling-upgrades.md.
 
 #include <gtest/gtest.h>
 
@@ -15,11 +15,11 @@ const std::vector<NodeId> kBoth = {NodeId(5), NodeId(6)};
 /// Member `node` publishes that it runs as `version`.
 void publish(World& world, std::uint64_t node, quorate::Version version) {
   world.apply_at({world.store->applied().next(), Term(4)},
-                   group::encode_command({.kind = std::to_underlying(CommandKind::publish_member),
-                                          .request = {NodeId(node), Incarnation(2), 17},
-                                          .time = {},
-                                          .decided = 0},
-                                         with_version(Buffer::copy_of("\x12\x01n"), version).view()));
+                 group::encode_command({.kind = std::to_underlying(CommandKind::publish_member),
+                                        .request = {NodeId(node), Incarnation(2), 17},
+                                        .time = {},
+                                        .decided = 0},
+                                       with_version(Buffer::copy_of("\x12\x01n"), version).view()));
 }
 
 void raise(World& world, quorate::Version version, const std::vector<NodeId>& members = kBoth) {

@@ -21,17 +21,17 @@ enum class CommandKind : std::uint8_t {
   lease_grant = 5,     ///< etcdserverpb.LeaseGrantRequest with its ID filled in; decided: the TTL in seconds
   lease_revoke = 6,    ///< etcdserverpb.LeaseRevokeRequest; decided: see expired_in()
   alarm = 7,           ///< etcdserverpb.AlarmRequest (ACTIVATE or DEACTIVATE)
-  publish_member = 8,  ///< etcdserverpb.Member: the origin's own name and client URLs, and its running version
+  publish_member = 8,  ///< etcdserverpb.Member: the origin's name, client URLs and running version
   // since version 1
-  raise_version = 9,  ///< VersionRaise (records/version_record.h): the cluster has a new version
+  raise_version = 9,  ///< VersionRaise (records/version_record.h): raises the cluster version
   // since kNextVersion
-  next_version_mark = 10,  ///< empty; stands for the commands of the next version, in tests of upgrades
+  next_version_mark = 10,  ///< empty; a stand-in for the next version's commands in upgrade tests
   // since version 1
   auth = 11,       ///< one byte auth::Operation, then an auth::Request (etcd/auth/messages.h)
-  as_caller = 12,  ///< a command of another kind with its caller: etcd/auth/caller.h
+  as_caller = 12,  ///< wraps a command of another kind with its caller (etcd/auth/caller.h)
 };
 
-/// The first version that can execute commands of this kind. Nothing if this program knows no such version.
+/// The first version that can apply commands of this kind, or nullopt if the kind is unknown.
 [[nodiscard]] constexpr std::optional<quorate::Version> first_version_of(std::uint8_t kind) {
   switch (static_cast<CommandKind>(kind)) {
     case CommandKind::put:
@@ -50,20 +50,20 @@ enum class CommandKind : std::uint8_t {
   return std::nullopt;
 }
 
-/// Also looks at what the command contains: another command with its caller, or an operation on users and roles.
+/// Like the above, but also checks the command's content: a wrapped command, or an operation on users and roles.
 [[nodiscard]] std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView request);
 
 struct Command : group::Command {
   auth::Caller caller;
 };
 
-/// For the revocation of an expired lease: the term of the leader that saw the lease expire. The command has effect
+/// For the revocation of an expired lease: the term of the leader that saw the lease expire. The command takes effect
 /// only if its entry has this term. So a deposed leader cannot revoke a lease that its successor renewed. None if a
 /// client requested the revocation.
 [[nodiscard]] inline Term expired_in(const group::CommandHeader& lease_revoke) { return Term(lease_revoke.decided); }
 
-/// As group::decode_command; also fails on an unknown kind. A command with a caller is returned with its own kind.
-/// `runs_as`: the version that this node runs as.
+/// Like group::decode_command, but also fails on an unknown kind. An as_caller command is unwrapped and returned with
+/// the inner kind. `runs_as` is the version that this node runs as.
 [[nodiscard]] Result<Command> decode_command(ByteView bytes, quorate::Version runs_as = kNewestVersion);
 
 }  // namespace quorate::etcd::store

@@ -54,7 +54,7 @@ TEST(Command, short_bytes_are_corrupt_and_newer_ones_are_told_apart) {
   EXPECT_EQ(decode_command(newer).error().code, ErrorCode::newer_format);
 }
 
-/// A replica that skipped what others execute would differ from them.
+/// A replica that skipped a command which others apply would diverge from them.
 TEST(Command, what_is_unknown_inside_a_known_command_is_newer_too) {
   const auto code_of = [](CommandKind kind, ByteView request) {
     const Buffer bytes = group::encode_command({.kind = std::to_underlying(kind)}, request);

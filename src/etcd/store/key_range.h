@@ -1,6 +1,5 @@
 #pragma once
-// The key range that (key, range_end) of a request means: one key, [key, range_end), all keys from `key` on, or
-// nothing.
+// The keys that a request's (key, range_end) selects: one key, [key, range_end), all keys from `key` on, or none.
 
 #include "base/bytes.h"
 

@@ -1,22 +1,22 @@
 #pragma once
-// The response to LeaseTimeToLive for a lease whose keys are too many for one step.
+// The response to LeaseTimeToLive for a lease with too many keys to list in one step.
 //
-// Invariant: it lists the keys that the lease had when the walk began.
+// Invariant: it lists the keys that the lease had when the scan began.
 // Created by the store, owned by the sender of the response, on the loop.
 
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "etcd/store/chunked_reply.h"
 #include "etcd/store/lease_table.h"
 #include "etcd/store/range_scan.h"
-#include "etcd/store/chunked_reply.h"
 
 namespace quorate::etcd::store {
 
 class LeaseScan final : public IncrementalScan {
  public:
-  /// `pin` is lost when `leases` is replaced or destroyed. `head`: the encoded fields before the keys.
+  /// `pin` is invalidated when `leases` is replaced or destroyed. `head`: the encoded fields before the keys.
   LeaseScan(LeaseTable& leases, std::int64_t id, Buffer head, std::shared_ptr<IncrementalScan> pin)
       : leases_(leases),
         cursor_(leases.open_cursor(id)),

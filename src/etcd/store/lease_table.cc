@@ -24,7 +24,7 @@ void LeaseTable::attach(KeyEntry& entry, std::int64_t id) {
     }
   }
   if (const auto lease = leases_.find(id); lease != leases_.end()) {
-    lease->second.keys.insert(lease->second.keys.end(), &entry);  // a saved index brings them in order
+    lease->second.keys.insert(lease->second.keys.end(), &entry);  // keys from a saved index arrive in order
     lease->second.key_bytes += entry.key().size();
   }
   entry.set_lease(id);
@@ -58,7 +58,7 @@ std::shared_ptr<LeaseCursor> LeaseTable::open_cursor(std::int64_t id) {
   return cursor;
 }
 
-/// Merges the present keys of the lease with those that have changed.
+/// Merges the current keys of the lease with those that have changed.
 bool LeaseTable::next_keys(LeaseCursor& cursor, std::uint32_t field, group::Work& work, std::string& out) const {
   constexpr std::size_t kKeyBytesPerUnit = 128;
   const Lease revoked;

@@ -1,5 +1,5 @@
 #pragma once
-// The granted leases and the keys attached to them. Expiry times are not here: the leader's service keeps them.
+// The granted leases and the keys attached to them. Expiry times are tracked by the leader's service, not here.
 //
 // Invariants:
 //   1. An entry's lease() is L if and only if lease L's keys contain the entry.
@@ -19,11 +19,12 @@
 
 namespace quorate::etcd::store {
 
-/// A place in the keys that a lease had when the cursor was made. See LeaseTable::next_keys().
+/// A position in the set of keys that a lease had when the cursor was opened. See LeaseTable::next_keys().
 struct LeaseCursor {
   std::int64_t lease = 0;
-  std::string next_key{};  ///< all smaller keys were passed
-  /// The keys from next_key on that were attached or detached since. True if the lease had the key.
+  std::string next_key{};  ///< all smaller keys have been visited
+  /// Keys >= next_key that were attached or detached since the cursor was opened. The value is true if the lease had
+  /// the key at that time.
   std::map<std::string, bool, std::less<>> changed{};
 };
 
@@ -39,15 +40,15 @@ class LeaseTable {
   void attach(KeyEntry& entry, std::int64_t id);
   /// The keys of a lease in ascending order; empty if it is unknown.
   [[nodiscard]] std::vector<KeyEntry*> keys(std::int64_t id) const;
-  /// The first of these keys; null if there is none.
+  /// The lease's smallest key, or null if it has none.
   [[nodiscard]] KeyEntry* first_key(std::int64_t id) const;
   [[nodiscard]] KeyEntry* last_key(std::int64_t id) const;
-  /// True if the lease has more keys than `keys`, or if they have more than `bytes` together.
+  /// True if the lease has more than `keys` keys, or if their total size exceeds `bytes`.
   [[nodiscard]] bool exceeds(std::int64_t id, std::size_t keys, std::size_t bytes) const;
 
-  /// A cursor for listing the present keys of a lease while they change. It is valid only for this table.
+  /// Opens a cursor that lists the lease's current keys, unaffected by later changes. It is valid only for this table.
   [[nodiscard]] std::shared_ptr<LeaseCursor> open_cursor(std::int64_t id);
-  /// Appends the cursor's next keys to `out`, each as the protobuf field `field`. True after the last key.
+  /// Appends the cursor's next keys to `out`, each as the protobuf field `field`. Returns true after the last key.
   [[nodiscard]] bool next_keys(LeaseCursor& cursor, std::uint32_t field, group::Work& work, std::string& out) const;
 
   [[nodiscard]] std::vector<LeaseInfo> all() const;

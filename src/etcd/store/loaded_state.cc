@@ -133,7 +133,7 @@ Status LoadedState::add_revision(ByteView key, ByteView value) {
     return fail(ErrorCode::corrupt, "a revision's key has " + std::to_string(key.size()) + " bytes");
   }
   if (at.main > meta.revision) {
-    return {};  // the first part of a large revision, whose command is executed again
+    return {};  // the first part of a large revision; its command will be applied again
   }
   const Result<RecordView> view = read_record(value);
   if (!view) {

@@ -1,12 +1,12 @@
 #pragma once
-// The state of a store, built from its records one by one: at start from the engine, and from the chunks of an arriving
-// snapshot. In the second case the old state still serves.
+// The state of a store, built record by record: from the engine at startup, or from the chunks of an incoming snapshot.
+// In the latter case, the old state keeps serving requests meanwhile.
 //
 // Invariants:
-//   1. Records are added in the order of their keys, so the meta record is the first.
+//   1. Records are added in key order, so the meta record comes first.
 //   2. finish() succeeds only if no record above the compacted revision is missing. A state that lost a record is not
 //      used. With a saved index, the same holds for the records above its revision.
-// Owned by the store. The bytes are in docs/internals/formats/records.md.
+// Owned by the store. The format is in docs/internals/formats/records.md.
 
 #include <cstdint>
 #include <map>
@@ -27,13 +27,13 @@ namespace quorate::etcd::store {
 
 class LoadedState {
  public:
-  /// `runs_as`: the version that this node runs as. Records that need a newer one are refused.
+  /// `runs_as`: the version that this node runs as. Records that need a newer one are rejected.
   explicit LoadedState(quorate::Version runs_as) : runs_as_(runs_as) {}
 
-  /// `key` is without group and generation.
+  /// `key` excludes the group and generation prefix.
   [[nodiscard]] Status add(ByteView key, ByteView value);
-  /// The rows of the saved index that the meta record names will stand for the records up to its revision. Call it
-  /// after the records that precede the revisions. False if there is no such index.
+  /// Starts loading the saved index that the meta record refers to. Its rows replace the records up to its revision.
+  /// Call it after adding the records that sort before the revision records. Returns false if there is no usable index.
   [[nodiscard]] bool begin_saved();
   void add_saved(const IndexRow& row);
   /// Call after all records were added.
@@ -52,10 +52,10 @@ class LoadedState {
   VersionRecord version_record;
   auth::AuthState auth;
   std::uint64_t size_bytes = 0;
-  /// False for a cluster that was restored with a raised revision, until the next compaction.
+  /// False for a cluster that was restored with a bumped revision, until the next compaction.
   bool has_compacted_revision = false;
-  std::optional<IndexHead> saved_index;  ///< the one that this state was built from
-  std::uint64_t read_bytes = 0;          ///< of the revisions that add() got
+  std::optional<IndexHead> saved_index;  ///< the index that this state was built from, if any
+  std::uint64_t read_bytes = 0;          ///< total size of the revision records passed to add()
 
  private:
   [[nodiscard]] Status add_meta(ByteView key, ByteView value);
@@ -72,7 +72,7 @@ class LoadedState {
   std::optional<IndexHead> named_index_;
   std::string last_key_;
   std::int64_t complete_above_ = -1;  ///< no later revision may be missing
-  Revision expected_{2, 0};           ///< the next of these revisions
+  Revision expected_{2, 0};           ///< the revision that the next record above complete_above_ must have
 };
 
 }  // namespace quorate::etcd::store

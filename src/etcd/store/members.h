@@ -1,14 +1,14 @@
 #pragma once
 // The store's information about the cluster's members: their URLs from membership changes, and what each member
-// published. The members' versions decide the version of the cluster.
+// published. The members' versions determine the cluster version.
 // Owned by the store.
 
 #include <map>
 #include <span>
 
+#include "etcd/store/apply_task.h"
 #include "etcd/store/loaded_state.h"
 #include "etcd/store/records/write_buffer.h"
-#include "etcd/store/apply_task.h"
 
 namespace quorate::etcd::store {
 

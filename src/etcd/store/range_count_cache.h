@@ -1,8 +1,9 @@
 #pragma once
-// Each page of a list says how many keys are left. At an old revision they must be counted one by one, so a long list
-// would take quadratic time. This remembers the counts at the ends of recent pages, and the next page begins with one.
+// Each page of a paginated list reports how many keys remain. At an old revision they must be counted one by one, so a
+// long list would take quadratic time. This cache stores the count at the end of each recent page, for use by the next
+// page.
 //
-// Invariant: the keys of a finished revision never change, so a count stays true.
+// Invariant: the keys of a finished revision never change, so a count stays valid.
 // Owned by the store, on the loop.
 
 #include <cstdint>
@@ -23,7 +24,7 @@ class RangeCountCache {
     std::int64_t count = 0;
   };
 
-  /// `range` has `count` keys at `revision`. This replaces the oldest count.
+  /// Records that `range` has `count` keys at `revision`. If the cache is full, the oldest count is evicted.
   void add(const KeyRange& range, std::int64_t revision, std::int64_t count);
   /// The count of the smallest range that has the same end as `range`, and contains it. Null if there is none.
   [[nodiscard]] const Known* find(const KeyRange& range, std::int64_t revision) const;

@@ -13,19 +13,19 @@ namespace {
 
 using wire::RangeRequest;
 
-constexpr std::size_t kRunItems = 4096;        ///< sorted in one step
-constexpr std::size_t kBatchItems = 4096;      ///< most records in one read
-constexpr std::size_t kBatchBytes = 1U << 20;  ///< a read ends with the record that exceeds this
+constexpr std::size_t kRunItems = 4096;        ///< items sorted in one step
+constexpr std::size_t kBatchItems = 4096;      ///< maximum records in one read
+constexpr std::size_t kBatchBytes = 1U << 20;  ///< a read stops after the record that reaches this size
 constexpr char kPairTag = 0x12;                // RangeResponse.kvs
 constexpr std::size_t kFlagBytes = 1;          // precedes the pair in a record's value
 
 }  // namespace
 
 RangeScan::RangeScan(Source source, RangeCountCache& count_cache, Buffer request, std::int64_t revision,
-                         std::optional<std::int64_t> count)
+                     std::optional<std::int64_t> count)
     : source_(source), count_cache_(count_cache), bytes_(std::move(request)), revision_(revision), known_count_(count) {
   const bool is_read = wire::read_request(bytes_.view(), request_);
-  QUORATE_ASSERT(is_read, "only a valid request begins a walk", bytes_.size());
+  QUORATE_ASSERT(is_read, "only a valid request begins a scan", bytes_.size());
 }
 
 void RangeScan::lose() {
@@ -41,7 +41,7 @@ void RangeScan::lose() {
 VersionInfo RangeScan::info_of(const KeyEntry& entry) const {
   VersionInfo info;
   const bool exists = entry.find_at(revision_, info);
-  QUORATE_ASSERT(exists, "the records of a walk stay readable until its end", revision_, entry.key());
+  QUORATE_ASSERT(exists, "the records of a scan stay readable until its end", revision_, entry.key());
   return info;
 }
 
@@ -68,9 +68,9 @@ bool RangeScan::choose(group::Work& work) {
   // In key order, one key beyond the limit is enough to set `more`. In any other order, all keys are needed, because
   // any of them may sort first.
   const std::size_t max = request_.count_only ? 0
-                           : is_in_key_order(request_) && !has_filters(request_) && request_.limit > 0
-                               ? static_cast<std::size_t>(request_.limit) + 1
-                               : items_.max_size();
+                          : is_in_key_order(request_) && !has_filters(request_) && request_.limit > 0
+                              ? static_cast<std::size_t>(request_.limit) + 1
+                              : items_.max_size();
   KeyIndex::Cursor at = source_.index.lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
   for (; at.valid() && range.contains(at.entry().key()); at.next()) {
     if (known_count_ && items_.size() == max) {
@@ -92,7 +92,7 @@ bool RangeScan::choose(group::Work& work) {
       items_.push_back({&entry, sort_number(request_.sort_target, info)});
     }
   }
-  if (max > 0 && items_.size() == max) {  // another page follows
+  if (max > 0 && items_.size() == max) {  // more pages follow
     count_cache_.add(key_range(items_[max - 2].entry->key(), request_.range_end), revision_,
                      count_ - request_.limit + 1);
   }
@@ -109,7 +109,7 @@ bool RangeScan::comes_before(const Item& a, const Item& b) const {
   return descends ? b.number < a.number : a.number < b.number;
 }
 
-/// Sorts one run of items after the other. To sort by value, it reads the values first.
+/// Sorts the items one run at a time. To sort by value, it reads the values first.
 group::WorkStatus RangeScan::sort_runs(group::Work& work, Callback<> ready) {
   if (request_.sort_target == RangeRequest::by_key) {
     return group::WorkStatus::done;
@@ -212,8 +212,8 @@ bool RangeScan::measure(group::Work& work) {
 
 // ---- records ----------------------------------------------------------------------------------------------------
 
-/// Reads the records of items from `begin` on. Records in memory are there at once; the others take one read of the
-/// engine.
+/// Starts reading the records of the items from `begin` on. Records in memory are available immediately; the rest are
+/// fetched in one engine read.
 template <class EntryOf>
 void RangeScan::begin_batch(std::size_t begin, std::size_t limit, EntryOf entry_of) {
   batch_ = {.begin = begin, .end = begin};
@@ -294,7 +294,7 @@ group::WorkStatus RangeScan::read(Buffer& chunk, Callback<> ready) {
   if (sent_ == shown_) {
     out.append(wire::encode_reply(wire::RangeFields{.more = has_more_, .count = count_}).view());
   } else if (!request_.keys_only) {
-    begin_batch(sent_, shown_, entry_of);  // reads the next piece while this one is being sent
+    begin_batch(sent_, shown_, entry_of);  // prefetches the next chunk while this one is being sent
   }
   chunk = Buffer::adopt(std::move(out));
   return group::WorkStatus::done;

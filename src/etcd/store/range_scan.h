@@ -1,12 +1,13 @@
 #pragma once
-// The response to a Range that is too large for one step. It is made piece by piece, at one revision.
+// A response that is too large to build in one step, such as that of a large Range. It is built chunk by chunk, at one
+// revision.
 //
 // Invariants:
-//   1. The pieces together are the same bytes as a small response would have. Their total size is known before the
-//      first piece.
-//   2. One call does a bounded amount of work.
-//   3. Only the values of the current piece and the next one are in memory, unless the response is sorted by value.
-//   4. While the walk exists, the store removes nothing that its revision needs.
+//   1. The concatenated chunks equal the response that a single step would build. Their total size is known before the
+//      first chunk.
+//   2. Each call does a bounded amount of work.
+//   3. Only the values of the current and the next chunk are in memory, unless the response is sorted by value.
+//   4. While the scan exists, the store removes nothing that its revision needs.
 // Created by the store, owned by the sender of the response, on the loop.
 
 #include <cstdint>
@@ -23,15 +24,15 @@
 #include "etcd/store/records/record.h"
 #include "etcd/store/store.h"
 #include "etcd/wire/request.h"
-#include "group/state_machine/streamed_reply.h"
 #include "group/state_machine/state_machine.h"
+#include "group/state_machine/streamed_reply.h"
 
 namespace quorate::etcd::store {
 
 class IncrementalScan : public group::StreamedReply {
  public:
-  /// Finds and sorts the keys and measures the response. It may take several calls. The other functions may be called
-  /// when it is done.
+  /// Finds and sorts the keys, and computes the response size. This may take several calls, and must finish before the
+  /// response is read.
   [[nodiscard]] virtual group::WorkStatus prepare(group::Work& work, Callback<> ready) = 0;
   [[nodiscard]] virtual std::int64_t revision() const = 0;
   /// Valid when prepare() is done. After a failure there is no response to read.
@@ -39,7 +40,7 @@ class IncrementalScan : public group::StreamedReply {
 };
 
 [[nodiscard]] bool has_filters(const wire::RangeRequest& request);
-/// Filters and order of a Range: the same functions serve small and large responses.
+/// Filtering and ordering for a Range, shared by small and large responses.
 [[nodiscard]] bool passes_filters(const wire::RangeRequest& request, const VersionInfo& info);
 /// True if the limit applies in key order.
 [[nodiscard]] bool is_in_key_order(const wire::RangeRequest& request);
@@ -54,7 +55,7 @@ class IncrementalScan : public group::StreamedReply {
 
 class RangeScan final : public IncrementalScan, public std::enable_shared_from_this<RangeScan> {
  public:
-  /// The parts of the store that a walk reads.
+  /// The parts of the store that a scan reads.
   struct Source {
     const KeyIndex& index;
     const RecentRecords& recent;
@@ -64,7 +65,7 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
 
   /// The request must be valid and its revision readable. `count`: the number of keys in its range, if that is known.
   RangeScan(Source source, RangeCountCache& count_cache, Buffer request, std::int64_t revision,
-              std::optional<std::int64_t> count);
+            std::optional<std::int64_t> count);
 
   [[nodiscard]] group::WorkStatus prepare(group::Work& work, Callback<> ready) override;
   [[nodiscard]] std::uint64_t size_bytes() const override { return size_bytes_; }
@@ -72,9 +73,9 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
   [[nodiscard]] bool is_lost() const override { return is_lost_; }
   [[nodiscard]] std::int64_t revision() const override { return revision_; }
 
-  /// The store's keys were replaced, or the store is destroyed.
+  /// Invalidates the scan, because the store's keys were replaced or the store is being destroyed.
   void lose();
-  /// The owner ends. A read in progress will not call it back.
+  /// Called when the owner is destroyed, so that a read in progress does not call it back.
   void abandon() { waiting_ = {}; }
 
  private:
@@ -92,7 +93,7 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
     bool is_fetching = false;
   };
 
-  /// These return false if the work is used up.
+  /// These return false if the work budget is exhausted.
   [[nodiscard]] bool choose(group::Work& work);
   [[nodiscard]] bool merge_runs(group::Work& work);
   [[nodiscard]] bool measure(group::Work& work);
@@ -115,7 +116,7 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
   Stage stage_ = Stage::choose;
   bool is_lost_ = false;
 
-  std::string next_key_;  ///< where choosing continues
+  std::string next_key_;  ///< the key at which choose() resumes
   std::int64_t count_ = 0;
   std::deque<Item> items_;
   std::deque<Buffer> values_;  ///< only when sorting by value
@@ -124,7 +125,7 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
   std::vector<std::size_t> heap_;   ///< runs with items left; the smallest on top
   std::deque<Item> merged_;
 
-  std::size_t shown_ = 0;  ///< items in the response
+  std::size_t shown_ = 0;  ///< number of items in the response
   bool has_more_ = false;
   std::size_t measured_ = 0;
   std::uint64_t size_bytes_ = 0;
@@ -132,7 +133,7 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
   std::size_t sent_ = 0;
   Batch batch_;
   Callback<> waiting_;
-  std::shared_ptr<RangeScan> self_;  ///< set while the engine will call back
+  std::shared_ptr<RangeScan> self_;  ///< keeps the scan alive while an engine read is pending
 };
 
 }  // namespace quorate::etcd::store

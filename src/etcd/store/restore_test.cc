@@ -139,7 +139,7 @@ TEST(StoreRestore, compactions_of_both_states_are_independent) {
   EXPECT_EQ(hasher.value(), source.state_hash());
 }
 
-/// A restored cluster may begin with a raised revision. No command made it, so there are no records of it.
+/// A restored cluster may begin with a bumped revision. No command created it, so it has no records.
 TEST(StoreRestore, history_begins_after_a_compacted_revision_without_records) {
   World source;
   source.put("k", "kept");

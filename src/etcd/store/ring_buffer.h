@@ -1,6 +1,6 @@
 #pragma once
-// A queue in one block of memory, which doubles when it is full and does not shrink while it is used. So it allocates
-// nothing in the steady state, and any element is found by its index. An empty queue holds no memory.
+// A queue in one block of memory that doubles when full and never shrinks while in use. It does not allocate in the
+// steady state, and supports random access. A new queue holds no memory.
 
 #include <cstddef>
 #include <utility>

@@ -7,16 +7,16 @@
 namespace quorate::etcd::store {
 namespace {
 
-using wire::CompareRequest;
-using wire::RangeRequest;
 using test::TxnBuilder;
 using test::World;
+using wire::CompareRequest;
+using wire::RangeRequest;
 
 class Slices : public ::testing::Test {
  protected:
   static constexpr int kKeys = 3200;
   static constexpr std::uint64_t kWork = 10;
-  /// The least number of calls that look at all keys, if each looks at 16 keys for a unit of work.
+  /// The minimum number of calls to visit all keys, at 16 keys per unit of work.
   static constexpr int kCallsOfOnePass = kKeys / (kWork * 16) - 1;
   static constexpr std::int64_t kLease = 5;
 
@@ -46,11 +46,12 @@ class Slices : public ::testing::Test {
     EXPECT_EQ(sliced.state_hash(), whole.state_hash());
     return std::exchange(pauses_, 0);
   }
-  /// Prepares a walk, and calls `between` after each step. Returns the number of steps.
+  /// Prepares a scan, and calls `between` after each step. Returns the number of steps.
   int prepare(IncrementalScan& scan, const std::function<void(int)>& between) {
     int steps = 0;
     for (group::Work work{kWork * 16};
-         scan.prepare(work, Callback<>::to<&World::on_ready>(&sliced)) != group::WorkStatus::done; work = {kWork * 16}) {
+         scan.prepare(work, Callback<>::to<&World::on_ready>(&sliced)) != group::WorkStatus::done;
+         work = {kWork * 16}) {
       sliced.records.arrive();
       between(steps++);
     }

@@ -1,5 +1,5 @@
-// The state machine of store.h. It decodes commands and passes them to its parts, and replaces their state by a
-// recovered one or by a snapshot. README.md shows the parts.
+// Implements the state machine of store.h. It decodes commands and dispatches them to its components, and replaces
+// their state on recovery or when a snapshot arrives. README.md shows the components.
 
 #include "etcd/store/store.h"
 
@@ -10,13 +10,13 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "etcd/store/alarms.h"
+#include "etcd/store/auth_store.h"
 #include "etcd/store/members.h"
 #include "etcd/store/mvcc/hash_job.h"
 #include "etcd/store/mvcc/reads.h"
 #include "etcd/store/mvcc/writes.h"
 #include "etcd/store/saved_index/recovery.h"
 #include "etcd/store/saved_index/saver.h"
-#include "etcd/store/auth_store.h"
 
 namespace quorate::etcd::store {
 namespace {
@@ -41,7 +41,7 @@ class StoreImpl final : public Store {
   // ---- StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
-                                       Callback<> ready) override;
+                                        Callback<> ready) override;
   [[nodiscard]] bool is_applying() const override { return task_.has_value(); }
   void on_time_spent(Duration took) override { apply_counts_.on_time(took, limits_.slow_command, stats_); }
   void skip(LogIndex index) override;
@@ -106,9 +106,12 @@ class StoreImpl final : public Store {
  private:
   [[nodiscard]] RecordReader make_reader() { return {write_buffer_.keys(), records_, write_buffer_.recent(), cache_}; }
   [[nodiscard]] RangeScan::Source scan_source() {
-    return {.index = mvcc_.index(), .recent = write_buffer_.recent(), .records = records_, .keys = write_buffer_.keys()};
+    return {
+        .index = mvcc_.index(), .recent = write_buffer_.recent(), .records = records_, .keys = write_buffer_.keys()};
   }
-  [[nodiscard]] ReadLimit read_bound() const { return {.keys = limits_.max_read_keys, .bytes = limits_.max_read_bytes}; }
+  [[nodiscard]] ReadLimit read_bound() const {
+    return {.keys = limits_.max_read_keys, .bytes = limits_.max_read_bytes};
+  }
   [[nodiscard]] group::WorkStatus run(ApplyTask& task, group::Work& work);
   void adopt_loaded();
   void retire_loaded();
@@ -129,16 +132,17 @@ class StoreImpl final : public Store {
   Writes writes_;
   Compactor compactor_;
   IndexSaver saver_;
-  /// After a start from a saved index: the size without obsolete versions, less Mvcc::added_bytes() of that time.
+  /// Set after starting from a saved index: the size without obsolete versions, minus Mvcc::added_bytes() at that time.
   std::optional<std::uint64_t> size_before_additions_;
   HashJob hash_job_;
   Members members_;
   AuthStore auth_store_;
   Alarms alarms_;
 
-  std::unique_ptr<LoadedState> restoring_;  ///< the state that is built from an arriving snapshot
+  std::unique_ptr<LoadedState> restoring_;  ///< the state being built from an incoming snapshot
   Generation restoring_generation_;
-  std::vector<std::unique_ptr<LoadedState>> retired_;  ///< replaced or abandoned states; their memory is freed in slices
+  std::vector<std::unique_ptr<LoadedState>>
+      retired_;  ///< replaced or abandoned states; their memory is freed in slices
 };
 
 StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreOptions limits, StoreObserver& observer)
@@ -167,7 +171,7 @@ void StoreImpl::skip(LogIndex index) {
 
 group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, group::Work& work, Callback<> ready) {
   if (!task_) {
-    QUORATE_ASSERT(id.index > applied_, "an entry is executed once", id.index, applied_);
+    QUORATE_ASSERT(id.index > applied_, "an entry is applied once", id.index, applied_);
     Result<Command> decoded = decode_command(command.view(), limits_.version);
     if (!decoded) {
       // If this replica skipped a command that others understand, their states would differ.
@@ -186,8 +190,8 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
   const group::WorkStatus progress = task.reply.failure == Failure::none ? run(task, work) : group::WorkStatus::done;
   work.spend(1);
   const bool waits = writes_.reader().finish(ready) == group::WorkStatus::pending || writes_.is_scan_pending();
-  QUORATE_ASSERT(waits == (progress == group::WorkStatus::pending), "a command waits for what it has asked for",
-                 id.index, static_cast<int>(progress));
+  QUORATE_ASSERT(waits == (progress == group::WorkStatus::pending), "a command waits only for pending reads", id.index,
+                 static_cast<int>(progress));
   if (progress != group::WorkStatus::done) {
     return progress;
   }
@@ -247,8 +251,8 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   return compactor_.is_active() || hash_job_.is_active() || saver_.is_saving() || saver_.is_due();
 }
 
-/// A saved index may list obsolete versions whose records are erased already. They must not count for the quota, or a
-/// restart could raise the alarm NOSPACE. After the compactor's first pass, the size of `mvcc_` is the smaller one.
+/// A saved index may list obsolete versions whose records are already erased. They must not count toward the quota, or
+/// a restart could raise the NOSPACE alarm. After the compactor's first pass, the size of `mvcc_` is the smaller one.
 std::uint64_t StoreImpl::size_bytes() const {
   return size_before_additions_ ? std::min(mvcc_.size_bytes(), *size_before_additions_ + mvcc_.added_bytes())
                                 : mvcc_.size_bytes();
@@ -262,7 +266,7 @@ void StoreImpl::hash_into(Hasher& hasher) const {
   auth_store_.state().hash_into(hasher);
 }
 
-// ---- to the engine; from the engine or from a snapshot
+// ---- writing to the engine, recovery and snapshot restore
 
 LogIndex StoreImpl::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!retired_.empty() && !retired_.back()->release(kKeysReleasedAtOnce)) {

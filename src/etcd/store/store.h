@@ -2,7 +2,7 @@
 // The key-value store with etcd's semantics: every revision kept until compaction, transactions, leases.
 //
 // Invariants:
-//   1. One command makes at most one main revision; sub-revisions count its changes in order.
+//   1. One command creates at most one main revision; sub-revisions count its changes in order.
 //   2. apply() never leaves a command half done: all checks come before the first change.
 //   3. Everything that the reply and the next read need is in memory before the reply: the key index always, recent
 //      records until the engine has them.
@@ -25,8 +25,8 @@
 #include "etcd/store/command.h"
 #include "etcd/store/index/key_entry.h"
 #include "etcd/store/store_stats.h"
-#include "group/state_machine/streamed_reply.h"
 #include "group/state_machine/state_machine.h"
+#include "group/state_machine/streamed_reply.h"
 
 namespace quorate::etcd::store {
 
@@ -35,7 +35,7 @@ namespace quorate::etcd::store {
 enum class Failure : std::uint8_t {
   none,
   empty_key,      // key is not provided
-  key_not_found,  // also for a transaction op without a request
+  key_not_found,  // also used for a transaction op that contains no request
   value_provided,
   lease_provided,
   too_many_ops,
@@ -63,7 +63,7 @@ struct Reply {
   Failure failure = Failure::none;
   std::int64_t revision = 0;  ///< for the response header
   Buffer body;                ///< encoded fields of the response other than `header`
-  /// Only for a large response to a command. `body` is empty then.
+  /// Set only if a command's response is large. `body` is empty in that case.
   std::shared_ptr<group::StreamedReply> streamed_reply{};
 };
 
@@ -88,29 +88,31 @@ struct LeaseInfo {
   std::int64_t granted_ttl = 0;  ///< seconds
 };
 
-/// Receives the effects of executed commands, in order, on every replica. Called inside apply().
+/// Receives the effects of applied commands, in order, on every replica. Called inside apply().
 class StoreObserver {
  public:
   virtual ~StoreObserver() = default;
-  /// True if a client of this node waits for the reply. Otherwise no reply is built.
+  /// True if a client of this node is waiting for the reply. Otherwise no reply is built.
   [[nodiscard]] virtual bool wants_reply(const RequestOrigin& request) const = 0;
   virtual void on_reply(const RequestOrigin& request, Reply reply) = 0;
   /// All changes of one main revision, in sub-revision order. The span is valid only during the call.
   virtual void on_events(std::int64_t revision, std::span<const Event> events) = 0;
-  /// The first changes of a revision with more than StoreOptions::max_events, before it can be read. on_events() brings
-  /// the last ones.
+  /// The first changes of a revision that has more than StoreOptions::max_events. The revision is not readable yet.
+  /// on_events() delivers the last changes.
   virtual void on_first_events(std::int64_t /*revision*/, std::span<const Event> /*events*/) {}
   virtual void on_lease_granted(const LeaseInfo& lease) = 0;
   virtual void on_lease_revoked(std::int64_t lease) = 0;
   virtual void on_compacted(std::int64_t revision) = 0;
   /// A member has published its running version, or the cluster's version was raised.
   virtual void on_versions_changed() {}
-  /// Users, roles, permissions have changed, or authentication is on or off now. `logged_out`: a user whose tokens end;
-  /// may be empty.
+  /// Users, roles or permissions changed, or authentication was enabled or disabled. `logged_out` is the user whose
+  /// tokens must be invalidated, or empty.
   virtual void on_auth_changed(ByteView /*logged_out*/) {}
-  /// A client has authenticated as `user` with its password. `since` is that time on the leader's clock.
+  /// A client has authenticated as `user` with its password. `since` is the time of authentication, by the leader's
+  /// clock.
   virtual void on_token(ByteView /*user*/, ByteView /*token*/, WallTime /*since*/) {}
-  /// A snapshot replaced the state, which is now at `revision`. The revisions between are in the history, or compacted.
+  /// A snapshot replaced the state, which is now at `revision`. The skipped revisions are either in the history or
+  /// compacted.
   virtual void on_replaced(std::int64_t revision) = 0;
 };
 
@@ -120,38 +122,40 @@ struct Alarm {
   friend auto operator<=>(const Alarm&, const Alarm&) = default;
 };
 
-/// Seconds, as in etcd. A greater TTL is refused.
+/// In seconds, as in etcd. A larger TTL is rejected.
 inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 
 /// Where and when a store saves its key index (docs/internals/decisions/saved-index.md).
 struct SavedIndexOptions {
-  /// Null: no index is read or saved. It outlives the store, but must call nothing back after the store's end.
+  /// If null, no index is read or saved. It must outlive the store, and must not run callbacks after the store is
+  /// destroyed.
   env::FileSystem* files = nullptr;
-  std::uint64_t min_bytes = 64U << 20;  ///< a smaller store has none; see also IndexSaver::is_due()
-  std::uint64_t bytes_per_row = 256;  ///< the next save is due after so many bytes of records for each saved version
-  std::size_t page_rows = 4096;       ///< most versions that one step looks at
+  std::uint64_t min_bytes = 64U << 20;      ///< a smaller store saves no index; see also IndexSaver::is_due()
+  std::uint64_t bytes_per_row = 256;        ///< the next save is due after this many record bytes per saved version
+  std::size_t page_rows = 4096;             ///< maximum versions visited in one step
   Callback<const Error&> on_failed_save{};  ///< optional; it must not call the store
 };
 
-/// Settings of one replica. Only min_lease_ttl can change the state, and only for entries from before version 1.
+/// Settings of one replica. Only min_lease_ttl affects the replicated state, and only for entries written before
+/// version 1.
 struct StoreOptions {
   quorate::Version version = kNewestVersion;  ///< the version that this node runs as
-  std::int64_t min_lease_ttl = 2;             ///< seconds; only for entries that a program before version 1 wrote
-  std::size_t recent_bytes = 64U << 20;       ///< written records kept in memory after the engine has them
-  std::size_t cache_bytes = 32U << 20;        ///< records read from the engine kept in memory
-  std::size_t max_read_keys = 4096;           ///< most keys that a Range looks at in one step
-  std::size_t max_read_bytes = 1U << 20;      ///< most bytes of records that it reads in one step
-  std::size_t max_events = 4096;              ///< most events in one call of the observer
+  std::int64_t min_lease_ttl = 2;             ///< seconds; applies only to entries written before version 1
+  std::size_t recent_bytes = 64U << 20;       ///< written records that stay in memory after they reach the engine
+  std::size_t cache_bytes = 32U << 20;        ///< cache for records read from the engine
+  std::size_t max_read_keys = 4096;           ///< maximum keys that a Range visits in one step
+  std::size_t max_read_bytes = 1U << 20;      ///< maximum record bytes that a Range reads in one step
+  std::size_t max_events = 4096;              ///< maximum events in one observer call
   Duration slow_command = std::chrono::milliseconds(100);  ///< StoreStats counts slower commands
   SavedIndexOptions saved_index{};
 };
 
-/// A page of history for a watcher that lags.
+/// A page of history for an unsynced watcher.
 struct HistoryPage {
-  std::vector<Event> events;       ///< ascending; whole revisions, except for next_sub
-  std::int64_t next_revision = 0;  ///< continue from here; > current revision when all was read
-  std::int64_t next_sub = 0;       ///< > 0: the events end inside that revision, which is larger than a page
-  bool pending = false;            ///< records are being fetched; ask again after the callback
+  std::vector<Event> events;       ///< ascending; whole revisions unless next_sub > 0
+  std::int64_t next_revision = 0;  ///< where to resume; above the current revision once all events were read
+  std::int64_t next_sub = 0;       ///< > 0 if the page ends inside next_revision, which is larger than a page
+  bool pending = false;            ///< records are being fetched; retry after the callback
 };
 
 class IncrementalScan;
@@ -161,22 +165,22 @@ class Store : public group::StateMachine {
   [[nodiscard]] static std::unique_ptr<Store> make(GroupId group, env::RecordStore& records, StoreOptions limits,
                                                    StoreObserver& observer);
 
-  // ---- reads of the executed state; `request` is the client's encoded message ----
-  // etcdserverpb.RangeRequest. `pending`: call again after `ready`. `paused`: the response takes more than one step;
-  // use scan().
+  // ---- reads of the applied state; `request` is the client's encoded message ----
+  // Serves an etcdserverpb.RangeRequest. On `pending`, call again after `ready`. On `paused`, the response takes more
+  // than one step; use scan().
   [[nodiscard]] virtual group::WorkStatus range(ByteView request, Reply& reply, Callback<> ready) = 0;
   [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan(Buffer request) = 0;
-  /// A TxnRequest that changes nothing. `paused`: the response takes more than one step; call scan_txn() at once,
-  /// before anything is executed.
+  /// Serves a read-only TxnRequest. On `paused`, the response takes more than one step; call scan_txn() before any
+  /// further command is applied.
   [[nodiscard]] virtual group::WorkStatus read_txn(ByteView request, Reply& reply, Callback<> ready) = 0;
   [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan_txn(Buffer request) = 0;
-  /// HashKVRequest at `revision` (0: current); the reply has the encoded body. It reads all records. For a large store
-  /// it returns `pending`, continues with each compact_step(), and calls `ready` at the end.
+  /// Serves a HashKVRequest at `revision` (0: current); the reply has the encoded body. It reads all records. For a
+  /// large store it returns `pending`, continues with each compact_step(), and calls `ready` at the end.
   [[nodiscard]] virtual group::WorkStatus hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) = 0;
 
   // ---- for watchers ----
-  // Events from `from` on whose keys are in [key, end), with etcd's meaning of range_end; about `max_events` of them.
-  // `from` must not be compacted.
+  // Returns up to about `max_events` events, starting at revision `from`, for the keys in [key, end). `end` has etcd's
+  // meaning of range_end. `from` must not be compacted.
   [[nodiscard]] virtual HistoryPage history(Revision from, ByteView key, ByteView end, std::size_t max_events,
                                             Callback<> ready) = 0;
   /// The record at exactly this revision (for prev_kv); absent if compacted.
@@ -188,32 +192,35 @@ class Store : public group::StateMachine {
   // ---- leases and alarms ----------------------------------------------------------------------------------------
   [[nodiscard]] virtual std::vector<LeaseInfo> leases() const = 0;  ///< sorted by id
   [[nodiscard]] virtual std::vector<Buffer> lease_keys(std::int64_t id) const = 0;
-  /// True if listing the keys of this lease takes more than one step. Then use scan_lease().
+  /// True if listing the keys of this lease takes more than one step. Use scan_lease() in that case.
   [[nodiscard]] virtual bool is_large_lease(std::int64_t id) const = 0;
-  /// A LeaseTimeToLiveResponse: the encoded fields `head`, then the lease's keys. Null: call again after `ready`.
+  /// Builds a LeaseTimeToLiveResponse: the encoded fields `head`, then the lease's keys. If it returns null, call again
+  /// after `ready`.
   [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan_lease(std::int64_t id, Buffer head, Callback<> ready) = 0;
   [[nodiscard]] virtual std::vector<Alarm> alarms() const = 0;
   /// The encoded etcdserverpb.Member that each member published, by member id.
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& members() const = 0;
-  /// The least version that a program must have for this state. In the first group this is the cluster's version.
+  /// The minimum program version that this state requires. In the first group, this is the cluster version.
   [[nodiscard]] virtual quorate::Version cluster_version() const = 0;
-  /// The members' URLs from membership changes: consensus::member_urls_text(). A removed member keeps its URLs, after
-  /// a space. An empty text also means that it was removed. Members of the initial cluster may be missing.
+  /// The members' URLs from membership changes, formatted by consensus::member_urls_text(). A removed member's URLs are
+  /// prefixed with a space. An empty text also means that it was removed. Members of the initial cluster may be
+  /// missing.
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& member_urls() const = 0;
 
   // ---- users and roles
   [[nodiscard]] virtual const auth::AuthState& auth() const = 0;
-  /// `none` if the caller may execute this command or transaction on the present state.
-  [[nodiscard]] virtual Failure check_permission(const auth::Caller& caller, CommandKind kind, ByteView request) const = 0;
+  /// Returns `none` if the caller has permission to run this command or transaction in the current state.
+  [[nodiscard]] virtual Failure check_permission(const auth::Caller& caller, CommandKind kind,
+                                                 ByteView request) const = 0;
   /// Like check_permission(), for reading or changing all keys of a lease. An unknown lease has no keys.
   [[nodiscard]] virtual Failure may_use_lease(const auth::Caller& caller, std::int64_t lease,
                                               auth::Access access) const = 0;
 
-  /// Does a bounded slice of background work: physical compaction, saving the index, or a HashKV that a client waits
-  /// for. True while more is left. Call it between loop iterations after a Compact, a pending hash_kv, recover() and
-  /// on_replaced(), and if is_index_due().
+  /// Does a bounded slice of background work: physical compaction, saving the index, or a HashKV that a client is
+  /// waiting for. Returns true while work remains. Call it between loop iterations after a Compact, a pending hash_kv,
+  /// recover() and on_replaced(), and if is_index_due().
   virtual bool compact_step(std::size_t max_records) = 0;
-  /// True if so much was written that the index should be saved.
+  /// True if enough has been written that the index should be saved.
   [[nodiscard]] virtual bool is_index_due() const { return false; }
   /// Approximate bytes of all live records, for quota and status.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;

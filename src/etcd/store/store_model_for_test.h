@@ -178,7 +178,7 @@ class Model {
     const Failure failure = do_range(request, body);
     return {failure, revision, failure == Failure::none ? body : ""};
   }
-  /// `remembers`: the store has executed the last compaction since its start.
+  /// `remembers`: the store has applied the last compaction since it started.
   ModelReply hash_kv(std::int64_t requested, bool remembers) const {
     if (requested > 0 && requested < compacted) {
       return {Failure::compacted, revision, ""};

@@ -11,14 +11,14 @@
 namespace quorate::etcd::store {
 namespace {
 
-using wire::CompareRequest;
-using wire::RangeRequest;
-using wire::RequestOp;
 using test::Model;
 using test::ModelOp;
 using test::ModelReply;
 using test::ModelTxn;
 using test::World;
+using wire::CompareRequest;
+using wire::RangeRequest;
+using wire::RequestOp;
 
 class Generator {
  public:

@@ -1,5 +1,4 @@
-// Failures of real systems (by their ids in docs/internals/scenarios.md) and guarantees of the store, one test for
-// each.
+// Failures of real systems (by their ids in docs/internals/scenarios.md) and guarantees of the store, one test each.
 #include <utility>
 
 #include <gtest/gtest.h>
@@ -52,8 +51,8 @@ TEST(StoreScenario, a_large_revision_reaches_the_engine_in_parts) {
   EXPECT_EQ(world.state_hash(), after);
 }
 
-// A large command must not hold up the loop: it pauses when the work that one call may do is used up. Its events take
-// bounded memory.
+// A large command must not block the loop: it pauses when a call's work budget is exhausted. Its events take bounded
+// memory.
 TEST(StoreScenario, large_commands_pause) {
   constexpr int kKeys = 100;
   World world({.max_events = 16});
@@ -78,7 +77,7 @@ TEST(StoreScenario, large_commands_pause) {
   EXPECT_EQ(world.observer.largest_batch, 16U);
 }
 
-// A transaction of reads sees the newest versions, so it must not see half of a command.
+// A read-only transaction sees the latest versions, so it must wait rather than see half of a command.
 TEST(StoreScenario, a_transaction_of_reads_waits_for_the_command_in_progress) {
   World world;
   world.put("a", "1");
@@ -96,7 +95,7 @@ TEST(StoreScenario, a_transaction_of_reads_waits_for_the_command_in_progress) {
   EXPECT_GT(world.readies, 0U) << "the read is called at the end of the command";
 }
 
-// Pages of 5 keys take one step. Pages of 20 are walks.
+// Pages of 5 keys take one step. Pages of 20 are scans.
 TEST(StoreScenario, only_the_first_page_of_a_list_counts_the_keys) {
   for (const std::int64_t limit : {5, 20}) {
     World world({.max_read_keys = 10});
@@ -159,7 +158,7 @@ TEST(StoreScenario, a_large_transaction_of_reads_takes_many_steps) {
   EXPECT_GE(steps, 40) << "it finds and measures 100 keys twice";
 }
 
-// A walk keeps its revision readable. A snapshot that replaces the state ends the walk.
+// A scan keeps its revision readable. A snapshot that replaces the state invalidates the scan.
 TEST(StoreScenario, a_walk_keeps_its_revision_until_its_end) {
   World world({.max_read_keys = 2});
   for (const char* key : {"a", "b", "c", "d"}) {
@@ -205,7 +204,7 @@ TEST(StoreScenario, a_transaction_with_one_bad_operation_changes_nothing) {
   EXPECT_NE(world.state_hash(), hash);  // only the applied index changed
 }
 
-// K-06: extreme numbers get the same answer on every replica.
+// K-06: extreme numbers get the same response on every replica.
 TEST(StoreScenario, extreme_numbers) {
   World world;
   world.put("a", "1");
@@ -293,7 +292,7 @@ TEST(StoreScenario, a_read_at_a_revision_inside_a_transaction_is_the_same_on_all
   }
 }
 
-// N-07: after a crash the engine contains some prefix of the applied entries. Executing the later ones again gives the
+// N-07: after a crash the engine contains some prefix of the applied entries. Applying the later ones again gives the
 // same state, with versions and leases. A part of a transaction is never visible.
 TEST(StoreScenario, replaying_entries_that_the_engine_has_changes_nothing) {
   std::vector<Buffer> commands;

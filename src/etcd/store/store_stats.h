@@ -21,15 +21,15 @@ struct StoreStats {
   std::uint64_t txns = 0;  ///< transactions with at least two operations
   std::uint64_t put_bytes = 0;
   std::uint64_t compacted_records = 0;
-  std::int64_t saved_index_revision = 0;  ///< 0: the store has no saved index
-  std::uint64_t start_read_bytes = 0;     ///< of the revisions that the start has read
+  std::int64_t saved_index_revision = 0;  ///< 0 if the store has no saved index
+  std::uint64_t start_read_bytes = 0;     ///< size of the revision records read at startup
   std::uint64_t slow_commands = 0;        ///< took longer than StoreOptions::slow_command
-  /// Times by kind of command and success. A loop iteration times all its commands together, and each command is
-  /// counted with the average.
+  /// Apply latencies by command kind and success. The commands of a loop iteration are timed together, and each is
+  /// recorded with the average.
   std::map<std::pair<CommandKind, bool>, Histogram> apply_times;
 };
 
-/// Counts executed commands until their time is known.
+/// Counts applied commands until their duration is known.
 class ApplyCounts {
  public:
   void add(CommandKind kind, bool succeeded) {

@@ -144,7 +144,7 @@ TEST(Store, hashes_many_compacted_records_with_few_reads_of_the_engine) {
   for (; world.step(SIZE_MAX); ++steps) {
     world.records.arrive();
     if (steps == 0) {
-      world.range({.key = "1", .range_end = "11"});  // uses up records that were read for the hash
+      world.range({.key = "1", .range_end = "11"});  // consumes the records that were read for the hash
     }
   }
   EXPECT_LE(steps, 5) << "the service pauses after each step";

@@ -1,5 +1,5 @@
 #pragma once
-// The environment of the store's tests. Its engine is a map that may answer `pending` and lose its last batches. Its
+// The environment of the store's tests. Its engine is a map that may return `pending` and lose its last batches. Its
 // observer records all events. Requests are built with codec's encoders; transactions with TxnBuilder.
 
 #include <algorithm>
@@ -166,7 +166,7 @@ inline SeenEvent seen(const Event& event) {
           event.previous_sub};
 }
 
-/// Moves a response that is in pieces to the reply's body.
+/// Joins a chunked response into the reply's body.
 inline void join_chunks(Reply& reply) {
   if (const std::shared_ptr<group::StreamedReply> chunks = std::move(reply.streamed_reply)) {
     std::string body;
@@ -262,7 +262,7 @@ struct TxnBuilder {
   TxnBuilder& txn(bool success, const TxnBuilder& nested) { return op(success, 4, nested.bytes); }
 };
 
-/// A store, its engine and its observer; executes commands to their end.
+/// A store, its engine and its observer; applies commands to completion.
 class World {
  public:
   explicit World(StoreOptions limits = {}) : limits_(limits) { start(); }
@@ -333,7 +333,7 @@ class World {
   Reply compact(std::int64_t revision) {
     return run(CommandKind::compact, wire::encode_request(wire::CompactionRequest{.revision = revision}).view());
   }
-  /// `decided`: the TTL that the leader chose; 0: a leader of a program before version 1.
+  /// `decided` is the TTL that the leader chose, or 0 for a leader from before version 1.
   Reply grant(std::int64_t id, std::int64_t ttl, std::uint64_t decided = 0) {
     return run(CommandKind::lease_grant, wire::encode_request(wire::LeaseGrantRequest{.ttl = ttl, .id = id}).view(),
                decided);

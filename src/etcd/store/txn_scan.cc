@@ -45,7 +45,7 @@ std::string head_of(char response, std::int64_t revision, std::uint64_t size) {
 wire::TxnRequest valid_txn(const Buffer& bytes) {
   wire::TxnRequest request;
   const bool is_read = wire::read_request(bytes.view(), request);
-  QUORATE_ASSERT(is_read, "only a valid request begins a walk", bytes.size());
+  QUORATE_ASSERT(is_read, "only a valid request begins a scan", bytes.size());
   return request;
 }
 
@@ -62,7 +62,7 @@ TxnScan::TxnScan(Buffer request, const KeyIndex& index, View& view, std::shared_
       begin_scan_(std::move(begin_scan)),
       comparisons_(request_, revision_) {}
 
-/// The work of a walk is counted in keys, that of comparisons in larger units.
+/// A scan counts work in keys, but comparisons count it in units of kKeysPerUnit keys.
 group::WorkStatus TxnScan::compare(group::Work& work, Callback<> ready) {
   const std::uint64_t allowed = std::max<std::uint64_t>(work.left / kKeysPerUnit, 1);
   group::Work units{allowed};
@@ -93,7 +93,7 @@ void TxnScan::find_ranges(const wire::TxnRequest& txn, std::size_t& transaction)
 }
 
 group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
-  constexpr std::uint64_t kKeysOfCount = 4096;  // the start of a walk with a limit may count this many keys
+  constexpr std::uint64_t kKeysOfCount = 4096;  // starting a scan with a limit may count this many keys
   if (!is_compared_ && !is_lost()) {
     if (const group::WorkStatus progress = compare(work, ready); progress != group::WorkStatus::done) {
       return progress;
@@ -112,7 +112,7 @@ group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
       return progress;
     }
     prepared_ += ranges_[prepared_]->is_lost() ? 0 : 1;
-    work.spend(1);  // there may be very many ranges that find nothing
+    work.spend(1);  // a transaction may have many empty ranges
     if (work.is_used_up()) {
       return group::WorkStatus::paused;
     }
@@ -126,7 +126,7 @@ group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
   return group::WorkStatus::done;
 }
 
-/// The store invalidates all range walks together. A single walk can become lost only while it is prepared or read.
+/// The store invalidates all range scans together. An individual scan can only fail while it is being prepared or read.
 bool TxnScan::is_lost() const {
   const auto loses = [this](std::size_t range) { return range < ranges_.size() && ranges_[range]->is_lost(); };
   return (pin_ != nullptr && pin_->is_lost()) || loses(0) || loses(prepared_) || loses(range_);

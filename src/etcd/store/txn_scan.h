@@ -1,8 +1,8 @@
 #pragma once
-// The response to a transaction that only reads, if its comparisons or ranges are too large for one step. Each range is
-// a walk of its own. The pieces together are the same bytes as a small response would have.
+// The response to a read-only transaction whose comparisons or ranges are too large for one step. Each range is a
+// separate scan. The concatenated chunks equal the response that a single step would build.
 //
-// Invariants: those of range_scan.h.
+// The invariants of range_scan.h apply.
 // Created by the store, owned by the sender of the response, on the loop.
 
 #include <cstdint>
@@ -21,9 +21,10 @@ class TxnScan final : public IncrementalScan {
  public:
   using BeginScan = std::function<std::shared_ptr<IncrementalScan>(Buffer request)>;
 
-  /// Reads the view's present revision. `pin` is a walk at the compacted revision: it keeps all that the request may
-  /// read. It is lost when `index`, `view` and `begin_scan` must not be used any more.
-  TxnScan(Buffer request, const KeyIndex& index, View& view, std::shared_ptr<IncrementalScan> pin, BeginScan begin_scan);
+  /// Reads at the view's current revision. `pin` is a scan at the compacted revision, which retains every version that
+  /// the request may read. Once `pin` is lost, `index`, `view` and `begin_scan` must no longer be used.
+  TxnScan(Buffer request, const KeyIndex& index, View& view, std::shared_ptr<IncrementalScan> pin,
+          BeginScan begin_scan);
 
   [[nodiscard]] group::WorkStatus prepare(group::Work& work, Callback<> ready) override;
   [[nodiscard]] std::uint64_t size_bytes() const override { return response_.size; }
@@ -49,17 +50,17 @@ class TxnScan final : public IncrementalScan {
   const KeyIndex& index_;
   View& view_;
   const std::int64_t revision_;
-  std::shared_ptr<IncrementalScan> pin_;  ///< null when all ranges have begun
+  std::shared_ptr<IncrementalScan> pin_;  ///< null once all range scans have started
   const BeginScan begin_scan_;
   Comparisons comparisons_;
   bool is_compared_ = false;
   Failure failure_ = Failure::none;
-  std::vector<wire::RangeRequest> requests_;       ///< the ranges of the chosen branches
-  std::vector<std::shared_ptr<IncrementalScan>> ranges_;  ///< those that have begun
-  std::size_t prepared_ = 0;                        ///< ranges that are prepared
+  std::vector<wire::RangeRequest> requests_;              ///< the ranges of the chosen branches
+  std::vector<std::shared_ptr<IncrementalScan>> ranges_;  ///< the range scans that have started
+  std::size_t prepared_ = 0;                              ///< number of prepared ranges
   Message response_;
 
-  std::size_t sent_ = 0;          ///< how many of response_.bytes were sent
+  std::size_t sent_ = 0;          ///< bytes of response_.bytes that were sent
   std::size_t range_ = 0;         ///< the next range to send, or the one being sent
   std::uint64_t range_sent_ = 0;  ///< bytes of range_ that were sent
 };

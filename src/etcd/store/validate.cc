@@ -53,8 +53,8 @@ Failure check(const RequestOp& op, std::size_t max_ops) {
   return Failure::key_not_found;
 }
 
-/// Checks the counts first, then the keys of compares, then the operations. A nested transaction may use the remaining
-/// number of operations.
+/// Checks the counts first, then the keys of compares, then the operations. A nested transaction is limited to the
+/// operations that remain of max_ops.
 Failure check(const wire::TxnRequest& txn, std::size_t max_ops) {
   const std::size_t ops = std::max({txn.compare_count(), txn.success_count(), txn.failure_count()});
   if (ops > max_ops) {
@@ -77,10 +77,10 @@ Failure check(const wire::TxnRequest& txn, std::size_t max_ops) {
   return Failure::none;
 }
 
-/// Deleted keys as intervals that do not overlap, so that a hostile transaction costs at most n log n.
+/// Deleted keys as non-overlapping intervals, so that a hostile transaction costs O(n log n).
 class Intervals {
  public:
-  /// [from, end); if `end` is empty, the one key. An interval that ends before it begins is empty.
+  /// Adds [from, end), or the single key `from` if `end` is empty. An interval that ends before it begins is ignored.
   void add(ByteView from, ByteView end) {
     if (end.empty()) {
       insert({from, true}, from);
@@ -153,8 +153,8 @@ bool touch_nested(const wire::TxnRequest& txn, Touched& out) {
 }
 
 /// False if a key is put twice, or put and deleted. The order of the checks is etcd's: deletes of this level, nested
-/// transactions one after the other, puts of this level. So a nested delete after a nested put passes. A delete with
-/// range_end "\0" never conflicts, because it is treated as the interval up to the key "\0".
+/// transactions in order, puts of this level. So a nested delete after a nested put passes. A delete with range_end
+/// "\0" never conflicts, because it is treated as the interval up to the key "\0".
 bool touch(wire::TxnFields list, Touched& out) {
   RequestOp op;
   for (wire::TxnFields ops = list; ops.next(op);) {

@@ -1,6 +1,6 @@
 #pragma once
-// Checks of a client's request that need no state. The node that was asked makes them once, before it proposes or reads
-// anything. The errors and their order are etcd's.
+// Stateless validation of client requests. The node that receives a request validates it once, before it proposes or
+// reads anything. The errors and their order are etcd's.
 
 #include <cstdint>
 
@@ -18,7 +18,7 @@ namespace quorate::etcd::store {
 [[nodiscard]] bool is_serializable_range(ByteView request);
 
 enum class TxnClass : std::uint8_t { write, linearizable_read, serializable_read };
-/// A txn of Range ops only is a read; an empty one counts as serializable (etcd's quirk).
+/// A txn that contains only Range ops is a read. An empty txn counts as serializable (an etcd quirk).
 [[nodiscard]] TxnClass classify_txn(ByteView request);
 
 }  // namespace quorate::etcd::store

@@ -46,7 +46,7 @@ TEST(Validate, operations_are_counted_level_by_level) {
   TxnBuilder outer;
   outer.txn(true, flat);
   EXPECT_EQ(check(outer, 5), Failure::none);
-  EXPECT_EQ(check(outer, 4), Failure::too_many_ops);  // 4 - 1 are left for the nested transaction
+  EXPECT_EQ(check(outer, 4), Failure::too_many_ops);  // 4 - 1 operations remain for the nested transaction
   EXPECT_EQ(check(TxnBuilder(), 0), Failure::none);
 }
 

@@ -1,4 +1,4 @@
-// The encoders of request.h, by proto3's rules: zero fields are left out, fields are in rising order.
+// The encoders declared in request.h. They follow proto3: zero fields are omitted, and fields are in ascending order.
 #include "codec/field_writer.h"
 #include "etcd/wire/request.h"
 

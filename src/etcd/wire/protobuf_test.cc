@@ -1,4 +1,4 @@
-// Compares our readers and writers of etcd's messages with protobuf's generated code. Both must accept or refuse the
+// Compares our readers and writers of etcd's messages with protobuf's generated code. Both must accept or reject the
 // same random messages, valid and damaged, with the same value in every field.
 #include <random>
 #include <string>

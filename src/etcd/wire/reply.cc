@@ -104,8 +104,8 @@ char* write_key_value(char* to, const KeyValue& kv) {
 
 bool read_key_value(ByteView bytes, KeyValue& out) {
   out = KeyValue{};
-  return codec::read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.create_revision, out.mod_revision, out.version, out.value,
-                                       out.lease);
+  return codec::read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.create_revision, out.mod_revision, out.version,
+                                              out.value, out.lease);
 }
 
 Buffer encode_reply(const RangeFields& fields) {
@@ -215,7 +215,7 @@ std::vector<Buffer> TxnReplyWriter::finish_in_chunks(bool succeeded) const {
 }
 
 Buffer TxnReplyWriter::finish(bool succeeded) const {
-  QUORATE_ASSERT(!is_large(), "a large response is finished in pieces", chunks_.size());
+  QUORATE_ASSERT(!is_large(), "a large response is finished in chunks", chunks_.size());
   return make_block((succeeded ? 2 : 0) + responses_.size(), [this, succeeded](char* to) {
     to = put_number(to, 2, succeeded ? 1 : 0);
     if (!responses_.empty()) {

@@ -1,11 +1,12 @@
 #pragma once
-// Writes the responses of etcd's key-value API without generated code: first the sizes, then the bytes, into one block.
+// Encodes the responses of etcd's key-value API without generated code. It computes the size first, then writes the
+// bytes into one block.
 //
-// Invariants: 1. the bytes equal those of protobuf (proto3: zero fields left out, fields in rising order).
-//             2. a response has no header (field 1): the front end puts it before the bytes. Only the responses inside
-//                a transaction have their headers here:
-//                with the revision alone, and no header for a nested transaction.
-// Key-value pairs are passed as encoded mvccpb.KeyValue messages: the store's bytes are copied, not encoded again.
+// Invariants:
+//   1. The bytes equal protobuf's (proto3: zero fields are omitted, and fields are in ascending order).
+//   2. A response has no header (field 1); the frontend prepends it. Only the responses inside a transaction get their
+//      headers here. Such a header holds only the revision, and is empty for a nested transaction.
+// Key-value pairs are passed as encoded mvccpb.KeyValue messages, so the store's bytes are copied, not re-encoded.
 // Pure; any thread.
 
 #include <cstddef>
@@ -18,10 +19,10 @@
 
 namespace quorate::etcd::wire {
 
-/// A large response is kept in pieces of about this size.
+/// Approximate chunk size of a large response.
 inline constexpr std::size_t kReplyChunkBytes = 1U << 20;
 
-/// mvccpb.KeyValue, borrowed.
+/// An mvccpb.KeyValue that does not own its key and value.
 struct KeyValue {
   ByteView key;
   std::int64_t create_revision = 0;
@@ -50,7 +51,7 @@ struct DeleteRangeFields {
 
 [[nodiscard]] Buffer encode_reply(const RangeFields& fields);
 [[nodiscard]] Buffer encode_reply(const DeleteRangeFields& fields);
-/// PutResponse; `prev_kv` empty: none.
+/// Encodes a PutResponse. An empty `prev_kv` is omitted.
 [[nodiscard]] Buffer encode_put_reply(ByteView prev_kv);
 [[nodiscard]] Buffer encode_lease_grant_reply(std::int64_t id, std::int64_t ttl);
 [[nodiscard]] Buffer encode_hash_kv_reply(std::uint32_t hash, std::int64_t compact_revision,
@@ -61,20 +62,20 @@ struct AlarmMember {
 };
 [[nodiscard]] Buffer encode_alarm_reply(std::span<const AlarmMember> alarms);
 
-/// Builds a TxnResponse operation by operation. A nested transaction has a writer of its own.
+/// Builds a TxnResponse operation by operation. A nested transaction has a separate writer.
 class TxnReplyWriter {
  public:
   void add(const RangeFields& fields, std::int64_t revision);
   void add(const DeleteRangeFields& fields, std::int64_t revision);
   void add_put(ByteView prev_kv, std::int64_t revision);
   void add_txn(const TxnReplyWriter& nested, bool succeeded);
-  /// An operation without a request: its ResponseOp has no response.
+  /// Adds an empty ResponseOp, for an operation that contains no request.
   void add_none();
-  /// A large response. Its fields are encoded already, and are not copied.
+  /// Adds a large response whose fields are already encoded. The chunks are not copied.
   void add_range(std::span<const Buffer> chunks, std::int64_t revision) { add_chunks(1, revision, chunks); }
   void add_deletion(std::span<const Buffer> chunks, std::int64_t revision) { add_chunks(3, revision, chunks); }
 
-  /// True if the response is too large to be copied in one step. Then use finish_in_chunks().
+  /// True if the response is too large to be copied in one step. Use finish_in_chunks() in that case.
   [[nodiscard]] bool is_large() const { return !chunks_.empty(); }
   [[nodiscard]] Buffer finish(bool succeeded) const;
   [[nodiscard]] std::vector<Buffer> finish_in_chunks(bool succeeded) const;

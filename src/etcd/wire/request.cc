@@ -34,7 +34,7 @@ bool merge(ByteView bytes, RangeRequest& out) {
 
 bool merge(ByteView bytes, PutRequest& out) {
   return codec::read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.value, out.lease, out.prev_kv, out.ignore_value,
-                                       out.ignore_lease);
+                                              out.ignore_lease);
 }
 
 bool merge(ByteView bytes, DeleteRangeRequest& out) {
@@ -70,7 +70,7 @@ bool merge(ByteView bytes, CompareRequest& out) {
   return field.ok();
 }
 
-/// True if protobuf would accept the transaction, with all nested ones.
+/// True if protobuf would accept the transaction, including all nested ones.
 bool check_txn(ByteView bytes, int depth);
 
 bool check_op(ByteView bytes, int depth) {

@@ -1,12 +1,13 @@
 #pragma once
-// Reads the requests of etcd's v3 API that are written to the log. It reads the client's own bytes, without allocation.
+// Decodes the requests of etcd's v3 API that are written to the log. It reads the client's bytes in place, without
+// allocating.
 //
-// Invariants: 1. a message is accepted exactly if protobuf's parser accepts it, except for nesting beyond
-//                kMaxMessageDepth. Every field has the value that protobuf gives it: the last value of a scalar counts,
-//                unknown fields are skipped, a `oneof` keeps its last member, and repeated members of the same kind are
-//                merged.
-//             2. views point into the source.
-//             3. the time is linear in the source's size, times the depth of nested transactions.
+// Invariants:
+//   1. A message is accepted if and only if protobuf's parser accepts it, except for nesting beyond kMaxMessageDepth.
+//      Every field gets the value that protobuf gives it: the last value of a scalar wins, unknown fields are skipped,
+//      a `oneof` keeps its last member, and repeated members of the same kind are merged.
+//   2. Views point into the source.
+//   3. Decoding time is linear in the source's size times the depth of nested transactions.
 // Pure; any thread.
 
 #include <cstddef>
@@ -89,7 +90,7 @@ struct AlarmRequest {
 
 struct RequestOp;
 
-/// One repeated field of a transaction, as an iterator.
+/// Iterates over one repeated field of a transaction.
 class TxnFields {
  public:
   TxnFields() = default;
@@ -108,7 +109,7 @@ class TxnFields {
   std::uint32_t wanted_ = 0;
 };
 
-/// A view of an etcdserverpb.TxnRequest that is known to be well-formed, with all nested transactions.
+/// A view of an etcdserverpb.TxnRequest that is known to be well-formed, including all nested transactions.
 class TxnRequest {
  public:
   TxnRequest() = default;
@@ -116,7 +117,7 @@ class TxnRequest {
   [[nodiscard]] TxnFields compares() const { return {source_, member_, offset_, 1}; }
   [[nodiscard]] TxnFields success() const { return {source_, member_, offset_, 2}; }
   [[nodiscard]] TxnFields failure() const { return {source_, member_, offset_, 3}; }
-  /// The operations to execute, depending on the comparisons.
+  /// The operations to run, given the result of the comparisons.
   [[nodiscard]] TxnFields branch(bool succeeded) const { return succeeded ? success() : failure(); }
 
   [[nodiscard]] std::size_t compare_count() const { return count(1); }
@@ -155,7 +156,7 @@ struct RequestOp {
 [[nodiscard]] bool read_request(ByteView bytes, LeaseRevokeRequest& out);
 [[nodiscard]] bool read_request(ByteView bytes, AlarmRequest& out);
 
-// Requests that nodes encode themselves, because the leader fills in fields; also for tests.
+// Encoders for requests that a node builds itself, such as when the leader fills in fields. Tests use them too.
 [[nodiscard]] Buffer encode_request(const RangeRequest& request);
 [[nodiscard]] Buffer encode_request(const PutRequest& request);
 [[nodiscard]] Buffer encode_request(const DeleteRangeRequest& request);

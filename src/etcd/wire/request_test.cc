@@ -69,7 +69,7 @@ TEST(EtcdRequest, refuses_what_protobuf_refuses) {
                    "a"_s,
                    put));                                             // fewer bytes than the length says
   EXPECT_FALSE(read_request("\x0A\x80\x80\x80\x80\x80\x00"_s, put));  // a length of six bytes
-  EXPECT_FALSE(read_request("\x18\x80"_s, put));                      // an open varint
+  EXPECT_FALSE(read_request("\x18\x80"_s, put));                      // a truncated varint
   EXPECT_FALSE(read_request("\x18\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x01"_s, put));  // eleven bytes
   EXPECT_FALSE(read_request("\x00\x00"_s, put));                                          // field number 0
   EXPECT_FALSE(read_request("\x0C"_s, put));      // end of a group that never began
@@ -114,7 +114,7 @@ TEST(EtcdRequest, reads_a_transaction_in_all_its_depth) {
 }
 
 TEST(EtcdRequest, a_oneof_keeps_its_last_member_and_merges_equal_ones) {
-  // success { range "r"; put "p"; put lease 5 }: the puts are one, the range is forgotten
+  // success { range "r"; put "p"; put lease 5 }: the puts are merged, and the range is dropped
   TxnRequest txn;
   ASSERT_TRUE(read_request("\x12\x0E\x0A\x03\x0A\x01r\x12\x03\x0A\x01p\x12\x02\x18\x05"_s, txn));
   TxnFields ops = txn.success();

@@ -1,8 +1,9 @@
 #pragma once
-// Keeps messages for a replica that this node is about to start. The replicas of a new group start at slightly
-// different times, and the first request for a vote would otherwise be lost.
+// Buffers messages for a replica that this node is about to start. The replicas of a new group start at slightly
+// different times, and the first vote request would otherwise be lost.
 //
-// Invariants: 1. a message is kept for at most kKeepFor. 2. above the limits the oldest messages are dropped.
+// Invariants: 1. a message is kept for at most kKeepFor.
+//             2. above the limits the oldest messages are dropped.
 // Owned by the router, on the node's loop.
 
 #include <chrono>
@@ -33,13 +34,13 @@ class EarlyMessages {
   void keep(Instant now, NodeId from, GroupId group, ByteView bytes);
   /// Removes and returns the group's messages, in their order.
   [[nodiscard]] std::vector<Message> take(Instant now, GroupId group);
-  /// Drops the messages of a node whose link is new. They may be from an earlier incarnation.
+  /// Drops the messages of a node that has reconnected. They may be from an earlier incarnation.
   void drop_from(NodeId node);
 
  private:
   void drop_old(Instant now);
 
-  Fifo<Message> messages_;  ///< one that was taken or dropped stays in its place, without a group
+  Fifo<Message> messages_;  ///< a taken or dropped message stays in the queue, with its group cleared
   std::size_t bytes_ = 0;
 };
 

@@ -9,7 +9,7 @@
 namespace quorate::group {
 namespace {
 
-/// While the engine is written, the limits of the logs may shrink. So each flush also visits some parked clients.
+/// While the node is writing, each log's share of the limits may shrink. So each flush also visits some parked clients.
 constexpr std::size_t kUnparkedPerFlush = 256;
 
 /// The time until the next batch. In the last batch, `entries` log entries changed `records` records. If many entries
@@ -229,9 +229,11 @@ void EngineWriter::discard_logs() {
   round_.swap(to_flush_);
   for (EngineClient* client : round_) {
     EngineClient::WriteProgress& write_progress = client->write_progress;
-    write_progress.durable = write_progress.flushing > write_progress.durable ? write_progress.flushing : write_progress.durable;
+    write_progress.durable =
+        write_progress.flushing > write_progress.durable ? write_progress.flushing : write_progress.durable;
     const bool discarded = client->discard(write_progress.durable);
-    write_progress.waits_flush = (!discarded && !write_progress.may_park) || write_progress.written > write_progress.durable;
+    write_progress.waits_flush =
+        (!discarded && !write_progress.may_park) || write_progress.written > write_progress.durable;
     if (write_progress.waits_flush) {
       to_flush_.push_back(client);
     } else if (!discarded) {

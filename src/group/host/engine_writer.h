@@ -1,13 +1,13 @@
 #pragma once
-// Writes what the node's replicas have executed into the record store, and makes it durable. Clients do not wait for
-// this.
+// Writes the applied state of the node's replicas to the record store (the storage engine), and flushes it. Clients do
+// not wait for this.
 //
 // Order of durability: log durable >= engine written >= engine durable >= log discarded.
 // Invariants:
-// 1. A replica's records are written only up to what its log has durable.
+// 1. A replica's records are written only up to the durable index of its log.
 // 2. Its log is discarded only up to what a completed flush contains.
-// 3. A replica without anything to write, flush or discard costs nothing. Neither does an idle range that keeps
-//    entries for a member that is away: it is parked.
+// 3. A replica without anything to write, flush or discard costs nothing. Neither does an idle range that keeps entries
+//    for a disconnected member: it is parked.
 // Owned by the host, on the node's loop. The first failure is reported, and ends all work.
 
 #include <cstdint>
@@ -35,25 +35,25 @@ class EngineClient {
   [[nodiscard]] virtual LogIndex collectable() const { return applied(); }
   /// See StateMachine::additional_writes().
   [[nodiscard]] virtual std::uint64_t additional_writes() const = 0;
-  /// The last index whose records may be written now: executed, and durable in the log.
+  /// The last index whose records may be written now: applied, and durable in the log.
   [[nodiscard]] virtual LogIndex writable() const = 0;
   /// Moves the records up to `limit` to `batch`, but no more than one loop iteration can write. Returns the last index
   /// whose records were moved.
   [[nodiscard]] virtual LogIndex collect(LogIndex limit, env::RecordBatch& batch) = 0;
-  /// Called when the engine has received all records up to `account.written`.
+  /// Called when the engine has received all records up to `write_progress.written`.
   virtual void on_written() = 0;
   /// The engine has everything up to `durable` durably, so the log may be discarded up to there. Returns true when
   /// nothing is left to discard.
   [[nodiscard]] virtual bool discard(LogIndex durable) = 0;
 
-  /// The writer's record of this client.
+  /// The writer's progress for this client.
   struct WriteProgress {
     LogIndex written;
     LogIndex flushing;  ///< `written` when the running flush began
     LogIndex durable;
     std::uint64_t additional_writes = 0;  ///< the value of additional_writes() that the writer has counted
-    bool waits_write = false;             ///< this client is in the list of those with records to write
-    bool waits_flush = false;  ///< this client is in the list of those with records to flush, or a log to discard
+    bool waits_write = false;             ///< the client is queued to write records
+    bool waits_flush = false;             ///< the client is queued to flush records or to discard its log
     bool may_park = false;
     std::uint64_t parked_as = 0;  ///< its key among the parked clients; 0: it is not parked
   } write_progress;
@@ -67,7 +67,7 @@ struct EngineWriterConfig {
   /// Flush early also after this many entries or writes. Each takes memory in the log and in the engine until the
   /// flush, however small it is.
   std::uint64_t flush_after_entries = 65'536;
-  /// Least time between the beginnings of two flushes that flush_soon() causes. Each flush makes a file in the engine.
+  /// Minimum interval between two flushes started by flush_soon(). Each flush creates a file in the engine.
   Duration shared_flush_interval = std::chrono::milliseconds(200);
 };
 
@@ -81,14 +81,14 @@ class EngineWriter {
   void add(EngineClient& client, LogIndex recovered, bool may_park = false);
   /// Forgets the client. Must not be called from a method of that client.
   void remove(EngineClient& client);
-  /// The client has executed something: the next round writes it.
+  /// The client has applied entries: the next round writes their records.
   void on_applied(EngineClient& client);
   void unpark(EngineClient& client);
   /// Like env::RecordStore::flush(), but one flush serves many callers, in the order of their calls. When `done` is
-  /// called, the clients' accounts are up to date. It is not called after a failure or stop().
+  /// called, each client's WriteProgress is up to date. It is not called after a failure or stop().
   void flush_soon(Callback<Status> done);
   void stop();
-  /// How long it took to make records durable in the engine.
+  /// The latencies of the engine's flushes.
   [[nodiscard]] const Histogram& flush_times() const { return flush_times_; }
 
  private:
@@ -113,7 +113,7 @@ class EngineWriter {
   Callback<const Error&> failed_;
   std::vector<EngineClient*> to_write_;
   std::vector<EngineClient*> to_flush_;
-  std::vector<EngineClient*> round_;               ///< a member only to reuse its memory
+  std::vector<EngineClient*> round_;               ///< scratch space, reused to avoid allocations
   std::map<std::uint64_t, EngineClient*> parked_;  ///< in the order of parking
   std::uint64_t last_parked_ = 0;
   std::vector<Callback<Status>> await_next_flush_;

@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A replica that answers what a test wants.
+/// A fake replica that returns the values set by the test.
 class FakeClient final : public EngineClient {
  public:
   explicit FakeClient(Events& events) : events_(events) {}

@@ -67,7 +67,8 @@ TEST_P(GroupLifecycleTest, AGroupStartsWhileTheNodesServeAnother) {
   cluster.options.groups = 2;
   ASSERT_TRUE(cluster.run_until([&] { return cluster.all_led(); }));
   load(cluster, 2, 50, "new");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() == 50 && cluster.all_equal(); }));
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() == 50 && cluster.all_equal(); }));
   cluster.kill(1);
   ASSERT_TRUE(cluster.start(1).has_value());
   EXPECT_TRUE(cluster.run_until([&] { return cluster.all_equal(); })) << "it is there after a restart, like any other";
@@ -94,7 +95,8 @@ TEST_P(GroupLifecycleTest, AGroupIsRemovedUnderLoadAndLeavesNothing) {
   ASSERT_TRUE(cluster.run_until([&] { return removed_.size() == 3; }));
   EXPECT_GE(cluster.process(leader).services[1]->dropped, 21) << "each request has ended";
   cluster.options.groups = 1;
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 1).journal.size() == 200 && cluster.all_equal(); }));
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.state_machine(1, 1).journal.size() == 200 && cluster.all_equal(); }));
   for (std::uint64_t node = 1; node <= 3; ++node) {
     EXPECT_EQ(records_of(cluster, node, 2), 0U);
     EXPECT_EQ(remove(cluster, node, 2).error().code, ErrorCode::not_found);
@@ -105,8 +107,7 @@ TEST_P(GroupLifecycleTest, AGroupIsRemovedUnderLoadAndLeavesNothing) {
   cluster.kill(1);
   ASSERT_TRUE(cluster.start(1).has_value());
   EXPECT_EQ(cluster.process(1).host->absent_groups(), std::vector{GroupId(3)});
-  EXPECT_EQ(std::ranges::count(cluster.process(1).host->recovery().groups, GroupId(2), &wal::RecoveredGroup::group),
-            0);
+  EXPECT_EQ(std::ranges::count(cluster.process(1).host->recovery().groups, GroupId(2), &wal::RecoveredGroup::group), 0);
 }
 
 TEST_P(GroupLifecycleTest, TheSameIdBeginsANewGroup) {
@@ -125,7 +126,8 @@ TEST_P(GroupLifecycleTest, TheSameIdBeginsANewGroup) {
   }
   ASSERT_TRUE(cluster.run_until([&] { return cluster.all_led(); }));
   ASSERT_TRUE(cluster.propose(2, "new"));
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() == 1 && cluster.all_equal(); }));
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.state_machine(1, 2).journal.size() == 1 && cluster.all_equal(); }));
   cluster.run(1s);
   for (std::uint64_t node = 1; node <= 3; ++node) {
     cluster.kill(node);
@@ -133,11 +135,12 @@ TEST_P(GroupLifecycleTest, TheSameIdBeginsANewGroup) {
   for (std::uint64_t node = 1; node <= 3; ++node) {
     ASSERT_TRUE(cluster.start(node).has_value());
   }
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.state_machine(3, 2).journal.size() == 1 && cluster.all_equal(); }));
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.state_machine(3, 2).journal.size() == 1 && cluster.all_equal(); }));
   EXPECT_EQ(commands_in(cluster.state_machine(3, 2)), std::vector<std::string>{"new"});
 }
 
-/// The power fails at every moment of a removal. The next start finds the group whole, or finishes the removal.
+/// The power fails at every moment of a removal. The next start finds the group intact, or finishes the removal.
 TEST_P(GroupLifecycleTest, ACrashLeavesAGroupWholeOrRemoved) {
   int whole = 0;
   int gone = 0;

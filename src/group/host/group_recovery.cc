@@ -10,10 +10,10 @@
 #include "group/host/recovered_state.h"
 #include "group/host/restored_log.h"
 #include "group/host/sole_member.h"
-#include "group/state_machine/file_state_machine.h"
-#include "group/state_machine/record_space.h"
 #include "group/range_groups.h"
 #include "group/snapshot/receiver.h"
+#include "group/state_machine/file_state_machine.h"
+#include "group/state_machine/record_space.h"
 
 namespace quorate::group {
 namespace {
@@ -28,7 +28,7 @@ Generation generation_of(const wal::RecoveredGroup* recovered) {
   return QUORATE_INJECTED_BUG(keeps_old_generation) ? recovered->generation.previous() : recovered->generation;
 }
 
-/// The membership at the index that the state machine has executed. It is committed.
+/// The membership at the index that the state machine has applied. It is committed.
 consensus::Membership applied_membership(const ReplicaStart& start) {
   const auto later =
       std::ranges::find_if(start.changes, [&start](const auto& change) { return change.first > start.applied; });
@@ -63,8 +63,8 @@ bool never_had_entries(const wal::RecoveredGroup& group) {
   return group.discarded.index.is_none() && group.entries.empty();
 }
 
-/// How far the log is known to be committed. A replica that has lost its term may since have taken other entries from a
-/// deposed leader, so it knows nothing.
+/// Returns the index up to which the log is known to be committed. It is none for a replica that has lost its term,
+/// because that replica may since have accepted other entries from a deposed leader.
 LogIndex known_commit(LogIndex persisted_commit, const consensus::PersistedState& state) {
   if (state.loss.kind == consensus::Loss::Kind::promises || QUORATE_INJECTED_BUG(secured_commit_forgotten)) {
     return {};
@@ -115,7 +115,7 @@ GroupRecovery::GroupRecovery(const HostConfig& config, wal::Recovery found, Host
       is_tail_open_(logged_.found().uncertain_tail),
       is_damage_open_(!logged_.found().damage.empty()) {}
 
-// ---- what a replica starts with ---------------------------------------------------------------------------
+// ---- a replica's initial state  ---------------------------------------------------------------------------
 
 Result<LogIndex> GroupRecovery::recover_state_machine(StateMachine* state_machine, Generation generation) {
   Result<LogIndex> applied = state_machine == nullptr ? Result<LogIndex>() : state_machine->recover(generation);
@@ -130,21 +130,22 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, StateMach
   if (recovered == nullptr && logged_.found().lost_frames && !config.is_new) {
     recovered = &logged_.note_lost(config.group);
   }
-  // A half-removed group has forgotten its promises. With its first members it could vote against them.
+  // A half-removed group has forgotten its promises. If it were bootstrapped again, its votes could contradict them.
   const bool is_half_removed = logged_.half_removed().contains(config.group);
   const bool may_bootstrap = config.bootstrap_membership && !is_half_removed;
   if (is_half_removed && config.may_be_uninitialized) {
-    recovered = &logged_.note_lost(config.group);  // and a blank replica votes too
+    recovered = &logged_.note_lost(config.group);  // an uninitialized replica votes too
   }
   const Origin origin{
-      .has_bootstrap_records = may_bootstrap && recover_state_machine(state_machine, kFirstGeneration) == kRestoredEntry.index,
+      .has_bootstrap_records =
+          may_bootstrap && recover_state_machine(state_machine, kFirstGeneration) == kRestoredEntry.index,
       .is_fresh = recovered == nullptr || recovered->is_removed || is_tombstone(*recovered)};
   const Generation generation = generation_of(recovered);
   const Result<LogIndex> applied = recover_state_machine(state_machine, generation);
   QUORATE_TRY(applied);
   const Records records{*applied, generation, highest_generation(node_.records, config.group, generation)};
-  const bool has_run =
-      (!applied->is_none() && !origin.has_bootstrap_records) || (config.may_be_uninitialized && records.highest > generation);
+  const bool has_run = (!applied->is_none() && !origin.has_bootstrap_records) ||
+                       (config.may_be_uninitialized && records.highest > generation);
   if (recovered == nullptr && has_run) {
     recovered = &logged_.note_lost(config.group);
   }
@@ -170,16 +171,19 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   std::vector<wal::LogEntry> lost = lacking(recovered, records.applied);
   wal::RecoveredGroup whole = lost.empty() ? wal::RecoveredGroup() : recovered;
   const bool is_lost_only_now = recovered.state_lost;
-  LogRepair repair = repair_log(recovered, records.applied,
-                              config_.records_quarantined || config.may_be_uninitialized || has_damaged_files(state_machine));
+  LogRepair repair =
+      repair_log(recovered, records.applied,
+                 config_.records_quarantined || config.may_be_uninitialized || has_damaged_files(state_machine));
   if (config.may_be_uninitialized && !is_lost_only_now && repair.loss.kind == consensus::Loss::Kind::promises) {
     logged_.note_earlier_damage();
   }
-  const bool is_bootstrapped = origin.has_bootstrap_records && (repair.starts_uninitialized || never_had_entries(recovered));
+  const bool is_bootstrapped =
+      origin.has_bootstrap_records && (repair.starts_uninitialized || never_had_entries(recovered));
   const bool begins_anew = is_bootstrapped || returns || repair.starts_uninitialized;
   if (is_bootstrapped) {
     records.generation = kFirstGeneration;
-    reset_to_bootstrapped(recovered, repair, *config.bootstrap_membership, config.factory.state_after_snapshot(kRestoredEntry));
+    reset_to_bootstrapped(recovered, repair, *config.bootstrap_membership,
+                          config.factory.state_after_snapshot(kRestoredEntry));
     node_.traces.trace({origin.is_fresh ? "group.bootstrapped" : "group.bootstrapped_over_log", config.group.value()});
   } else if (begins_anew) {
     records.generation = records.highest = records.highest.next();
@@ -220,8 +224,8 @@ Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGr
   }
   if (lacks_payloads || repair.loss.kind != consensus::Loss::Kind::none) {
     return fail(ErrorCode::corrupt,
-                "--force-new-cluster: this member's own data are damaged, and without the others "
-                "they cannot be repaired; restore a backup (quorate snapshot restore)");
+                "--force-new-cluster: this member's data is damaged and cannot be repaired "
+                "without the other members; restore a backup (quorate snapshot restore)");
   }
   make_sole_member(config.core.self, config.core.initial_membership, recovered, repair);
   return {};
@@ -237,7 +241,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
   }
   state->loss = repair.loss;
   const LogIndex persisted_commit = known_commit(records.persisted_commit, *state);
-  state->applied = std::max(state->applied, persisted_commit);  // the core takes this index as committed
+  state->applied = std::max(state->applied, persisted_commit);  // the core treats this index as committed
   if (repair.loss.kind == consensus::Loss::Kind::none) {
     QUORATE_TRY(drop_other_generations(node_.records, config.group, records.generation));
   }
@@ -303,7 +307,8 @@ void GroupRecovery::on_repaired(GroupId group, std::span<const wal::LogEntry> en
   Repairing& repairing = node.mapped();
   if (snapshot) {
     begin_after_snapshot(repairing.whole, *snapshot);
-    repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation, repairing.records.persisted_commit};
+    repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation,
+                         repairing.records.persisted_commit};
   }
   for (const wal::LogEntry& entry : entries) {
     const auto at = std::ranges::lower_bound(repairing.whole.entries, entry.id.index, {},
@@ -373,7 +378,7 @@ void GroupRecovery::start_added(std::uint64_t number) {
 
 // ---- groups that only the log knows ---------------------------------------------------------------------------
 
-/// A lost frame may have brought the replica back. Then its records may be the last copy, and stay.
+/// A lost frame may have brought the replica back. Then its records may be the last copy, so they are kept.
 Status GroupRecovery::check_tombstones() {
   for (const GroupId group : logged_.retired()) {
     wal::RecoveredGroup& found = *logged_.find(group);
@@ -424,7 +429,7 @@ std::size_t GroupRecovery::groups_in_repair() const {
 
 void GroupRecovery::check_recovered(std::uint64_t) {
   bool any_uncertain = false;
-  bool any_unnoted = false;
+  bool any_unrecorded = false;
   bool any_loss = false;
   std::erase_if(watched_, [&](GroupId group) {
     const HostedGroups::Hosted* hosted = groups_.find(group);
@@ -435,7 +440,7 @@ void GroupRecovery::check_recovered(std::uint64_t) {
     replica.report_loss_repaired();
     const bool is_uncertain = is_tail_open_ && replica.core().status().uncertain_tail;
     any_uncertain |= is_uncertain;
-    any_unnoted |= !replica.has_recorded_loss();
+    any_unrecorded |= !replica.has_recorded_loss();
     any_loss |= replica.has_loss();
     return !is_uncertain && replica.has_recorded_loss() && !replica.has_loss();
   });
@@ -449,7 +454,7 @@ void GroupRecovery::check_recovered(std::uint64_t) {
     node_.traces.trace({"group.tail_settled"});
     node_.log.tail_settled();
   }
-  if (is_damage_open_ && !is_any_absent && !any_unnoted) {
+  if (is_damage_open_ && !is_any_absent && !any_unrecorded) {
     is_damage_open_ = false;
     node_.traces.trace({"group.damage_noted"});
     node_.log.damage_recorded();

@@ -1,13 +1,14 @@
 #pragma once
-// Brings the groups of a node from what its disk has to running replicas.
+// Recovers the groups of a node from disk, and starts their replicas.
 //
 //  recover(): checks log and records -> other nodes send lost payloads, if any -> the replica starts
-//    -> all replicas have settled their uncertain ends and recorded their losses -> the log is told
+//    -> all replicas have resolved their uncertain tails and recorded their losses -> the log is notified
 //
 // Invariants:
 // 1. A replica that waits for payloads does not start.
-// 2. The first frame of a born or blank replica is in an earlier write of the log than its first promise. So an
-//    uncertain tail has no promise of a group that the log does not know, or of which it has a tombstone.
+// 2. The first frame of a bootstrapped or uninitialized replica is in an earlier write of the log than its first
+//    promise. So an uncertain tail cannot hold a promise of a group that is unknown to the log, or that has a
+//    tombstone.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
@@ -31,26 +32,27 @@ namespace quorate::group {
 
 class GroupRecovery final : private PayloadRepairOwner {
  public:
-  /// `found`: what the log has recovered.
+  /// `found`: the result of the log's recovery.
   GroupRecovery(const HostConfig& config, wal::Recovery found, HostContext& node, const HostedGroups& groups,
                 GroupRemovals& removals, MemberLinks& members, Router& router);
 
-  /// Checks the group's log and records, and finds out what its state machine and core start with. `machine`: null for
-  /// a group without a log, which has no records.
+  /// Checks the group's log and records, and determines the initial state of its state machine and core.
+  /// `state_machine`: null for a group without a log, which has no records.
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
   /// Call it when the links exist. `is_alone`: there is no other node that could send payloads.
   void start_all(bool is_alone);
   /// Like start_all(), for one group that was added later.
   void start_added(std::uint64_t number);
   void cancel_repair(GroupId group);
-  /// Deletes records that a crash has left beside a tombstone, and records the losses of damaged tombstones.
+  /// Deletes records that a crash has left behind for a group with a tombstone, and records the losses of damaged
+  /// tombstones.
   [[nodiscard]] Status check_tombstones();
   /// Continues the removals that the last incarnation has not finished.
   void resume_removals();
 
   /// For an absent or retired group: the highest generation of which the engine may have records.
   [[nodiscard]] Generation last_generation_of_absent(GroupId group);
-  /// For an absent or retired group: what it has lost once its entries are deleted.
+  /// For an absent or retired group: its loss once its entries are deleted.
   [[nodiscard]] consensus::Loss loss_of_absent(GroupId group);
 
   [[nodiscard]] LoggedGroups& logged() { return logged_; }
@@ -65,13 +67,13 @@ class GroupRecovery final : private PayloadRepairOwner {
   struct Records {
     LogIndex applied;  ///< the records contain everything up to this index
     Generation generation;
-    Generation highest;  ///< the highest generation of which there may be records
+    Generation highest;           ///< the highest generation of which there may be records
     LogIndex persisted_commit{};  ///< see Replica::persist_commit()
   };
-  /// The reasons why a replica may begin anew.
+  /// The reasons why a replica may start with a new log.
   struct Origin {
-    bool has_bootstrap_records = false;  ///< the records of GroupConfig::bootstrap_membership are there
-    bool is_fresh = false;   ///< the log has nothing of the group, or only its removal or its tombstone
+    bool has_bootstrap_records = false;  ///< the records of GroupConfig::bootstrap_membership exist
+    bool is_fresh = false;               ///< the log has nothing of the group, or only its removal or its tombstone
   };
   /// A group whose replica starts only after other nodes have sent the payloads that its log lacks.
   struct Repairing {
@@ -96,7 +98,7 @@ class GroupRecovery final : private PayloadRepairOwner {
                                                     wal::RecoveredGroup& recovered, Records records, Origin origin);
   [[nodiscard]] Status keep_only_self(const GroupConfig& config, wal::RecoveredGroup& recovered, LogRepair& repair,
                                       bool lacks_payloads) const;
-  /// Runs at intervals until all damage is repaired. Tells the log when every replica knows where its log ends, and
+  /// Runs at intervals until all damage is repaired. Notifies the log when every replica knows where its log ends, and
   /// when every replica has recorded its losses. Reports each loss whose repair is durable.
   void check_recovered(std::uint64_t);
 
@@ -112,7 +114,7 @@ class GroupRecovery final : private PayloadRepairOwner {
   std::set<GroupId> watched_;  ///< includes every replica with a loss or an uncertain end
   env::Timer timer_{node_.loop, Callback<>::to<&GroupRecovery::check_recovered>(this)};
   bool is_tail_open_;    ///< the log's end is uncertain, and Log::tail_settled() was not called yet
-  bool is_damage_open_;  ///< the log keeps damaged segments until it is told that the losses are recorded
+  bool is_damage_open_;  ///< the log keeps damaged segments until it is notified that the losses are recorded
   bool found_damaged_records_ = false;
 };
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "group/host/engine_writer.h"
-#include "group/state_machine/record_space.h"
 #include "group/range_groups.h"
+#include "group/state_machine/record_space.h"
 
 namespace quorate::group {
 
@@ -37,7 +37,8 @@ void GroupRemovals::resume(GroupId group) {
 
 void GroupRemovals::on_durable(GroupId group) {
   const auto found = removals_.find(group);
-  if (found == removals_.end() || found->second.removal_frame == 0 || node_.log.durable_frames() < found->second.removal_frame) {
+  if (found == removals_.end() || found->second.removal_frame == 0 ||
+      node_.log.durable_frames() < found->second.removal_frame) {
     return;  // a frame from before the removal
   }
   found->second.removal_frame = 0;

@@ -1,15 +1,15 @@
 #pragma once
-// Deletes groups from this node's log and record store, in steps between which the node may crash.
+// Deletes groups from this node's log and record store. The node may crash between any two steps.
 //
-//  log: records the removal, and the generation for a new group with this id  (a crash before: the group stays whole)
+//  log: records the removal, and the generation for a new group with this id  (a crash before: the group stays intact)
 //    -> record store: all records are deleted, durably                      (a crash here: the next start continues)
 //    -> log: forgets the group, unless its first frame was a tombstone
-//    -> the replica is destroyed, and the caller is told
+//    -> the replica is destroyed, and the caller is notified
 //
 // Invariants:
 // 1. No record is deleted before the log has the removal durably.
-// 2. The log forgets a group only when the record store has nothing of it any more.
-// 3. A replica is destroyed when no callback for it is left.
+// 2. The log forgets a group only when the record store has none of its records left.
+// 3. A replica is destroyed only when it has no pending callbacks.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
@@ -32,7 +32,7 @@ class GroupRemovals {
   /// Like begin(), but the log keeps `tombstone` of the group.
   void retire(GroupId group, std::unique_ptr<CoreDriver> replica, std::vector<wal::LogOp> tombstone,
               Callback<> removed);
-  /// The log says that the group was removed before this node started.
+  /// Resumes a removal that the log recorded before this node started.
   void resume(GroupId group);
   /// Called when a log frame of the group has become durable.
   void on_durable(GroupId group);

@@ -84,7 +84,9 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   [[nodiscard]] std::vector<peer::LinkStatus> links() const override {
     return node_.mesh == nullptr ? std::vector<peer::LinkStatus>{} : node_.mesh->links();
   }
-  [[nodiscard]] bool has_known_incarnation(NodeId member) const override { return router_.has_known_incarnation(member); }
+  [[nodiscard]] bool has_known_incarnation(NodeId member) const override {
+    return router_.has_known_incarnation(member);
+  }
   [[nodiscard]] const wal::LogStats& log_stats() const override { return log_->stats(); }
   [[nodiscard]] const Histogram& flush_times() const override { return engine_.flush_times(); }
   [[nodiscard]] const wal::Recovery& recovery() const override { return logged().found(); }
@@ -132,7 +134,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
 
   [[nodiscard]] const LoggedGroups& logged() const { return recovery_.logged(); }
   [[nodiscard]] const HostedGroups::Hosted& hosted(GroupId group) const;
-  /// `machine`: null for a group without a log.
+  /// `state_machine`: null for a group without a log.
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
   void add(GroupId group, HostedGroups::Hosted hosted);
   void share_limits();
@@ -151,7 +153,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   ReplicaLimits limits_;
   ReplicaLimits range_limits_;
   std::size_t ranges_ = 0;
-  std::uint64_t groups_with_entries_ = 0;  ///< when the limits were shared
+  std::uint64_t groups_with_entries_ = 0;  ///< at the last share_limits()
   RateLimiter rate_limiter_;
   SliceBudget slices_;
   SnapshotSlots sending_slots_;
@@ -164,7 +166,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   MemberLinks members_;
   Router router_;
   GroupRecovery recovery_;
-  std::map<GroupId, Leaving> leaving_;  ///< their removal has not begun yet
+  std::map<GroupId, Leaving> leaving_;  ///< groups whose removal is requested but has not begun
   bool found_damaged_records_ = false;  ///< damaged records have stopped this host
 };
 
@@ -240,7 +242,7 @@ Result<ReplicaStart> HostImpl::recover(const GroupConfig& config, StateMachine* 
                  config.group, config.core.self, config_.mesh.self);
   const std::string name = "group " + std::to_string(config.group.value());
   if (leaving_.contains(config.group) || removals_.contains(config.group)) {
-    return fail(ErrorCode::busy, name + " is being removed: add it when that has ended");
+    return fail(ErrorCode::busy, name + " is being removed: add it after the removal has finished");
   }
   if (groups_.find(config.group) != nullptr) {
     return fail(ErrorCode::already_exists, name + " was added twice");
@@ -301,7 +303,7 @@ void HostImpl::share_limits() {
 Status HostImpl::leave(GroupId group, Leaving how) {
   const std::string name = "group " + std::to_string(group.value());
   if (leaving_.contains(group) || removals_.contains(group)) {
-    return fail(ErrorCode::busy, name + " is being removed already");
+    return fail(ErrorCode::busy, name + " is already being removed");
   }
   const HostedGroups::Hosted* found = groups_.find(group);
   if (found == nullptr && !logged().absent().contains(group) && !logged().retired().contains(group)) {
@@ -325,7 +327,8 @@ void HostImpl::stop_leaving(std::uint64_t number) {
     begin_removal(group, nullptr, recovery_.loss_of_absent(group));
     return;
   }
-  if (found->replica != nullptr && found->replica->awaits_persisted_commit() && !QUORATE_INJECTED_BUG(parent_removed_early)) {
+  if (found->replica != nullptr && found->replica->awaits_persisted_commit() &&
+      !QUORATE_INJECTED_BUG(parent_removed_early)) {
     node_.traces.trace({"group.removal_waits", number});
     engine_.flush_soon(Callback<Status>::to<&HostImpl::on_flushed_for_removal>(this, number));
     return;
@@ -416,8 +419,8 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
   config.log.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
   wal::Recovery recovery;
   Result<std::unique_ptr<wal::Log>> log =
-      wal::Log::open(environment.files, environment.loop, environment.clock, environment.entropy,
-                         config.log_directory, config.log, recovery);
+      wal::Log::open(environment.files, environment.loop, environment.clock, environment.entropy, config.log_directory,
+                     config.log, recovery);
   if (!log) {
     return std::unexpected<Error>(std::move(log).error());
   }

@@ -5,9 +5,9 @@
 // 1. No replica knows the host's other replicas.
 // 2. Each group's log is discarded only up to the index that is durable in the engine. A tail of older entries is kept
 //    for members that lack them.
-// 3. If the log or the engine fails, every replica stops. Nothing is acknowledged any more, and `on_stopped` says why.
-// Recovery order: log, known incarnations, engine, then per group the state machine and the core, replay, and last the
-// links.
+// 3. If the log or the engine fails, every replica stops. Nothing more is acknowledged, and `on_stopped` says why.
+// Recovery order: log, known incarnations, engine, then per group the state machine and the core, replay, and finally
+// the links.
 // Owned by `server` or `sim`, on the node's loop.
 
 #include <cstdint>
@@ -29,18 +29,18 @@
 #include "env/record_store.h"
 #include "env/transport.h"
 #include "group/host/member_url_table.h"
-#include "group/state_machine/cell_state_machine.h"
-#include "group/state_machine/state_machine.h"
 #include "group/replica/cell_replica.h"
 #include "group/replica/put_stages.h"
 #include "group/replica/replica.h"
 #include "group/snapshot/limits.h"
+#include "group/state_machine/cell_state_machine.h"
+#include "group/state_machine/state_machine.h"
 #include "net/peer/mesh.h"
 #include "wal/log.h"
 
 namespace quorate::group {
 
-/// The objects that a node needs from outside. They outlive the host.
+/// The external dependencies of a host. They outlive the host.
 struct Environment {
   env::Clock& clock;
   env::Loop& loop;
@@ -56,14 +56,15 @@ struct GroupConfig {
   GroupId group;
   consensus::CoreFactory factory;
   consensus::CoreConfig core;
-  /// Another group's entry has made the records: they are at index 1, in the first generation, with these members. If
-  /// the log has nothing of the group, or only a blank replica's state, it begins as after a snapshot at that index;
-  /// term and vote stay. If the log has more, it is used as it is.
+  /// Set if another group's entry has written this group's records. They are at index 1, in the first generation, with
+  /// these members. If the log has nothing of the group, or only an uninitialized replica's state, it begins as after a
+  /// snapshot at that index; term and vote are kept. If the log has more, it is used as it is.
   std::optional<consensus::Membership> bootstrap_membership{};
-  /// The caller knows that the frames which damage has destroyed held nothing of this group.
+  /// The caller guarantees that no frame lost to disk damage belonged to this group.
   bool is_new = false;
-  /// If the log begins after what the records have, the replica starts blank with Loss::tail. If false, the group is
-  /// refused. A blank replica has an empty core.initial_membership. It votes, never campaigns, and gets a snapshot.
+  /// If the log begins after the applied index of the records, the replica starts uninitialized with Loss::tail. If
+  /// false, the group is refused. An uninitialized replica has an empty core.initial_membership. It votes, never
+  /// campaigns, and gets a snapshot.
   bool may_be_uninitialized = false;
 };
 
@@ -74,14 +75,14 @@ struct HostConfig {
   wal::LogOptions log;
   std::string log_directory = "log";
   std::string known_incarnations_file = "met_lives";
-  /// Longest delay before executed records are written to the engine.
+  /// Longest delay before applied records are written to the engine.
   Duration engine_write_interval = std::chrono::milliseconds(10);
   Duration engine_flush_interval =
       std::chrono::milliseconds(5000);  ///< longest delay until written records are durable, under load
-  /// Limit for the proposals of all groups together; above it a proposal is `busy`.
+  /// Limit for the proposals of all groups together; above it, proposals fail with `busy`.
   std::size_t max_uncommitted_bytes = 64U << 20;
-  std::size_t max_unsynced_bytes = 64U << 20;  ///< waiting for the log's sync; above it a proposal is `busy`
-  std::uint64_t apply_slice_work = 2048;   ///< first estimate of the work of one slice; see ReplicaLimits
+  std::size_t max_unsynced_bytes = 64U << 20;  ///< limit for unsynced log bytes; above it, proposals fail with `busy`
+  std::uint64_t apply_slice_work = 2048;       ///< initial estimate of the work per slice; see ReplicaLimits
   /// Number of entries that each group's log keeps for absent members, although the engine has them. A member that
   /// needs older entries gets a snapshot. The groups share the byte limit evenly.
   std::uint64_t log_tail_entries = 250'000;
@@ -97,7 +98,7 @@ struct HostConfig {
   /// other members send its state. If false, such a log is refused.
   bool records_quarantined = false;
   bool force_new_cluster = false;  ///< this node becomes the only member of its groups: sole_member.h
-  Duration scrub_interval{};           ///< interval at which log and records are read again to find damage; 0: never
+  Duration scrub_interval{};       ///< interval at which log and records are scrubbed; 0: never
   SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;  ///< all snapshots of the node together; 0: no limit
 };
@@ -111,7 +112,7 @@ struct SnapshotEvent {
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
   Duration took{};
-  std::string_view reason;  ///< for not_received: the reason
+  std::string_view reason;  ///< set only for not_received
 };
 
 /// The events that a group reports to its service. Called on the loop.
@@ -121,8 +122,8 @@ class GroupEvents {
   virtual void on_role_changed(const consensus::RoleChanged& change) = 0;
   /// See consensus::Dropped; for proposals and for reads.
   virtual void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) = 0;
-  /// The first entry of this term was executed here. So every entry of an earlier term is now executed, in a snapshot,
-  /// or lost forever. Called only for protocols that guarantee this (ids_identify_prefix).
+  /// The first entry of this term was applied here. So every entry of an earlier term is now applied, in a snapshot, or
+  /// lost forever. Called only for protocols that guarantee this (ids_identify_prefix).
   virtual void on_term_applied(Term /*term*/) {}
   /// The read may be served now: everything up to its index was applied here.
   virtual void on_read_ready(RequestId request_id) = 0;
@@ -131,10 +132,10 @@ class GroupEvents {
   virtual void on_peer_down(NodeId node) = 0;
   /// See consensus::ConfigurationChanged: called when the configuration takes effect, and again when it is committed.
   virtual void on_configuration_changed(const consensus::ConfigurationChanged& /*change*/) {}
-  /// The requested change of the membership was not appended.
+  /// The requested membership change was not appended.
   virtual void on_reconfiguration_refused(RequestId /*request_id*/, consensus::ReconfigureRefusal /*reason*/) {}
   virtual void on_snapshot_event(const SnapshotEvent& /*event*/) {}
-  /// Other members have sent back everything that damage had destroyed (consensus::Loss).
+  /// Other members have restored all data that this replica lost to disk damage (consensus::Loss).
   virtual void on_loss_repaired() {}
   /// See Replica::note_local_read().
   [[nodiscard]] virtual bool has_local_readers() const { return false; }
@@ -164,21 +165,21 @@ class Host {
   virtual ~Host() = default;
 
   /// Adds a group with its state machine (already constructed over environment.records) and its service. Both outlive
-  /// the host, or the group's removal. Blocking: recovers the group. If the node runs already, the replica starts in
-  /// the next loop iteration, so that its service can be attached before. ErrorCode::busy: the group is still being
+  /// the host, or the group's removal. Blocking: recovers the group. If the node is already running, the replica starts
+  /// in the next loop iteration, so that its service can be attached first. ErrorCode::busy: the group is still being
   /// removed.
   [[nodiscard]] virtual Status add_group(GroupConfig config, StateMachine& state_machine, GroupEvents& events) = 0;
   /// Like add_group(), for a protocol without a log.
   [[nodiscard]] virtual Status add_cells(GroupConfig config, CellStateMachine& state_machine, CellEvents& events) = 0;
   /// Stops this node's replica of a group, and deletes its data from the log and the record store. Other members are
-  /// not asked: for them this node has failed, until they remove it from the membership. Do not use the id again:
+  /// not consulted: they treat this node as failed until they remove it from the membership. Do not reuse the id:
   /// the group would begin without the promises that it gave to other members, and late messages would reach it.
-  /// Requests in progress are dropped. The service must begin no more reads of the record store. `removed` is called
+  /// Requests in progress are dropped. The service must not start new reads of the record store. `removed` is called
   /// when everything is deleted, durably; then state machine and service may be destroyed. After a crash before that,
-  /// the next start finds the group either whole or removed.
+  /// the next start finds the group either intact or removed.
   [[nodiscard]] virtual Status remove_group(GroupId group, Callback<> removed) = 0;
   /// Like remove_group(), but leaves a tombstone with the term, the vote and the last entry's id. So the group may be
-  /// added again: it then starts blank, with Loss::tail.
+  /// added again: it then starts uninitialized, with Loss::tail.
   [[nodiscard]] virtual Status retire_group(GroupId group, Callback<> removed) = 0;
   /// The groups with a tombstone, ascending. They are not absent. remove_group() deletes a tombstone.
   [[nodiscard]] virtual std::vector<GroupId> retired_groups() const = 0;
@@ -189,11 +190,11 @@ class Host {
   /// are added or removed. Until then, each start reports the damage that recovery found.
   [[nodiscard]] virtual std::vector<GroupId> absent_groups() const = 0;
   /// The member URLs that the state machine has stored; a member without URLs was removed. Called before start(), and
-  /// after a snapshot brought a newer state. URLs in the log are newer and win.
+  /// after a snapshot brought a newer state. URLs in the log are newer and take precedence.
   virtual void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) = 0;
-  /// The URLs of the members and of other nodes that were linked, ordered by node.
+  /// The URLs of the members and of other nodes that were connected, ordered by node.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
-  /// True if this node has ever accepted a link of `member`. It then refuses every other directory with that id.
+  /// True if this node has ever accepted a link of `member`. It then refuses every other data directory with that id.
   [[nodiscard]] virtual bool has_known_incarnation(NodeId member) const = 0;
   /// Joins the cluster: listens, connects, starts the cores.
   [[nodiscard]] virtual Status start() = 0;

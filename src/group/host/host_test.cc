@@ -37,7 +37,7 @@ class HostTest : public testing::Test {
     ASSERT_TRUE(cluster_.start(2).has_value());
     cluster_.run(50ms);
   }
-  /// Gives an input to the core of `group` on `node`, the `core`-th one made, which then emits the effects.
+  /// Gives an input to the core of `group` on `node`, the `core`-th one created, which then emits the effects.
   void effects(std::uint64_t node, std::size_t core, std::uint64_t group,
                const std::function<void(FakeCore::Script&)>& script) {
     script(made()[core].script);
@@ -177,7 +177,7 @@ TEST_F(HostTest, ARemovedMemberKeepsItsLinkUntilEveryGroupHasCommittedTheRemoval
   EXPECT_TRUE(cluster_.process(1).host->links().empty());
 }
 
-// C-04: the first failure ends the log. G-13: this stops every group of the node at once.
+// C-04: the first failure stops the log. G-13: this stops every group of the node at once.
 TEST_F(HostTest, AFailedLogStopsEveryReplica) {
   start_both();
   Cluster::Process& process = cluster_.process(1);

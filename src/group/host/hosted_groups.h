@@ -60,7 +60,7 @@ class HostedGroups {
                        [&holds](const auto& one) { return holds(one.first, *one.second.runtime); });
   }
 
-  /// The node cannot go on: stops all replicas for good.
+  /// Stops all replicas permanently, after a fatal error.
   void stop() {
     is_stopped_ = true;
     for (const auto& [group, hosted] : groups_) {
@@ -71,7 +71,7 @@ class HostedGroups {
 
  private:
   std::map<GroupId, Hosted> groups_;
-  std::unordered_map<std::uint64_t, const Hosted*> by_id_;  ///< only for lookups, which each message needs
+  std::unordered_map<std::uint64_t, const Hosted*> by_id_;  ///< a fast index for the lookup per message
   bool is_stopped_ = false;
 };
 

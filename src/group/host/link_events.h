@@ -1,11 +1,11 @@
 #pragma once
-// Tells the replicas of a node that a link went up or down. With many groups it does so in slices, because each replica
-// may answer with an election or a probe.
+// Notifies the replicas of a node that a link went up or down. With many groups it does so in slices, because each
+// replica may react with an election or a probe.
 //
 // Invariants:
-// 1. The groups of the first slice, those with the lowest ids, are told at once.
+// 1. The groups of the first slice, those with the lowest ids, are notified immediately.
 // 2. A replica gets events in their order. It may miss one only if it gets a later one of the same kind and node.
-// 3. Every replica is told of every node, so its core knows the link of a member that is added later.
+// 3. Every replica is notified about every node, so its core knows the link of a member that is added later.
 // Owned by the router, on the node's loop.
 
 #include <chrono>
@@ -28,9 +28,9 @@ class LinkEvents {
   LinkEvents(HostContext& node, const HostedGroups& groups) : node_(node), groups_(groups) {}
 
   void add(NodeId node, Incarnation incarnation, bool is_up);
-  /// Gives the group the events that it has not got yet. Call it before each message for the group.
+  /// Delivers the group's pending events. Call it before each message for the group.
   void catch_up(GroupId group);
-  /// The group needs no earlier event: it has just been told the present state of the links.
+  /// Drops the group's pending events, because it has just received the current state of the links.
   void skip(GroupId group) { behind_.erase(group); }
 
  private:
@@ -41,16 +41,16 @@ class LinkEvents {
     bool is_up = false;
   };
 
-  /// Tells one slice, from `first` on. Returns the group at which the next slice begins.
+  /// Notifies one slice, from `first` on. Returns the group at which the next slice begins.
   GroupId notify_slice(GroupId first);
   void on_timer(std::uint64_t);
   void arm();
 
   HostContext& node_;
   const HostedGroups& groups_;
-  std::vector<Event> events_;  ///< the last event of each node and kind, by rising number
+  std::vector<Event> events_;  ///< the last event of each node and kind, by ascending number
   std::uint64_t last_number_ = 0;
-  std::map<GroupId, std::uint64_t> behind_;  ///< the groups that lack events, with the number of the first one
+  std::map<GroupId, std::uint64_t> behind_;  ///< the groups with pending events, with the number of the first one
   GroupId next_;
   bool is_slicing_ = false;  ///< the timer is armed, or its slice is running
   env::Timer timer_{node_.loop, Callback<>::to<&LinkEvents::on_timer>(this)};

@@ -1,5 +1,5 @@
 #pragma once
-// The log's data of the groups that have no replica on this node.
+// The log's data for the groups that have no replica on this node.
 //
 // Invariant: a group is in at most one of absent(), retired() and half_removed(), and in none while it has a replica.
 // Owned by the host's recovery, on the node's loop.

@@ -98,7 +98,7 @@ void MemberLinks::on_configuration_changed(GroupId group, const consensus::Confi
     if (node != mesh_config_.self) {
       remove_peer(node);
     } else if (std::ranges::none_of(committed_, [node](const auto& one) { return one.second.contains(node); })) {
-      // Only now that all groups have removed this node. Before, its log could have the only copy of a removal.
+      // Wait until all groups have removed this node. Until then, its log could have the only copy of a removal.
       on_removed("the cluster committed its removal");
     }
   }
@@ -113,10 +113,10 @@ void MemberLinks::on_removed(std::string_view reason) {
 Buffer MemberLinks::describe(std::string_view joining) {
   JoinResponse own = joining.empty() ? JoinResponse() : events_.on_join_request(joining);
   MembersReply response{.cluster = mesh_config_.cluster,
-                       .configuration = {.membership = {}, .member_urls = url_table_.all()},
-                       .quorum_sizes = mesh_config_.quorum_sizes,
-                       .join_status = own.join_status,
-                       .listed_urls = std::move(own.listed_urls)};
+                        .configuration = {.membership = {}, .member_urls = url_table_.all()},
+                        .quorum_sizes = mesh_config_.quorum_sizes,
+                        .join_status = own.join_status,
+                        .listed_urls = std::move(own.listed_urls)};
   if (!groups_.all().empty()) {
     response.configuration.membership = groups_.all().begin()->second.runtime->core().status().membership;
   }

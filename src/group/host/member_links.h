@@ -1,11 +1,11 @@
 #pragma once
-// Decides to which nodes a host has links. It follows the memberships of all groups: it adds links to new members, and
+// Decides which nodes a host connects to. It follows the memberships of all groups: it adds links to new members, and
 // retires the links to removed ones.
 //
 // Invariants:
 // 1. Only a committed change retires a link: an uncommitted one may still be replaced.
 // 2. A link stays while its node is a member of any group here.
-// 3. Ranges do not count. A blank or stale range would hold a link, or this node's removal, for ever.
+// 3. Ranges are ignored. An uninitialized or stale range would keep a link open, or block this node's removal, forever.
 // Owned by the host, on the node's loop.
 
 #include <map>
@@ -31,7 +31,7 @@ class MemberLinks {
   void note_logged(std::span<const consensus::MemberUrls> urls) {
     logged_.insert(logged_.end(), urls.begin(), urls.end());
   }
-  /// Call it after the state machines' URLs were learnt: those in the log are newer.
+  /// Call it after the state machines' URLs were learned, because the URLs in the log are newer.
   void learn_logged() { learn(std::exchange(logged_, {})); }
   /// See Host::learn_member_urls().
   void learn(std::span<const consensus::MemberUrls> member_urls);

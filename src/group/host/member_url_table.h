@@ -1,8 +1,8 @@
 #pragma once
-// The peer URLs of the cluster's nodes. The host makes its links from them, and tells them to nodes that want to join.
+// The peer URLs of the cluster's nodes. The host connects to them, and sends them to nodes that want to join.
 //
 // Invariant: the address of a member is that of its first URL.
-// Owned by the host, on the loop. Format of the answer to a joining node: docs/internals/formats/peer.md.
+// Owned by the host, on the loop. Format of the response to a joining node: docs/internals/formats/peer.md.
 
 #include <cstdint>
 #include <map>
@@ -33,22 +33,22 @@ class MemberUrlTable {
 /// The first URL as an address for env::Transport: "host:port", after env::kTlsPrefix for https.
 [[nodiscard]] std::string address_of(const consensus::MemberUrls& member);
 
-/// The status of a server that asks to be added. If several nodes answer, the greatest value is the most informative.
+/// The status of a server that asks to be added. If several nodes respond, the greatest value is the most informative.
 enum class JoinStatus : std::uint8_t {
-  unknown = 0,     ///< the asked node does not add others, or its program is older than this field
+  unknown = 0,     ///< the responding node does not add others, or its program is older than this field
   no_data = 1,     ///< this cluster has no data yet
   member = 2,      ///< the server is a member, and has never started
   awaited = 3,     ///< the cluster will add the server as soon as it can, or replace it if it was a member
-  not_listed = 4,  ///< the asked node's configuration does not list the server
+  not_listed = 4,  ///< the responding node's configuration does not list the server
 };
 
-/// A node's part of the answer to a server without data.
+/// The service's part of the response to a server without data.
 struct JoinResponse {
   JoinStatus join_status = JoinStatus::unknown;
   std::string listed_urls{};  ///< only if the server has asked with its name: its URLs in this node's configuration
 };
 
-/// The answer to a node that asks for the members of this cluster.
+/// The response to a node that asks for the members of this cluster.
 struct MembersReply {
   ClusterId cluster;
   consensus::Configuration configuration;
@@ -57,9 +57,8 @@ struct MembersReply {
   std::string listed_urls{};  ///< as in JoinResponse
 };
 [[nodiscard]] Buffer encode_members_reply(const MembersReply& response);
-[[nodiscard]] std::optional<MembersReply> decode_members_reply(ByteView bytes,
-                                                                 codec::UnknownField* unknown = nullptr);
-/// Nothing if the request has failed, or if the response cannot be decoded.
+[[nodiscard]] std::optional<MembersReply> decode_members_reply(ByteView bytes, codec::UnknownField* unknown = nullptr);
+/// Returns nullopt if the request has failed, or if the response cannot be decoded.
 [[nodiscard]] inline std::optional<MembersReply> members_reply_in(const Result<Buffer>& response) {
   return response ? decode_members_reply(response->view()) : std::nullopt;
 }

@@ -24,8 +24,8 @@ TEST(member_urls_book, an_address_is_host_and_port_of_the_first_url) {
 
 TEST(members_reply, reads_back_what_it_wrote) {
   MembersReply response{ClusterId(0xC1),
-                       {.membership = {.voters = {NodeId(1)}, .outgoing_voters = {}, .learners = {NodeId(2)}},
-                        .member_urls = {{NodeId(1), "http://a:1"}, {NodeId(2), "http://b:1"}}}};
+                        {.membership = {.voters = {NodeId(1)}, .outgoing_voters = {}, .learners = {NodeId(2)}},
+                         .member_urls = {{NodeId(1), "http://a:1"}, {NodeId(2), "http://b:1"}}}};
   const std::size_t plain = encode_members_reply(response).size();
   for (const quorum::PhaseSizes sizes : {quorum::PhaseSizes{}, quorum::PhaseSizes{4, 2}, quorum::PhaseSizes{0, 300}}) {
     response.quorum_sizes = sizes;

@@ -1,5 +1,5 @@
-// Groups that are born from records, leave a node and come back, with crashes in between; and the limits that ranges
-// share.
+// Groups that are bootstrapped from records, retired and added again, with crashes in between; and the limits that
+// ranges share.
 
 #include "group/range_groups.h"
 
@@ -33,7 +33,9 @@ class RangeGroupsTest : public testing::Test {
   static GroupId id(std::uint64_t range) { return GroupId(kFirstRangeGroup.value() + range); }
   Host& host(std::uint64_t node) { return *cluster_.process(node).host; }
   Replica& replica(std::uint64_t node, std::uint64_t range = 1) { return host(node).replica(id(range)); }
-  JournalStateMachine& state_machine(std::uint64_t node, std::uint64_t range = 1) { return locals_.at({node, range})->state_machine; }
+  JournalStateMachine& state_machine(std::uint64_t node, std::uint64_t range = 1) {
+    return locals_.at({node, range})->state_machine;
+  }
   int traced(const std::string& name) { return cluster_.traces.counts[name]; }
 
   void start(std::uint64_t node) { ASSERT_TRUE(cluster_.start(node).has_value()); }
@@ -44,13 +46,13 @@ class RangeGroupsTest : public testing::Test {
   }
   void lose_power(std::uint64_t node) {
     cluster_.kill(node);
-    cluster_.nodes[node - 1].disk.lose_power(
-        [](const fakes::TestDisk::Write&) { return fakes::TestDisk::Ranges(); });
+    cluster_.nodes[node - 1].disk.lose_power([](const fakes::TestDisk::Write&) { return fakes::TestDisk::Ranges(); });
   }
 
   void add(std::uint64_t node, std::uint64_t range = 1, bool is_new = false) {
     auto local = std::make_unique<Local>(id(range), *cluster_.process(node).records);
-    GroupConfig config{.group = id(range), .factory = cluster_.options.factory, .is_new = is_new, .may_be_uninitialized = true};
+    GroupConfig config{
+        .group = id(range), .factory = cluster_.options.factory, .is_new = is_new, .may_be_uninitialized = true};
     config.core.self = NodeId(node);
     config.core.may_quiesce = true;
     if (local->state_machine.recover(kFirstGeneration) == LogIndex(1)) {
@@ -92,7 +94,7 @@ class RangeGroupsTest : public testing::Test {
     }
     return 0;
   }
-  /// Returns when the leader has executed the command.
+  /// Returns when the leader has applied the command.
   void write(const std::string& command, std::uint64_t range = 1) {
     ASSERT_TRUE(cluster_.run_until([&] { return leader(range) != 0; }));
     const std::uint64_t node = leader(range);
@@ -155,7 +157,7 @@ TEST_F(RangeGroupsTest, AnUninitializedReplicaKeepsItsTermWhenItIsBootstrapped) 
   start_all();
   bootstrap(1);
   bootstrap(2);
-  cluster_.process(3).records->behaviour.stalled = true;  // it takes no snapshot
+  cluster_.process(3).records->behaviour.stalled = true;  // it accepts no snapshot
   add(3);
   write("first");
   ASSERT_TRUE(cluster_.run_until([&] { return replica(3).receives_snapshot_since().has_value(); }));
@@ -204,7 +206,8 @@ TEST_F(RangeGroupsTest, NoSnapshotReplacesASecuredStateBeforeTheEngineHasIt) {
   EXPECT_TRUE(gets(node, 3));
 }
 
-/// The power fails at every moment of a retirement. The replica comes back whole or blank, and never forgets.
+/// The power fails at every moment of a retirement. The replica comes back intact or uninitialized, and never forgets
+/// its vote.
 TEST_F(RangeGroupsTest, ATombstoneKeepsTermAndEndThroughEveryCrash) {
   cluster_.options.flush_interval = 200ms;
   begin_range();

@@ -8,7 +8,7 @@ namespace quorate::group {
 namespace {
 
 constexpr std::string_view kRemedy =
-    " Other members still have the data: keep a copy of this node's data directory, and bring it back from a backup "
+    " Other members still have the data: keep a copy of this node's data directory, and restore it from a backup "
     "made "
     "while the node was stopped. Starting it as it is could lose acknowledged writes.";
 

@@ -1,9 +1,9 @@
 #pragma once
-// Makes the state that a core starts with from what the log and the state machine recovered.
+// Builds a core's initial state from the recovered log and state machine.
 //
-// Invariant: a group whose log and records do not fit together is refused. The log must begin at or below the last
-// index in the records, else entries between them are missing. The records must not contain more than the log ever
-// confirmed, else the log lost confirmed entries. Pure functions, used at start.
+// Invariant: a group whose log and records are inconsistent is rejected. The log must begin at or below the last index
+// in the records, else entries between them are missing. The records must not contain more than the log ever confirmed,
+// else the log lost confirmed entries. Pure functions, used at start.
 
 #include "consensus/contract/core.h"
 #include "wal/log.h"

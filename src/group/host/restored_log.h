@@ -1,7 +1,7 @@
 #pragma once
-// The first content of a member's log when its state comes from a backup, or from another group's entry.
+// The initial content of a member's log when its state comes from a backup, or from another group's entry.
 //
-// Pure; used by the restore command before the node's first start, and at the birth of a group.
+// Pure; used by the restore command before the node's first start, and when a group is bootstrapped from a parent.
 
 #include <utility>
 #include <vector>

@@ -14,8 +14,8 @@ constexpr ByteView kReplicaChanged("\0\0", 2);
 
 }  // namespace
 
-Router::Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, HostContext& node, const HostedGroups& groups,
-               MemberLinks& members, HostEvents& events)
+Router::Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, HostContext& node,
+               const HostedGroups& groups, MemberLinks& members, HostEvents& events)
     : known_incarnations_(std::move(known_incarnations)),
       node_(node),
       groups_(groups),
@@ -57,7 +57,7 @@ void Router::start_late(CoreDriver& replica) {
   }
 }
 
-/// All nodes are told, because a blank replica does not know the members.
+/// All nodes are notified, because an uninitialized replica does not know the members.
 void Router::announce_change(GroupId group) {
   if (!is_range(group) || QUORATE_INJECTED_BUG(replica_change_not_announced)) {
     return;
@@ -170,7 +170,7 @@ void Router::on_incarnation_recorded(std::uint64_t, NodeId node) {
 void Router::on_incarnations_failed(std::uint64_t, const Error& reason) {
   node_.owner.on_fatal(
       {reason.code, reason.text + ". So this node stops; nothing it acknowledged is lost. Check the disk, then start "
-                            "the node again."});
+                                  "the node again."});
 }
 
 }  // namespace quorate::group

@@ -3,7 +3,7 @@
 //
 // Invariants:
 // 1. A message that names an unknown group or breaks the format is dropped and traced. But a consensus message for a
-//    range is kept for a moment, until its replica starts.
+//    range is buffered briefly, until its replica starts.
 // 2. A link event of an earlier incarnation of a node never reaches a core.
 // 3. A replica gets the pending link events before any message.
 // Owned by the host, on the node's loop.
@@ -17,8 +17,8 @@
 #include "group/host/hosted_groups.h"
 #include "group/host/link_events.h"
 #include "group/host/member_links.h"
-#include "group/message.h"
 #include "group/host_context.h"
+#include "group/message.h"
 #include "group/repair/payload_repair.h"
 
 namespace quorate::group {
@@ -30,10 +30,10 @@ class Router final : private peer::MeshEvents {
 
   /// Listens and connects. Sets HostContext::mesh.
   [[nodiscard]] Status start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair);
-  /// Starts a replica later than the others, and tells it which nodes are linked.
+  /// Starts a replica later than the others, and tells it which nodes are connected.
   void start_late(CoreDriver& replica);
-  /// Tells the other nodes that this node's replica of a range has stopped, or has started blank. Their
-  /// replicas get PeerUp, because a group that rests would not notice the change.
+  /// Notifies the other nodes that this node's replica of a range has stopped, or has started uninitialized. Their
+  /// replicas get PeerUp, because a quiesced group would not notice the change.
   void announce_change(GroupId group);
 
   /// See Host::has_known_incarnation().
@@ -65,9 +65,9 @@ class Router final : private peer::MeshEvents {
   EarlyMessages early_;
   PayloadRepair* repair_ = nullptr;       ///< set by start()
   std::map<NodeId, Incarnation> latest_;  ///< the latest incarnation seen of each node
-  std::map<NodeId, Instant> lost_at_;     ///< when the last link to each node ended
+  std::map<NodeId, Instant> lost_at_;     ///< when the link to each node last went down
   Instant started_at_;
-  GroupMessage received_;  ///< a member only to reuse its memory
+  GroupMessage received_;  ///< scratch space, reused to avoid allocations
   std::unique_ptr<peer::Mesh> mesh_;
 };
 

@@ -1,4 +1,4 @@
-// Ranges that rest, on three complete hosts: links that end and begin, and replicas that come and go.
+// Quiesced ranges on three complete hosts, while links go down and up, and replicas are added and removed.
 
 #include "group/host/router.h"
 
@@ -38,7 +38,7 @@ class RouterTest : public testing::Test {
   [[nodiscard]] consensus::CoreStatus status(std::uint64_t node, std::uint64_t group) {
     return cluster_.process(node).host->status(cluster_.id_of(group));
   }
-  /// True if every replica of a live node rests, and follows the group's leader.
+  /// True if every replica of a live node is quiesced, and follows the group's leader.
   [[nodiscard]] bool all_quiesced() {
     for (std::uint64_t node = 1; node <= 3; ++node) {
       for (std::uint64_t group = 1; cluster_.nodes[node - 1].process && group <= cluster_.options.groups; ++group) {

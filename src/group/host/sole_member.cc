@@ -24,15 +24,16 @@ consensus::Membership latest_membership(const consensus::Membership& initial, co
 
 }  // namespace
 
-void make_sole_member(NodeId self, const consensus::Membership& initial, wal::RecoveredGroup& group, LogRepair& repair) {
+void make_sole_member(NodeId self, const consensus::Membership& initial, wal::RecoveredGroup& group,
+                      LogRepair& repair) {
   const consensus::Membership sole{.voters = {self}, .outgoing_voters = {}, .learners = {}};
   if (latest_membership(initial, group) == sole) {
     return;
   }
   const EntryId last = group.entries.empty() ? group.discarded : group.entries.back().id;
   const wal::LogEntry entry{.id = {last.index.next(), std::max(last.term, Term(1))},
-                                .kind = kConfiguration,
-                                .payload = consensus::encode_configuration({.membership = sole, .member_urls = {}})};
+                            .kind = kConfiguration,
+                            .payload = consensus::encode_configuration({.membership = sole, .member_urls = {}})};
   repair.ops.push_back({.kind = wal::LogOp::Kind::put, .entry = entry});
   group.entries.push_back(entry);
 }

@@ -1,5 +1,5 @@
 #pragma once
-// Makes a replica the only voter of its group, after the others were lost for good (etcd's --force-new-cluster).
+// Makes a replica the only voter of its group, after the others were lost permanently (etcd's --force-new-cluster).
 //
 // The change is an entry at the end of the recovered log. A replica uses the latest membership of its log at once, so
 // it elects itself and commits everything before that entry. Entries that no majority had are then committed too:

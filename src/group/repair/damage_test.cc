@@ -42,7 +42,7 @@ class DamageTest : public testing::TestWithParam<const consensus::Protocol*> {
     everything.erase_range(Buffer::copy_of(std::string(1, '\0')), Buffer::copy_of("\xFF"));
     cluster_.nodes[node - 1].records.apply(everything);
   }
-  /// Proposes to every group, waits until all nodes have executed it and the logs have written their marks.
+  /// Proposes to every group, waits until all nodes have applied it and the logs have written their marks.
   void write_some() {
     for (std::uint64_t group = 1; group <= cluster_.options.groups; ++group) {
       for (int i = 0; i < 5; ++i) {
@@ -162,7 +162,7 @@ TEST_P(DamageTest, ADamagedNodeIsRepairedByTheOthers) {
   EXPECT_GT(losses[Loss::Kind::promises], 20);
 }
 
-/// Nobody reads the damaged payload, but the scrubber finds it. The node stops, and the next start repairs it.
+/// No replica reads the damaged payload, but the scrubber finds it. The node stops, and the next start repairs it.
 TEST_P(DamageTest, DamageUnderARunningNodeIsFound) {
   cluster_.options.scrub_interval = 1s;
   cluster_.kill(1);
@@ -327,7 +327,7 @@ TEST_P(DamageTest, ANodeThatLacksAPayloadWaitsForANodeThatHasIt) {
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
 }
 
-// More payloads than fit into one question.
+// More payloads than fit into one request.
 TEST_P(DamageTest, ManyPayloadsComeBack) {
   cluster_.options.keeps_unflushed = false;
   for (int i = 0; i < 150; ++i) {  // before the engine has flushed anything
@@ -383,7 +383,7 @@ TEST_P(DamageTest, ANodeWithEntriesOfALaterLeaderNeedsNoOlderOnes) {
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
 }
 
-// Only the damaged node ever had the entry. The others have a new leader, and answer that they do not need it.
+// Only the damaged node ever had the entry. The others have a new leader, and respond that they do not need it.
 TEST_P(DamageTest, APayloadThatTheOthersDoNotNeedIsNotWaitedFor) {
   const std::uint64_t old = cluster_.leader_of(1);
   write_some();
@@ -405,7 +405,8 @@ TEST_P(DamageTest, APayloadThatTheOthersDoNotNeedIsNotWaitedFor) {
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
 }
 
-// A learner that has executed and discarded the entry does not need it. But without the only voter nobody can lead.
+// A learner that has applied and discarded the entry does not need it. But without the only voter no leader can be
+// elected.
 TEST_P(DamageTest, TheOnlyVoterWaitsForAPayloadThatOneLearnerDoesNotNeed) {
   const std::uint64_t voter = cluster_.leader_of(1);
   const std::uint64_t without = voter % 3 + 1;
@@ -435,7 +436,7 @@ class DiscardedPayloadTest : public DamageTest {
  protected:
   static constexpr int kDamaged = kMaxEntriesPerRequest + 6;
 
-  /// Leaves the leader down. It is one of so many voters; the other nodes are learners.
+  /// Leaves the leader down. The group has `voters` voters; the other nodes are learners.
   void damage_leader(std::size_t voters) {
     cluster_.options.keeps_unflushed = false;
     ASSERT_NO_FATAL_FAILURE(write_and_cut_logs());
@@ -491,21 +492,21 @@ TEST_P(DiscardedPayloadTest, TheOnlyVoterGetsASnapshotFromALearner) {
   EXPECT_EQ(cluster_.traces.counts["group.payloads_replaced"], 1);
 }
 
-// Such an answer comes from an older program, or from a node that has not yet missed its leader.
+// Such a response comes from an older program, or from a node that has not yet noticed the loss of its leader.
 TEST_P(DiscardedPayloadTest, ASlowSnapshotIsNotEndedByAResponseThatThePayloadIsNeedless) {
   cluster_.options.snapshot_bytes_per_second = 1000;
   ASSERT_NO_FATAL_FAILURE(damage_leader(2));
   ASSERT_TRUE(cluster_.start(victim_).has_value());
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.traces.counts["group.snapshot_begun"] > 0; }));
   auto& other = dynamic_cast<ReplicaImpl&>(cluster_.process(victim_ % 3 + 1).host->replica(GroupId(1)));
-  const Buffer needless = encode_payload_repair_message(PayloadNotNeeded{}).front();
-  ASSERT_TRUE(cluster_.run_until([&] { return other.send(NodeId(victim_), peer::Channel::repairing, needless); }));
+  const Buffer not_needed = encode_payload_repair_message(PayloadNotNeeded{}).front();
+  ASSERT_TRUE(cluster_.run_until([&] { return other.send(NodeId(victim_), peer::Channel::repairing, not_needed); }));
   cluster_.run(2s);
   ASSERT_EQ(cluster_.traces.counts["group.payloads_replaced"], 0) << "the transfer is slow";
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
 }
 
-// The others have gone on under a new leader, and then one of them fails.
+// The others have continued under a new leader, and then one of them fails.
 TEST_P(DiscardedPayloadTest, AReplicaThatIsBehindMakesAMajorityWithOneOther) {
   ASSERT_NO_FATAL_FAILURE(damage_leader(3));
   expected_[1].pop_back();

@@ -24,7 +24,7 @@ using wal::RecoveredGroup;
 
 constexpr std::uint8_t kNoteVersion = 1;
 constexpr std::uint8_t kTombstoneVersion = 2;  ///< the same fields; the replica has left the node
-constexpr std::string_view kSecuredCommitCell = "commit";
+constexpr std::string_view kPersistedCommitCell = "commit";
 
 /// The log operation that records a loss. It uses the cell with the empty key, which belongs to the runtime.
 LogOp note_of(const Loss& loss, std::uint8_t version = kNoteVersion) {
@@ -36,7 +36,8 @@ LogOp note_of(const Loss& loss, std::uint8_t version = kNoteVersion) {
   return {.kind = LogOp::Kind::set_cell, .blob = writer.take_buffer()};
 }
 
-/// Removes and returns the loss that an earlier incarnation recorded. An unreadable record counts as the greatest loss.
+/// Removes and returns the loss that an earlier incarnation recorded. An unreadable record counts as the most severe
+/// loss.
 Loss take_note(RecoveredGroup& group) {
   const auto note = std::ranges::find_if(group.cells, [](const auto& cell) { return cell.first.empty(); });
   if (note == group.cells.end()) {
@@ -164,7 +165,7 @@ void reset_to_uninitialized(RecoveredGroup& group, LogRepair& repair_log, Genera
 }
 
 void reset_to_bootstrapped(RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
-                Buffer first_state) {
+                           Buffer first_state) {
   if (repair_log.loss.kind == Loss::Kind::tail && repair_log.loss.end.index <= kRestoredEntry.index) {
     repair_log.loss = {};
   }
@@ -208,12 +209,12 @@ bool is_tombstone(const RecoveredGroup& group) {
 std::vector<LogOp> persisted_commit_frame(LogIndex index) {
   codec::Writer writer;
   writer.varint(index.value());
-  return {{.kind = LogOp::Kind::set_cell, .key = Buffer::copy_of(kSecuredCommitCell), .blob = writer.take_buffer()}};
+  return {{.kind = LogOp::Kind::set_cell, .key = Buffer::copy_of(kPersistedCommitCell), .blob = writer.take_buffer()}};
 }
 
 LogIndex take_persisted_commit(RecoveredGroup& group) {
   const auto cell =
-      std::ranges::find_if(group.cells, [](const auto& one) { return one.first.view() == kSecuredCommitCell; });
+      std::ranges::find_if(group.cells, [](const auto& one) { return one.first.view() == kPersistedCommitCell; });
   if (cell == group.cells.end()) {
     return {};
   }

@@ -1,5 +1,5 @@
 #pragma once
-// Decides what a replica may start with when its node's log or records are damaged, and which loss it must remember.
+// Determines a replica's initial state when its node's log or records are damaged, and which loss it must remember.
 //
 //  what is damaged                                    what the replica starts with
 //  payloads that the records contain already     ->  the log begins after them; nothing is lost
@@ -14,7 +14,7 @@
 // 2. A loss is remembered until it is repaired: one frame of the log replaces the damaged part and records the loss.
 //    Every later incarnation starts with it.
 // 3. Records are not dropped before the loss is repaired: they may be the last copy.
-// The log of a blank replica also serves as the tombstone of one that has left the node.
+// The log of an uninitialized replica also serves as the tombstone of a replica that has left the node.
 // Pure functions. docs/internals/decisions/damaged-logs.md shows why this is safe.
 
 #include <vector>
@@ -26,8 +26,8 @@ namespace quorate::group {
 
 struct LogRepair {
   consensus::Loss loss;
-  bool starts_uninitialized = false;               ///< neither the log nor the records can be used
-  std::vector<wal::LogOp> ops;  ///< one frame, written before everything else that the replica writes
+  bool starts_uninitialized = false;  ///< neither the log nor the records can be used
+  std::vector<wal::LogOp> ops;        ///< one frame, written before everything else that the replica writes
 };
 
 /// Removes from `group` everything that cannot be trusted. `applied`: the last index that the records contain. If the
@@ -36,16 +36,17 @@ struct LogRepair {
 /// The replica starts empty, in the generation `unused`, which must never have been used.
 void reset_to_uninitialized(wal::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
 
-/// The replica starts with the records of its birth, and keeps its loss. `first_state`: its state if it has none yet.
+/// The replica starts with its bootstrap records, and keeps its loss. `first_state`: its hard state, if it has none
+/// yet.
 void reset_to_bootstrapped(wal::RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
-                Buffer first_state);
+                           Buffer first_state);
 
-/// The greater kind of loss, and the later end.
+/// The more severe kind of loss, and the later end.
 [[nodiscard]] consensus::Loss worse_of(const consensus::Loss& a, const consensus::Loss& b);
 /// The group's loss once all its entries are deleted.
 [[nodiscard]] consensus::Loss loss_without_entries(wal::RecoveredGroup group);
 
-/// The remains of a replica that leaves the node: the frame, and the group as recovery finds it after that frame.
+/// The tombstone of a retired replica: the frame to write, and the group as recovery finds it after that frame.
 struct Tombstone {
   std::vector<wal::LogOp> frame;
   wal::RecoveredGroup logged;
@@ -55,10 +56,10 @@ struct Tombstone {
 
 /// The frame of Replica::persist_commit().
 [[nodiscard]] std::vector<wal::LogOp> persisted_commit_frame(LogIndex index);
-/// Removes and returns what such a frame has recorded; none if there is nothing. Only for a group with a log.
+/// Removes and returns the index that such a frame has recorded, or none. Only for a group with a log.
 [[nodiscard]] LogIndex take_persisted_commit(wal::RecoveredGroup& group);
 
-/// The frame that records the end of a loss.
+/// The frame that records that a loss is repaired.
 [[nodiscard]] std::vector<wal::LogOp> loss_repaired_frame();
 
 }  // namespace quorate::group

@@ -116,7 +116,7 @@ TEST(LogRepair, LostFramesMeanThatAllPromisesAreLost) {
   EXPECT_EQ(repair.loss, (Loss{Loss::Kind::promises, id(16)}));
 }
 
-/// A damaged end looks like one that was never written. But entries that are in the records were confirmed.
+/// A damaged tail looks like one that was never written. But entries that are in the records were confirmed.
 TEST(LogRepair, RecordsAheadOfTheLogShowThatItsEndIsLost) {
   RecoveredGroup group = some_log();
   const LogRepair repair = repair_log(group, LogIndex(18), false);
@@ -130,7 +130,8 @@ TEST(LogRepair, RecordsAheadOfAGapShowThatEntriesAreLost) {
   RecoveredGroup group = some_log();
   group.entries.erase(group.entries.begin() + 2, group.entries.begin() + 4);  // 13 and 14
   RecoveredGroup same = group;
-  EXPECT_FALSE(repair_log(same, LogIndex(12), false).starts_uninitialized) << "a gap behind the records is normal there";
+  EXPECT_FALSE(repair_log(same, LogIndex(12), false).starts_uninitialized)
+      << "a gap behind the records is normal there";
   const LogRepair repair = repair_log(group, LogIndex(14), false);
   EXPECT_TRUE(repair.starts_uninitialized);
   EXPECT_EQ(repair.loss, (Loss{.kind = Loss::Kind::promises, .end = id(16)}));

@@ -63,7 +63,7 @@ void PayloadRepair::on_peer_up(NodeId node) {
   }
 }
 
-/// Asks for the last missing payloads, so that a snapshot with the question's last entry contains all of them.
+/// Asks for the last missing payloads, so that a snapshot with the request's last entry contains all of them.
 void PayloadRepair::send_request(NodeId node, GroupId group, const Gap& gap) {
   PayloadRequest question{.entries = {}, .accepts_snapshot = true};
   for (std::size_t i = gap.entries.size(); i > 0 && question.entries.size() < kMaxEntriesPerRequest; --i) {
@@ -77,7 +77,7 @@ void PayloadRepair::send_request(NodeId node, GroupId group, const Gap& gap) {
   }
 }
 
-/// Writes the entry to the log again, as when a record is moved: only its place changes.
+/// Writes the entry to the log again, as when a record is moved: only its position on disk changes.
 void PayloadRepair::handle_response(NodeId from, GroupId group, const PayloadResponse& response) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end()) {
@@ -88,7 +88,7 @@ void PayloadRepair::handle_response(NodeId from, GroupId group, const PayloadRes
                                            [](const wal::LogEntry& entry) { return entry.id.index; });
   const auto index = static_cast<std::size_t>(at - entries.begin());
   if (at == entries.end() || at->id != response.entry || gap->second.is_there[index]) {
-    return;  // a second answer to the same question
+    return;  // a duplicate response
   }
   if (!node_.log.is_payload_of(group, response.entry, response.payload.view())) {
     trace("group.payload_refused", group, from.value());
@@ -102,7 +102,7 @@ void PayloadRepair::handle_response(NodeId from, GroupId group, const PayloadRes
   gap->second.last_frame = node_.log.added_frames();
   trace("group.payload_repaired", group, response.entry.index.value());
   if (gap->second.missing > 0 && (entries.size() - gap->second.missing) % kMaxEntriesPerRequest == 0) {
-    send_request(from, group, gap->second);  // the last question is answered in full: ask for more
+    send_request(from, group, gap->second);  // the last request is complete: request more
   }
 }
 
@@ -131,7 +131,7 @@ bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
   return true;
 }
 
-/// The log and the records become what they would be if this replica had executed and discarded the entries itself.
+/// The log and the records become what they would be if this replica had applied and discarded the entries itself.
 bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) {
   const auto found = gaps_.find(group);
   if (found == gaps_.end() || !found->second.ends_by(snapshot.id.index)) {
@@ -144,8 +144,7 @@ bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotRec
                      .generation = snapshot.generation,
                      .blob = consensus::encode_membership(snapshot.membership)}});
   gap.last_frame = node_.log.added_frames();
-  std::erase_if(gap.entries,
-                [&snapshot](const wal::LogEntry& entry) { return entry.id.index <= snapshot.id.index; });
+  std::erase_if(gap.entries, [&snapshot](const wal::LogEntry& entry) { return entry.id.index <= snapshot.id.index; });
   gap.is_there.assign(gap.entries.size(), true);
   gap.missing = 0;
   gap.snapshot = snapshot;
@@ -177,12 +176,12 @@ void PayloadRepair::handle_not_needed(GroupId group) {
   }
 }
 
-/// Gives up missing payloads if a node has answered PayloadNotNeeded and no payload has arrived within the timeout. The
+/// Gives up on missing payloads if a node has sent PayloadNotNeeded and no payload has arrived within the timeout. The
 /// other members then have enough data to restore this replica.
 void PayloadRepair::finish_not_needed() {
   for (auto& [group, gap] : gaps_) {
     if (owner_.receives_snapshot(group)) {
-      gap.not_needed_since.reset();  // the sender of PayloadNotNeeded may not have noticed yet that its leader is gone
+      gap.not_needed_since.reset();  // the sender of PayloadNotNeeded may not have detected the loss of its leader yet
     }
   }
   const auto is_given_up = [this](const Gap& gap) {
@@ -214,8 +213,9 @@ void PayloadRepair::respond(NodeId from, GroupId group, const PayloadRequest& qu
   for (const EntryId& entry : question.entries) {
     const PendingRequest requested{from, group, entry, question.accepts_snapshot, entry == question.entries.back()};
     if (node_.log.term_of(group, entry.index) == entry.term) {
-      const bool is_owed = std::ranges::any_of(
-          pending_requests_, [&](const PendingRequest& pending) { return pending.to == from && pending.group == group && pending.entry == entry; });
+      const bool is_owed = std::ranges::any_of(pending_requests_, [&](const PendingRequest& pending) {
+        return pending.to == from && pending.group == group && pending.entry == entry;
+      });
       if (!is_owed && pending_requests_.size() < kMaxEntriesPerRequest) {
         pending_requests_.push_back(requested);
       }
@@ -226,7 +226,7 @@ void PayloadRepair::respond(NodeId from, GroupId group, const PayloadRequest& qu
   serve_pending_requests();
 }
 
-/// A snapshot is offered only for the last entry of a question. So the other node first gets all available payloads.
+/// A snapshot is offered only for the last entry of a request. So the other node first gets all available payloads.
 bool PayloadRepair::respond_without_payload(const PendingRequest& pending) {
   if (pending.accepts_snapshot && owner_.must_replace_payload(pending.group, pending.entry, pending.to)) {
     if (pending.is_last) {

@@ -1,11 +1,11 @@
 #pragma once
-// Gets payloads that damage destroyed in this node's log from other nodes, before the affected replicas start. An entry
-// with the same id has the same payload on every node. So each payload needs to be intact on one node only.
+// Fetches the damaged payloads of this node's log from other nodes, before the affected replicas start. An entry with
+// the same id has the same payload on every node. So each payload needs to be intact on one node only.
 //
 //  this node                                    another node
 //  PayloadRequest{entries}         -------->   looks into its log, even if its own replica waits for repair
 //  checks size and checksum         <--------   PayloadResponse{entry, payload}, one for each that it has
-//  replaces the log up to there     <--------   a snapshot, if it has discarded the entry and no leader may come
+//  replaces the log up to there     <--------   a snapshot, if it has discarded the entry and no leader may be elected
 //  gives up after `timeout`,       <--------   PayloadNotNeeded, if it lacks an entry and does not need it
 //  if no payload arrives
 //
@@ -13,9 +13,9 @@
 // 1. A payload is accepted only if it has the size and checksum that the log has recorded.
 // 2. on_repaired() is called when all missing payloads of a group are durable, or a snapshot that replaces them is. The
 //    log keeps its entries after the snapshot.
-// 3. A question is repeated until the payloads are repaired or needless, however long that takes. As long as every
+// 3. A request is retried until the payloads are repaired or not needed, however long that takes. As long as every
 //    other node needs the entry, it may be a committed one.
-// 4. At most kMaxEntriesPerRequest answers wait to be sent, over all nodes.
+// 4. At most kMaxEntriesPerRequest responses are pending, across all nodes.
 // Owned by a host, on its loop. docs/internals/decisions/damaged-logs.md shows why this is safe.
 
 #include <cstdint>
@@ -39,13 +39,13 @@ namespace quorate::group {
 class PayloadRepairOwner {
  public:
   virtual ~PayloadRepairOwner() = default;
-  /// True if this node's replica needs neither the entry nor the node `asking`. One of these must hold:
+  /// True if this node's replica needs neither the entry nor the node `requester`. One of these must hold:
   /// - The replica has applied that index.
   /// - It has an entry of a later term at that index or at the end of its log.
-  /// - It knows a leader other than `asking`.
-  /// Never true if `asking` is the only voter.
+  /// - It knows a leader other than `requester`.
+  /// Never true if `requester` is the only voter.
   [[nodiscard]] virtual bool can_proceed_without(GroupId group, const EntryId& entry, NodeId requester) const = 0;
-  /// True if `asking` needs a snapshot of this node's replica in place of the entry.
+  /// True if `requester` needs a snapshot of this node's replica in place of the entry.
   [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId requester) const = 0;
   virtual void offer_snapshot(GroupId group, LogIndex min_index, NodeId to) = 0;
   [[nodiscard]] virtual bool receives_snapshot(GroupId group) const = 0;
@@ -59,22 +59,22 @@ class PayloadRepair {
  public:
   struct Intervals {
     Duration retry_interval;
-    Duration timeout;  ///< after one node has answered PayloadNotNeeded, wait this long for a payload from others
+    Duration timeout;  ///< after one node has sent PayloadNotNeeded, wait this long for a payload from others
   };
 
   PayloadRepair(Intervals intervals, HostContext& node, PayloadRepairOwner& owner)
       : intervals_(intervals), node_(node), owner_(owner) {}
 
-  /// The log has these entries of the group, but not their payloads. Their indexes rise. `ids_identify_prefix`: see
+  /// The log has these entries of the group, but not their payloads. Their indexes increase. `ids_identify_prefix`: see
   /// consensus::CoreFactory. `members`: the nodes to ask; empty: all. The others are asked rarely, because the log may
   /// not know all members.
-  void lacks(GroupId group, std::vector<wal::LogEntry> entries, bool ids_identify_prefix,
-             std::vector<NodeId> members);
-  /// Gives up all questions: there is no other node to ask.
+  void lacks(GroupId group, std::vector<wal::LogEntry> entries, bool ids_identify_prefix, std::vector<NodeId> members);
+  /// Abandons all requests: there is no other node to ask.
   void forget() { gaps_.clear(); }
   void forget(GroupId group) { gaps_.erase(group); }
   [[nodiscard]] bool is_repairing(GroupId group) const { return gaps_.contains(group); }
-  /// Begins to ask every node that is linked now or later. Call it again when further groups lack payloads.
+  /// Starts sending requests to every node that is connected now or later. Call it again when further groups lack
+  /// payloads.
   void start();
   void stop();
 
@@ -83,19 +83,19 @@ class PayloadRepair {
   /// True if the snapshot up to `id` should be received in place of the group's missing payloads.
   [[nodiscard]] bool on_snapshot_offered(GroupId group, EntryId id);
   /// Call it when the snapshot's records are durable. Makes the log begin after the snapshot. Returns false if the
-  /// snapshot is not needed any more.
+  /// snapshot is no longer needed.
   [[nodiscard]] bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot);
 
  private:
   /// The missing payloads of one group.
   struct Gap {
     std::vector<wal::LogEntry> entries;
-    std::vector<bool> is_there;  ///< by entry: the log has its payload again
+    std::vector<bool> is_there;  ///< per entry: the log has its payload again
     std::size_t missing = 0;
     bool ids_identify_prefix = false;
     std::vector<NodeId> members;
-    std::uint64_t last_frame = 0;           ///< the last frame of the log that contains a repaired payload
-    std::optional<Instant> not_needed_since;  ///< a node has answered PayloadNotNeeded, and no payload has come since
+    std::uint64_t last_frame = 0;             ///< the last frame of the log that contains a repaired payload
+    std::optional<Instant> not_needed_since;  ///< a node has sent PayloadNotNeeded, and no payload has arrived since
     std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries
 
     /// True if some payloads are missing, but none after `index`.
@@ -107,7 +107,7 @@ class PayloadRepair {
     GroupId group;
     EntryId entry;
     bool accepts_snapshot = false;
-    bool is_last = false;  ///< the last entry that the question names
+    bool is_last = false;  ///< the last entry of the request
   };
 
   void resend_request(std::uint64_t);
@@ -133,11 +133,11 @@ class PayloadRepair {
   PayloadRepairOwner& owner_;
   std::map<GroupId, Gap> gaps_;
   std::deque<PendingRequest> pending_requests_;
-  bool is_fetching_ = false;  ///< a fetch for the first debt is running
+  bool is_fetching_ = false;  ///< a fetch for the first pending request is running
   bool is_stopped_ = false;
   env::Timer timer_{node_.loop, Callback<>::to<&PayloadRepair::resend_request>(this)};
-  std::uint64_t rounds_ = 0;             ///< of questions
-  std::vector<wal::LogEntry> read_;  ///< a member only to reuse its memory
+  std::uint64_t rounds_ = 0;         ///< request rounds so far
+  std::vector<wal::LogEntry> read_;  ///< scratch space, reused to avoid allocations
 };
 
 }  // namespace quorate::group

@@ -11,7 +11,7 @@ namespace quorate::group {
 namespace {
 
 /// Only later versions write `response_with_added_fields`. In it, the added fields come before the payload.
-enum class RepairKind : std::uint8_t { question = 1, response = 2, needless = 3, response_with_added_fields = 4 };
+enum class RepairKind : std::uint8_t { question = 1, response = 2, not_needed = 3, response_with_added_fields = 4 };
 
 constexpr std::uint64_t kTakesSnapshotField = 1;
 
@@ -27,7 +27,7 @@ EntryId read_id(codec::Reader& reader) {
   return index.is_none() || term.is_none() ? EntryId() : EntryId{index, term};
 }
 
-std::optional<PayloadRepairMessage> decode_question(codec::Reader& reader, codec::UnknownField* unknown) {
+std::optional<PayloadRepairMessage> decode_repair_request(codec::Reader& reader, codec::UnknownField* unknown) {
   const std::uint64_t count = reader.varint();
   if (count == 0 || count > kMaxEntriesPerRequest) {
     return std::nullopt;
@@ -52,7 +52,7 @@ std::optional<PayloadRepairMessage> decode_question(codec::Reader& reader, codec
 
 /// The payload is the rest of the message.
 std::optional<PayloadRepairMessage> decode_response(codec::Reader& reader, const Buffer& message, bool has_added_fields,
-                                                  codec::UnknownField* unknown) {
+                                                    codec::UnknownField* unknown) {
   const EntryId id = read_id(reader);
   if (id == EntryId() || !reader.ok() || (has_added_fields && !codec::skip_sized_added_fields(reader, unknown))) {
     return std::nullopt;
@@ -83,7 +83,7 @@ std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& me
                      parts.push_back(one.payload);
                    },
                    [&](const PayloadNotNeeded&) {
-                     writer.u8(static_cast<std::uint8_t>(RepairKind::needless));
+                     writer.u8(static_cast<std::uint8_t>(RepairKind::not_needed));
                      parts.push_back(writer.take_buffer());
                    }},
              message);
@@ -93,10 +93,10 @@ std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& me
 std::optional<PayloadRepairMessage> decode_payload_repair_message(const Buffer& bytes, codec::UnknownField* unknown) {
   codec::Reader reader(bytes.view());
   switch (static_cast<RepairKind>(reader.u8())) {
-    case RepairKind::question: return decode_question(reader, unknown);
+    case RepairKind::question: return decode_repair_request(reader, unknown);
     case RepairKind::response: return decode_response(reader, bytes, false, unknown);
     case RepairKind::response_with_added_fields: return decode_response(reader, bytes, true, unknown);
-    case RepairKind::needless:
+    case RepairKind::not_needed:
       return codec::skip_added_fields(reader, unknown) ? std::optional<PayloadRepairMessage>(PayloadNotNeeded{})
                                                        : std::nullopt;
   }

@@ -34,9 +34,9 @@ TEST(PayloadRepairMessage, ReadsBackWhatWasWritten) {
   EXPECT_EQ(std::get<PayloadResponse>(*decoded).entry, (EntryId{LogIndex(7), Term(2)}));
   EXPECT_EQ(std::get<PayloadResponse>(*decoded).payload.view(), "payload");
 
-  const auto needless = read(joined(PayloadNotNeeded{}));
-  ASSERT_TRUE(needless.has_value());
-  EXPECT_TRUE(std::holds_alternative<PayloadNotNeeded>(*needless));
+  const auto not_needed = read(joined(PayloadNotNeeded{}));
+  ASSERT_TRUE(not_needed.has_value());
+  EXPECT_TRUE(std::holds_alternative<PayloadNotNeeded>(*not_needed));
 }
 
 TEST(PayloadRepairMessage, SkipsAddedFieldsAndNamesACriticalOne) {

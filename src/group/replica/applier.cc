@@ -114,9 +114,9 @@ void Applier::reset(LogIndex index) {
 }
 
 bool Applier::apply(const LogEntry& entry, Work& work) {
-  QUORATE_ASSERT(entry.id.index == applied_.next(), "entries are executed in order, once each", group_, entry.id.index,
+  QUORATE_ASSERT(entry.id.index == applied_.next(), "entries are applied in order, once each", group_, entry.id.index,
                  applied_);
-  QUORATE_ASSERT(entry.id.index <= committed_, "only committed entries are executed", group_, entry.id.index);
+  QUORATE_ASSERT(entry.id.index <= committed_, "only committed entries are applied", group_, entry.id.index);
   if (static_cast<EntryKind>(entry.kind) == EntryKind::configuration) {
     configure(entry);
     applied_ = entry.id.index;

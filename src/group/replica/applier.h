@@ -2,11 +2,11 @@
 // Applies the committed entries of one replica, in order and once each.
 //
 // Invariants:
-// 1. Nothing above committed() is executed.
-// 2. An entry that must wait is tried again before any later entry. Waiting never blocks the loop.
-// 3. A loop iteration executes at most one slice, limited in entries, bytes and work: neither a long catch-up nor one
-//    large entry delays heartbeats. The replicas of a node that have a backlog share the work of one slice.
-//    Ranges take turns instead: see slice_budget.h.
+// 1. Nothing above committed() is applied.
+// 2. An entry that must wait is retried before any later entry. Waiting never blocks the loop.
+// 3. A loop iteration applies at most one slice, limited in entries, bytes and work: neither a long catch-up nor one
+//    large entry delays heartbeats. The replicas of a node that have a backlog share the work of one slice. Ranges take
+//    turns instead: see slice_budget.h.
 // 4. Payloads come from the log's cache. Missing ones are first read from the disk into it.
 // Owned by the replica's runtime, on the node's loop. After a wait it calls `resume`, and the runtime calls run()
 // again.
@@ -18,14 +18,14 @@
 #include "base/ids.h"
 #include "consensus/contract/entry.h"
 #include "env/timer.h"
-#include "group/state_machine/state_machine.h"
 #include "group/host_context.h"
 #include "group/replica/proposals.h"
+#include "group/state_machine/state_machine.h"
 #include "wal/log.h"
 
 namespace quorate::group {
 
-/// The amount of work that one slice may do. It is counted, not timed, so that a run of the simulator can be repeated.
+/// The amount of work that one slice may do. It is counted, not timed, so that simulator runs are deterministic.
 /// Earlier slices show how many units fit into the time of a slice.
 class SliceWork {
  public:
@@ -54,8 +54,8 @@ class Applier {
   void commit(LogIndex up_to);
   /// Like commit(), before the replica starts. A lower index changes nothing.
   void know_committed(LogIndex up_to) { committed_ = std::max(committed_, up_to); }
-  /// Executes until nothing committed is left, the slice is used up, or an entry must wait. Appends to `dropped` the
-  /// proposals that this replica will not execute any more.
+  /// Applies entries until nothing committed is left, the slice is used up, or an entry must wait. Appends to `dropped`
+  /// the proposals that this replica will never apply.
   void run(std::vector<consensus::Dropped>& dropped);
   /// The state machine's state was replaced by a snapshot that ends at `index`.
   void reset(LogIndex index);
@@ -64,12 +64,12 @@ class Applier {
 
   [[nodiscard]] LogIndex committed() const { return committed_; }
   [[nodiscard]] LogIndex applied() const { return applied_; }
-  /// Term of the last entry that this incarnation executed; none: it executed nothing yet.
+  /// Term of the last entry that this incarnation applied; none: it applied nothing yet.
   [[nodiscard]] Term applied_term() const { return applied_term_; }
 
  private:
-  /// The event that the next entry waits for. Any other wake-up is ignored: a machine that asked for several records is
-  /// woken once for each.
+  /// The event that the next entry waits for. Any other wake-up is ignored: a state machine that asked for several
+  /// records is woken once for each.
   enum class Waiting : std::uint8_t { nothing, record, disk, next_iteration };
 
   void run_slice(Work& work, std::vector<consensus::Dropped>& dropped);
@@ -94,7 +94,7 @@ class Applier {
   Callback<> resume_;
   LogIndex committed_;
   LogIndex applied_;
-  LogIndex looked_ahead_;  ///< the machine has had its hint for the entries up to this one
+  LogIndex looked_ahead_;  ///< StateMachine::look_ahead() was called for the entries up to here
   Term applied_term_;
   Waiting waiting_ = Waiting::nothing;
   bool stopped_ = false;

@@ -16,7 +16,7 @@ class CellReplica {
  public:
   virtual ~CellReplica() = default;
   /// Proposes `value` for `cell` at the end of this loop iteration. The state machine gets the chosen value, or
-  /// CellEvents::on_refused is called. False if too much is unfinished; then nothing was proposed.
+  /// CellEvents::on_refused is called. Returns false, and proposes nothing, under backpressure.
   [[nodiscard]] virtual bool propose(RequestId request_id, Buffer cell, Buffer value) = 0;
   /// Learns the value of `cell`, from a quorum if necessary; on_read_ready or on_refused follows.
   virtual void read(RequestId request_id, Buffer cell) = 0;

@@ -1,5 +1,5 @@
 #pragma once
-// The runtime of a replica that decides cells. Its log has only the core's small state and its cells.
+// The runtime of a replica that decides cells. Its log has only the core's hard state and its cells.
 //
 // Invariants: those of core_driver.h and cell_replica.h. Owned by the host, on the node's loop.
 
@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "consensus/contract/cells.h"
-#include "group/state_machine/cell_state_machine.h"
 #include "group/replica/cell_replica.h"
 #include "group/replica/core_driver.h"
+#include "group/state_machine/cell_state_machine.h"
 
 namespace quorate::group {
 
@@ -41,7 +41,7 @@ class CellReplicaImpl final : public CoreDriver, public CellReplica {
   std::vector<consensus::CellProposal> proposals_;  ///< collected in this loop iteration
   std::vector<consensus::CellRead> reads_;          ///< collected in this loop iteration
 
-  // Buffers that are used again.
+  // Reused buffers.
   std::vector<consensus::CellOutcome> outcomes_;
   std::vector<Buffer> parts_;
   std::string scratch_;

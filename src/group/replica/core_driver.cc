@@ -108,7 +108,7 @@ void CoreDriver::borrow(std::vector<Effect>& buffer) {
 }
 
 void CoreDriver::give_back(std::vector<Effect>& buffer) {
-  QUORATE_ASSERT(buffer.empty(), "all effects were carried out", group_);
+  QUORATE_ASSERT(buffer.empty(), "all effects were processed", group_);
   if (buffer.capacity() != 0 && node_.spare_effects.size() < kSpareBuffers) {
     node_.spare_effects.push_back(std::move(buffer));
   }
@@ -151,7 +151,7 @@ void CoreDriver::on_peer_up(NodeId node, Incarnation incarnation) { handle(PeerU
 
 void CoreDriver::on_peer_down(NodeId node, Incarnation incarnation) { handle(PeerDown{node, incarnation}); }
 
-/// A node whose loop is busy neither sends heartbeats nor answers them (docs/internals/decisions/busy-loop.md).
+/// A node whose loop is busy neither sends heartbeats nor responds to them (docs/internals/decisions/busy-loop.md).
 void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
   if (const Duration wait = wait_for_busy_peers(kind); wait > Duration()) {
     trace("group.peer_busy");
@@ -161,7 +161,8 @@ void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
   handle(TimerFired{kind});
 }
 
-/// A follower waits for its leader. A leader waits if no other voter can answer, or it would step down.
+/// A follower waits for its leader. A leader waits if all other connected voters are busy, because it would otherwise
+/// step down.
 Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
   if (node_.mesh == nullptr || (kind != TimerKind::election && kind != TimerKind::heartbeat) ||
       !node_.mesh->has_busy_peer()) {
@@ -219,8 +220,8 @@ void CoreDriver::record_loss_repaired() {
   loss_end_frame_ = node_.log.added_frames();
 }
 
-/// Reports only when the end of the loss is durable. Until then a crash could bring the loss back. The old records
-/// would then be needed again, even if they were moved aside.
+/// Reports only when the repair is durable. Until then a crash could bring the loss back. The old records would then be
+/// needed again, even if they were moved aside.
 void CoreDriver::report_loss_repaired() {
   if (!loss_end_frame_ || stopped_ || node_.log.durable_frames() < *loss_end_frame_) {
     return;

@@ -1,13 +1,13 @@
 #pragma once
-// Drives one core: gives it its inputs, and carries out its effects. This is the part of a replica's runtime that does
+// Drives one core: gives it its inputs, and processes its effects. This is the part of a replica's runtime that does
 // not depend on what the protocol decides.
 //
 // Invariants:
-// 1. The core is never entered twice: inputs that arise while effects are carried out wait until all effects are done.
-// 2. Effects are carried out in the executor's order.
+// 1. The core is never reentered: inputs that arise while effects are processed wait until all effects are done.
+// 2. Effects are processed in the executor's order.
 // 3. After stop() nothing is sent, written, confirmed or served.
-// 4. Records that recovery needs in the log are written before everything else. The end of a loss is recorded as soon
-//    as the core reports it.
+// 4. Records that recovery needs in the log are written before everything else. The repair of a loss is recorded as
+//    soon as the core reports it.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
@@ -35,17 +35,18 @@ struct ReplicaStart {
   std::unique_ptr<consensus::Core> core;
   LogIndex applied;                  ///< the last index that the recovered state machine contains
   EntryId discarded;                 ///< the last entry that the log no longer has
-  consensus::Membership membership;  ///< the membership in force at `discarded`
+  consensus::Membership membership;  ///< the membership in effect at `discarded`
   std::vector<std::pair<LogIndex, consensus::Membership>> changes;  ///< later memberships in the log, by index
   Generation last_generation;  ///< the highest generation of which the engine may have records
   /// The operations that repair the log (group/repair/log_repair.h). They go at the front of the frame with the
-  /// replica's first write. So the damaged log stays unchanged until other members answer.
+  /// replica's first write. So the damaged log stays unchanged until other members respond.
   std::vector<wal::LogOp> repair_log;
-  /// Terms never fall along the log: see consensus::CoreFactory::ids_identify_prefix.
+  /// Terms never decrease along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
   bool notifies_readers = false;  ///< as in consensus::CoreConfig
-  LogIndex persisted_commit{};             ///< the log is committed up to here: see Replica::persist_commit()
-  /// The frame with which a born or blank replica begins, or 0. The core's first write goes into a later batch.
+  LogIndex persisted_commit{};    ///< the log is committed up to here: see Replica::persist_commit()
+  /// The frame with which a bootstrapped or uninitialized replica begins, or 0. The core's first write goes into a
+  /// later batch.
   std::uint64_t first_frame = 0;
 };
 
@@ -55,9 +56,9 @@ class CoreDriver {
   CoreDriver(const CoreDriver&) = delete;
   CoreDriver& operator=(const CoreDriver&) = delete;
 
-  /// Carries out the core's first effects. Called once, when the links exist.
+  /// Processes the core's first effects. Called once, when the links exist.
   virtual void start();
-  /// Tells the service that the requests in progress end here. Called before the stop of a replica that is removed.
+  /// Fails the service's requests in progress. Called before a removed replica is stopped.
   virtual void drop_requests() = 0;
   virtual void stop();
 
@@ -73,26 +74,26 @@ class CoreDriver {
   [[nodiscard]] bool is_started() const { return started_; }
   /// The highest generation of which the engine may have records.
   [[nodiscard]] virtual Generation last_generation() const { return last_generation_; }
-  /// The core has lost data that others must send, or the end of that loss is not durable yet.
+  /// The core has lost data that others must send, or the repair of that loss is not durable yet.
   [[nodiscard]] bool has_loss() const { return has_loss_ || loss_end_frame_.has_value(); }
-  /// Reports that the loss is repaired, once the log says so durably.
+  /// Reports that the loss is repaired, once the record of the repair is durable.
   void report_loss_repaired();
   /// True if the losses that recovery found, if any, are recorded in the log.
   [[nodiscard]] bool has_recorded_loss() const { return log_repair_.empty(); }
 
  protected:
-  /// Takes the core and the repair of the log out of `start`.
+  /// Moves the core and the log repair out of `start`.
   CoreDriver(ReplicaStart& start, HostContext& node);
 
   virtual void process_effect(consensus::Effect& effect) = 0;
-  /// Called when all effects of an input were carried out.
+  /// Called when all effects of an input were processed.
   virtual void finish_input() = 0;
-  /// The end of a loop iteration in which schedule_iteration_end() was called.
+  /// Called at the end of a loop iteration in which schedule_iteration_end() was called.
   virtual void end_iteration() = 0;
-  /// The loss is repaired, durably.
+  /// Called when the repair of the loss is durable.
   virtual void on_loss_repaired() {}
 
-  /// Steps the core and does everything that follows from it.
+  /// Steps the core and processes the resulting effects.
   void handle(const consensus::Input& input);
   /// Like handle(), but runs `invoke`, which calls one function of the core.
   template <class Invoke>
@@ -121,14 +122,15 @@ class CoreDriver {
   CoreTimers timers_;
   bool started_ = false;
   bool stopped_ = false;
-  bool handling_ = false;                   ///< the core runs, or its effects are carried out
-  bool has_loss_ = false;                   ///< the core has a loss that is not repaired yet
+  bool handling_ = false;               ///< the core runs, or its effects are processed
+  bool has_loss_ = false;               ///< the core has a loss that is not repaired yet
   std::vector<wal::LogOp> log_repair_;  ///< to be written before everything else
 
  private:
   void begin_input();
   void end_input();
-  /// A range has buffers for effects only during an input. The node's few spare ones stay in the processor's cache.
+  /// A range has buffers for effects only during an input. It borrows them from a small pool, which stays in the CPU
+  /// cache.
   void borrow(std::vector<consensus::Effect>& buffer);
   void give_back(std::vector<consensus::Effect>& buffer);
   void give_back_buffers();
@@ -143,10 +145,10 @@ class CoreDriver {
   const Generation last_generation_;  ///< the value at the time of recovery
   std::uint64_t first_frame_;
   consensus::Executor executor_;
-  std::optional<std::uint64_t> loss_end_frame_;  ///< frame of the log that ends the loss, until it is durable
+  std::optional<std::uint64_t> loss_end_frame_;  ///< log frame that records the repair, until it is durable
   bool iteration_end_scheduled_ = false;
 
-  // Buffers that every step uses again.
+  // Buffers that every step reuses.
   std::vector<consensus::Effect> effects_;
   std::vector<consensus::Effect> ready_;
 };

@@ -1,7 +1,7 @@
 #pragma once
-// The timers of one core. A follower arms its election timer again with every message of its leader. To keep that
-// cheap, the loop's timer is changed only if the new deadline is earlier. Otherwise the old timer fires and arms itself
-// for the remaining time.
+// The timers of one core. A follower resets its election timer on every message from its leader. To keep that cheap,
+// the loop's timer is changed only if the new deadline is earlier. Otherwise the old timer fires and rearms itself for
+// the remaining time.
 //
 // Invariants:
 // 1. Each kind fires at most once per set().
@@ -29,7 +29,7 @@ class CoreTimers {
   /// `fired` gets the kind of the timer that fired.
   CoreTimers(env::Clock& clock, env::Loop& loop, env::Entropy& entropy, Callback<consensus::TimerKind> fired);
 
-  /// Draws the delay uniformly from [min, max] and arms the timer, or arms it again.
+  /// Draws the delay uniformly from [min, max] and arms the timer, or rearms it.
   void set(const consensus::SetTimer& timer);
   void cancel(consensus::TimerKind kind);
   void stop();

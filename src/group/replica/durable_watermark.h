@@ -1,12 +1,12 @@
 #pragma once
-// The highest index up to which a replica's log is durable in its present form: no unconfirmed write touches an index
+// The highest index up to which a replica's log is durable in its current form: no unconfirmed write touches an index
 // up to there.
 //
 // The last index of the last confirmed write would be wrong: a later write may have replaced entries below it. The new
-// entries may already be committed by other nodes and executed here, but must not reach the engine before the local log
+// entries may already be committed by other nodes and applied here, but must not reach the engine before the local log
 // has them.
-// Invariant: every applied index up to limit() is durable in the local log, with the content that was executed. Owned
-// by the replica's runtime, on the node's loop.
+// Invariant: every applied index up to limit() is durable in the local log, with the content that was applied. Owned by
+// the replica's runtime, on the node's loop.
 
 #include <algorithm>
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace quorate::group {
 
 class DurableWatermark {
  public:
-  /// The write changes the index `lowest` and perhaps later ones. `write_seq` must rise from call to call.
+  /// The write changes the index `lowest` and perhaps later ones. `write_seq` must increase from call to call.
   void on_write(WriteSeq write_seq, LogIndex lowest) { unconfirmed_.push_back({write_seq, lowest}); }
 
   void on_durable(WriteSeq write_seq) {

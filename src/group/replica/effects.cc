@@ -1,4 +1,4 @@
-// How a replica carries out each effect of its core. The executor decides the order of the calls.
+// How a replica processes each effect of its core. The executor decides the order of the calls.
 
 #include <algorithm>
 #include <limits>
@@ -68,7 +68,7 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
                   .entry = {one.entry.id, static_cast<std::uint8_t>(one.entry.kind), std::move(one.entry.payload)}};
             },
             [this, &touches](TruncateFrom& one) {
-              QUORATE_ASSERT(one.index > applier_.applied(), "executed entries are never truncated", group_, one.index,
+              QUORATE_ASSERT(one.index > applier_.applied(), "applied entries are never truncated", group_, one.index,
                              applier_.applied());
               touches(one.index);
               return LogOp{.kind = LogOp::Kind::truncate_from, .entry = {.id = {one.index, Term()}}};

@@ -1,8 +1,8 @@
 #pragma once
-// A replica's log, also the entries that are not known to be committed. For a service that rescues the data of a group
-// without a majority.
+// Reads a replica's log, including entries that are not known to be committed. Used for unsafe recovery of a group that
+// has lost its quorum.
 //
-// Every Replica of a host is one. On the node's loop.
+// Every Replica of a host implements this interface. On the node's loop.
 
 #include <vector>
 
@@ -19,7 +19,7 @@ class LogReader {
 
   [[nodiscard]] virtual EntryId last_entry() const = 0;
   /// Appends one slice of the entries from `first` to `last`, which must be in the log. False: they are being read from
-  /// the disk; ask again after `ready`.
+  /// the disk; call again after `ready`.
   [[nodiscard]] virtual bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
                                           Callback<Status> ready) = 0;
 };

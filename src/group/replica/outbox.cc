@@ -14,7 +14,8 @@ void Outbox::send(Send message) {
   if (stopped_) {
     return;
   }
-  if (const auto queue = std::ranges::find(queues_, message.to, &PeerQueue::to); queue != queues_.end() && queue->fetching) {
+  if (const auto queue = std::ranges::find(queues_, message.to, &PeerQueue::to);
+      queue != queues_.end() && queue->fetching) {
     park(*queue, std::move(message));
     return;
   }
@@ -63,7 +64,7 @@ Outbox::Attempt Outbox::collect(const Attach& attach, LogIndex& missing) {
     const std::size_t before = entries.size();
     if (!node_.log.cached(group_, next, attach.last, limits_.max_attached_bytes - bytes, entries)) {
       missing = next;
-      // Send what is in memory first. Fetching the rest could remove it from the cache, and that could repeat forever.
+      // Send what is in memory first. Fetching the rest could evict it from the cache, and that could repeat forever.
       return entries.empty() ? Attempt::needs_disk : Attempt::finished;
     }
     for (std::size_t i = before; i < entries.size(); ++i) {

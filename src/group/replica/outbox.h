@@ -4,7 +4,7 @@
 // Invariants:
 // 1. Messages to one node keep their order. A message that waits for entries from the disk delays later ones to the
 //    same node, but none to other nodes.
-// 2. A message carries exactly the entries that the core named, or the first of them if they are too large. If they are
+// 2. A message carries exactly the entries that the core named, or a prefix of them if they are too large. If they are
 //    missing, nothing is sent.
 // 3. Attached entries that were not sent are reported by take_dropped(), in a later loop iteration than the send. So a
 //    core that sends again at once cannot loop forever.

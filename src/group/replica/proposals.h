@@ -1,13 +1,13 @@
 #pragma once
 // The proposals of one replica. All proposals of a loop iteration reach the core as one batch. Each is counted until it
-// is executed or dropped.
+// is applied or dropped.
 //
 // Invariants:
-// 1. bytes() is the size of all proposals that are neither executed nor dropped; above a limit new ones are refused.
-// 2. A proposal that this replica will not execute is reported once. The outcome is `never` if another entry was
-//    applied at its index. If terms never fall along the log, an applied entry with a lower index and a later term also
+// 1. bytes() is the size of all proposals that are neither applied nor dropped; above a limit new ones are refused.
+// 2. A proposal that this replica will not apply is reported once. The outcome is `never` if another entry was applied
+//    at its index. If terms never decrease along the log, an applied entry with a lower index and a later term also
 //    means `never`. The outcome is `unknown` if a snapshot skipped its index.
-// Owned by the replica's runtime, on the node's loop. The memory of a batch is used again.
+// Owned by the replica's runtime, on the node's loop. The memory of a batch is reused.
 
 #include <vector>
 
@@ -33,7 +33,7 @@ class Proposals {
 
   [[nodiscard]] bool has_batch() const { return !batch_.batch.empty(); }
   /// Moves this loop iteration's batch into `input`: at most `max_bytes` of it, but at least one proposal. Give `input`
-  /// back with reuse() after the step, and ask has_batch() again.
+  /// back with reuse() after the step, and check has_batch() again.
   void take_batch(std::size_t max_bytes, consensus::Input& input);
   void reuse(consensus::Input& input);
   /// Drops the batch that the core has not seen yet, and appends its request ids to `dropped`.
@@ -45,9 +45,10 @@ class Proposals {
   void on_appended(RequestId request_id, EntryId id);
   /// Returns false if the proposal is unknown or already settled.
   bool on_dropped(RequestId request_id);
-  /// The entry `id` was executed. Appends to `dropped` the proposals that this replica will not execute any more.
+  /// The entry `id` was applied. Appends to `dropped` the proposals that this replica will never apply.
   void on_applied(EntryId id, std::vector<consensus::Dropped>& dropped);
-  /// This replica no longer leads: the proposals that it appended no longer count against the limit for new ones.
+  /// Called when this replica steps down: the proposals that it appended no longer count against the limit for new
+  /// ones.
   void release_bytes();
   /// Frees the memory that no proposal uses.
   void release_buffers();
@@ -57,7 +58,7 @@ class Proposals {
 
  private:
   struct Outstanding {
-    RequestId request_id;  ///< none: the proposal is settled (executed or dropped)
+    RequestId request_id;  ///< none: the proposal is settled (applied or dropped)
     std::size_t size = 0;
     EntryId id;  ///< none until appended
   };

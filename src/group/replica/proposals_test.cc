@@ -20,7 +20,7 @@ class ProposalsTest : public ::testing::Test {
       proposals_.on_appended(RequestId(first + i), {LogIndex(first + i), Term(2)});
     }
   }
-  /// The ends that the execution of the entry reports.
+  /// The dropped proposals that applying the entry reports.
   std::vector<std::pair<std::uint64_t, Outcome>> apply(std::uint64_t index, std::uint64_t term) {
     std::vector<consensus::Dropped> dropped;
     proposals_.on_applied({LogIndex(index), Term(term)}, dropped);

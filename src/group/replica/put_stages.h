@@ -4,7 +4,7 @@
 //
 // Only one batch of proposals and one write of the log are measured at a time. So the cost is a few clock reads per
 // loop iteration, under load too. Clocks of different nodes are never compared: each follower counts its own syncs.
-// Invariant: a stage is counted only when it has ended; a leader that loses its role forgets its samples.
+// Invariant: a stage is counted only when it has ended; a leader that steps down drops its samples.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <array>
@@ -25,7 +25,7 @@ class PutStages {
     receive,      ///< leader: from the proposal until it is appended, at the end of the loop iteration
     sync,         ///< any node: from giving a write to the log until it is durable
     replication,  ///< leader: from append to commit
-    apply,    ///< leader: from commit until the state machine has applied the entry
+    apply,        ///< leader: from commit until the state machine has applied the entry
   };
   static constexpr std::array<std::string_view, 4> kNames = {"receive", "sync", "replication", "execution"};
 
@@ -34,7 +34,7 @@ class PutStages {
     Duration total{};
   };
 
-  /// If not `is_on`, nothing is measured.
+  /// If `is_on` is false, nothing is measured.
   explicit PutStages(const env::Clock& clock, bool is_on = true) : clock_(clock), is_on_(is_on) {}
 
   void on_proposed();

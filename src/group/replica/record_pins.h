@@ -1,6 +1,6 @@
 #pragma once
-// Views of one replica's records for backups. A view contains at least everything that was executed when it was asked
-// for.
+// Views of one replica's records for backups. A view contains at least everything that was applied when it was
+// requested.
 //
 // Invariants:
 // 1. Both cursors of a view walk over the same records.

@@ -1,4 +1,4 @@
-// A view for a backup contains everything that was executed when it was asked for.
+// A view for a backup contains everything that was applied when it was requested.
 
 #include "group/replica/record_pins.h"
 

@@ -23,13 +23,13 @@ class Replica {
  public:
   virtual ~Replica() = default;
 
-  /// Proposes a command at the end of this loop iteration. Either the state machine executes it (the command's bytes
+  /// Proposes a command at the end of this loop iteration. Either the state machine applies it (the command's bytes
   /// contain the request id), or GroupEvents::on_dropped is called. `origin`: the other node whose client waits, or
   /// none. If the role or term changes before the iteration ends, nothing is appended. Returns false, and proposes
   /// nothing, if too much is uncommitted; try again later.
   [[nodiscard]] virtual bool propose(RequestId request_id, Buffer command, NodeId origin) = 0;
 
-  /// Asks for a linearizable read; on_read_ready or on_dropped follows. Reads of one loop iteration share a quorum
+  /// Requests a linearizable read; on_read_ready or on_dropped follows. Reads of one loop iteration share a quorum
   /// round.
   virtual void read(RequestId request_id) = 0;
 
@@ -40,8 +40,8 @@ class Replica {
   /// If `to` is none, the target is the reachable member with the longest log.
   virtual void transfer_leadership(NodeId to) = 0;
 
-  /// Leader only: asks for another membership at the end of this loop iteration. A change of several voters goes
-  /// through a joint configuration. `member_urls`: the URLs of all members of `target`, or empty. The answer is
+  /// Leader only: requests a membership change at the end of this loop iteration. A change of several voters goes
+  /// through a joint configuration. `member_urls`: the URLs of all members of `target`, or empty. The result is
   /// GroupEvents::on_configuration_changed or on_reconfiguration_refused. It is on_dropped with `never` if another
   /// entry was committed at the change's index.
   virtual void reconfigure(RequestId request_id, consensus::Membership target,
@@ -51,13 +51,13 @@ class Replica {
   virtual bool send_service_message(NodeId to, Buffer message) = 0;
 
   /// Gives `to` a view of the group's records for a backup. This happens in a later loop iteration, when the engine has
-  /// everything that is executed now. Needs no leader. `to` is not called if the replica stops first.
+  /// everything that is applied now. Needs no leader. `to` is not called if the replica stops first.
   virtual void pin_records(Callback<PinnedRecords> to) = 0;
 
-  /// Notes in the log, before anything that is appended later, that the log is committed up to `index`, which is
-  /// applied here. After a restart the replica applies up to there at once, without a leader; if damage has cut the
-  /// log, as far as it reaches. Until the engine has that index durably, no snapshot replaces the replica's state, and
-  /// its removal waits.
+  /// Records in the log that it is committed up to `index`, which must be applied here. The record precedes everything
+  /// that is appended later. After a restart the replica immediately applies entries up to `index`, without a leader.
+  /// If damage has truncated the log, it applies the entries that remain. Until the engine has that index durably, no
+  /// snapshot replaces the replica's state, and its removal waits.
   virtual void persist_commit(LogIndex /*index*/) {}
 
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
@@ -65,10 +65,10 @@ class Replica {
   [[nodiscard]] virtual std::vector<consensus::MemberProgress> progress() const = 0;
   /// The peer URLs of the cluster's nodes.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
-  /// When the link to `node` came up; none: it is down. A hint, never a proof.
+  /// When the link to `node` came up; none: it is down. Only a hint.
   [[nodiscard]] virtual std::optional<Instant> linked_since(NodeId node) const = 0;
-  /// When this replica began to receive the present snapshot; none: it receives none. Until it has the whole snapshot,
-  /// it applies no committed entry.
+  /// When this replica began to receive the current snapshot; nullopt if there is no transfer. Until it has the whole
+  /// snapshot, it applies no committed entry.
   [[nodiscard]] virtual std::optional<Instant> receives_snapshot_since() const { return std::nullopt; }
   /// The version that this node runs as.
   [[nodiscard]] virtual Version version() const { return kNewestVersion; }
@@ -79,7 +79,7 @@ class Replica {
   virtual void set_cluster_version(Version /*version*/) {}
   /// The last index known to be committed; never below applied().
   [[nodiscard]] virtual LogIndex committed() const = 0;
-  /// The last index that the state machine has executed.
+  /// The last index that the state machine has applied.
   [[nodiscard]] virtual LogIndex applied() const = 0;
   [[nodiscard]] virtual NodeId self() const = 0;
 };

@@ -27,8 +27,8 @@ LogIndex first_applied(LogIndex recovered) {
 
 }  // namespace
 
-ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLimits& limits, StateMachine& state_machine,
-                         GroupEvents& events)
+ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLimits& limits,
+                         StateMachine& state_machine, GroupEvents& events)
     : CoreDriver(start, node),
       terms_rise_(start.terms_rise),
       notifies_readers_(start.notifies_readers),
@@ -173,7 +173,7 @@ void ReplicaImpl::finish_input() {
   }
 }
 
-/// A node has thousands of ranges, and each is busy at some time.
+/// An idle range frees its buffers: a node has thousands of ranges, and each would otherwise keep its peak memory.
 void ReplicaImpl::release_buffers() {
   proposals_.release_buffers();
   reads_.release_buffers();
@@ -268,7 +268,8 @@ void ReplicaImpl::reconfigure(RequestId request_id, Membership target, std::vect
 }
 
 void ReplicaImpl::persist_commit(LogIndex index) {
-  QUORATE_ASSERT(index <= applier_.applied(), "only an applied index is secured", group_, index, applier_.applied());
+  QUORATE_ASSERT(index <= applier_.applied(), "only an applied index is persisted as committed", group_, index,
+                 applier_.applied());
   if (index > persisted_commit_ && !stopped_) {
     persisted_commit_ = index;
     write_log_repair();
@@ -294,7 +295,7 @@ bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>
   return true;
 }
 
-/// An uncertain tail cannot be settled without a replica, and may have held a vote.
+/// An uncertain tail cannot be resolved without a replica, and may have held a vote.
 Loss ReplicaImpl::loss_without_entries() const {
   const CoreStatus status = core_->status();
   return worse_of(status.loss, {.kind = status.uncertain_tail ? Loss::Kind::promises : Loss::Kind::tail,
@@ -316,7 +317,8 @@ void ReplicaImpl::set_cluster_version(Version version) {
 }
 
 void ReplicaImpl::end_iteration() {
-  if (const bool has_readers = readers_timer_.is_armed(); has_readers != std::exchange(reported_readers_, has_readers)) {
+  if (const bool has_readers = readers_timer_.is_armed();
+      has_readers != std::exchange(reported_readers_, has_readers)) {
     handle(LocalReaders{has_readers});
   }
   propose_batches();
@@ -335,7 +337,7 @@ void ReplicaImpl::end_iteration() {
 
 void ReplicaImpl::propose_batches() {
   while (!stopped_ && proposals_.has_batch()) {
-    // A change of the membership must come after everything that was proposed before it.
+    // A membership change must come after everything that was proposed before it.
     if (throttle_.may_have_to_wait() && reconfigurations_.empty() && must_throttle()) {
       if (!throttle_timer_.is_armed()) {
         trace("group.writes_throttled", proposals_.bytes());
@@ -372,7 +374,7 @@ void ReplicaImpl::drop_batch() {
   }
 }
 
-// ---- execution ----------------------------------------------------------------------------------------------
+// ---- applying -----------------------------------------------------------------------------------------------
 
 void ReplicaImpl::apply() {
   const LogIndex before = applier_.applied();
@@ -397,7 +399,7 @@ void ReplicaImpl::resume_apply(std::uint64_t) {
   if (stopped_) {
     return;
   }
-  QUORATE_ASSERT(!handling_, "execution is resumed by the loop", group_);
+  QUORATE_ASSERT(!handling_, "applying is resumed by the loop", group_);
   handling_ = true;
   apply();
   report_applied();

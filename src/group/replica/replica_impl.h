@@ -2,8 +2,8 @@
 // The runtime of a replica with a log.
 //
 // Invariants: those of core_driver.h and replica.h, and
-// 1. Order within a loop iteration: core steps, messages to the links, frame to the log, execution, replies. The links
-//    and the log write at the end of the iteration, the engine later.
+// 1. Order within a loop iteration: core steps, messages to the links, frame to the log, apply, replies. The links and
+//    the log write at the end of the iteration, the engine later.
 // The leader sends entries before its own disk has them, so that its disk and the followers' disks work at the same
 // time (thesis 10.2.1).
 // Owned by the host, on the node's loop.
@@ -19,8 +19,6 @@
 #include "env/timer.h"
 #include "group/host/engine_writer.h"
 #include "group/host/host.h"
-#include "group/state_machine/file_state_machine.h"
-#include "group/state_machine/state_machine.h"
 #include "group/host_context.h"
 #include "group/replica/applier.h"
 #include "group/replica/core_driver.h"
@@ -35,6 +33,8 @@
 #include "group/replica/write_throttle.h"
 #include "group/snapshot/receiver.h"
 #include "group/snapshot/sender.h"
+#include "group/state_machine/file_state_machine.h"
+#include "group/state_machine/state_machine.h"
 
 namespace quorate::group {
 
@@ -60,11 +60,13 @@ class ReplicaImpl final : public CoreDriver,
   void on_snapshot_message(NodeId from, const SnapshotMessage& message);
   void on_durable(WriteSeq write_seq) override;
   void on_peer_down(NodeId node, Incarnation incarnation) override;
-  /// This replica lacks the entry, and needs neither it nor any data of `asking`; see PayloadRepairOwner.
+  /// True if this replica lacks the entry, and needs neither it nor any data of `requester`; see PayloadRepairOwner.
   [[nodiscard]] bool can_proceed_without(const EntryId& entry, NodeId requester) const;
-  /// True if this replica has applied the entry but lacks its payload, and `asking` cannot rely on repair by a leader.
+  /// True if this replica has applied the entry but lacks its payload, and `requester` cannot rely on repair by a
+  /// leader.
   [[nodiscard]] bool must_replace_payload(const EntryId& entry, NodeId requester) const;
-  /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless it is being sent one.
+  /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless one is already being sent to
+  /// it.
   void offer_snapshot_for_payloads(NodeId to, LogIndex index);
   /// Sends bytes to this group on another node. False if not sent.
   bool send(NodeId to, peer::Channel channel, Buffer message);
@@ -73,7 +75,9 @@ class ReplicaImpl final : public CoreDriver,
   /// This replica's loss once its entries are deleted.
   [[nodiscard]] consensus::Loss loss_without_entries() const;
   /// True if the engine does not have the index of persist_commit() durably yet, but will.
-  [[nodiscard]] bool awaits_persisted_commit() const override { return started_ && persisted_commit_ > write_progress.durable; }
+  [[nodiscard]] bool awaits_persisted_commit() const override {
+    return started_ && persisted_commit_ > write_progress.durable;
+  }
 
   // Replica
   [[nodiscard]] bool propose(RequestId request_id, Buffer command, NodeId origin) override;
@@ -153,13 +157,13 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] LogIndex discardable() const;
   /// The part of the log that other members need.
   struct LogNeeds {
-    LogIndex needless;          ///< no linked member that catches up from the log needs anything up to here
+    LogIndex not_needed;        ///< no connected member that catches up from the log needs anything up to here
     bool any_restarts = false;  ///< some member lost its link a short time ago
   };
   [[nodiscard]] LogNeeds log_needs(const consensus::CoreStatus& status) const;
   void serve_pins(std::uint64_t);
 
-  // for a machine with files
+  // for a FileStateMachine
   void on_state_saved() override { node_.owner.on_applied(*this); }
   void on_restore_caught_up() override { receiver_.on_files_caught_up(); }
   void drop_old_files();
@@ -188,7 +192,7 @@ class ReplicaImpl final : public CoreDriver,
   const bool notifies_readers_;
   const ReplicaLimits& limits_;
   StateMachine& state_machine_;
-  FileStateMachine* files_;  ///< the same machine, if it has files; null after stop()
+  FileStateMachine* files_;  ///< the same state machine, if it is file-based; null after stop()
   GroupEvents& events_;
   Proposals proposals_;
   WriteThrottle throttle_;
@@ -196,7 +200,7 @@ class ReplicaImpl final : public CoreDriver,
   env::Timer throttle_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_throttle_timer>(this)};
   /// Armed while the replica has local readers.
   env::Timer readers_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_readers_timer>(this)};
-  bool was_read_ = false;      ///< there was a local read since that timer was armed
+  bool was_read_ = false;          ///< there was a local read since that timer was armed
   bool reported_readers_ = false;  ///< the last LocalReaders that the core got
   WaitingReads reads_;
   DurableWatermark durable_;
@@ -212,19 +216,19 @@ class ReplicaImpl final : public CoreDriver,
   };
   std::map<NodeId, Opening> openings_;  ///< the snapshots that `files_` prepares, by receiver
 
-  bool may_be_idle_ = false;  ///< the present input has stopped a timer or confirmed that the log is empty
-  LogIndex persisted_commit_;          ///< see persist_commit()
-  LogIndex reported_applied_;     ///< index of the last Applied that the core got
-  Term reported_term_;            ///< the term passed to the last on_term_applied
-  EntryId discarded_;         ///< the last entry that the log no longer has
-  EntryId wanted_;            ///< the last snapshot that the core asked for
-  WriteSeq adopting_;         ///< the write that adopts a snapshot; none: no adoption is running
+  bool may_be_idle_ = false;   ///< the current input has stopped a timer or confirmed that the log is empty
+  LogIndex persisted_commit_;  ///< see persist_commit()
+  LogIndex reported_applied_;  ///< index of the last Applied that the core got
+  Term reported_term_;         ///< the term passed to the last on_term_applied
+  EntryId discarded_;          ///< the last entry that the log no longer has
+  EntryId wanted_;             ///< the last snapshot that the core asked for
+  WriteSeq adopting_;          ///< the write that adopts a snapshot; none: no adoption is running
   std::vector<consensus::Reconfigure> reconfigurations_;             ///< collected in this loop iteration
-  std::optional<NodeId> transfer_to_;                                ///< asked for in this loop iteration
-  consensus::Membership base_membership_;                            ///< in force where the log begins
+  std::optional<NodeId> transfer_to_;                                ///< requested in this loop iteration
+  consensus::Membership base_membership_;                            ///< in effect where the log begins
   std::vector<std::pair<LogIndex, consensus::Membership>> changes_;  ///< later memberships, by index
 
-  // Buffers that every step uses again.
+  // Buffers that every step reuses.
   std::vector<RequestId> request_ids_;
   std::vector<consensus::Dropped> dropped_;
   std::vector<consensus::SendDropped> unsent_;

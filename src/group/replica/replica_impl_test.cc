@@ -28,7 +28,7 @@ class ReplicaImplTest : public Test, public ReplicaOwner {
     replica_->start();
     events_.clear();
   }
-  /// Gives the core an input, at which it emits the effects of `script`.
+  /// Gives the core an input, upon which it emits the effects of `script`.
   void effects(const std::function<void(FakeCore::Script&)>& script) {
     core_.on_input = [&script, used = false](const Input&, FakeCore::Script& core) mutable {
       if (!std::exchange(used, true)) {
@@ -308,7 +308,8 @@ TEST_F(ReplicaImplTest, ProposalsOfAnIterationAreDroppedWhenTheRoleChanges) {
   start();
   EXPECT_TRUE(replica_->propose(RequestId(1), Buffer::copy_of("a"), {}));
   effects([](FakeCore::Script& core) {
-    core.emit(RoleChanged{.from = Role::leader, .to = Role::follower, .term = Term(2), .leader = NodeId(2), .reason = ""});
+    core.emit(
+        RoleChanged{.from = Role::leader, .to = Role::follower, .term = Term(2), .leader = NodeId(2), .reason = ""});
   });
   EXPECT_EQ(happened(), (Events{"lost 1 never", "role 0"}));
   (void)reported();

@@ -1,9 +1,9 @@
 #pragma once
-// The time that all ranges of a node may spend on execution in one loop iteration.
+// The time that all ranges of a node may spend applying entries in one loop iteration.
 //
 // Invariants:
-// 1. Ranges that wait continue in the order in which they began to wait.
-// 2. At least one of them continues in each iteration.
+// 1. Waiting ranges resume in FIFO order.
+// 2. At least one of them resumes in each iteration.
 // Owned by the host, on the node's loop.
 
 #include <cstddef>
@@ -24,12 +24,12 @@ class SliceBudget {
   SliceBudget(Duration time, env::Clock& clock, env::Loop& loop)
       : time_(time), clock_(clock), timer_(loop, Callback<>::to<&SliceBudget::on_next_iteration>(this)) {}
 
-  /// The budget is renewed only when somebody waits. So a light load is delayed by one iteration now and then, and
+  /// The budget is renewed only when a range is waiting. So a light load is delayed by one iteration occasionally, and
   /// needs no timer otherwise.
   [[nodiscard]] bool is_used_up() const { return spent_ >= time_; }
   void spend(Duration took) { spent_ += took; }
 
-  /// Calls `resume` in a later iteration, when there is time. A group waits at most once at a time.
+  /// Calls `resume` in a later iteration, when there is time. A group must not be queued twice.
   void wait(GroupId group, Callback<> resume) {
     waiting_.push_back({group, resume});
     arm();

@@ -9,9 +9,9 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "base/match.h"
-#include "group/state_machine/record_space.h"
 #include "group/range_groups.h"
 #include "group/replica/replica_impl.h"
+#include "group/state_machine/record_space.h"
 
 namespace quorate::group {
 
@@ -38,9 +38,9 @@ Term ReplicaImpl::term_at(LogIndex index) const {
   return index == discarded_.index ? discarded_.term : node_.log.term_of(group_, index).value_or(Term());
 }
 
-/// Entries that every member has may be discarded. A tail is kept for absent members. For a member that catches up, all
-/// entries that it still needs are kept. Otherwise it would need another snapshot, and under load that could repeat
-/// forever. This has a limit too, because the disk is limited.
+/// Entries that every member has may be discarded. A tail is kept for absent members. For a member that is catching up,
+/// all entries that it still needs are kept. Otherwise it would need another snapshot, and under load that could repeat
+/// forever. The catch-up limits bound the disk space that this takes.
 LogIndex ReplicaImpl::discardable() const {
   const CoreStatus status = core_->status();
   const auto before_last = [this](std::uint64_t entries, std::uint64_t bytes) {
@@ -49,31 +49,31 @@ LogIndex ReplicaImpl::discardable() const {
   const LogNeeds needs = log_needs(status);
   const std::uint64_t tail_bytes = needs.any_restarts ? limits_.catch_up_bytes : limits_.tail_bytes;
   const LogIndex target = std::max(status.min_match, before_last(limits_.tail_entries, tail_bytes));
-  const LogIndex needless = std::min(needs.needless, sender_.oldest().value_or(target));
-  if (needless >= target || !node_.owner.is_log_full()) {
-    return std::min(needless, target);
+  const LogIndex not_needed = std::min(needs.not_needed, sender_.oldest().value_or(target));
+  if (not_needed >= target || !node_.owner.is_log_full()) {
+    return std::min(not_needed, target);
   }
-  return std::min(std::max(needless, before_last(limits_.catch_up_entries, limits_.catch_up_bytes)), target);
+  return std::min(std::max(not_needed, before_last(limits_.catch_up_entries, limits_.catch_up_bytes)), target);
 }
 
 /// The leader knows the progress of each member. Other nodes know only what all members have, and use it only while all
-/// are linked.
+/// are connected.
 ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
   constexpr LogIndex kAll{std::numeric_limits<std::uint64_t>::max()};
-  LogNeeds needs{.needless = kAll};
+  LogNeeds needs{.not_needed = kAll};
   const std::vector<MemberProgress> members = core_->progress();
   for (const MemberProgress& member : members) {
     if (!linked_since(member.node)) {
       needs.any_restarts |= !node_.owner.is_away(member.node);
     } else if (!sender_.index_for(member.node)) {
-      needs.needless = std::min(needs.needless, std::max(member.settled, status.min_match));
+      needs.not_needed = std::min(needs.not_needed, std::max(member.settled, status.min_match));
     }
   }
   if (members.empty()) {
-    needs.needless = status.min_match;
+    needs.not_needed = status.min_match;
     for (const NodeId node : status.membership.all_nodes()) {
       if (node != self_ && !linked_since(node)) {
-        needs.needless = kAll;
+        needs.not_needed = kAll;
         needs.any_restarts |= !node_.owner.is_away(node);
       }
     }
@@ -96,7 +96,7 @@ void ReplicaImpl::process_effect(SendSnapshot& effect) {
   }
 }
 
-/// The wait may have been long. The view is pinned only now, so it is as new as it can be.
+/// The wait may have been long. The view is pinned only now, so that it is as recent as possible.
 void ReplicaImpl::on_snapshot_slot(std::uint64_t number) {
   const NodeId to(number);
   if (linked_since(to) && core_->status().membership.contains(to)) {
@@ -117,7 +117,7 @@ void ReplicaImpl::offer_snapshot_for_payloads(NodeId to, LogIndex index) {
   }
 }
 
-/// The transfer and its time-outs begin only when the machine has its files ready. That may take minutes.
+/// The transfer and its timeouts begin only when the state machine has its files ready. That may take minutes.
 void ReplicaImpl::open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads) {
   openings_[to] = {min_index, replaces_payloads};
   files_->open_snapshot(
@@ -161,7 +161,7 @@ void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
 }
 
 /// Does nothing while a snapshot is being adopted. The written index then already belongs to the new generation, but
-/// the old records stay in force until the frame is durable.
+/// the old records stay in effect until the frame is durable.
 void ReplicaImpl::serve_pins(std::uint64_t) {
   if (!stopped_ && adopting_.is_none()) {
     pins_.serve({group_, receiver_.present()}, write_progress.written);
@@ -172,8 +172,8 @@ void ReplicaImpl::serve_pins(std::uint64_t) {
 
 void ReplicaImpl::process_effect(InstallSnapshot& effect) { wanted_ = effect.id; }
 
-/// Before its start, a replica ignores unwanted offers and sends no refusal: its next question for payloads would only
-/// bring a new offer. It stays with one sender, because two senders would replace each other's transfer forever.
+/// Before its start, a replica ignores unwanted offers and sends no refusal: its next payload request would only
+/// trigger a new offer. It stays with one sender, because two senders would replace each other's transfer forever.
 void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
                    node_.owner.on_snapshot_offered(group_, offer.id))) {

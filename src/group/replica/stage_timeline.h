@@ -1,6 +1,6 @@
 #pragma once
 // Remembers which stages were slow in the last seconds, so that a slow request can be explained afterwards. No request
-// carries time stamps for this.
+// carries timestamps for this.
 //
 // Only stages that took at least kMin are kept. A faster stage costs one comparison.
 // Owned by PutStages, on the node's loop.

@@ -1,6 +1,6 @@
 #pragma once
 // The linearizable reads of one replica. All reads of a loop iteration share one Read of the core. Each is served when
-// the index that the core answered was executed here (thesis 6.4).
+// the read index from the core has been applied here (thesis 6.4).
 //
 // Invariants:
 // 1. Every request id given to add() is reported exactly once: served or dropped.
@@ -23,7 +23,7 @@ class WaitingReads {
   /// Begins a round with all reads added since the last one; none if there are none.
   [[nodiscard]] std::optional<RequestId> begin_round();
 
-  /// The core has answered the round: its reads may be served once `index` was executed. False if no such round.
+  /// The core has confirmed the round: its reads may be served once `index` was applied. False if no such round.
   [[nodiscard]] bool on_serve(RequestId round, LogIndex index);
 
   /// The core has dropped the round: appends its reads to `out`. False if no such round.
@@ -48,7 +48,7 @@ class WaitingReads {
  private:
   struct Round {
     RequestId request_id;
-    std::optional<LogIndex> index;  ///< set once the core has answered
+    std::optional<LogIndex> index;  ///< set once the core has confirmed the round
     std::vector<RequestId> reads;
   };
 

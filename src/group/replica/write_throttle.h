@@ -4,12 +4,12 @@
 //
 // A follower's lag is the number of bytes in the log after its last acknowledged entry. Writes do not wait while the
 // lag is at most `near_bytes`, which is more than is normally in flight. Above it, new writes get half the rate at
-// which the follower takes entries, so its lag falls. If the follower receives a snapshot, new writes wait once the log
-// after the snapshot reaches `snapshot_bytes`.
+// which the follower accepts entries, so its lag falls. If the follower receives a snapshot, new writes wait once the
+// log after the snapshot reaches `snapshot_bytes`.
 //
 // Invariants:
 // 1. A write waits here for at most `longest_wait`.
-// 2. A follower that takes nothing for `stall_timeout` delays no writes until it makes progress again.
+// 2. A follower that accepts nothing for `stall_timeout` delays no writes until it makes progress again.
 // Owned by the replica's runtime, on the node's loop; reads no clock. Used only by a leader.
 
 #include <cstddef>
@@ -33,7 +33,7 @@ struct WriteThrottleLimits {
 
 class WriteThrottle {
  public:
-  /// A linked follower, and the last entry that it has, or will have after its snapshot.
+  /// A connected follower, and the last entry that it has, or will have after its snapshot.
   struct Follower {
     NodeId node;
     LogIndex last;
@@ -47,15 +47,15 @@ class WriteThrottle {
   /// Entries up to `index` are no longer needed to compute the lag.
   void on_discarded(LogIndex index);
 
-  /// False if no follower can be far behind, so there is no need to ask must_wait().
+  /// False if no follower can be far behind, so there is no need to call must_wait().
   [[nodiscard]] bool may_have_to_wait() const { return total_ - lowest_ > limits_.near_bytes; }
-  /// True if new writes must wait now. Ask again after each batch; while they must wait, ask again soon.
+  /// True if new writes must wait now. Call it again after each batch, and at short intervals while writes are waiting.
   [[nodiscard]] bool must_wait(Instant now, std::span<const Follower> followers);
-  /// No write waits any more.
+  /// Called when no write is waiting.
   void on_none_waiting() { waits_since_.reset(); }
 
  private:
-  /// All bytes appended up to an index.
+  /// The cumulative bytes appended up to an index.
   struct Mark {
     LogIndex index;
     std::uint64_t total = 0;
@@ -63,7 +63,7 @@ class WriteThrottle {
   struct Known {
     std::uint64_t taken = 0;       ///< bytes appended up to the follower's last entry
     std::uint64_t goal = 0;        ///< the lag that new writes may not exceed
-    std::optional<Instant> moved;  ///< when `taken` last rose
+    std::optional<Instant> moved;  ///< when `taken` last increased
   };
 
   [[nodiscard]] std::uint64_t total_at(LogIndex index) const;
@@ -72,7 +72,7 @@ class WriteThrottle {
   const WriteThrottleLimits& limits_;
   std::uint64_t total_ = 0;   ///< bytes appended since the start; older entries do not count as lag
   std::uint64_t base_ = 0;    ///< the part of total_ before the first mark
-  std::uint64_t lowest_ = 0;  ///< the lowest `taken` of a linked follower at the last check
+  std::uint64_t lowest_ = 0;  ///< the lowest `taken` of a connected follower at the last check
   Fifo<Mark> marks_;          ///< ascending; one mark for every fixed number of bytes
   std::map<NodeId, Known> followers_;
   std::optional<Instant> waits_since_;

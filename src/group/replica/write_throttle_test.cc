@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Writes of 10 bytes each, as fast as the throttle allows, and a follower that takes some of them each millisecond.
+/// Writes of 10 bytes each, as fast as the throttle allows, and a follower that accepts some of them each millisecond.
 class WriteThrottleTest : public testing::Test {
  protected:
   void write(std::uint64_t count) {

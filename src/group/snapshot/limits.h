@@ -10,11 +10,11 @@ namespace quorate::group {
 
 struct SnapshotLimits {
   std::size_t chunk_bytes = 256U << 10;                    ///< bytes of records in one chunk; at least one record
-  std::uint32_t window_chunks = 16;                        ///< chunks in the sender's memory and on their way
-  Duration repeat_after = std::chrono::milliseconds(500);  ///< without an answer: ask again
-  Duration stall_timeout = std::chrono::seconds(10);       ///< without progress: give up
-  Duration report_interval = std::chrono::seconds(10);          ///< interval of progress reports in the log
-  /// Snapshots of ranges that a node sends at a time, and that it receives at a time. The others wait.
+  std::uint32_t window_chunks = 16;                        ///< chunks in the sender's memory and in flight
+  Duration repeat_after = std::chrono::milliseconds(500);  ///< retry after this long without a response
+  Duration stall_timeout = std::chrono::seconds(10);       ///< give up after this long without progress
+  Duration report_interval = std::chrono::seconds(10);     ///< interval of progress reports in the log
+  /// Maximum number of concurrent range snapshots per node, in each direction. Further ones wait.
   std::uint32_t at_once = 4;
 };
 

@@ -13,7 +13,7 @@
 // 1. A damaged chunk, or one of another session or number, does not decode: its checksum covers session, number and
 //    content.
 // 2. Decoding reads only inside the message, and allocates no more than the received bytes justify.
-// Format, to the byte: docs/internals/formats/snapshot_message.md. Pure functions, used on the loop.
+// Format: docs/internals/formats/snapshot_message.md. Pure functions, used on the loop.
 
 #include <cstdint>
 #include <optional>
@@ -28,16 +28,16 @@
 
 namespace quorate::group {
 
-/// Identifies one attempt to send a snapshot to one receiver; rises with each attempt and each incarnation of the
+/// Identifies one attempt to send a snapshot to one receiver; increases with each attempt and each incarnation of the
 /// sender.
 using SnapshotSession = std::uint64_t;
 
-/// To the receiver: offers a snapshot of everything up to `id`. Repeated until the receiver answers.
+/// To the receiver: offers a snapshot of everything up to `id`. Repeated until the receiver responds.
 struct SnapshotOffer {
   SnapshotSession session = 0;
   EntryId id;
-  consensus::Membership membership;  ///< in force at `id`
-  /// True if this offer answers a PayloadRequest. The receiving replica has not started, and no core asked for it.
+  consensus::Membership membership;  ///< in effect at `id`
+  /// True if this offer responds to a PayloadRequest. The receiving replica has not started, and no core asked for it.
   bool replaces_payloads = false;
 };
 
@@ -49,7 +49,7 @@ struct SnapshotChunkRequest {
   bool again = false;  ///< chunks from `next` on seem to be lost: send them again
 };
 
-/// To the receiver: consecutive records. Their keys are without group and generation.
+/// To the receiver: consecutive records. Their keys omit group and generation.
 struct SnapshotChunk {
   SnapshotSession session = 0;
   std::uint64_t number = 0;
@@ -75,14 +75,14 @@ using SnapshotMessage = std::variant<SnapshotOffer, SnapshotChunkRequest, Snapsh
 
 /// The parts of the message on the wire. A chunk's `sum` is ignored here; see chunk_checksum().
 [[nodiscard]] std::vector<Buffer> encode_snapshot_message(const SnapshotMessage& message);
-/// Nothing if the bytes break the format, a checksum does not match, or there is a critical field that this program
-/// does not know; then `unknown` names it.
+/// Returns nullopt if the bytes are malformed, a checksum does not match, or there is a critical field that this
+/// version does not know; then `unknown` names it.
 [[nodiscard]] std::optional<SnapshotMessage> decode_snapshot_message(const Buffer& bytes,
                                                                      codec::UnknownField* unknown = nullptr);
 
 /// The checksum of a chunk's content.
 [[nodiscard]] std::uint32_t chunk_checksum(std::span<const env::RecordPage::Sizes> sizes, ByteView bytes);
-/// The checksum of all chunks so far, from that of the earlier ones and that of the next chunk.
+/// The checksum of all chunks so far, computed from the running checksum and that of the next chunk.
 [[nodiscard]] std::uint32_t extend_checksum(std::uint32_t before, std::uint32_t chunk);
 
 }  // namespace quorate::group

@@ -36,7 +36,8 @@ TEST(SnapshotMessage, ReadsBackWhatWasWritten) {
   EXPECT_EQ(std::get<SnapshotOffer>(*offered).id, offer.id);
   EXPECT_EQ(std::get<SnapshotOffer>(*offered).membership, offer.membership);
 
-  const auto wanted = decode_snapshot_message(joined(SnapshotChunkRequest{.session = 2, .next = 3, .end = 19, .again = true}));
+  const auto wanted =
+      decode_snapshot_message(joined(SnapshotChunkRequest{.session = 2, .next = 3, .end = 19, .again = true}));
   ASSERT_TRUE(wanted.has_value());
   EXPECT_EQ(std::get<SnapshotChunkRequest>(*wanted).end, 19U);
   EXPECT_TRUE(std::get<SnapshotChunkRequest>(*wanted).again);

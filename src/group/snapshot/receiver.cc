@@ -10,17 +10,16 @@
 
 namespace quorate::group {
 
-
 // ---- messages -----------------------------------------------------------------------------------------------
 
 void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (incoming_ && incoming_->from == from && incoming_->offer.session == offer.session) {
-    want(true);  // the sender repeats its offer: it has heard nothing for a while
+    want(true);  // the sender repeats its offer: it has received nothing for a while
     return;
   }
   if (incoming_ &&
       (incoming_->stage != Stage::arriving || (incoming_->from == from && offer.session < incoming_->offer.session))) {
-    return;  // the present transfer is nearly finished, or this offer is old; a current offer will be repeated
+    return;  // the current transfer is nearly finished, or this offer is old; a current offer will be repeated
   }
   if (!owner_.wants(from, offer)) {
     send(from, SnapshotEnd{.session = offer.session, .outcome = SnapshotEnd::Outcome::succeeded});
@@ -71,7 +70,7 @@ void SnapshotReceiver::on_peer_down(NodeId node) {
     stop_waiting();
   }
   if (incoming_ && incoming_->from == node && incoming_->stage == Stage::arriving) {
-    refuse("the link to the sender has ended");
+    refuse("the link to the sender went down");
   }
 }
 
@@ -92,14 +91,14 @@ void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
 }
 
-/// While the engine cannot keep up, no further chunk is asked for; the timer does that later.
+/// While the engine cannot keep up, no further chunk is requested; the timer does that later.
 void SnapshotReceiver::want(bool again) {
   incoming_->requested_at = node_.clock.now();
   const std::uint64_t window = node_.records.stalled() || are_files_behind() ? 0 : limits_.window_chunks;
   send(incoming_->from, SnapshotChunkRequest{.session = incoming_->offer.session,
-                                     .next = incoming_->next,
-                                     .end = incoming_->next + window,
-                                     .again = again});
+                                             .next = incoming_->next,
+                                             .end = incoming_->next + window,
+                                             .again = again});
 }
 
 void SnapshotReceiver::on_files_caught_up() {
@@ -174,7 +173,7 @@ Status SnapshotReceiver::store_chunk(const SnapshotChunk& chunk) {
   return {};
 }
 
-/// All chunks have arrived: checks the whole, and lets the engine make it durable.
+/// All chunks have arrived: verifies the snapshot, and has the engine flush it.
 void SnapshotReceiver::settle(const SnapshotChunk& last) {
   const bool is_whole = last.whole->sum == incoming_->sum && last.whole->records == incoming_->records;
   if (!is_whole) {
@@ -184,12 +183,12 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   if (files_ != nullptr) {
     incoming_->stage = Stage::settling;
     files_->persist_restore(incoming_->offer.id.index, Callback<Status>::to<&SnapshotReceiver::on_files_settled>(
-                                                          this, incoming_->generation.value()));
+                                                           this, incoming_->generation.value()));
     return;
   }
   const Result<LogIndex> index = state_machine_.finish_restore();
   if (!index || *index != incoming_->offer.id.index) {
-    refuse(index ? "it is for another log index than announced" : index.error().text);
+    refuse(index ? "its log index differs from the one announced" : index.error().text);
     return;
   }
   incoming_->stage = Stage::settling;
@@ -207,7 +206,7 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   node_.engine->flush_soon(durable);
 }
 
-/// However long this took, the sender has waited: each of its repeated offers got an answer.
+/// The sender does not time out meanwhile, because each of its repeated offers gets a response.
 void SnapshotReceiver::on_files_settled(std::uint64_t generation, Status settled) {
   if (stopped_ || !incoming_ || incoming_->generation.value() != generation) {
     return;
@@ -290,7 +289,7 @@ void SnapshotReceiver::cancel() {
   stop_waiting();
   if (incoming_) {
     QUORATE_ASSERT(incoming_->stage != Stage::adopted, "an adopted snapshot stays", group_);
-    refuse("it is not needed any more");
+    refuse("it is no longer needed");
   }
 }
 
@@ -325,12 +324,12 @@ void SnapshotReceiver::drop(Generation generation) {
 void SnapshotReceiver::notify(SnapshotEvent::What what, std::string_view reason) {
   incoming_->reported_at = node_.clock.now();
   on_event_({.what = what,
-         .peer = incoming_->from,
-         .index = incoming_->offer.id.index,
-         .records = incoming_->records,
-         .bytes = incoming_->bytes,
-         .took = incoming_->reported_at - incoming_->began,
-         .reason = reason});
+             .peer = incoming_->from,
+             .index = incoming_->offer.id.index,
+             .records = incoming_->records,
+             .bytes = incoming_->bytes,
+             .took = incoming_->reported_at - incoming_->began,
+             .reason = reason});
 }
 
 void SnapshotReceiver::send(NodeId to, const SnapshotMessage& message) {

@@ -1,20 +1,20 @@
 #pragma once
 // Receives a snapshot. Its chunks become a new generation of records, and a second state in memory, while the old state
-// still serves. One frame of the log then replaces the old state by the new one. A group::FileStateMachine writes the chunks
-// to its own files instead.
+// still serves. One frame of the log then replaces the old state with the new one. A group::FileStateMachine writes the
+// chunks to its own files instead.
 //
 //  nothing  --an offer that the core accepts-->  arriving   (timeout, failure or another offer: back to nothing)
-//  arriving --last chunk, checksums right---->   settling   (the engine makes the records durable)
-//  settling --records durable---------------->   settled    (the machine may still need its old state)
-//  settled  --the machine agrees------------->   adopted    (the core has written the frame that adopts the snapshot)
-//  adopted  --frame durable------------------>   nothing    (the old generation is dropped, and the sender is told)
+//  arriving --last chunk, checksums match---->   settling   (the engine makes the records durable)
+//  settling --records durable---------------->   settled    (the state machine may still need its old state)
+//  settled  --the state machine agrees------->   adopted    (the core has written the frame that adopts the snapshot)
+//  adopted  --frame durable------------------>   nothing    (the old generation is dropped, and the sender is notified)
 //
 // Invariants:
 // 1. Until the frame is durable, the old state is complete in memory and on disk.
-// 2. Chunks are accepted only in order, and the snapshot only if the checksum of the whole is right.
+// 2. Chunks are accepted only in order, and the snapshot only if its overall checksum matches.
 // 3. A snapshot is adopted only after the engine has all of it durably.
 // 4. An incarnation never uses a generation twice. If a crash leaves a part of a generation, the next start drops it.
-// 5. A range has a slot while its chunks arrive. While it waits for one, it answers offers with an empty window.
+// 5. A range has a slot while its chunks arrive. While it waits for one, it responds to offers with an empty window.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <memory>
@@ -23,12 +23,12 @@
 #include "consensus/contract/input.h"
 #include "env/record_store.h"
 #include "env/timer.h"
-#include "group/state_machine/file_state_machine.h"
-#include "group/state_machine/state_machine.h"
 #include "group/host_context.h"
 #include "group/snapshot/message.h"
 #include "group/snapshot/sender.h"
 #include "group/snapshot/slots.h"
+#include "group/state_machine/file_state_machine.h"
+#include "group/state_machine/state_machine.h"
 
 namespace quorate::group {
 
@@ -40,7 +40,7 @@ class SnapshotReceiverOwner {
   [[nodiscard]] virtual bool wants(NodeId from, const SnapshotOffer& offer) = 0;
   /// Gives the core a complete and durable snapshot. True if it was adopted, and on_adopted_durable() follows.
   [[nodiscard]] virtual bool adopts(const consensus::SnapshotReceived& snapshot) = 0;
-  /// True if the present state must not be replaced yet: see Replica::persist_commit().
+  /// True if the current state must not be replaced yet: see Replica::persist_commit().
   [[nodiscard]] virtual bool awaits_persisted_commit() const = 0;
 };
 
@@ -70,18 +70,18 @@ class SnapshotReceiver {
   void on_files_caught_up();
   /// The frame that adopts the snapshot is durable.
   void on_adopted_durable();
-  /// Ends the present transfer, if there is one. Must not be called after its snapshot was adopted.
+  /// Ends the current transfer, if there is one. Must not be called after its snapshot was adopted.
   void cancel();
   void stop();
-  /// Drops the records of every generation but the present one. Does nothing while a snapshot arrives: then the next
+  /// Drops the records of every generation but the current one. Does nothing while a snapshot arrives: then the next
   /// start drops them.
   [[nodiscard]] Status drop_others();
 
-  /// The generation of the records that the state is made of.
+  /// The generation of the current state's records.
   [[nodiscard]] Generation present() const { return present_; }
   /// The highest generation of which the engine may have records.
   [[nodiscard]] Generation last_used() const { return last_used_; }
-  /// When the present transfer began; none: no snapshot is arriving.
+  /// When the current transfer began; none: no snapshot is arriving.
   [[nodiscard]] std::optional<Instant> receives_since() const {
     return incoming_ ? std::optional(incoming_->began) : std::nullopt;
   }
@@ -100,7 +100,7 @@ class SnapshotReceiver {
     std::uint64_t records = 0;
     std::uint64_t bytes = 0;
     Instant began;
-    Instant heard;  ///< when the last chunk came
+    Instant heard;  ///< when the last chunk arrived
     Instant requested_at;
     Instant reported_at;
     env::Timer timer;
@@ -126,7 +126,7 @@ class SnapshotReceiver {
   void adopt_if_allowed();
   void on_timer(std::uint64_t generation);
   void refuse(std::string_view reason);
-  /// Drops what has arrived, and tells the sender.
+  /// Drops what has arrived, and notifies the sender.
   void give_up(SnapshotEnd::Outcome outcome);
   void end(SnapshotEnd::Outcome outcome);
   void drop(Generation generation);
@@ -137,7 +137,7 @@ class SnapshotReceiver {
   HostContext& node_;
   const SnapshotLimits& limits_;
   StateMachine& state_machine_;
-  FileStateMachine* const files_;  ///< the same machine, if it has files
+  FileStateMachine* const files_;  ///< the same state machine, if it is file-based
   SnapshotReceiverOwner& owner_;
   Callback<const SnapshotEvent&> on_event_;
   Generation present_;

@@ -5,8 +5,8 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "group/state_machine/record_space.h"
 #include "group/range_groups.h"
+#include "group/state_machine/record_space.h"
 
 namespace quorate::group {
 
@@ -234,7 +234,7 @@ void SnapshotSender::on_timer(std::uint64_t number) {
     return;
   }
   const Instant now = node_.clock.now();
-  // The receiver may have no replica of the range any more, and others wait for the slot.
+  // The receiver may no longer have a replica of the range, and others wait for the slot.
   const bool is_in_the_way = session->slot != nullptr && !session->has_response;
   if (now - session->progressed > (is_in_the_way ? 4 * limits_.repeat_after : limits_.stall_timeout)) {
     node_.traces.trace({"group.snapshot_given_up", group_.value(), session->to.value()});
@@ -246,7 +246,7 @@ void SnapshotSender::on_timer(std::uint64_t number) {
     notify(*session, SnapshotEvent::What::sending);
   }
   if (now - std::max(session->progressed, session->offered) >= limits_.repeat_after) {
-    offer(*session);  // the offer was lost, or the receiver has restarted; it answers with the chunks that it wants
+    offer(*session);  // the offer was lost, or the receiver has restarted; it responds with a chunk request
   }
   if (!session->timer.is_armed()) {
     session->timer.arm(now + limits_.repeat_after);
@@ -262,14 +262,14 @@ bool SnapshotSender::send(NodeId to, const SnapshotMessage& message) {
 void SnapshotSender::notify(Session& session, SnapshotEvent::What what) {
   session.reported_at = node_.clock.now();
   on_event_({.what = what,
-         .peer = session.to,
-         .index = session.id.index,
-         .records = session.sent_records,
-         .bytes = session.sent_bytes,
-         .took = session.reported_at - session.began});
+             .peer = session.to,
+             .index = session.id.index,
+             .records = session.sent_records,
+             .bytes = session.sent_bytes,
+             .took = session.reported_at - session.began});
 }
 
-// ---- ends ---------------------------------------------------------------------------------------------------
+// ---- ending a session --------------------------------------------------------------------------------------
 
 void SnapshotSender::end(Session& session, bool delivered) {
   const SnapshotSent outcome{.to = session.to, .delivered = delivered, .index = session.id.index};

@@ -2,7 +2,7 @@
 // Sends snapshots of one replica's records to followers that need entries which the log no longer has.
 //
 // A session reads a pinned view of the group's records in the engine, off the loop, chunk by chunk. For a
-// group::FileStateMachine it reads that machine's files instead.
+// group::FileStateMachine it reads that state machine's files instead.
 // Invariants:
 // 1. At most a window of a session's chunks is in memory, and no chunk is sent before the receiver asks for it.
 // 2. Each session that the core asked for ends once, delivered or not. A session that a newer view replaces ends
@@ -22,10 +22,10 @@
 #include "env/record_store.h"
 #include "env/timer.h"
 #include "group/host/host.h"
-#include "group/state_machine/file_state_machine.h"
 #include "group/host_context.h"
 #include "group/snapshot/message.h"
 #include "group/snapshot/slots.h"
+#include "group/state_machine/file_state_machine.h"
 
 namespace quorate::group {
 
@@ -55,7 +55,7 @@ class SnapshotSender {
   void begin(NodeId to, SnapshotOffer content, Source records);
   void on_chunk_request(NodeId from, const SnapshotChunkRequest& want);
   void on_end(NodeId from, const SnapshotEnd& end);
-  /// This replica no longer leads: its sessions end.
+  /// Ends all sessions. Called when this replica steps down.
   void cancel_all();
   void stop();
 

@@ -22,8 +22,8 @@ void SnapshotSlots::give_up(std::uint64_t number) {
   }
 }
 
-/// Slots that become free meanwhile are given in the next iteration. So this function is short, even if thousands of
-/// callers need their slot no longer.
+/// Slots that become free meanwhile are granted in the next iteration. So this function is short, even if thousands of
+/// callers no longer need their slot.
 void SnapshotSlots::grant(std::uint64_t) {
   for (std::uint32_t left = free_; left > 0 && free_ > 0 && !waiting_.empty(); --left) {
     --free_;

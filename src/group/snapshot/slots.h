@@ -3,8 +3,8 @@
 //
 // Invariants:
 // 1. At most `count` slots are held.
-// 2. Slots are given in the order of asking.
-// 3. A caller that had to wait is told in a later loop iteration, never inside a call of somebody else.
+// 2. Slots are granted in FIFO order.
+// 3. A caller that had to wait is notified in a later loop iteration, never from within another caller's call.
 // Owned by the host, which destroys its replicas first; on the node's loop.
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace quorate::group {
 
 class SnapshotSlots {
  public:
-  /// A slot, or a place in the queue for one. Destroying it gives up either.
+  /// A slot, or a position in the queue for one. The destructor releases it.
   class Claim {
    public:
     Claim(SnapshotSlots& slots, std::uint64_t number) : slots_(slots), number_(number) {}

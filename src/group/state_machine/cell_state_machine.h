@@ -1,8 +1,8 @@
 #pragma once
 // The state machine of a protocol without a log: it gets the decided cells.
 //
-// At each start the core reports all earlier decisions again, from the node's log. So such a machine needs no records
-// and no snapshots. Owned by the service, on the loop.
+// At each start the core reports all earlier decisions again, from the node's log. So such a state machine needs no
+// records and no snapshots. Owned by the service, on the loop.
 
 #include "base/bytes.h"
 
@@ -11,7 +11,7 @@ namespace quorate::group {
 class CellStateMachine {
  public:
   virtual ~CellStateMachine() = default;
-  /// `cell` is decided as `value`, for ever. The same cell may be reported again.
+  /// `cell` is decided as `value`, forever. The same cell may be reported again.
   virtual void decide(const Buffer& cell, const Buffer& value) = 0;
 };
 

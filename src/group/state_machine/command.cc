@@ -50,7 +50,7 @@ Result<Command> decode_command(ByteView bytes) {
   codec::UnknownField unknown;
   if (version == kCommandVersionWithAddedFields && !codec::skip_sized_added_fields(in, &unknown)) {
     return unknown.is_present() ? fail(ErrorCode::newer_format, "command has " + unknown.text())
-                              : fail(ErrorCode::corrupt, "the added fields of a command are not readable");
+                                : fail(ErrorCode::corrupt, "the added fields of a command are not readable");
   }
   command.request = in.rest();
   return command;

@@ -3,7 +3,7 @@
 // as the client encoded them. They are never encoded again.
 //
 // Layout (little-endian): docs/internals/formats/command.md. The command contains times, decisions of the leader and
-// its origin. So executing it needs no clock, no random numbers and no setting of the node.
+// its origin. So applying it needs no clock, no random numbers and no setting of the node.
 
 #include <cstdint>
 #include <optional>
@@ -16,7 +16,8 @@
 
 namespace quorate::group {
 
-/// Identifies a request in the whole cluster: the node that the client asked, that node's incarnation, and a number.
+/// Identifies a request in the whole cluster: the node that received it from the client, that node's incarnation, and a
+/// number.
 struct RequestOrigin {
   NodeId origin;
   Incarnation incarnation;
@@ -25,10 +26,10 @@ struct RequestOrigin {
 };
 
 struct CommandHeader {
-  std::uint8_t kind = 1;  ///< the service's own, not 0
+  std::uint8_t kind = 1;  ///< defined by the service; not 0
   RequestOrigin request;
   WallTime time;
-  /// The decision of the leader for all replicas. Its meaning depends on the kind. 0: nothing.
+  /// A value that the leader chooses for all replicas. Its meaning depends on the kind. 0: nothing.
   std::uint64_t decided = 0;
 };
 
@@ -41,8 +42,8 @@ struct Command {
 /// Fails on an unknown version, or if the bytes are too short.
 [[nodiscard]] Result<Command> decode_command(ByteView bytes);
 
-/// Fails if a program that runs as version `runs_as` cannot execute commands of this kind. `first`: the first version
-/// that can; nothing: none that this program knows.
+/// Fails if a program that runs as version `runs_as` cannot apply commands of this kind. `first`: the first version
+/// that can; nullopt if this program knows no such version.
 [[nodiscard]] Status check_kind(std::uint8_t kind, std::optional<Version> first, Version runs_as);
 
 }  // namespace quorate::group

@@ -1,11 +1,11 @@
 #pragma once
-// A state machine that keeps its state in files of its own, and saves it only now and then. Its records only say which
-// saved state is in force. So collect() returns the index of the last saved state, however much is durable.
+// A state machine that keeps its state in its own files, and saves it only occasionally. Its records only say which
+// saved state is current. So collect() returns the index of the last saved state, however much is durable.
 //
 // Invariants: those of state_machine.h, except the fourth, and
 //   1. A state is saved only at an index up to which the log is durable here.
-//   2. Its snapshot is a row of records that are read from files and written to files, off the loop.
-//   3. Callbacks run on the loop, never inside the call that takes them, and only while the machine has an owner.
+//   2. Its snapshot is a sequence of records that are read from files and written to files, off the loop.
+//   3. Callbacks run on the loop, never inside the call that takes them, and only while the state machine has an owner.
 // Owned by the group's service, on the loop.
 
 #include <cstddef>
@@ -25,13 +25,13 @@ class SnapshotFile {
   virtual void read_page(std::size_t max_bytes, Callback<Result<env::RecordPage>> done) = 0;
 };
 
-/// The replica, as such a machine sees it.
+/// The replica, as such a state machine sees it.
 class FileStateMachineOwner {
  public:
   virtual ~FileStateMachineOwner() = default;
   /// The last index that is applied, and durable in the log.
   [[nodiscard]] virtual LogIndex writable() const = 0;
-  /// FileStateMachine::saved() has risen.
+  /// FileStateMachine::saved() has increased.
   virtual void on_state_saved() = 0;
   /// FileStateMachine::is_restore_behind() has become false.
   virtual void on_restore_caught_up() = 0;
@@ -43,15 +43,16 @@ class FileStateMachine : public StateMachine {
   virtual void set_owner(FileStateMachineOwner* owner) = 0;
   /// The index of the last saved state.
   [[nodiscard]] virtual LogIndex saved() const = 0;
-  /// FileStateMachineOwner::writable() may have risen.
+  /// FileStateMachineOwner::writable() may have increased.
   virtual void on_log_durable() = 0;
 
-  /// True if the last recover() returned no index because the files are damaged. Then the replica may start blank.
+  /// True if the last recover() returned no index because the files are damaged. Then the replica may start
+  /// uninitialized.
   [[nodiscard]] virtual bool is_damaged() const = 0;
-  /// The files of other generations than the present one are not needed any more.
+  /// The files of other generations than the current one are no longer needed.
   virtual void drop_other_generations() = 0;
 
-  /// Gives `opened` a state that should have the index `min_index` or a later one. Null: there is none now.
+  /// Passes `opened` a saved state, which should be at `min_index` or later, or null if none is available now.
   virtual void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<SnapshotFile>> opened) = 0;
   /// True while too many records of restore() wait for the disk.
   [[nodiscard]] virtual bool is_restore_behind() const = 0;
@@ -59,7 +60,7 @@ class FileStateMachine : public StateMachine {
   virtual void persist_restore(LogIndex index, Callback<Status> done) = 0;
 
  private:
-  [[nodiscard]] Result<LogIndex> finish_restore() final { QUORATE_UNREACHABLE("files end with settle_restore()"); }
+  [[nodiscard]] Result<LogIndex> finish_restore() final { QUORATE_UNREACHABLE("files end with persist_restore()"); }
 };
 
 }  // namespace quorate::group

@@ -1,5 +1,5 @@
 #pragma once
-// Takes the records of a state that is made from other data, such as a backup.
+// Receives the records of a state that is built from other data, such as a backup.
 
 #include "base/bytes.h"
 #include "base/result.h"

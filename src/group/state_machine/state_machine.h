@@ -29,11 +29,11 @@ namespace quorate::group {
 enum class WorkStatus : std::uint8_t {
   done,
   pending,  ///< a record is being fetched: call again, for the same entry, after `ready`
-  paused,   ///< the allowed work is done: call again, for the same entry, in a later loop iteration
+  paused,   ///< the work limit is reached: call again, for the same entry, in a later loop iteration
 };
 
-/// Limits the work of one call. One unit is about one key that is looked at or changed. State machines have no clock:
-/// the caller knows how many units fit into its time.
+/// Limits the work of one call. One unit is about one key that is read or changed. State machines have no clock: the
+/// caller knows how many units fit into its time.
 struct Work {
   std::uint64_t left = UINT64_MAX;
   void spend(std::uint64_t units) { left -= std::min(left, units); }
@@ -46,7 +46,7 @@ struct MemberWithUrls {
   ByteView text;
 };
 
-/// A group's membership from some entry on. All lists of nodes ascend.
+/// A group's membership from some entry on. All node lists are sorted.
 struct Members {
   std::span<const NodeId> all;
   std::span<const NodeId> voters;  ///< of both sets, if the membership is joint
@@ -60,27 +60,27 @@ class StateMachine {
   virtual ~StateMachine() = default;
 
   /// Blocking, at start: rebuilds the memory from the records of this generation. Returns their applied index. May be
-  /// called again, for another generation, before anything is executed.
+  /// called again, for another generation, before anything is applied.
   [[nodiscard]] virtual Result<LogIndex> recover(Generation generation) = 0;
 
-  /// Executes one command, or continues it. The machine reports the result to its observers (service). A call does at
-  /// least one unit of work, so that a command ends even with small limits.
+  /// Applies one command, or continues it. The state machine reports the result to its observers (service). A call does
+  /// at least one unit of work, so that a command finishes even with small limits.
   [[nodiscard]] virtual WorkStatus apply(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) = 0;
-  /// A hint while an entry is pending: this command comes later. The machine may prefetch the records for it.
+  /// A hint while an entry is pending: this command comes later. The state machine may prefetch the records for it.
   virtual void look_ahead(const Buffer& /*command*/) {}
   /// True between two calls for the same entry.
   [[nodiscard]] virtual bool is_applying() const { return false; }
-  /// For machines whose entries can hold several writes: the number of executed writes, not counting the first of each
-  /// entry. It never falls. The runtime counts these writes like entries when it decides to save records.
+  /// For state machines whose entries can hold several writes: the number of applied writes, not counting the first of
+  /// each entry. It never decreases. The runtime counts these writes like entries when it decides to save records.
   [[nodiscard]] virtual std::uint64_t additional_writes() const { return 0; }
 
-  /// The calls of apply() in this loop iteration took this long together. Only for metrics.
+  /// The total time of the apply() calls in this loop iteration. Only for metrics.
   virtual void on_time_spent(Duration /*took*/) {}
 
   /// Called instead of apply() for an entry without a command, unless configure() gets it. `index` becomes the applied
   /// index.
   virtual void skip(LogIndex index) = 0;
-  /// Called instead of skip() for an entry that changes the membership. A machine that serves membership requests
+  /// Called instead of skip() for an entry that changes the membership. A state machine that serves membership requests
   /// stores the members.
   virtual void configure(LogIndex index, const Members& /*members*/) { skip(index); }
   [[nodiscard]] virtual LogIndex applied() const = 0;
@@ -95,9 +95,9 @@ class StateMachine {
   virtual void on_saved(LogIndex index) { static_cast<void>(index); }
 
   // ---- replacement by a snapshot: a second state is built beside the current one, then replaces it ----
-  // Begins to build a state from the records of `generation`. An unfinished one is abandoned.
+  /// Begins to build a state from the records of `generation`. An unfinished one is abandoned.
   virtual void begin_restore(Generation generation) = 0;
-  /// The next record in the order of keys. `key` is without the common prefix of the space. An error means that these
+  /// Adds the next record, in key order. `key` is without the common prefix of the space. An error means that these
   /// records are not a valid state.
   [[nodiscard]] virtual Status restore(ByteView key, ByteView value) = 0;
   /// Called after the last record. Returns the applied index of the new state.
@@ -105,7 +105,7 @@ class StateMachine {
   /// False while the current state or its log has data that the finished state lacks, and that must not be deleted yet.
   /// The runtime asks again at intervals.
   [[nodiscard]] virtual bool may_adopt_restored() { return true; }
-  /// The finished state replaces the current one, whose records are not read any more. Observers are told.
+  /// The finished state replaces the current one, whose records are no longer read. Observers are notified.
   virtual void adopt_restored() = 0;
   virtual void abandon_restore() = 0;
 

@@ -1,8 +1,8 @@
 #pragma once
-// A response that is too large for one step. It is made piece by piece, as fast as the client reads.
+// A response that is too large for one step. It is produced chunk by chunk, as fast as the client reads.
 //
 // Invariants:
-//   1. All pieces together are the response at one revision. Their total size is known before the first piece.
+//   1. All chunks together are the response at one revision. Their total size is known before the first chunk.
 //   2. One call does a bounded amount of work.
 // Created by the state machine, owned by the sender of the response, on the loop.
 
@@ -22,9 +22,9 @@ class StreamedReply {
   virtual ~StreamedReply() = default;
   /// Size of the response without its header.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
-  /// Bytes of the pieces that are made already, and wait in memory for read().
+  /// Bytes of the chunks that are already produced and wait in memory for read().
   [[nodiscard]] virtual std::uint64_t held_bytes() const { return 0; }
-  /// The next piece, about 1 MiB. Must not be called again after all size_bytes() were returned.
+  /// Reads the next chunk, about 1 MiB. Must not be called again after all size_bytes() were returned.
   [[nodiscard]] virtual WorkStatus read(Buffer& chunk, Callback<> ready) = 0;
   /// True if the rest can never be read: a snapshot replaced the state, or the engine failed.
   [[nodiscard]] virtual bool is_lost() const = 0;

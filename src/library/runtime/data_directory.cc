@@ -11,8 +11,8 @@
 #include "base/text.h"
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
-#include "library/service/member_options.h"
 #include "library/service/backup_restorer.h"
+#include "library/service/member_options.h"
 
 namespace quorate::library {
 namespace {
@@ -39,7 +39,7 @@ Result<DataDirectory> open_as(const v1::Options& options, const node::ClusterIde
                              origin, /*is_unused=*/[restored] { return restored != 0; });
 }
 
-/// The files of the directory that are not the file system's own.
+/// The entries of the directory, except lost+found.
 std::vector<v1::Path> content_of(const v1::Path& directory) {
   std::vector<v1::Path> paths;
   std::error_code error;
@@ -64,8 +64,7 @@ Result<std::uint64_t> copy_backups(const MemberConfig& config, const std::map<v1
   posix::SystemEntropy entropy;
   AwaitedRestore awaited;
   BackupRestorer restorer(config, **files, **loop, **loop, entropy);
-  Result<std::uint64_t> restored =
-      restorer.begin(backups, Callback<Status>::to<&AwaitedRestore::on_done>(&awaited));
+  Result<std::uint64_t> restored = restorer.begin(backups, Callback<Status>::to<&AwaitedRestore::on_done>(&awaited));
   QUORATE_TRY(restored);
   while (!awaited.status) {
     (*loop)->run_once(Duration::max());
@@ -111,10 +110,10 @@ Result<DataDirectory> open_directory(const v1::Options& options, const node::Clu
 Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups) {
   if (options.join || backups.empty()) {
     return fail(ErrorCode::invalid,
-                "a restore begins a new cluster: it needs a backup, and Options::join must be false");
+                "a restore creates a new cluster: it needs a backup, and Options::join must be false");
   }
   if (!content_of(options.directory).empty()) {
-    return foreign_directory(options, "is not empty; a restore begins a new cluster");
+    return foreign_directory(options, "is not empty; a restore creates a new cluster");
   }
   const node::ClusterIdentity identity = initial_member_identity(options);
   std::uint64_t restored = 0;

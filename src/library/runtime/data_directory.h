@@ -1,7 +1,7 @@
 #pragma once
-// A node's data directory: the identity in it, and its first content after a restore.
+// A node's data directory: its identity file, and its initial content after a restore.
 //
-// The functions block, and take checked options whose directory is an absolute path.
+// The functions block, and take validated options whose directory is an absolute path.
 
 #include <map>
 #include <optional>
@@ -16,9 +16,9 @@ namespace quorate::library {
 /// Nothing if the directory is new. ErrorCode::foreign: it is not this member's, or has another protocol.
 [[nodiscard]] Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& options);
 
-/// Creates the directory if it is missing, locks it, and counts this start.
+/// Creates the directory if it is missing, locks it, and increments the incarnation.
 [[nodiscard]] Result<posix::DataDirectory> open_directory(const v1::Options& options,
-                                                              const node::ClusterIdentity& identity);
+                                                          const node::ClusterIdentity& identity);
 
 /// See v1::Node::restore(). After an error the directory is empty again. After a crash it cannot be opened.
 [[nodiscard]] Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups);

@@ -9,7 +9,8 @@ namespace {
 
 thread_local const v1::detail::Executor* executor_of_this_thread = nullptr;
 
-/// A new thread inherits the mask. A blocked fault would end the process without the program's own handler.
+/// Blocks signals in this scope, so that a new thread inherits the mask. Faults stay unblocked: a blocked fault would
+/// kill the process without running the program's handler.
 class BlockedSignals {
  public:
   BlockedSignals() {

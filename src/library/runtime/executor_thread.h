@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. Jobs run in the order of the calls. One wake-up serves all jobs that wait.
-//   2. The thread begins with the first job, so a lane without work costs nothing.
+//   2. The thread starts with the first job, so an unused worker costs nothing.
 //   3. A job that was accepted runs, at the latest in end(). So no callback is lost.
 // Any thread may call it, except that one other thread calls end().
 
@@ -21,7 +21,7 @@
 namespace quorate::library {
 
 /// The thread receives only the signals that it causes itself, such as SIGSEGV. `name`: at most 15 characters.
-/// Throws std::system_error if the system refuses.
+/// Throws std::system_error if the thread cannot be created.
 [[nodiscard]] std::thread start_library_thread(const std::string& name, const v1::detail::Executor& executor, Job body);
 /// The executor of the calling thread; null if it is not a thread of the library.
 [[nodiscard]] const v1::detail::Executor* current_executor();
@@ -35,7 +35,7 @@ class ExecutorThread final : public v1::detail::Executor {
 
   /// False after end(); `job` is then unchanged.
   bool add(Job&& job);
-  /// Waits until no job is left, and for the thread.
+  /// Waits for all jobs to finish, and joins the thread.
   void end();
 
   [[nodiscard]] bool is_current() const override { return current_executor() == this; }

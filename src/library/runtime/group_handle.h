@@ -1,7 +1,6 @@
 #pragma once
-// The object behind a v1::Group. It turns each call into one for the loop, and may outlive its node.
-//
-// Any thread.
+// The object behind a v1::Group. It passes each call to the loop, and may outlive its node.
+// Thread-safe.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +21,7 @@ template <class T>
   return [promise = std::move(promise)](v1::Result<T> result) { promise->set(std::move(result)); };
 }
 
-/// A call of the member. `begin(Member&, Done<void>)` runs on the loop, and the user's callback on `executor`.
+/// Starts a call on the member. `begin(Member&, Done<void>)` runs on the loop, and the user's callback on `executor`.
 template <class Begin>
 [[nodiscard]] v1::Pending<void> begin_on_member(Inbox& inbox, std::shared_ptr<v1::detail::Executor> executor,
                                                 Begin begin) {
@@ -35,7 +34,8 @@ template <class Begin>
 
 class GroupHandle final : public v1::detail::AnyGroup {
  public:
-  /// The machine's `check`; may be null. It runs on the caller's thread, so that a slow one does not delay the loop.
+  /// The state machine's `check`; may be null. It runs on the caller's thread, so that a slow one does not delay the
+  /// loop.
   using Check = std::string (*)(std::string_view command);
 
   GroupHandle(v1::GroupNumber number, Check check, std::shared_ptr<Inbox> inbox,

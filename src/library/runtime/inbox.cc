@@ -9,7 +9,7 @@ void Inbox::call_group(v1::GroupNumber group, std::size_t bytes, Done<GroupServi
   std::unique_lock lock(mutex_);
   if (last_.stopped || (waiting_bytes_ > 0 && waiting_bytes_ + bytes > kMaxBytes)) {
     v1::Error error = last_.stopped.value_or(v1::Error{
-        v1::ErrorCode::not_done, "too many calls wait: the limit is " + std::to_string(kMaxBytes) + " bytes"});
+        v1::ErrorCode::not_done, "too many pending calls: the limit is " + std::to_string(kMaxBytes) + " bytes"});
     lock.unlock();
     call(std::move(error));
     return;

@@ -1,10 +1,10 @@
 #pragma once
-// The way from any thread to a node's loop. All that waits crosses in one batch, with at most one wake-up.
+// Passes calls from any thread to a node's loop. All queued calls are delivered in one batch, with at most one wake-up.
 //
 // Invariants:
 //   1. Each call runs exactly once: on the loop, or with an error on the calling thread.
 //   2. The waiting calls take at most kMaxBytes, but one always fits.
-//   3. The loop itself adds without a system call. Yet a chain of callbacks cannot keep its iteration from ending.
+//   3. The loop itself enqueues without a system call, but a chain of callbacks cannot prolong its iteration forever.
 // Shared by the node and its handles, so it may outlive the loop.
 
 #include <cstddef>
@@ -26,7 +26,7 @@ namespace quorate::library {
 class Inbox final : public v1::detail::Executor {
  public:
   static constexpr std::size_t kMaxBytes = 32U << 20;
-  static constexpr std::size_t kBytesOfACall = 256;  ///< with its promise, and without its command
+  static constexpr std::size_t kBytesOfACall = 256;  ///< including its promise, excluding its command
 
   explicit Inbox(posix::EventLoop& loop) : loop_(loop), task_runner_(loop.shared_task_runner()) {}
 
@@ -78,7 +78,7 @@ class Inbox final : public v1::detail::Executor {
     std::vector<GroupCall> group_calls;
   };
 
-  /// Unlocks.
+  /// Releases `lock`.
   void schedule(std::unique_lock<std::mutex>& lock);
   void run_batch(std::uint64_t);
 
@@ -86,7 +86,7 @@ class Inbox final : public v1::detail::Executor {
   const std::shared_ptr<posix::TaskRunner> task_runner_;
   Member* member_ = nullptr;
   unsigned batches_in_iteration_ = 0;
-  Batch running_;  ///< empty between batches; kept for its memory
+  Batch running_;  ///< empty between batches; kept to reuse its allocations
 
   mutable std::mutex mutex_;  ///< guards the members below
   Batch waiting_;

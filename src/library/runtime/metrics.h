@@ -1,5 +1,5 @@
 #pragma once
-// A node's metrics in the text format of Prometheus. The server's writer needs prometheus-cpp, so it is not used here.
+// A node's metrics in the Prometheus text format. The server's writer needs prometheus-cpp, so it is not used here.
 //
 // Called on the loop.
 

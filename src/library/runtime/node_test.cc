@@ -70,7 +70,7 @@ bool eventually(const std::function<bool()>& is_so) {
   return is_so();
 }
 
-/// A busy machine causes elections, so every call may have to be repeated.
+/// A busy host causes elections, so every call may have to be retried.
 template <class Call>
 auto patiently(Call call) {
   auto result = call().get();
@@ -109,7 +109,7 @@ class NodeThreads : public testing::Test {
     std::filesystem::remove_all(root_);
   }
 
-  /// Each test process has a loopback address of its own, so it needs no search for free ports.
+  /// Each test process has its own loopback address, so it needs no search for free ports.
   static Member member(const std::string& name) {
     const auto pid = static_cast<unsigned>(::getpid());
     return {name, "127." + std::to_string(1 + (pid >> 16)) + "." + std::to_string(pid >> 8 & 255) + "." +
@@ -170,7 +170,7 @@ class NodeThreads : public testing::Test {
 };
 
 TEST_F(NodeThreads, ACopyOfARunningMemberStopsAndStaysStopped) {
-  common_.election_timeout = 1000ms;  // a member that is silent for this long is taken to be gone
+  common_.election_timeout = 1000ms;  // a member that is silent for this long is considered down
   EXPECT_EQ(add_once(open_all().front(), "1"), "1");
   nodes_.erase("c");
   Options copy = options_of("c");

@@ -11,7 +11,7 @@
 namespace quorate::library {
 
 Result<std::unique_ptr<PeerTransport>> PeerTransport::make(const v1::Options& options, posix::EventLoop& loop,
-                                           [[maybe_unused]] const Warn& warn) {
+                                                           [[maybe_unused]] const Warn& warn) {
   std::unique_ptr<PeerTransport> links(new PeerTransport(loop, std::chrono::seconds(1) + options.election_timeout));
   if (!options.tls) {
     return links;
@@ -32,7 +32,8 @@ Result<std::unique_ptr<PeerTransport>> PeerTransport::make(const v1::Options& op
     warn("TLS has refused a connection from " + std::string(remote) + ": " + std::string(reason));
   };
   const auto bad_files = [warn](std::string_view reason) {
-    warn("the changed files of Options::tls cannot be used, so the earlier ones stay: " + std::string(reason));
+    warn("the changed files of Options::tls cannot be used, so the previous ones remain in use: " +
+         std::string(reason));
   };
   auto secure = std::make_unique<tls::TlsTransport>(loop, links->tcp_, std::move(*credentials),
                                                     tls::Reports{rejected, bad_files});

@@ -1,5 +1,5 @@
 #pragma once
-// The transport to the other members: TCP, with TLS on it if the options have that.
+// The transport to the other members: TCP, with TLS if it is configured.
 //
 // This is the only part of the library that needs OpenSSL. Owned by the node, on its loop.
 
@@ -20,7 +20,7 @@ class PeerTransport {
 
   /// Reads the certificates. It does not listen yet.
   [[nodiscard]] static Result<std::unique_ptr<PeerTransport>> make(const v1::Options& options, posix::EventLoop& loop,
-                                                           const Warn& warn);
+                                                                   const Warn& warn);
 
   [[nodiscard]] env::Transport& transport() { return tls_ != nullptr ? *tls_ : tcp_; }
 

@@ -19,8 +19,8 @@ v1::Error thread_error(const std::system_error& refused) {
   return {v1::ErrorCode::io, std::string("cannot start a thread: ") + refused.what()};
 }
 
-/// A first start with a wrong list makes a cluster that never begins. The corrected list must not be ignored in
-/// silence.
+/// Bootstrapping with a wrong member list creates a cluster that never forms. A corrected list must not be silently
+/// ignored.
 Status check_first_members(const v1::Options& options, const node::Node& node) {
   const consensus::CoreStatus cluster = node.member_sync().members().status();
   const bool has_begun = !cluster.term.is_none() || !cluster.last.is_none() || cluster.uncertain_tail ||
@@ -33,7 +33,7 @@ Status check_first_members(const v1::Options& options, const node::Node& node) {
                                       "' was made for a new cluster of " +
                                       join(node.identity().members, ", ", &node::MemberIdentity::name) +
                                       ", which Options::members and Options::join do not describe. This member has "
-                                      "not taken part in it: empty the directory, or give the first options again");
+                                      "not taken part in it: empty the directory, or use the original options");
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ void Runtime::close() {
 v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupNumber number,
                                                                       v1::detail::StateMachineType type) {
   if (current_executor() != nullptr) {
-    return v1::Error{v1::ErrorCode::refused, "Node::group cannot wait inside a machine or a callback"};
+    return v1::Error{v1::ErrorCode::refused, "Node::group cannot wait inside a state machine or a callback"};
   }
   if (const Status checked = check_group_number(number); !checked) {
     return public_error(checked.error());
@@ -172,8 +172,8 @@ void Runtime::run(std::promise<v1::Result<void>> started) {
 }
 
 v1::Result<node::ClusterIdentity> Runtime::find_identity() {
-  Result<std::unique_ptr<PeerTransport>> peer_transport =
-      PeerTransport::make(options_, *loop_, [this](std::string line) { on_log(v1::Severity::warning, std::move(line)); });
+  Result<std::unique_ptr<PeerTransport>> peer_transport = PeerTransport::make(
+      options_, *loop_, [this](std::string line) { on_log(v1::Severity::warning, std::move(line)); });
   Result<std::optional<node::ClusterIdentity>> stored = stored_identity(options_);
   if (!peer_transport || !stored) {
     return public_error(peer_transport ? stored.error() : peer_transport.error());
@@ -184,7 +184,7 @@ v1::Result<node::ClusterIdentity> Runtime::find_identity() {
   }
   std::optional<v1::Result<node::ClusterIdentity>> reported;
   const Joiner joiner(options_, *loop_, *loop_, components_->peer_transport->transport(),
-                        [&reported](v1::Result<node::ClusterIdentity> identity) { reported = std::move(identity); });
+                      [&reported](v1::Result<node::ClusterIdentity> identity) { reported = std::move(identity); });
   while (!reported) {
     loop_->run_once(Duration::max());
   }
@@ -199,7 +199,7 @@ Status Runtime::start_member(node::ClusterIdentity identity) {
   identity.cluster = components.directory->cluster();
   const std::string known_at = member_at(join(identity.find(identity.self)->peer_urls, ",")).address;
   if (known_at != own_member(options_).address) {
-    on_log(v1::Severity::warning, "the other members look for this one at " + known_at +
+    on_log(v1::Severity::warning, "the other members expect this member at " + known_at +
                                       "; to move it, remove it and add it again with an empty directory");
   }
   Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(options_.directory, *loop_);
@@ -208,11 +208,13 @@ Status Runtime::start_member(node::ClusterIdentity identity) {
   Result<std::unique_ptr<RecordFile>> records = RecordFile::open(*components.files, *loop_, *loop_, components.entropy);
   QUORATE_TRY(records);
   components.records = std::move(*records);
-  const peer::ProcessInstance instance{components.directory->incarnation(), components.directory->data_dir_id(), components.entropy.next()};
-  components.member = std::make_unique<Member>(
-      member_config(options_, std::move(identity), instance),
-      group::Environment{*loop_, *loop_, components.entropy, *components.files, components.peer_transport->transport(), *components.records, *this},
-      static_cast<MemberOwner&>(*this));
+  const peer::ProcessInstance instance{components.directory->incarnation(), components.directory->data_dir_id(),
+                                       components.entropy.next()};
+  components.member =
+      std::make_unique<Member>(member_config(options_, std::move(identity), instance),
+                               group::Environment{*loop_, *loop_, components.entropy, *components.files,
+                                                  components.peer_transport->transport(), *components.records, *this},
+                               static_cast<MemberOwner&>(*this));
   QUORATE_TRY(components.member->start());
   return check_first_members(options_, components.member->node());
 }

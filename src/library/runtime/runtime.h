@@ -1,13 +1,12 @@
 #pragma once
-// The threads of one node, and the parts on its loop.
+// The threads of one node, and the components on its loop.
 //
 // Invariants:
-//   1. The loop's thread makes, runs and destroys all parts. So a node that has failed or was removed frees its port
-//   and
-//      its directory without close().
-//   2. Without Options::apply_on_loop, the loop runs no code of the user, except the machines' destructors.
-//   3. At the end the inbox closes first, so no other thread waits for the loop while the loop waits for that thread.
-// Owned by v1::Node. The public functions are for any thread.
+//   1. The loop's thread creates, runs and destroys all components. So a node that has failed or was removed releases
+//      its port and its directory without close().
+//   2. Without Options::apply_on_loop, the loop runs no user code, except the state machines' destructors.
+//   3. On shutdown the inbox closes first, so no other thread waits for the loop while the loop waits for that thread.
+// Owned by v1::Node. The public functions are thread-safe.
 
 #include <atomic>
 #include <cstddef>
@@ -22,8 +21,8 @@
 #include "env/posix/data_directory.h"
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
-#include "library/runtime/inbox.h"
 #include "library/runtime/executor_thread.h"
+#include "library/runtime/inbox.h"
 #include "library/runtime/peer_transport.h"
 #include "library/state/record_file.h"
 
@@ -31,7 +30,7 @@ namespace quorate::library {
 
 class Runtime : private MemberOwner, private TraceSink {
  public:
-  /// `options` are checked.
+  /// `options` must be validated already.
   Runtime(v1::Options options, std::unique_ptr<posix::EventLoop> loop);
   ~Runtime() override { close(); }
   Runtime(const Runtime&) = delete;
@@ -60,7 +59,7 @@ class Runtime : private MemberOwner, private TraceSink {
     ExecutorThread saving;
     ExecutorThread transfer;
   };
-  /// In the order in which they are made.
+  /// In order of construction.
   struct Components {
     posix::SystemEntropy entropy;
     std::optional<posix::DataDirectory> directory;
@@ -85,7 +84,7 @@ class Runtime : private MemberOwner, private TraceSink {
   const v1::Options options_;
   std::unique_ptr<posix::EventLoop> loop_;
   const std::shared_ptr<Inbox> inbox_;
-  /// For log lines, news of leaders, and the callbacks of the node's own calls.
+  /// For log lines, leader changes, and the callbacks of the node's own calls.
   const std::shared_ptr<ExecutorThread> events_ = std::make_shared<ExecutorThread>("quorate-events");
   std::atomic<std::size_t> waiting_lines_{0};
   std::unique_ptr<Components> components_;

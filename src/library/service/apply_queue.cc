@@ -9,15 +9,16 @@
 namespace quorate::library {
 namespace {
 
-/// About what an entry takes in the log and in memory, beside its payload.
+/// The approximate overhead of an entry in the log and in memory.
 constexpr std::size_t kEntryOverheadBytes = 64;
-/// The machine reports its progress this often for a full queue. So the queue is refilled before it is empty.
+/// The state machine reports its progress this many times per full queue. So the queue is refilled before it is empty.
 constexpr std::size_t kReportsPerQueue = 4;
 
 }  // namespace
 
-ApplyQueue::ApplyQueue(const service::GroupContext& context, const GroupConfig& config, const GroupEnvironment& environment,
-               Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed)
+ApplyQueue::ApplyQueue(const service::GroupContext& context, const GroupConfig& config,
+                       const GroupEnvironment& environment, Calls& calls, service::RequestEngine& engine,
+                       std::function<void()> on_changed)
     : group_(context.group),
       config_(config),
       loop_(context.loop),
@@ -58,7 +59,8 @@ void ApplyQueue::open_state_machine(v1::detail::StateMachineType type, Done<void
   if (!damage_.text.empty()) {
     done(damage_);
   } else {
-    // The log is complete, and the machine begins empty. The old mark must not fit the files that it will write.
+    // The log is complete, and the state machine starts empty. The old manifest must not match the files that it will
+    // write.
     if (manifest_.is_damaged && write_manifest(records_, {group_, generation_}, {})) {
       records_.flush(Callback<Status>::to<&ApplyQueue::on_manifest_flushed>(this));
     }
@@ -109,8 +111,8 @@ void ApplyQueue::stop(const v1::Error& reason) {
   }
   policy_.on_state_machine_stopped();
   calls_.fail_all(reason.text);
-  for (std::vector<SaveCallback>* wishes : {&current_save_callbacks_, &next_save_callbacks_}) {
-    for (SaveCallback& on_saved_state : std::exchange(*wishes, {})) {
+  for (std::vector<SaveCallback>* save_callbacks : {&current_save_callbacks_, &next_save_callbacks_}) {
+    for (SaveCallback& on_saved_state : std::exchange(*save_callbacks, {})) {
       on_saved_state(nullptr);
     }
   }
@@ -182,9 +184,10 @@ void ApplyQueue::advance(std::uint64_t) {
     policy_.on_save_started();
     current_save_callbacks_ = std::exchange(next_save_callbacks_, {});
     const bool is_copied = is_on_disk_ && !current_save_callbacks_.empty();
-    queue_.add([this, index = enqueued_, copy = is_copied ? files_.copy_directory(++copies_) : std::filesystem::path()] {
-      runner_.save(index, copy);
-    });
+    queue_.add(
+        [this, index = enqueued_, copy = is_copied ? files_.copy_directory(++copies_) : std::filesystem::path()] {
+          runner_.save(index, copy);
+        });
   }
   if (resume_ && takes_entries()) {
     std::exchange(resume_, {})();
@@ -202,7 +205,9 @@ void ApplyQueue::save_soon(SaveCallback on_saved_state) {
   policy_.request_save();
 }
 
-SavedState ApplyQueue::last_saved() const { return {.name = {generation_, manifest_.index}, .is_on_disk = manifest_.is_on_disk}; }
+SavedState ApplyQueue::last_saved() const {
+  return {.name = {generation_, manifest_.index}, .is_on_disk = manifest_.is_on_disk};
+}
 
 void ApplyQueue::on_state_durable(std::shared_ptr<const SavedState> state) {
   policy_.on_save_finished();
@@ -227,7 +232,7 @@ LogIndex ApplyQueue::collect(LogIndex durable, env::RecordBatch& batch) {
   return manifest_index_;
 }
 
-/// A file that cannot be removed does no harm, and the next removal tries again.
+/// A file that cannot be removed does no harm, and the next removal retries.
 void ApplyQueue::on_saved(LogIndex index) {
   if (index > purged_before_) {
     purged_before_ = index;
@@ -249,7 +254,7 @@ void ApplyQueue::adopt_restored() {
   }
 }
 
-/// The job passes the machine's queue first, so the old machine has closed its files.
+/// The removal is posted through the job queue, so the old state machine has closed its files.
 void ApplyQueue::drop_other_generations() {
   snapshots_.remove_stale_snapshots(generation_);
   if (generation_ > group::kFirstGeneration) {

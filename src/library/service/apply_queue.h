@@ -1,12 +1,13 @@
 #pragma once
-// The state machine of a user's group, as its replica sees it. It feeds the runner with committed entries, and with the
-// saves that SnapshotPolicy asks for. An entry counts as applied once it is in the machine's queue; reads follow it.
+// The state machine of a user's group, as its replica sees it. It enqueues committed entries for the runner, and the
+// saves that SnapshotPolicy requests. An entry counts as applied once it is in the job queue; reads follow it.
 //
-//   without machine --open_machine()--> loading --> running --exception, or a failed file--> stopped
+//   not open --open_state_machine()--> loading --> running --exception or I/O error--> stopped
 //
 // Invariants:
-//   1. Entries enter the queue only while the machine runs and the queue has room. The others stay in the log.
-//   2. A save enters the queue only when the log is durable up to the last entry there. Until then no entry follows.
+//   1. Entries enter the queue only while the state machine runs and the queue is not full. The others stay in the log.
+//   2. A save enters the queue only when the log is durable up to the last enqueued entry. Until then no further entry
+//      is enqueued.
 // Owned by the group's service, on the loop.
 
 #include <cstddef>
@@ -20,38 +21,38 @@
 #include "library/service/calls.h"
 #include "library/service/group_service.h"
 #include "library/service/job_queue.h"
-#include "library/service/state_machine_runner.h"
 #include "library/service/snapshot_policy.h"
 #include "library/service/snapshots.h"
+#include "library/service/state_machine_runner.h"
 #include "library/state/manifest.h"
 
 namespace quorate::library {
 
 class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, private StateSource {
  public:
-  /// `on_changed` is called when the machine has begun to run, and when it has stopped.
+  /// `on_changed` is called when the state machine has started, and when it has stopped.
   ApplyQueue(const service::GroupContext& context, const GroupConfig& config, const GroupEnvironment& environment,
-         Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed);
+             Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed);
 
-  /// True if a machine is being loaded, or was loaded. One that could not be loaded has got no entry.
+  /// True if a state machine is being loaded, or was loaded. A state machine that failed to load has received no entry.
   [[nodiscard]] bool is_taken() const { return opened_ || status_.is_open; }
   void open_state_machine(v1::detail::StateMachineType type, Done<void> done);
   void run_queries(std::shared_ptr<Queries> queries);
   [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
   [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
   [[nodiscard]] bool is_running() const { return status_.is_open && !status_.stopped; }
-  /// True if the machine has applied no command, and the group has a lower version.
+  /// True if the state machine has applied no command, and the group has a lower version.
   [[nodiscard]] bool is_unused_and_below(std::uint32_t version) const {
     return runner_.applied() == 0 && runner_.version() < version;
   }
   [[nodiscard]] StateMachineStatus status() const;
-  /// The node stops.
+  /// Call when the node stops.
   void shut_down(const v1::Error& reason);
 
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
-                                       Callback<> ready) override;
+                                        Callback<> ready) override;
   void skip(LogIndex index) override { enqueued_ = index; }
   [[nodiscard]] LogIndex applied() const override { return enqueued_; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
@@ -108,22 +109,22 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   SnapshotPolicy policy_;
   group::FileStateMachineOwner* owner_ = nullptr;
   StateMachineStatus status_;
-  Done<void> opened_;  ///< set while the machine is loaded for the first time
+  Done<void> opened_;  ///< set while the state machine is being loaded for the first time
   bool is_on_disk_ = false;
-  v1::Error damage_;  ///< reported when the mark says so durably
+  v1::Error damage_;  ///< reported once the manifest durably records the damage
 
   Generation generation_;
-  Manifest manifest_;          ///< of the last saved state
-  LogIndex manifest_index_;    ///< the index in the record of the mark
-  LogIndex purged_before_;    ///< the state files before this index were removed
-  LogIndex enqueued_;       ///< the last entry that is in the queue, or has passed it
-  Callback<> resume_;  ///< set while an entry waits
+  Manifest manifest_;        ///< of the last saved state
+  LogIndex manifest_index_;  ///< the index in the stored manifest
+  LogIndex purged_before_;   ///< the state files before this index were removed
+  LogIndex enqueued_;        ///< the last entry that was enqueued
+  Callback<> resume_;        ///< set while an entry waits
   bool is_scheduled_ = false;
 
-  std::size_t queued_bytes_ = 0;      ///< at least the bytes in the queue
-  std::size_t unreported_bytes_ = 0;  ///< those of them that no report will cover yet
-  std::vector<SaveCallback> next_save_callbacks_;          ///< for the next save
-  std::vector<SaveCallback> current_save_callbacks_;          ///< by the save in progress
+  std::size_t queued_bytes_ = 0;                      ///< an upper bound for the bytes in the queue
+  std::size_t unreported_bytes_ = 0;                  ///< the part of them that no progress report covers yet
+  std::vector<SaveCallback> next_save_callbacks_;     ///< waiting for the next save
+  std::vector<SaveCallback> current_save_callbacks_;  ///< waiting for the save in progress
   std::uint64_t copies_ = 0;
 };
 

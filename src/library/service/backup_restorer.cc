@@ -41,13 +41,14 @@ Result<std::uint64_t> BackupRestorer::begin(const std::map<v1::GroupNumber, v1::
 Status BackupRestorer::write_member_table() {
   const node::ClusterIdentity& identity = config_.node.identity;
   node::MemberTable table;
-  table.apply(node::MemberTable::publication(NodeId(), 0, {}, identity.member_urls()).view());  // only the founders
+  // Only the initial members.
+  table.apply(node::MemberTable::publication(NodeId(), 0, {}, identity.member_urls()).view());
   for (const GroupId group : groups_) {
     table.apply(node::MemberTable::listing(group, identity.first_membership()).view());
   }
   env::RecordBatch batch;
-  node::MemberStateMachine::put_record({node::MemberGroup::kGroup, group::kFirstGeneration}, group::kRestoredEntry.index,
-                                  table, batch);
+  node::MemberStateMachine::put_record({node::MemberGroup::kGroup, group::kFirstGeneration},
+                                       group::kRestoredEntry.index, table, batch);
   return records_->write(std::move(batch));
 }
 

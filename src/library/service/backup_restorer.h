@@ -1,8 +1,9 @@
 #pragma once
-// Fills the empty files of a first member from backups. Its groups then begin as after a snapshot at log index 1.
+// Restores the empty directory of an initial member from backups. Its groups then start as if from a snapshot at log
+// index 1.
 //
-// So does the members' group, whose table lists them. Else a member that is added before a group is opened would be
-// among that group's first members, without its state.
+// So does the membership group, whose table lists them. Otherwise a member that is added before a group is opened would
+// be among that group's initial members, without its state.
 // Deterministic. Owned by the caller, on its loop.
 
 #include <cstdint>
@@ -18,9 +19,9 @@ namespace quorate::library {
 
 class BackupRestorer final : private wal::LogEvents {
  public:
-  /// `config` has the identity of a founder. All arguments outlive this object.
+  /// `config` has the identity of an initial member. All arguments outlive this object.
   BackupRestorer(const MemberConfig& config, env::FileSystem& files, env::Loop& loop, env::Clock& clock,
-              env::Entropy& entropy)
+                 env::Entropy& entropy)
       : config_(config), files_(files), loop_(loop), clock_(clock), entropy_(entropy) {}
 
   /// Blocking: copies the backups. Returns a number that identifies them, and is not 0. After a success `done` is

@@ -1,6 +1,5 @@
 #pragma once
-// Calls that travel together. The machine's thread answers them in order, and the loop fails the rest at their
-// deadline.
+// A batch of calls. The apply worker completes them in order, and the loop fails the rest at their deadline.
 //
 // Invariant: each call is taken once, by whichever thread comes first.
 // The loop adds all calls before it shares the batch.
@@ -23,7 +22,7 @@ class Batch {
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
   [[nodiscard]] bool is_finished() const { return taken_ == calls_.size(); }
 
-  /// Null if the rest was taken. `position` counts from 0, without gaps.
+  /// Null after take_rest(), or past the end. `position` counts from 0, without gaps.
   [[nodiscard]] Call take(std::size_t position) {
     std::size_t expected = position;
     const bool is_mine = position < calls_.size() && taken_.compare_exchange_strong(expected, position + 1);

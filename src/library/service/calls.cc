@@ -11,7 +11,7 @@
 namespace quorate::library {
 namespace {
 
-/// About the memory of a call beside its command: the promise, the callback and their places.
+/// The approximate memory overhead of a call: the promise, the callback and their slots.
 constexpr std::size_t kCallBytes = 256;
 constexpr int kTicksPerTimeout = 10;
 
@@ -64,7 +64,7 @@ bool Calls::has_room(std::size_t bytes) {
 }
 
 v1::Error Calls::no_room() const {
-  return {v1::ErrorCode::not_done, "too many calls wait for " + group_text(context_.group) + ": they may take " +
+  return {v1::ErrorCode::not_done, "too many pending calls for " + group_text(context_.group) + ": the limit is " +
                                        std::to_string(config_.max_waiting_bytes) + " bytes"};
 }
 
@@ -121,14 +121,14 @@ void Calls::send(Waiting& batch) {
     while (!writes_.empty() && !engine_.is_pending(writes_.front().attempt)) {
       writes_.pop_front();
     }
-    batch.attempt =
-        engine_.write(kOperationsKind, batch.request, batch.deadline,
-                      service::ResponseCallback::to<&Calls::on_write_completed>(this, batch.ticket), /*while_behind=*/true);
+    batch.attempt = engine_.write(kOperationsKind, batch.request, batch.deadline,
+                                  service::ResponseCallback::to<&Calls::on_write_completed>(this, batch.ticket),
+                                  /*while_behind=*/true);
     writes_.push_back({batch.attempt, batch.ticket});
   }
 }
 
-/// The next sweep tries again after a failure.
+/// The next sweep retries after a failure.
 void Calls::on_read_completed(std::uint64_t ticket, const service::Response& response) {
   Waiting& batch = waiting_.at(ticket);
   batch.attempt = 0;
@@ -152,7 +152,7 @@ std::shared_ptr<Replies> Calls::on_committed(const group::RequestOrigin& origin)
   engine_.complete(*request, {});
   const auto write = std::ranges::lower_bound(writes_, origin.number, {}, &Write::attempt);
   if (write == writes_.end() || write->attempt != origin.number) {
-    return nullptr;  // a write of the service itself
+    return nullptr;  // an internal write
   }
   Waiting& batch = waiting_.at(write->batch);
   batch.attempt = 0;
@@ -176,7 +176,7 @@ void Calls::end_attempt(Waiting& batch, bool may_be_appended) {
 }
 
 /// True if the batch has no attempt, or if its attempt may have been lost with a leader, a link or a snapshot. The
-/// attempt may also be among the committed entries that wait for the machine.
+/// attempt may also be among the committed entries that wait for the state machine.
 bool Calls::must_send_again(const Waiting& batch, Instant now) const {
   if (batch.attempt == 0) {
     return batch.is_closed && !batch.is_queued && (batch.kind == Kind::repeatable || !batch.may_be_logged);
@@ -192,9 +192,9 @@ void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) 
   if (batch.to.is_finished()) {
     waiting_.erase(batch.ticket);
   } else if (status == service::CallStatus::timed_out) {
-    const std::string_view reason = batch.is_queued                  ? ": its machine is busy"
+    const std::string_view reason = batch.is_queued                    ? ": its state machine is busy"
                                     : context_.leadership.has_leader() ? ""
-                                                                     : ": it has no leader";
+                                                                       : ": it has no leader";
     fail(batch, v1::ErrorCode::not_done,
          "no result from " + group_text(context_.group) + " within " +
              std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms" + std::string(reason));
@@ -204,7 +204,7 @@ void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) 
   }
 }
 
-// ---- ends ---------------------------------------------------------------------------------------------------
+// ---- completion ---------------------------------------------------------------------------------------------
 
 void Calls::fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& reason) {
   if (!batch.is_closed) {
@@ -237,7 +237,7 @@ bool Calls::is_empty() const {
   return !waiting_.any_of([](const Waiting& batch) { return !batch.to.is_finished(); });
 }
 
-/// The machine's thread does not report its results to the loop, which saves a thread switch for each batch.
+/// The apply worker does not report its results to the loop, which saves a context switch for each batch.
 void Calls::forget_finished() {
   for (; !queued_.empty(); queued_.pop_front()) {
     if (const Waiting* batch = waiting_.find(queued_.front()); batch != nullptr && !batch->to.is_finished()) {

@@ -1,11 +1,11 @@
 #pragma once
 // The commands and reads of one group that wait for a result on this member.
 //
-//  open batch --end of the iteration--> the request engine --committed, or confirmed--> the machine's queue --> result
+//  open batch --end of the iteration--> the request engine --committed, or confirmed--> the job queue --> result
 //
 // Invariants:
 //   1. A batch fails with `not_done` or `stopped` only if none of its attempts can be in a log.
-//   2. A batch that may be in a log is sent again only if all its operations are safe to repeat. So commands with and
+//   2. A batch that may be in a log is sent again only if all its operations are idempotent. So commands with and
 //      without a session never share a batch.
 //   3. The memory of the calls is bounded.
 // One timer runs while calls wait. Owned by the group's service, on the loop.
@@ -27,15 +27,15 @@ namespace quorate::library {
 
 class Calls {
  public:
-  /// `run_queries` puts reads into the machine's queue, after all entries that are there.
+  /// `run_queries` puts reads into the job queue, after all entries that are there.
   Calls(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
         std::function<void(std::shared_ptr<Queries>)> run_queries);
 
   void submit(const Operation& operation, Done<std::string> done);
   void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable);
-  /// While `is_so` holds, new commands wait for at most two election time-outs.
+  /// While `is_so` holds, new commands wait for at most two election timeouts.
   void hold_commands_while(std::function<bool()> is_so) { must_hold_ = std::move(is_so); }
-  /// This entry goes into the machine's queue. Returns the calls that wait for it; null: none.
+  /// This entry goes into the job queue. Returns the calls that wait for it; null: none.
   [[nodiscard]] std::shared_ptr<Replies> on_committed(const group::RequestOrigin& origin);
   /// Ends all calls, because the group or the node has stopped. Their callbacks must not reach submit() or query().
   void fail_all(const std::string& reason);
@@ -45,7 +45,7 @@ class Calls {
   enum class Kind : std::uint8_t { plain, repeatable, linearizable, local };
   static constexpr std::size_t kKinds = 4;
 
-  /// The calls of one batch. As its completion callback, it fails the calls that the machine has not answered.
+  /// The calls of one batch. As its completion callback, it fails the calls that the state machine has not completed.
   struct Callers {
     std::shared_ptr<Replies> replies{};  ///< either this or `queries`
     std::shared_ptr<Queries> queries{};
@@ -58,12 +58,12 @@ class Calls {
   };
   struct State {
     Kind kind = Kind::plain;
-    Buffer request{};             ///< the operations, once the batch is closed
-    Ticket attempt = 0;  ///< the engine's present request; 0: there is none
+    Buffer request{};    ///< the operations, once the batch is closed
+    Ticket attempt = 0;  ///< the engine's current request; 0: there is none
     Instant sent{};
     bool is_closed = false;
-    bool is_queued = false;      ///< it is in the machine's queue
-    bool may_be_logged = false;  ///< by an attempt that has ended
+    bool is_queued = false;      ///< it is in the job queue
+    bool may_be_logged = false;  ///< an earlier attempt may have appended it
   };
   using Table = service::PendingCalls<State, v1::Error, Callers>;
   using Waiting = Table::Call;
@@ -99,8 +99,8 @@ class Calls {
   std::function<bool()> must_hold_;
   Table waiting_;
   Open open_[kKinds];
-  Fifo<Write> writes_;            ///< sorted by attempt; includes every write that the engine still has
-  Fifo<Ticket> queued_;  ///< in the machine's order
+  Fifo<Write> writes_;   ///< sorted by attempt; includes every write that the engine still has
+  Fifo<Ticket> queued_;  ///< in job queue order
   bool is_closing_scheduled_ = false;
 };
 

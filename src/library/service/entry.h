@@ -1,5 +1,5 @@
 #pragma once
-// The content of a log entry of a user's group: a row of operations, which one member has collected in one loop
+// The content of a log entry of a user's group: a sequence of operations, which one member has collected in one loop
 // iteration. It follows the header of group/state_machine/command.h.
 //
 // Format: docs/internals/formats/library.md. Pure.
@@ -26,7 +26,7 @@ struct Operation {
   };
   Kind kind = Kind::command;
   std::uint64_t session = 0;  ///< for command_once and close_session
-  std::uint64_t number = 0;   ///< in the session; for open_session the time-out in ms; for raise_version the version
+  std::uint64_t number = 0;   ///< in the session; for open_session the timeout in ms; for raise_version the version
   ByteView command{};
 };
 
@@ -39,7 +39,7 @@ inline void write_operation(codec::Writer& out, const Operation& operation) {
   out.sized_bytes(operation.command);
 }
 
-/// Nothing if this program does not know the operation.
+/// Nothing if this binary does not know the operation.
 [[nodiscard]] inline std::optional<Operation> read_operation(codec::Reader& in) {
   Operation operation{.kind = static_cast<Operation::Kind>(in.u8())};
   if (operation.kind != Operation::Kind::command) {

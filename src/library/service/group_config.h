@@ -12,14 +12,14 @@ namespace quorate::library {
 
 struct GroupConfig {
   FileConfig files;
-  Duration timeout = std::chrono::seconds(10);  ///< of each call, except a backup
+  Duration timeout = std::chrono::seconds(10);  ///< applies to each call, except backups
   Duration session_timeout = std::chrono::hours(1);
   std::size_t max_command_bytes = 1U << 20;
-  std::size_t max_entry_bytes = 256U << 10;   ///< of the commands that share a log entry
-  std::size_t max_waiting_bytes = 64U << 20;  ///< memory of the calls without a result; one call always fits
-  std::size_t max_queued_bytes = 4U << 20;    ///< of committed entries in the machine's queue; the rest stay in the log
+  std::size_t max_entry_bytes = 256U << 10;   ///< limits the commands that share a log entry
+  std::size_t max_waiting_bytes = 64U << 20;  ///< limits the memory of pending calls; one call always fits
+  std::size_t max_queued_bytes = 4U << 20;    ///< limits the entries in the job queue; the rest stay in the log
   std::uint64_t save_after_bytes = 64U << 20;
-  Duration commit_interval = std::chrono::seconds(1);  ///< of a machine on disk
+  Duration commit_interval = std::chrono::seconds(1);  ///< for an on-disk state machine
   bool applies_on_loop = false;
 };
 

@@ -1,4 +1,4 @@
-// The implementation of group_service.h. It connects the parts (README.md), and refuses calls that cannot succeed.
+// The implementation of group_service.h. It connects the components (README.md), and refuses calls that cannot succeed.
 
 #include "library/service/group_service.h"
 
@@ -7,8 +7,8 @@
 #include <limits>
 #include <utility>
 
-#include "library/service/calls.h"
 #include "library/service/apply_queue.h"
+#include "library/service/calls.h"
 #include "library/service/leader_tasks.h"
 #include "library/service/state_machine_errors.h"
 #include "library/state/group_number.h"
@@ -41,7 +41,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
       : config_(std::move(config)),
         environment_(std::move(environment)),
         context_(engine_config_of(context.config, config_), context.group, context.self, context.incarnation,
-               context.clock, context.loop, context.traces, *this),
+                 context.clock, context.loop, context.traces, *this),
         calls_(config_, context_, engine_,
                [this](std::shared_ptr<Queries> queries) { apply_queue_.run_queries(std::move(queries)); }),
         apply_queue_(context, config_, environment_, calls_, engine_, [this] { on_group_changed(); }),
@@ -125,7 +125,7 @@ void GroupServiceImpl::open_state_machine(v1::detail::StateMachineType type, Don
   if (is_shut_down_) {
     done(stopped_error());
   } else if (apply_queue_.is_taken()) {
-    done(v1::Error{v1::ErrorCode::refused, group_text(context_.group) + " is open already"});
+    done(v1::Error{v1::ErrorCode::refused, group_text(context_.group) + " is already open"});
   } else {
     check_ = type.check;
     leader_tasks_.set_version(type.version);

@@ -1,16 +1,17 @@
 #pragma once
-// One group of a user's machine on one member. The runtime and the simulator put it on a node::Node:
+// One group of a user's state machine on one member. The runtime and the simulator run it on a node::Node:
 //
-//   auto service = GroupService::make(node.group_context_of(spec), config, {files, entropy, threads, on_changed});
+//   auto service = GroupService::make(node.group_context_of(spec), config, {files, entropy, workers, on_changed});
 //   node.start_following_group(owner, spec, *service);   the replica votes, logs and takes snapshots from now on
-//   service->open_state_machine(type, done);                   at any later time, or never
+//   service->open_state_machine(type, done);             at any later time, or never
 //
 // Invariants:
-//   1. Each call gets exactly one result, at the latest in shut_down(). It may come inside the call. It comes on the
-//      loop or on the machine's lane.
+//   1. Each call gets exactly one result, at the latest in shut_down(). The callback runs on the loop or on the apply
+//      worker, possibly inside the call.
 //   2. `not_done`, `refused` and `stopped` mean that this call's command is not in any log, and never will be.
-//   3. Without a running machine the replica applies nothing, and gives its leadership to a member that has one.
-// All functions are called on the loop. Destroy it after its replica, and after the end of its lanes (workers.h).
+//   3. Without a running state machine the replica applies nothing, and transfers its leadership to a member that has
+//      one.
+// All functions are called on the loop. Destroy it after its replica, and after its workers have stopped (workers.h).
 
 #include <cstdint>
 #include <functional>
@@ -33,7 +34,7 @@ using Done = std::move_only_function<void(v1::Result<T>)>;
 
 /// The objects outlive the service.
 struct GroupEnvironment {
-  env::FileSystem& files;  ///< its blocking calls are made on all lanes except the loop
+  env::FileSystem& files;  ///< its blocking calls are made on all workers except the loop
   env::Entropy& entropy;
   Workers& workers;
   /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
@@ -44,9 +45,9 @@ struct StateMachineStatus {
   bool is_open = false;                ///< open_state_machine() has succeeded
   std::uint64_t applied = 0;           ///< v1::Step::index
   std::uint32_t version = 1;           ///< v1::Step::version
-  std::optional<v1::Error> stopped{};  ///< why the machine has stopped
+  std::optional<v1::Error> stopped{};  ///< why the state machine has stopped
   std::uint64_t saves = 0;             ///< saves or commits since this start
-  std::uint64_t saved_bytes = 0;       ///< size of the last saved state; on disk, without the machine's files
+  std::uint64_t saved_bytes = 0;       ///< size of the last saved state; on disk, without the state machine's files
 };
 
 class GroupService : public service::ReplicatedService {
@@ -54,11 +55,11 @@ class GroupService : public service::ReplicatedService {
   [[nodiscard]] static std::unique_ptr<GroupService> make(const service::GroupContext& context, GroupConfig config,
                                                           GroupEnvironment environment);
 
-  /// Makes the machine and loads its saved state, on the machine's lane. Until then the calls below fail with
+  /// Creates the state machine and loads its saved state, on the apply worker. Until then the calls below fail with
   /// `stopped`.
   virtual void open_state_machine(v1::detail::StateMachineType type, Done<void> done) = 0;
 
-  // ---- the calls of v1::Group, with its errors. submit() checks the size, and calls the machine's `check`.
+  // ---- the calls of v1::Group, with its errors. submit() checks the size, and calls the state machine's `check`.
   virtual void submit(std::string_view command, std::optional<v1::Once> once, Done<std::string> done) = 0;
   virtual void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) = 0;
   virtual void open_session(Done<std::uint64_t> done) = 0;

@@ -66,7 +66,7 @@ class UsersGroup : public TestMembers {
     return text;
   }
 
-  /// The lanes of both sides stand still for longer than a transfer may stall.
+  /// The workers of both sides are blocked for longer than a transfer may stall.
   void expect_snapshot_with_sessions(const v1::detail::StateMachineType& type) {
     start_all(type);
     const std::uint64_t first = leader();
@@ -110,7 +110,7 @@ class UsersGroup : public TestMembers {
     };
     flip_and_start();
     EXPECT_TRUE(status(damaged).stopped.value().text.contains("is damaged"));
-    flip_and_start();  // the files are whole again
+    flip_and_start();  // the files are intact again
     EXPECT_EQ(traces.counts["group.snapshot_offered"], 0);
     EXPECT_FALSE(status(damaged).stopped);
     flip_and_start();
@@ -239,8 +239,8 @@ TEST_F(UsersGroup, ABackupHasEveryAcknowledgedCommandAndNeverReplacesAFile) {
   EXPECT_EQ(await(second).error().code, v1::ErrorCode::io);
 
   Process& any = *processes[1];
-  ASSERT_TRUE(restore_group(group_of(2), root / "backup", {.state_machine_root = root, .syncs_real_files = false}, any.files,
-                            *any.records));
+  ASSERT_TRUE(restore_group(group_of(2), root / "backup", {.state_machine_root = root, .syncs_real_files = false},
+                            any.files, *any.records));
   EXPECT_EQ(read_manifest(*any.records, {group_of(2), group::kFirstGeneration})->index, LogIndex(1));
   EXPECT_EQ(TextOnDisk(root / "group-2/machine-1").text, "ab");
 }

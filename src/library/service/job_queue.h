@@ -1,6 +1,6 @@
 #pragma once
-// The way from the loop to the machine. All jobs of a loop iteration cross to its thread together, at the iteration's
-// end.
+// Passes jobs from the loop to the state machine's worker. All jobs of a loop iteration are posted as one batch, at the
+// end of the iteration.
 //
 // Invariant: jobs run in the order of add(), and never inside it. Owned by the group's service, on the loop.
 
@@ -18,7 +18,7 @@ class JobQueue {
   JobQueue(env::Loop& loop, Workers& workers, bool applies_on_loop)
       : loop_(loop), workers_(workers), worker_(applies_on_loop ? Worker::loop : Worker::apply) {}
 
-  /// The lane on which the machine runs.
+  /// The worker on which the state machine runs.
   [[nodiscard]] Worker worker() const { return worker_; }
 
   void add(Job job) {

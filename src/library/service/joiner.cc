@@ -9,7 +9,7 @@
 namespace quorate::library {
 
 Joiner::Joiner(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
-                 Done<node::ClusterIdentity> done)
+               Done<node::ClusterIdentity> done)
     : loop_(loop),
       clock_(clock),
       transport_(transport),
@@ -32,7 +32,7 @@ void Joiner::send_query(std::uint64_t) {
   members_query_->send_query(addresses_, election_timeout_);
 }
 
-/// A refusal is tried again too: it may come from a member that has not executed the removal of the old id yet.
+/// A refusal is retried too: it may come from a member that has not applied the removal of the old id yet.
 void Joiner::on_responses() {
   v1::Result<node::ClusterIdentity> identity = read_responses();
   if (identity || as_initial_member_ || clock_.now() >= deadline_) {
@@ -49,7 +49,8 @@ v1::Result<node::ClusterIdentity> Joiner::read_responses() const {
   for (const peer::MembersQuery::Outcome& outcome : members_query_->outcomes()) {
     const auto response = group::members_reply_in(outcome.response);
     if (!response) {
-      reasons.push_back(outcome.address + " " + (outcome.response ? "is not understood" : outcome.response.error().text));
+      reasons.push_back(outcome.address + " " +
+                        (outcome.response ? "sent an unreadable response" : outcome.response.error().text));
       continue;
     }
     node::ClusterIdentity reported = node::joined_identity(*response, self_.name, name_at);
@@ -60,7 +61,8 @@ v1::Result<node::ClusterIdentity> Joiner::read_responses() const {
                            "Node::remove_member and Node::add_member, and open it with Options::join"};
     }
     if (response->join_status == group::JoinStatus::no_data && !as_initial_member_) {
-      return v1::Error{v1::ErrorCode::refused, "'" + self_.name + "' is a first member: Options::join must be false"};
+      return v1::Error{v1::ErrorCode::refused,
+                       "'" + self_.name + "' is an initial member: Options::join must be false"};
     }
     if (response->join_status != group::JoinStatus::member || reported.self.is_none()) {
       reasons.push_back(outcome.address + " has no member '" + self_.name + "' at " + self_.address +

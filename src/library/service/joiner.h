@@ -1,10 +1,11 @@
 #pragma once
-// The start of a member with an empty directory: it asks the other members for its identity.
+// Finds the identity of a member that starts with an empty directory, by querying the other members.
 //
-// With Options::join it asks until one of them has executed the addition. So a script may start the member before it
-// adds it. Without that option it asks once, and is a founder unless an answer says otherwise. Invariant: it takes no
-// id that, by any answer, has had a directory. That one may have made promises. Deterministic. Owned by the caller, on
-// its loop.
+// With Options::join it retries until one of them has applied the addition. So a script may start the member before
+// adding it. Without that option it queries once, and is an initial member unless a response says otherwise.
+// Invariant: it never accepts an id that, according to any response, has had a data directory before. That earlier
+// directory may have made promises.
+// Deterministic. Owned by the caller, on its loop.
 
 #include <cstdint>
 #include <memory>
@@ -25,10 +26,10 @@ namespace quorate::library {
 
 class Joiner {
  public:
-  /// Begins at once. `done` is called once, a little after Options::timeout at the latest. Destroy this object after
+  /// Starts immediately. `done` is called once, shortly after Options::timeout at the latest. Destroy this object after
   /// that call.
   Joiner(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
-          Done<node::ClusterIdentity> done);
+         Done<node::ClusterIdentity> done);
 
  private:
   void send_query(std::uint64_t);

@@ -16,7 +16,8 @@ constexpr int kSweepsPerElectionTimeout = 10;
 
 }  // namespace
 
-LeaderTasks::LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine, const ApplyQueue& apply_queue)
+LeaderTasks::LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
+                         const ApplyQueue& apply_queue)
     : config_(config),
       context_(context),
       engine_(engine),
@@ -64,8 +65,8 @@ void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::Cal
   const Instant now = context_.clock.now();
   const NodeId leader = context_.leadership.leader();
   const auto fail_with = [&](v1::ErrorCode code_without_effect, std::string reason) {
-    transfers_.pass(transfer.ticket,
-                    v1::Error{transfer.was_requested ? v1::ErrorCode::unknown : code_without_effect, std::move(reason)});
+    transfers_.pass(transfer.ticket, v1::Error{transfer.was_requested ? v1::ErrorCode::unknown : code_without_effect,
+                                               std::move(reason)});
   };
   if (status == service::CallStatus::stopped) {
     fail_with(v1::ErrorCode::stopped, "the node has stopped");
@@ -78,11 +79,14 @@ void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::Cal
     fail_with(v1::ErrorCode::not_done, "that member did not become the leader of " + group_text(context_.group) +
                                            " within " + std::to_string(config_.timeout / std::chrono::milliseconds(1)) +
                                            " ms");
-  } else if (now >= transfer.next_attempt && !leader.is_none() && (leader == context_.self || engine_.can_query(leader))) {
-    // The leader takes no commands during an attempt, which lasts one election time-out. So leave as much between two.
+  } else if (now >= transfer.next_attempt && !leader.is_none() &&
+             (leader == context_.self || engine_.can_query(leader))) {
+    // The leader accepts no commands during an attempt, which lasts one election timeout. So pause for as long between
+    // attempts.
     transfer.was_requested = true;
     transfer.next_attempt = now + 2 * context_.config.election_timeout;
-    leader == context_.self ? context_.replica->transfer_leadership(transfer.target) : send_query(leader, transfer.target);
+    leader == context_.self ? context_.replica->transfer_leadership(transfer.target)
+                            : send_query(leader, transfer.target);
   }
 }
 
@@ -92,14 +96,14 @@ void LeaderTasks::shut_down() {
   transfers_.shut_down();
 }
 
-// ---- questions between members --------------------------------------------------------------------------------
+// ---- queries between members ----------------------------------------------------------------------------------
 
 void LeaderTasks::send_query(NodeId member, NodeId successor) {
   if (member != context_.self) {
     codec::Writer query;
     query.u64(successor.value());
     engine_.query_member(member, query.take_buffer(), context_.clock.now() + context_.config.election_timeout,
-                       service::ResponseCallback::to<&LeaderTasks::on_response>(this, member.value()));
+                         service::ResponseCallback::to<&LeaderTasks::on_response>(this, member.value()));
   }
 }
 

@@ -1,13 +1,13 @@
 #pragma once
-// The things that the members of a user's group arrange with its leader, outside the log.
+// The tasks that the members of a user's group coordinate with its leader, outside the log.
 //
 //   - A member asks the leader to transfer its leadership.
-//   - A leader without a running machine looks for a member that has one, and transfers its leadership there. So the
-//     leadership does not go round if all machines have stopped.
-//   - A leader whose machine has a higher version than the group asks all members for theirs. When all have a higher
-//     one, it logs the lowest.
+//   - A leader without a running state machine looks for a member that has one, and transfers its leadership there. So
+//     the leadership does not keep moving if all state machines have stopped.
+//   - A leader whose state machine has a higher version than the group polls all members for theirs. When all have a
+//     higher version, it proposes the lowest.
 //
-// Timers run only while one of these is open. Owned by the group's service, on the loop.
+// Timers run only while one of these tasks is in progress. Owned by the group's service, on the loop.
 
 #include <cstdint>
 #include <map>
@@ -21,12 +21,13 @@ namespace quorate::library {
 
 class LeaderTasks {
  public:
-  LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine, const ApplyQueue& apply_queue);
+  LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
+              const ApplyQueue& apply_queue);
 
-  /// The version of this program's machine.
+  /// The version of this program's state machine.
   void set_version(std::uint32_t version) { version_ = version; }
   void transfer(NodeId to, Done<void> done);
-  /// The leader, the members or the machine's status may have changed.
+  /// The leader, the members or the state machine's status may have changed.
   void on_changed();
   /// See service::ServiceState::handle_member_query().
   void respond(service::Request& query);
@@ -54,9 +55,9 @@ class LeaderTasks {
   const ApplyQueue& apply_queue_;
   std::uint32_t version_ = 1;
   Transfers transfers_;
-  std::map<NodeId, std::uint32_t> versions_;  ///< the answers since the last survey; 0: no machine runs there
+  std::map<NodeId, std::uint32_t> versions_;  ///< responses to the last poll; 0: no state machine runs there
   Instant next_poll_;
-  bool has_acted_ = false;  ///< on the answers of this survey
+  bool has_acted_ = false;  ///< the leader has acted on the responses to this poll
   bool is_stopped_ = false;
   env::Timer poll_timer_{context_.loop, Callback<>::to<&LeaderTasks::poll_members>(this)};
 };

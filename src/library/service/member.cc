@@ -36,7 +36,7 @@ std::string Member::name_of(NodeId member) const {
   return member.is_none() ? "" : found == all.end() ? node_.name_of(member) : member_at(found->urls).name;
 }
 
-/// See joiner.h. `not_listed`: that member has run before. `no_data`: it is a founder that has not started.
+/// See joiner.h. `not_listed`: that member has run before. `no_data`: it is an initial member that has not started.
 /// `member`: its addition is committed, and it has not started. `awaited`: nothing is known.
 group::JoinResponse Member::on_join_request(std::string_view urls) {
   const service::ClusterMembers& members = node_.member_sync().members();
@@ -97,7 +97,7 @@ v1::NodeStatus Member::status() const {
              return group.voters.empty() ? node != node_.identity().self : group.is_voter(node);
            });
   };
-  // A member that has just joined knows the others only from their answer.
+  // A member that has just joined knows the others only from their responses.
   for (const consensus::MemberUrls& one : cluster.voters.empty() ? node_.host().member_urls() : members.urls()) {
     v1::Member member = member_at(one.urls);
     status.members.push_back({std::move(member.name), std::move(member.address), votes_in_all_groups(one.node),
@@ -134,8 +134,8 @@ void Member::on_notice(const node::Notice& notice) {
   }
 }
 
-/// Members with new directories could otherwise form a second cluster. The texts are those of net/peer/handshake.cc.
-/// The second case: this member has always been alone, and yet its cluster has another member.
+/// Members with new directories could otherwise form a second cluster. The matched texts come from
+/// net/peer/handshake.cc. The second case: this member has always been alone, and yet its cluster has another member.
 bool Member::shows_lost_directory(std::string_view refusal) const {
   const std::string self = hex(node_.identity().self.value());
   const service::ClusterMembers& members = node_.member_sync().members();

@@ -1,15 +1,15 @@
 #pragma once
-// One member of a cluster of the library: a node::Node with the user's groups. v1::Node runs it on a thread, and the
-// simulator in virtual time.
+// One member of a library cluster: a node::Node with the user's groups. v1::Node runs it on a thread, and the simulator
+// in virtual time.
 //
 //   Member member(member_config(options, identity, instance), environment, owner);
 //   QUORATE_TRY(member.start());
 //
 // Invariants:
 //   1. Each call gets exactly one result, at the latest before MemberOwner::on_ended().
-//   2. It ends after close(), after its removal from the cluster, if its disk fails, and if the others know it with
+//   2. It stops after close(), after its removal from the cluster, if its disk fails, and if the others know it with
 //      another directory.
-// Deterministic. All functions are called on the loop. End the groups' lanes before you destroy it (workers.h).
+// Deterministic. All functions are called on the loop. Stop the groups' workers before you destroy it (workers.h).
 
 #include <cstddef>
 #include <cstdint>
@@ -48,7 +48,7 @@ class Member final : private node::NodeEvents {
 
   /// Blocking: recovers the log and the listed groups. Then it listens.
   [[nodiscard]] Status start();
-  /// Gives leadership away, and lets calls end that have begun. It takes at most an election timeout.
+  /// Transfers leadership, and lets calls in progress finish. It takes at most an election timeout.
   void close();
 
   // ---- after start()
@@ -59,7 +59,7 @@ class Member final : private node::NodeEvents {
   void transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done);
   [[nodiscard]] v1::GroupStatus status_of(v1::GroupNumber group) const;
   [[nodiscard]] v1::NodeStatus status() const;
-  /// Empty for none.
+  /// Empty if `member` is none.
   [[nodiscard]] std::string name_of(NodeId member) const;
   [[nodiscard]] const node::Node& node() const { return node_; }
 

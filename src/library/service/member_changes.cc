@@ -17,10 +17,10 @@ std::string failure_reason(const service::Response& response) {
     case Outcome::unhealthy_cluster: return "the cluster or a group would lack a reachable majority";
     case Outcome::member_is_needed: return std::string(response.body.view());
     case Outcome::catching_up: return "this member has not caught up with the cluster";
-    case Outcome::too_many_requests: return "too many calls wait";
+    case Outcome::too_many_requests: return "too many pending calls";
     case Outcome::peer_url_exists:
     case Outcome::member_not_found: return "the members have changed meanwhile";
-    default: return "no leader has answered";
+    default: return "no leader has responded";
   }
 }
 
@@ -77,11 +77,11 @@ void MemberChanges::attempt(Change& change) {
     return other.ticket < change.ticket && (other.member.name == change.member.name || is_other_kind);
   };
   if (changes_.any_of(comes_first)) {
-    try_again(change, "an earlier change of the members has not ended");
+    try_again(change, "an earlier membership change is still in progress");
     return;
   }
-  node_.member_sync().members().confirm(change.deadline,
-                                   service::ResponseCallback::to<&MemberChanges::on_confirmed>(this, change.ticket));
+  node_.member_sync().members().confirm(
+      change.deadline, service::ResponseCallback::to<&MemberChanges::on_confirmed>(this, change.ticket));
 }
 
 void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Response& response) {
@@ -92,7 +92,7 @@ void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Response& 
   const service::ClusterMembers& members = node_.member_sync().members();
   if (response.outcome != service::Outcome::ok) {
     try_again(*change, failure_reason(response));
-  } else if (!members.published_name(node_.identity().self)) {  // until then the table may lack the first members
+  } else if (!members.published_name(node_.identity().self)) {  // until then the table may lack the initial members
     try_again(*change, "the cluster does not know yet that this member runs");
   } else if (change->member.address.empty()) {
     try_to_remove(*change);
@@ -158,7 +158,7 @@ bool MemberChanges::do_groups_need_former_members() const {
 void MemberChanges::send_to_leader(Change& change, service::MemberChange wanted) {
   change.is_with_leader = true;
   node_.member_sync().members().change(std::move(wanted), change.deadline,
-                                  service::ResponseCallback::to<&MemberChanges::on_response>(this, change.ticket));
+                                       service::ResponseCallback::to<&MemberChanges::on_response>(this, change.ticket));
 }
 
 void MemberChanges::on_response(std::uint64_t ticket, const service::Response& response) {
@@ -193,15 +193,15 @@ void MemberChanges::try_again(Change& change, const std::string& reason) {
   if (!change.is_paused) {
     changes_.pass(change.ticket,
                   v1::Error{change.may_have_happened ? v1::ErrorCode::unknown : v1::ErrorCode::not_done,
-                            "the change of member '" + change.member.name + "' has not ended in time: " + reason});
+                            "the change of member '" + change.member.name + "' did not complete in time: " + reason});
   }
 }
 
 /// A change does not time out here. Its attempt ends by the same deadline, and try_again() then has the reason.
 void MemberChanges::on_sweep(std::uint64_t, Change& change, service::CallStatus status) {
   if (status == service::CallStatus::rejected) {
-    changes_.pass(change.ticket,
-                  v1::Error{v1::ErrorCode::not_done, std::to_string(kMaxAtOnce) + " changes of the members wait"});
+    changes_.pass(change.ticket, v1::Error{v1::ErrorCode::not_done,
+                                           std::to_string(kMaxAtOnce) + " membership changes are already pending"});
   } else if (status == service::CallStatus::stopped) {
     const bool is_done =
         is_removed_ && change.member.address.empty() && change.member.name == node_.options().published.name;

@@ -1,11 +1,11 @@
 #pragma once
-// Adds and removes members by name. A script may do that at once after a start, twice, and on several members.
+// Adds and removes members by name. A script may call it right after a start, repeatedly, and on several members.
 //
-// Each attempt is a read round, a look at the committed members, and then perhaps a request to the leader. A refusal
-// that may pass is tried again until the call's time is over.
+// Each attempt is a read round, a check of the committed members, and if necessary a request to the leader. A temporary
+// refusal is retried until the call's deadline.
 // Invariants:
-//   1. A removal concerns the member that had the name at the first look, never a later one with that name.
-//   2. A removal succeeds only when every group has a majority without that member. So it may then be switched off.
+//   1. A removal concerns the member that had the name at the first check, never a later member with that name.
+//   2. A removal succeeds only when every group has a majority without that member. So it may then be shut down.
 //   3. A change waits for earlier calls on this member that have the same name, or are of the other kind.
 // Owned by the member, on the loop. Destroy it before the node.
 
@@ -42,7 +42,7 @@ class MemberChanges {
     NodeId leaving{};
     bool is_paused = false;  ///< the next sweep makes another attempt
     bool is_with_leader = false;
-    bool may_have_happened = false;  ///< an earlier attempt had no answer
+    bool may_have_happened = false;  ///< an earlier attempt got no response
   };
   using Table = service::PendingCalls<State, v1::Result<void>, Done<void>>;
   using Change = Table::Call;
@@ -56,7 +56,7 @@ class MemberChanges {
   void on_response(std::uint64_t ticket, const service::Response& response);
   void try_again(Change& change, const std::string& reason);
   void on_sweep(std::uint64_t, Change& change, service::CallStatus status);
-  /// The members as this node has executed them.
+  /// The members in this node's applied state.
   [[nodiscard]] std::map<NodeId, v1::Member> committed_members() const;
   [[nodiscard]] bool do_groups_need_former_members() const;
 

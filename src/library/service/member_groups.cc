@@ -52,12 +52,12 @@ Status MemberGroups::start_listed() {
   return {};
 }
 
-/// The leader checks a removal against its own replicas. A group that is listed just before the removal would count on
+/// The leader checks a removal against its own replicas. A group that is listed just before the removal would depend on
 /// the removed member.
 std::optional<std::string> MemberGroups::needs(NodeId /*member*/) const {
   const node::MemberGroup& members = *node_.member_group();
   if (members.may_list_more() || replicas_ < members.listed_groups().size()) {
-    return "a new group may be about to begin";
+    return "a new group may be about to start";
   }
   return std::nullopt;
 }
@@ -91,7 +91,7 @@ void MemberGroups::on_listing_ended(std::uint64_t number, const service::Respons
   groups_.at(static_cast<v1::GroupNumber>(number)).is_being_listed = false;
 }
 
-// ---- machines -------------------------------------------------------------------------------------------
+// ---- state machines -------------------------------------------------------------------------------------
 
 void MemberGroups::open_group(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done) {
   if (const Status checked = check_group_number(number); is_stopped_ || !checked) {
@@ -101,7 +101,7 @@ void MemberGroups::open_group(v1::GroupNumber number, v1::detail::StateMachineTy
   Group& group = groups_[number];
   if (std::exchange(group.is_opened, true)) {
     done(group.failure.value_or(
-        v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is open already"}));
+        v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is already open"}));
   } else if (group.service == nullptr) {
     group.type = std::move(type);
     schedule_tick(Duration());
@@ -113,7 +113,7 @@ void MemberGroups::open_group(v1::GroupNumber number, v1::detail::StateMachineTy
 
 void MemberGroups::open_state_machine(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done) {
   auto on_any_worker = [this, number, &workers = hooks_.workers_of(number),
-                      done = std::move(done)](v1::Result<void> opened) mutable {
+                        done = std::move(done)](v1::Result<void> opened) mutable {
     workers.post(Worker::loop, [this, number, opened] { on_state_machine_opened(number, opened); });
     done(std::move(opened));
   };
@@ -136,8 +136,8 @@ void MemberGroups::report_stop(v1::GroupNumber number) {
   const std::optional<v1::Error> stopped = state_machine_status(number).stopped;
   if (stopped && !is_stopped_ && !std::exchange(groups_.at(number).has_reported_stop, true)) {
     node_.context().notify({node::Severity::error,
-                                 "a group has stopped on this member",
-                                 {{"group", std::to_string(group_of(number).value())}, {"why", stopped->text}}});
+                            "a group has stopped on this member",
+                            {{"group", std::to_string(group_of(number).value())}, {"why", stopped->text}}});
   }
 }
 
@@ -149,7 +149,7 @@ std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
   return replica.committed().value() - replica.applied().value();
 }
 
-/// The log keeps all entries that the machine has not applied, and nothing slows the other members down.
+/// The log keeps all entries that the state machine has not applied, and nothing slows the other members down.
 void MemberGroups::report_backlogs(std::uint64_t) {
   constexpr std::uint64_t kManyEntries = 10'000;
   constexpr int kElectionTimeoutsBetweenWarnings = 60;
@@ -158,10 +158,10 @@ void MemberGroups::report_backlogs(std::uint64_t) {
     const bool runs = group.has_state_machine && !state_machine_status(number).stopped;
     if (const std::uint64_t entries = backlog(number); entries >= (runs ? kManyEntries : 1)) {
       context.notify({node::Severity::warning,
-                     runs              ? "the log grows, because a machine is slower than its group"
-                     : group.is_opened ? "the log grows, because a machine does not run"
-                                       : "the log grows, because a group was not opened on this member",
-                     {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
+                      runs              ? "the log grows, because a state machine is slower than its group"
+                      : group.is_opened ? "the log grows, because a state machine is not running"
+                                        : "the log grows, because a group was not opened on this member",
+                      {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
     }
   }
   backlog_timer_.arm(context.clock.now() + kElectionTimeoutsBetweenWarnings * context.election_timeout);
@@ -186,7 +186,7 @@ void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<Gr
   } else if (group.has_state_machine) {
     call(group.service.get());
   } else if (held_.bytes() > config_.max_waiting_bytes) {
-    call(v1::Error{v1::ErrorCode::not_done, "too many calls wait for the start of a group"});
+    call(v1::Error{v1::ErrorCode::not_done, "too many pending calls for a group that is starting"});
   } else {
     held_.add({number}, Instant::max(), std::move(call), bytes);
   }
@@ -200,7 +200,7 @@ void MemberGroups::release(std::uint64_t, HeldCalls::Call& call, service::CallSt
     held_.pass(call.ticket, group.service.get());
   } else if (status == service::CallStatus::timed_out) {
     const char* reason = group.type ? "its first start needs a majority that accepts this member; see Options::on_log"
-                                 : "its machine loads";
+                                    : "its state machine is loading";
     held_.pass(call.ticket, v1::Error{v1::ErrorCode::not_done,
                                       "group " + std::to_string(call.group) + " has not started in time: " + reason});
   }
@@ -251,7 +251,7 @@ consensus::CoreStatus MemberGroups::core_status(v1::GroupNumber number) const {
 }
 
 health::ServiceReport MemberGroups::health() const {
-  return {.start_hint = "the library", .recovery_advice = "begin a new cluster from backups, with Node::restore"};
+  return {.start_hint = "the library", .recovery_advice = "create a new cluster from backups, with Node::restore"};
 }
 
 }  // namespace quorate::library

@@ -1,14 +1,14 @@
 #pragma once
 // The library's groups on one member.
 //
-// The first member that opens a group has it listed in the members' group, with the members of that moment. Every
-// member runs a replica of every listed group, also if its user has not opened it. So a group gets a leader whenever
-// the cluster has one, and each check of a change of the members sees all groups.
+// The first member that opens a group has it listed in the membership group, with the members at that time. Every
+// member runs a replica of every listed group, even if its user has not opened it. So a group gets a leader whenever
+// the cluster has one, and the safety check of each membership change sees all groups.
 //
 // Invariants:
-//   1. A replica starts only with the listed first members. So a group never has two histories.
+//   1. A replica starts only with the listed initial members. So a group never has two histories.
 //   2. No member is removed while the leader may lack the replica of a listed group.
-//   3. A call waits here until its group's machine is open, its time is over, or the member stops.
+//   3. A call waits here until its group's state machine is open, its deadline passes, or the member stops.
 // Owned by the node, on its loop.
 
 #include <cstddef>
@@ -37,15 +37,17 @@ class MemberGroups final : public node::Service {
 
   MemberGroups(node::Node& node, GroupConfig config, Hooks hooks);
 
-  /// If the group is listed, `done` comes when the machine is open. If not, it comes at once: listing needs a majority.
+  /// If the group is listed, `done` is called when the state machine is open. Otherwise it is called immediately:
+  /// listing needs a majority.
   void open_group(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done);
-  /// Gives `call` the service of an opened group; at once if its machine is open. `bytes`: the memory of `call`.
+  /// Gives `call` the service of an opened group; immediately if its state machine is open. `bytes`: the memory of
+  /// `call`.
   void with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call);
 
   /// The groups of open_group(), ascending.
   [[nodiscard]] std::vector<v1::GroupNumber> opened() const;
   [[nodiscard]] StateMachineStatus state_machine_status(v1::GroupNumber number) const;
-  /// The committed log entries that wait for room in the machine's queue, or for a machine.
+  /// The committed log entries that wait for space in the job queue, or for a state machine.
   [[nodiscard]] std::uint64_t backlog(v1::GroupNumber number) const;
   /// Empty while the group is not listed.
   [[nodiscard]] consensus::CoreStatus core_status(v1::GroupNumber number) const;
@@ -65,12 +67,12 @@ class MemberGroups final : public node::Service {
   };
   using HeldCalls = service::PendingCalls<HeldCall, v1::Result<GroupService*>, Done<GroupService*>>;
   struct Group {
-    std::unique_ptr<GroupService> service;        ///< null: it is not listed yet
-    std::optional<v1::detail::StateMachineType> type;  ///< set while the machine waits for the listing
-    bool is_opened = false;                       ///< by the user
-    bool has_state_machine = false;                     ///< the service's open_state_machine() has succeeded
+    std::unique_ptr<GroupService> service;             ///< null: it is not listed yet
+    std::optional<v1::detail::StateMachineType> type;  ///< set while the state machine waits for the listing
+    bool is_opened = false;                            ///< by the user
+    bool has_state_machine = false;                    ///< the service's open_state_machine() has succeeded
     bool is_being_listed = false;
-    std::optional<v1::Error> failure;  ///< why the machine could not be opened
+    std::optional<v1::Error> failure;  ///< why the state machine could not be opened
     bool has_reported_stop = false;
     NodeId reported_leader;
   };

@@ -15,7 +15,7 @@
 namespace quorate::library {
 namespace {
 
-constexpr std::string_view kAddressScheme = "member://";  // sorts before the other one, as the first URL must
+constexpr std::string_view kAddressScheme = "member://";  // must sort before kNameScheme, to be the first URL
 constexpr std::string_view kNameScheme = ",name://";
 constexpr std::size_t kLongestNameOrAddress = 255;
 constexpr std::size_t kLargestCommandLimit = 64U << 20;
@@ -148,7 +148,7 @@ Status check_options(const v1::Options& options) {
                         "raft, multi_paxos or zab");
   }
   if (options.tls && (options.tls->certificate.empty() || options.tls->key.empty() || options.tls->authority.empty())) {
-    return wrong_option("Options::tls", "incomplete", "a certificate, a key and an authority");
+    return wrong_option("Options::tls", "incomplete", "a certificate, a key and a CA certificate");
   }
   QUORATE_TRY(check_between<std::int64_t>("timeout", options.timeout.count(), 1, 1000 * kDaySeconds, " ms"));
   QUORATE_TRY(check_between<std::int64_t>("election_timeout", options.election_timeout.count(), 50, 50'000, " ms"));

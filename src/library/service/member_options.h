@@ -1,8 +1,8 @@
 #pragma once
-// From the user's options to the settings and the identity of a member.
+// Converts the user's options to the settings and the identity of a member.
 //
 // The cluster stores each member's name as a second URL: "member://host:port,name://a". So the leader refuses a name
-// that is taken, as it refuses such an address, and a member has its name before it has started.
+// that is taken, just like an address that is taken, and a member has its name before it has started.
 // Pure functions.
 
 #include <cstdint>
@@ -23,20 +23,20 @@ namespace quorate::library {
 [[nodiscard]] std::string urls_of(const v1::Member& member);
 [[nodiscard]] v1::Member member_at(std::string_view urls);
 
-// Each error names the field and its limit. `field`: what the user calls the value.
+// Each error names the field and its limit. `field`: the option's name for the user.
 [[nodiscard]] Status check_member(const v1::Member& member, const std::string& field);
 [[nodiscard]] Status check_group_number(v1::GroupNumber number);
 [[nodiscard]] Status check_options(const v1::Options& options);
 
-/// An error of opening or restoring, for the user: `refused`, or `io`.
+/// Converts an error from opening or restoring to a public error: `refused`, or `io`.
 [[nodiscard]] v1::Error public_error(const Error& error);
 
-// ---- for checked options
+// ---- for validated options
 
 /// This member, from Options::members.
 [[nodiscard]] const v1::Member& own_member(const v1::Options& options);
 [[nodiscard]] const consensus::CoreFactory& cores_of(const v1::Options& options);
-/// The identity if this member is one of the first ones.
+/// The identity if this member is an initial member.
 [[nodiscard]] node::ClusterIdentity initial_member_identity(const v1::Options& options);
 
 struct MemberConfig {

@@ -1,6 +1,6 @@
 #pragma once
-// Three members of the library in one thread, with group 1. Time is virtual. A test can kill a member, cut it off, and
-// hold each of its lanes; library/sim has all other faults.
+// Three members of the library in one thread, with group 1. Time is virtual. A test can kill a member, partition it,
+// and block each of its workers; library/sim has all other faults.
 
 #include <array>
 #include <deque>
@@ -95,7 +95,7 @@ class TestMembers : public testing::Test {
     return config;
   }
 
-  /// Kills the member, if it runs, and starts it with a machine of this type.
+  /// Kills the member, if it runs, and starts it with a state machine of this type.
   void start(std::uint64_t number, v1::detail::StateMachineType type) {
     kill(number);
     processes[number] = std::make_unique<Process>(network, number, disks[number], starts);

@@ -1,12 +1,12 @@
 #pragma once
-// Decides when a group saves the state of its machine. That snapshot lets the replica discard the log before it.
+// Decides when a group saves its state machine. That snapshot lets the replica discard the log before it.
 //
 // A save is due:
 //   - when the entries since the last save exceed both GroupConfig::save_after_bytes and the size of that save. So
 //     saving a large state never costs more than writing the log;
-//   - for a machine on disk, GroupConfig::commit_interval after an entry;
+//   - for an on-disk state machine, GroupConfig::commit_interval after an entry;
 //   - on request, for a backup or for a follower that needs a snapshot.
-// Invariant: one save is in progress at a time. Owned by the feeder, on the loop.
+// Invariant: one save is in progress at a time. Owned by the apply queue, on the loop.
 
 #include <algorithm>
 #include <cstddef>
@@ -32,7 +32,7 @@ class SnapshotPolicy {
   /// True if a follower should wait for a newer snapshot than the last one.
   [[nodiscard]] bool is_last_save_old() const { return is_saving_ || unsaved_bytes_ > config_.save_after_bytes; }
 
-  /// The machine has got an entry of `bytes`. `saved_bytes`: the size of the last save.
+  /// The state machine has received an entry of `bytes`. `saved_bytes`: the size of the last save.
   void on_entry(std::size_t bytes, std::uint64_t saved_bytes, bool is_on_disk) {
     unsaved_bytes_ += bytes;
     if (unsaved_bytes_ >= std::max(config_.save_after_bytes, saved_bytes)) {

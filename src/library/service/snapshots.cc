@@ -11,9 +11,9 @@
 namespace quorate::library {
 namespace {
 
-/// Above this, the receiver asks for no further chunks. The chunks of one window may still come.
+/// Above this, the receiver requests no further chunks. One window of chunks may still arrive.
 constexpr std::size_t kMaxUnwrittenBytes = 4U << 20;
-/// An unused copy stays for at most this many election time-outs, so a transfer that fails can begin again with it.
+/// An unused copy stays for at most this many election timeouts, so a failed transfer can restart with it.
 constexpr int kCopyElectionTimeouts = 10;
 
 }  // namespace
@@ -52,7 +52,7 @@ class Snapshots::Outgoing final : public group::SnapshotFile {
  private:
   Snapshots& all_;
   const LogIndex index_;
-  const std::shared_ptr<SnapshotReader> reader_;  ///< used on the lane for transfers
+  const std::shared_ptr<SnapshotReader> reader_;  ///< used on the transfer worker
 };
 
 void Snapshots::open(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened) {
@@ -94,7 +94,7 @@ void Snapshots::on_saved(std::shared_ptr<const SavedState> state) {
   }
 }
 
-/// Only the loop makes new users of a copy. So a copy that nobody shares now stays unused.
+/// Only the loop creates new references to a copy. So a copy that is unreferenced now stays unused.
 void Snapshots::on_copy_timer(std::uint64_t) {
   std::erase_if(copies_, [this](const std::shared_ptr<const SavedState>& state) {
     if (state.use_count() > 1) {
@@ -155,7 +155,7 @@ struct Snapshots::Incoming {
   // On the loop.
   Status known_status;
   Manifest manifest;
-  // On the lane for transfers.
+  // On the transfer worker.
   SnapshotWriter writer;
   Status status;
 };
@@ -212,7 +212,7 @@ std::pair<Generation, Manifest> Snapshots::take_received() {
   return {received->generation, received->manifest};
 }
 
-/// On the lane for transfers, so that it ends before a new snapshot arrives.
+/// On the transfer worker, so that it ends before a new snapshot arrives.
 void Snapshots::remove_stale_snapshots(Generation present) {
   if (std::exchange(may_have_stale_snapshots_, false)) {
     workers_.post(Worker::transfer, [this, present] {

@@ -1,13 +1,12 @@
 #pragma once
-// The saved states of a group that leave this member or arrive here: snapshots and backups.
+// Sends and receives a group's snapshots, and writes its backups.
 //
 // Invariants:
-//   1. The loop touches no file. Snapshots use the lane for transfers, and backups the lane for saving.
+//   1. The loop touches no file. Snapshots use the transfer worker, and backups the saving worker.
 //   2. A bounded number of received bytes waits for the disk.
-//   3. The copy of a machine on disk serves all who ask while it is new enough. It is removed when none has used it for
-//   a
-//      while.
-// Owned by the feeder, on the loop.
+//   3. A copy of an on-disk state machine is shared by all readers while it is recent enough. It is removed when it has
+//      been unused for a while.
+// Owned by the apply queue, on the loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,10 +32,10 @@ class StateSource {
   virtual ~StateSource() = default;
   /// Only its name and its kind are set.
   [[nodiscard]] virtual SavedState last_saved() const = 0;
-  /// True if much log follows that state, and a new one can be saved. The leader would delay its writes for a receiver
-  /// that begins so far behind.
+  /// True if many log entries follow that state, and a new state can be saved. The leader would delay its writes for a
+  /// receiver that begins so far behind.
   [[nodiscard]] virtual bool is_last_saved_old() const = 0;
-  /// Saves a state with all entries that are in the machine's queue now.
+  /// Saves a state with all entries that are in the job queue now.
   virtual void save_soon(SaveCallback on_saved_state) = 0;
 };
 
@@ -50,7 +49,7 @@ class Snapshots {
   void remove_stale_snapshots(Generation present);
   void shut_down(const v1::Error& reason);
 
-  /// Returns the backup's number for the next two functions. It ends at the latest in shut_down().
+  /// Returns the backup's number for the next two functions. The backup completes at the latest in shut_down().
   [[nodiscard]] std::uint64_t add_backup(Done<std::uint64_t> done);
   void begin_backup(std::uint64_t number, v1::Path file);
   void finish_backup(std::uint64_t number, v1::Result<std::uint64_t> result);

@@ -9,10 +9,10 @@
 
 namespace quorate::library {
 
-/// The code of an error that is the machine's fault, not that of a file.
+/// The code of an error that the state machine caused, as opposed to an I/O error.
 inline constexpr ErrorCode kStateMachineFailed = ErrorCode::invalid;
 
-/// Calls `function`. `name` is that of the user's function in it.
+/// Calls `function`. `name` names the user's function that it invokes, for the error message.
 template <class Function>
 [[nodiscard]] Status call_state_machine(std::string_view name, const Function& function) {
   try {

@@ -1,4 +1,4 @@
-// The runner's part in commands and reads. state_machine_runner_files.cc has the loading and the saving.
+// Applies commands and runs reads. Loading and saving are in state_machine_runner_files.cc.
 
 #include "library/service/state_machine_runner.h"
 
@@ -54,7 +54,8 @@ void StateMachineRunner::apply(LogIndex index, ByteView entry, Replies* replies)
   }
 }
 
-std::optional<v1::Result<std::string>> StateMachineRunner::apply_operation(const Operation& operation, std::uint64_t random) {
+std::optional<v1::Result<std::string>> StateMachineRunner::apply_operation(const Operation& operation,
+                                                                           std::uint64_t random) {
   switch (operation.kind) {
     case Operation::Kind::command: return run_command(operation.command, random);
     case Operation::Kind::command_once: return apply_once(operation, random);
@@ -74,7 +75,8 @@ std::optional<v1::Result<std::string>> StateMachineRunner::apply_operation(const
   return std::string();
 }
 
-std::optional<v1::Result<std::string>> StateMachineRunner::apply_once(const Operation& operation, std::uint64_t random) {
+std::optional<v1::Result<std::string>> StateMachineRunner::apply_once(const Operation& operation,
+                                                                      std::uint64_t random) {
   using Known = Sessions::Known;
   const Known known = metadata_.sessions.look_up(operation.session, operation.number, metadata_.time_ms);
   if (known.kind == Known::Kind::completed) {
@@ -101,7 +103,8 @@ std::optional<std::string> StateMachineRunner::run_command(ByteView command, std
                       .random = random,
                       .version = metadata_.version};
   std::string reply;
-  if (const Status called = call_state_machine("apply", [&] { reply = state_machine_->apply(step, command); }); !called) {
+  if (const Status called = call_state_machine("apply", [&] { reply = state_machine_->apply(step, command); });
+      !called) {
     stop({kStateMachineFailed, "at index " + std::to_string(step.index) + ", " + called.error().text});
     return std::nullopt;
   }
@@ -115,7 +118,8 @@ void StateMachineRunner::read(Queries& queries) {
     if (query == nullptr) {
       return;
     }
-    if (const Status called = call_state_machine("the function of a read", [&] { query->run(state_machine_->object()); });
+    if (const Status called =
+            call_state_machine("the function of a read", [&] { query->run(state_machine_->object()); });
         !called) {
       query->fail({v1::ErrorCode::refused, called.error().text});
     }
@@ -132,14 +136,15 @@ void StateMachineRunner::stop(const Error& reason, Generation damaged) {
     return;
   }
   state_machine_.reset();
-  const v1::ErrorCode code = reason.code == kStateMachineFailed       ? v1::ErrorCode::stopped
+  const v1::ErrorCode code = reason.code == kStateMachineFailed  ? v1::ErrorCode::stopped
                              : reason.code == ErrorCode::foreign ? v1::ErrorCode::refused
-                                                              : v1::ErrorCode::io;
+                                                                 : v1::ErrorCode::io;
   v1::Error error{code, group_text(group_) + " has stopped on this member: " + reason.text};
   if (!damaged.is_none()) {
     error.text += "; open the node again, and it gets the state from its log or from the other members";
   }
-  workers_.post(Worker::loop, [this, error = std::move(error), damaged] { events_.on_state_machine_stopped(error, damaged); });
+  workers_.post(Worker::loop,
+                [this, error = std::move(error), damaged] { events_.on_state_machine_stopped(error, damaged); });
 }
 
 }  // namespace quorate::library

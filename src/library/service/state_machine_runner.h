@@ -1,11 +1,12 @@
 #pragma once
-// The user's machine with its sessions: it loads them, applies entries to them, and saves them.
+// Runs the user's state machine and its sessions: loads them, applies entries to them, and saves them.
 //
 // Invariants:
-//   1. Each operation of the log is applied once. A machine on disk may be ahead of its mark; it skips those entries.
-//   2. On disk, the metadata is durable before the machine commits. So one state file always fits committed().
-//   3. After an exception or a failed file the machine is destroyed, and all further jobs do nothing.
-// Owned by the group's service. Its functions run on the machine's lane, and its events on the loop.
+//   1. Each operation of the log is applied once. An on-disk state machine may be ahead of its manifest; it skips those
+//      entries.
+//   2. On disk, the metadata is durable before the state machine commits. So one state file always matches committed().
+//   3. After an exception or an I/O error the state machine is destroyed, and all further jobs do nothing.
+// Owned by the group's service. Its functions run on the apply worker, and its events on the loop.
 
 #include <atomic>
 #include <cstdint>
@@ -25,9 +26,9 @@ namespace quorate::library {
 class RunnerEvents {
  public:
   virtual ~RunnerEvents() = default;
-  /// `size_bytes`: of the state file.
+  /// `size_bytes`: the size of the state file.
   virtual void on_loaded(std::uint64_t size_bytes) = 0;
-  /// The state is durable. It has no copy if the machine was ahead of the index.
+  /// The state is durable. It has no copy if the state machine was ahead of the index.
   virtual void on_state_durable(std::shared_ptr<const SavedState> state) = 0;
   /// `damaged`: the generation whose files are damaged, or none.
   virtual void on_state_machine_stopped(const v1::Error& reason, Generation damaged) = 0;
@@ -39,13 +40,13 @@ class StateMachineRunner {
       : group_(group), files_(files), workers_(workers), worker_(worker), events_(events) {}
 
   void start(v1::detail::StateMachineType type, StateName from);
-  /// Replaces the machine by a new one with that state.
+  /// Replaces the state machine by a new one with that state.
   void load(StateName from);
   /// `replies` may be null.
   void apply(LogIndex index, ByteView entry, Replies* replies);
   void read(Queries& queries);
-  /// All entries up to `index` were applied, and are durable in the log. `copy`: for a machine on disk, a directory for
-  /// copy_to(), or empty.
+  /// All entries up to `index` were applied, and are durable in the log. `copy`: for an on-disk state machine, a
+  /// directory for copy_to(), or empty.
   void save(LogIndex index, const std::filesystem::path& copy);
 
   /// Any thread may call these two.
@@ -59,7 +60,8 @@ class StateMachineRunner {
   [[nodiscard]] Status open_on_disk(StateName from);
   [[nodiscard]] Status check_metadata(const Metadata& metadata) const;
   /// Nothing if the group has stopped.
-  [[nodiscard]] std::optional<v1::Result<std::string>> apply_operation(const Operation& operation, std::uint64_t random);
+  [[nodiscard]] std::optional<v1::Result<std::string>> apply_operation(const Operation& operation,
+                                                                       std::uint64_t random);
   [[nodiscard]] std::optional<v1::Result<std::string>> apply_once(const Operation& operation, std::uint64_t random);
   [[nodiscard]] std::optional<std::string> run_command(ByteView command, std::uint64_t random);
   [[nodiscard]] Status save_in_memory(std::shared_ptr<SavedState> state);
@@ -76,7 +78,7 @@ class StateMachineRunner {
   bool is_stopped_ = true;
   StateMachinePtr state_machine_;  ///< shared with the writer of a frozen state, which may point into it
   Metadata metadata_;
-  StateName reached_;                  ///< the last log entry that the machine has
+  StateName reached_;                  ///< the last log entry that the state machine has
   std::uint64_t committed_index_ = 0;  ///< on disk: the argument of the last commit()
   std::atomic<std::uint64_t> applied_ = 0;
   std::atomic<std::uint32_t> version_ = 1;

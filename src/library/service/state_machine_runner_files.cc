@@ -1,4 +1,4 @@
-// The runner's part in loading and saving.
+// Loads and saves the state machine.
 
 #include <istream>
 #include <limits>
@@ -22,7 +22,7 @@ void prepare_stream(std::ios& stream) {
   stream.precision(std::numeric_limits<double>::max_digits10);
 }
 
-/// An error of the file comes first, because it may be the cause of an exception.
+/// An I/O error takes precedence, because it may be the cause of an exception.
 Status write_state_machine(BlockWriter& file, const std::function<void(std::ostream&)>& write) {
   std::ostream out(&file);
   prepare_stream(out);
@@ -45,7 +45,7 @@ Result<Metadata> read_state_metadata(GroupFiles& files, StateName name) {
 void StateMachineRunner::start(v1::detail::StateMachineType type, StateName from) {
   type_ = std::move(type);
   is_stopped_ = false;
-  std::ignore = files_.remove_copies();  // of an earlier incarnation
+  std::ignore = files_.remove_copies();  // left by an earlier incarnation
   load(from);
 }
 
@@ -57,7 +57,7 @@ void StateMachineRunner::load(StateName from) {
   metadata_ = {.is_on_disk = type_.is_on_disk};
   reached_ = from;
   std::uint64_t size_bytes = 0;
-  // Without a mark the log is complete. Files of that generation may be the remains of a transfer.
+  // Without a manifest the log is complete. Files of that generation may be left over from a snapshot transfer.
   Status loaded = from.index.is_none() ? files_.remove_generations(from.generation, from.generation) : Status();
   if (loaded) {
     loaded = type_.is_on_disk ? open_on_disk(from) : load_in_memory(from, size_bytes);
@@ -72,19 +72,21 @@ void StateMachineRunner::load(StateName from) {
 
 Status StateMachineRunner::check_metadata(const Metadata& metadata) const {
   if (metadata.is_on_disk != type_.is_on_disk) {
-    return fail(ErrorCode::foreign, metadata.is_on_disk ? "its state is that of a machine on disk, not in memory"
-                                                        : "its state is that of a machine in memory, not on disk");
+    return fail(ErrorCode::foreign, metadata.is_on_disk
+                                        ? "its state is from an on-disk state machine, not an in-memory one"
+                                        : "its state is from an in-memory state machine, not an on-disk one");
   }
   if (metadata.version > type_.version) {
     return fail(kStateMachineFailed, "after index " + std::to_string(metadata.index) + " it needs version " +
-                                    std::to_string(metadata.version) +
-                                    " of its machine, and this program has version " + std::to_string(type_.version));
+                                         std::to_string(metadata.version) +
+                                         " of its state machine, and this program has version " +
+                                         std::to_string(type_.version));
   }
   return {};
 }
 
 Status StateMachineRunner::load_in_memory(StateName from, std::uint64_t& size_bytes) {
-  QUORATE_TRY(call_state_machine("the machine's constructor", [this] { state_machine_ = type_.make({}); }));
+  QUORATE_TRY(call_state_machine("the state machine's constructor", [this] { state_machine_ = type_.make({}); }));
   if (from.index.is_none()) {
     return {};
   }
@@ -103,7 +105,8 @@ Status StateMachineRunner::load_in_memory(StateName from, std::uint64_t& size_by
   return called;
 }
 
-/// Takes the newest state file that fits the machine's last commit. Several fit if only sessions changed between them.
+/// Uses the newest state file that matches the state machine's last commit. Several match if only sessions changed
+/// between them.
 Status StateMachineRunner::open_on_disk(StateName from) {
   const std::filesystem::path directory = files_.state_machine_directory(from.generation);
   if (std::error_code reason; from.index.is_none()) {
@@ -113,7 +116,7 @@ Status StateMachineRunner::open_on_disk(StateName from) {
     QUORATE_TRY(marked ? check_metadata(*marked) : Status());
     return fail(ErrorCode::corrupt, "the saved state is damaged: '" + directory.string() + "' is missing");
   }
-  QUORATE_TRY(call_state_machine("the machine's constructor", [&] { state_machine_ = type_.make(directory); }));
+  QUORATE_TRY(call_state_machine("the state machine's constructor", [&] { state_machine_ = type_.make(directory); }));
   QUORATE_TRY(call_state_machine("committed", [this] { committed_index_ = state_machine_->committed(); }));
   Result<std::vector<LogIndex>> indexes = files_.saved_indexes(from.generation);
   QUORATE_TRY(indexes);
@@ -131,8 +134,9 @@ Status StateMachineRunner::open_on_disk(StateName from) {
     }
   }
   QUORATE_TRY(failure);
-  return fail(kStateMachineFailed, "committed returned " + std::to_string(committed_index_) +
-                                  ", which is not the index of the last commit; commit must make that index durable");
+  return fail(kStateMachineFailed,
+              "committed returned " + std::to_string(committed_index_) +
+                  ", which is not the index of the last commit; commit must make that index durable");
 }
 
 // ---- saving -------------------------------------------------------------------------------------------------
@@ -149,7 +153,7 @@ void StateMachineRunner::save(LogIndex index, const std::filesystem::path& copy)
   }
 }
 
-/// Commands wait only for save() or freeze(). The rest, with the last sync, is done on the lane for saving.
+/// Commands wait only for save() or freeze(). The rest, with the last sync, is done on the saving worker.
 Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
   std::function<void(std::ostream&)> frozen;
   QUORATE_TRY(call_state_machine("freeze", [&] { frozen = state_machine_->freeze(); }));
@@ -159,30 +163,31 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
   if (!frozen) {
     QUORATE_TRY(write_state_machine(**file, [this](std::ostream& out) { state_machine_->save(out); }));
   }
-  workers_.post(
-      Worker::saving, [this, state, file = std::move(*file), frozen = std::move(frozen), state_machine = state_machine_]() mutable {
-        Status saved = frozen ? write_state_machine(*file, frozen) : Status();
-        if (saved) {
-          saved = files_.finish_state(*file, state->name);
-        }
-        state->size_bytes = file->size();
-        if (saved) {
-          workers_.post(Worker::loop, [this, state] { events_.on_state_durable(state); });
-        }
-        // The user's objects are destroyed on the machine's lane.
-        workers_.post(worker_, [this, saved, state, frozen = std::move(frozen), state_machine = std::move(state_machine)]() mutable {
+  workers_.post(Worker::saving, [this, state, file = std::move(*file), frozen = std::move(frozen),
+                                 state_machine = state_machine_]() mutable {
+    Status saved = frozen ? write_state_machine(*file, frozen) : Status();
+    if (saved) {
+      saved = files_.finish_state(*file, state->name);
+    }
+    state->size_bytes = file->size();
+    if (saved) {
+      workers_.post(Worker::loop, [this, state] { events_.on_state_durable(state); });
+    }
+    // The user's objects are destroyed on the apply worker.
+    workers_.post(
+        worker_, [this, saved, state, frozen = std::move(frozen), state_machine = std::move(state_machine)]() mutable {
           frozen = nullptr;
           state_machine.reset();
           if (!saved) {
             stop({saved.error().code, "at index " + std::to_string(state->command_index) + ", " + saved.error().text});
           }
         });
-      });
+  });
   return {};
 }
 
 Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, const std::filesystem::path& copy) {
-  // A machine that is still ahead of the replayed log has a newer state file already.
+  // A state machine that is still ahead of the replayed log has a newer state file already.
   if (state->name.index >= reached_.index) {
     std::string metadata = encode_metadata(metadata_);
     const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);

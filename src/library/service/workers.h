@@ -3,9 +3,9 @@
 // time.
 //
 // Invariants:
-//   1. The jobs of one lane run one at a time, in the order of posting, and never inside post().
-//   2. The owner ends all lanes before it destroys the group's service. Jobs that have not run by then are dropped.
-// post() may be called on any lane.
+//   1. The jobs of one worker run one at a time, in the order of posting, and never inside post().
+//   2. The owner stops all workers before it destroys the group's service. Jobs that have not run by then are dropped.
+// post() may be called on any worker.
 
 #include <cstdint>
 #include <functional>
@@ -14,9 +14,9 @@ namespace quorate::library {
 
 enum class Worker : std::uint8_t {
   loop,      ///< the node's event loop
-  apply,   ///< the user's machine; not used with GroupConfig::applies_on_loop
-  saving,    ///< long work on files: a frozen state, a backup, removals
-  transfer,  ///< short pieces of snapshots, which must not wait for that work
+  apply,     ///< the user's state machine; not used with GroupConfig::applies_on_loop
+  saving,    ///< long file operations: a frozen state, a backup, removals
+  transfer,  ///< snapshot chunks, which must not wait for those operations
 };
 
 using Job = std::move_only_function<void()>;

@@ -129,7 +129,7 @@ void Clients::make_call(Server& server) {
 
 // ---- commands -------------------------------------------------------------------------------------------
 
-/// Commands that the machine's `check` refuses are left out.
+/// Commands that the state machine's `check` refuses are left out.
 std::optional<CommandId> Clients::new_command() {
   std::string refusal;
   for (int i = 0; i < kTriesForACommand; ++i) {

@@ -1,8 +1,8 @@
 #pragma once
-// The callers of a group: commands with and without sessions, repetitions, reads, transfers and backups, at any server.
+// Simulated clients. They send commands with and without sessions, retries, reads, transfers and backups to any server.
 //
-//   LB-6 each call gets exactly one result, unless its process ends; and its error code is one that the call may have
-//   LB-7 a linearizable read, and a backup, see every command that was answered or read before they began
+//   LB-6 each call gets exactly one result, unless its process ends; and its error code is valid for that call
+//   LB-7 a linearizable read, and a backup, see every command that was completed or read before they began
 //   LB-8 a session ends only for a reason, and applies nothing after it was closed
 // A command takes effect between its call and its reply (LB-3). So these rules make all calls linearizable.
 // Owned by the run.
@@ -32,7 +32,7 @@ class Clients {
   void start(Duration time);
   /// Single calls. The server must have opened the group.
   void submit_new(Server& server);
-  /// It also compares the machine's state, if `compares`.
+  /// It also compares the state machine's state, if `compares`.
   void read(Server& server, bool is_linearizable, bool compares = false);
   void take_backup(Server& server);
 
@@ -80,7 +80,7 @@ class Clients {
   sim::Random random_;
   v1::Random workload_random_;
   Instant end_;
-  std::map<std::uint64_t, Call> calls_;        ///< those without a result
+  std::map<std::uint64_t, Call> calls_;        ///< the pending calls
   std::vector<bool> has_result_;               ///< by the number of the call
   std::map<std::uint64_t, Session> sessions_;  ///< by the order of their opening
   std::uint64_t seen_ = 0;                     ///< the highest ordinal that a result has shown

@@ -61,7 +61,7 @@ void Cluster::handle_stop(Server& server, const std::string& reason) {
   }
 }
 
-/// A machine that is not open may have a damaged state, and one that waits for a snapshot has none.
+/// A state machine that is not open may have a damaged state, and one that waits for a snapshot has none.
 bool Cluster::has_spare_replicas() const {
   const std::uint64_t index = checker_.history().step_at(checker_.history().size()).index;
   return servers([index](const Server& server) {

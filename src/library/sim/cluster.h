@@ -11,9 +11,9 @@
 #include <string>
 
 #include "library/sim/core_checks.h"
-#include "library/sim/state_machine_checker.h"
 #include "library/sim/plan.h"
 #include "library/sim/server.h"
+#include "library/sim/state_machine_checker.h"
 #include "testing/world/fleet.h"
 #include "testing/world/fleet_faults.h"
 

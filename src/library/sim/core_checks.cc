@@ -51,8 +51,8 @@ void CoreChecks::on_core_effect(const sim::ReplicaId& replica, const consensus::
   center_.result().leader_changes += is_elected ? 1 : 0;
   if (role != nullptr && center_.is_verbose()) {
     center_.log_event("n" + std::to_string(replica.node) + " is " + std::string(consensus::name_of(role->to)) + " of " +
-                 (replica.group == group_of(kGroup) ? "the group" : "the members") + " in term " +
-                 std::to_string(role->term.value()) + ": " + std::string(role->reason));
+                      (replica.group == group_of(kGroup) ? "the group" : "the members") + " in term " +
+                      std::to_string(role->term.value()) + ": " + std::string(role->reason));
   }
   for (const auto& invariant : invariants_) {
     check(*invariant, invariant->on_effect(replica, effect, core));

@@ -1,5 +1,5 @@
 #pragma once
-// Shows the consensus cores of a cluster to the invariants of testing/world. Owned by the cluster.
+// Checks the consensus cores of a cluster against the invariants of testing/world. Owned by the cluster.
 
 #include <cstdint>
 #include <memory>
@@ -18,7 +18,7 @@ class CoreChecks final : private sim::CoreObserver {
  public:
   CoreChecks(sim::DataCenter& center, const consensus::CoreFactory& protocol);
 
-  /// The cores for one process. It makes that of the members' group first, and then that of the machine's group.
+  /// The core factory for one process. It creates the membership group's core first, and then the user's group's core.
   [[nodiscard]] consensus::CoreFactory cores_for(std::uint32_t server);
   /// Checks the status of each replica.
   void check_replicas(std::uint32_t server, group::Host& host);
@@ -36,7 +36,7 @@ class CoreChecks final : private sim::CoreObserver {
   const consensus::CoreFactory protocol_;
   sim::LogTracker logs_;
   sim::MembershipTracker memberships_{{}};
-  consensus::Membership first_members_;  ///< of the core that is being made
+  consensus::Membership first_members_;  ///< for the core that is being created
   const std::vector<std::unique_ptr<sim::Invariant>> invariants_;
 };
 

@@ -22,7 +22,7 @@ constexpr std::uint64_t kYearSeconds = 365 * 86'400;
 
 constinit thread_local FakeProcessEnv* t_process_env = nullptr;
 
-/// The definition that ours hides. Null in a program without shared libraries.
+/// The definition that this file overrides. Null in a program without shared libraries.
 template <class Function>
 Function* hidden(const char* name) {
   return reinterpret_cast<Function*>(dlsym(RTLD_NEXT, name));
@@ -74,7 +74,7 @@ FakeProcessEnv::FakeProcessEnv(std::uint32_t member, sim::Random source) : rando
   wall_ns = (sim::wall_time_at(Instant()).unix_ms / 1000 + (member % 2 == 1 ? -away : away)) * kSecondNs;
   steady_ns = static_cast<std::int64_t>(random.between(1, 100'000)) * kSecondNs;
   process_id =
-      static_cast<int>(random.between(5'000'000, 9'000'000));  // above those of Linux: no signal hits a process
+      static_cast<int>(random.between(5'000'000, 9'000'000));  // above Linux's maximum: no signal hits a real process
 }
 
 ScopedProcessEnv::ScopedProcessEnv(FakeProcessEnv& process_env) : outer_(std::exchange(t_process_env, &process_env)) {}
@@ -101,7 +101,9 @@ clock_t clock() noexcept {
   return used.tv_sec * CLOCKS_PER_SEC + used.tv_nsec / (kSecondNs / CLOCKS_PER_SEC);
 }
 
-pid_t getpid() noexcept { return t_process_env != nullptr ? t_process_env->process_id : static_cast<pid_t>(syscall(SYS_getpid)); }
+pid_t getpid() noexcept {
+  return t_process_env != nullptr ? t_process_env->process_id : static_cast<pid_t>(syscall(SYS_getpid));
+}
 
 ssize_t getrandom(void* bytes, std::size_t size, unsigned flags) {
   if (t_process_env == nullptr) {
@@ -136,7 +138,7 @@ void srandom(unsigned seed) noexcept {
 }  // extern "C"
 
 #ifdef __GLIBCXX__
-// std::random_device asks the processor. So this replaces its private function, unless libstdc++ is linked statically.
+// std::random_device reads from the CPU. So this replaces its private function, unless libstdc++ is linked statically.
 #define QUORATE_RANDOM_DEVICE "_ZNSt13random_device9_M_getvalEv"
 [[gnu::weak]] unsigned read_random_device(void* device) asm(QUORATE_RANDOM_DEVICE);
 unsigned read_random_device(void* device) {

@@ -1,9 +1,10 @@
 #pragma once
-// Gives each simulated process its own date, process id and random numbers, while a function of its machine runs.
+// Gives each simulated process its own date, process id and random numbers, while a function of its state machine runs.
 //
-// fake_process_env.cc defines time(), getpid(), rand() and their relatives. The linker prefers these to the C library's,
-// also for calls from shared libraries. On other threads, and outside of an Inside, they pass the call on. Invariant:
-// all values follow from the constructor's arguments and the order of the calls.
+// fake_process_env.cc defines time(), getpid(), rand() and their relatives. The linker prefers these to the C
+// library's, also for calls from shared libraries. On other threads, and outside a ScopedProcessEnv, they call the real
+// function.
+// Invariant: all values are determined by the constructor's arguments and the order of the calls.
 
 #include <cstdint>
 
@@ -16,13 +17,13 @@ struct FakeProcessEnv {
   FakeProcessEnv(std::uint32_t member, sim::Random source);
 
   sim::Random random;
-  sim::Random rand;  ///< for rand() and random(), which a machine may seed
+  sim::Random rand;  ///< for rand() and random(), which a state machine may seed
   std::int64_t wall_ns;
   std::int64_t steady_ns;
   int process_id;
 };
 
-/// While it exists, this thread sees these surroundings.
+/// While it exists, this thread sees the fake process environment.
 class ScopedProcessEnv {
  public:
   explicit ScopedProcessEnv(FakeProcessEnv& process_env);

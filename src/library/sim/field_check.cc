@@ -34,7 +34,7 @@ std::optional<std::string> FieldCheck::on_applied(std::string_view before, std::
     if (!unit.is_cleared && unit_of(after, i) != unit_of(before, i) && unit_of(after, i) != unit_of(fresh_, i) &&
         ++unit.changes == kChangesOfAField) {
       return "the field at byte " + std::to_string(i * unit_bytes_) +
-             " of the machine is not saved: apply() has changed it " + std::to_string(kChangesOfAField) +
+             " of the state machine is not saved: apply() has changed it " + std::to_string(kChangesOfAField) +
              " times, and load() never sets it. If that is intended, set SimulateOptions::has_unsaved_fields";
     }
   }

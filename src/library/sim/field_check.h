@@ -1,11 +1,11 @@
 #pragma once
-// Finds a field that a machine does not save, even if no reply and no saved state depends on it. It looks for bytes of
-// the object that `apply` keeps changing, and that `load` never sets.
+// Finds a field that a state machine does not save, even if no reply and no saved state depends on it. It looks for
+// bytes of the object that `apply` keeps changing, and that `load` never sets.
 //
 // A saved number never qualifies: if it differs from a new object's, `load` of that state sets it. Bytes that differ
-// between two new objects are left out, because they are addresses or were never initialised. And a few changes are
-// not enough, because a container's capacity changes so.
-// One for each class of machines in a run.
+// between two new objects are ignored, because they are addresses or were never initialized. And a few changes are not
+// enough, because a container's capacity also changes a few times.
+// One instance for each state machine class in a run.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,12 +18,14 @@ namespace quorate::library::simulated {
 
 class FieldCheck {
  public:
-  /// Padding may hold anything. So an object with padding is looked at in steps of 8 bytes, which all have a field.
+  /// Padding may hold anything. So an object with padding is compared in units of 8 bytes, each of which contains part
+  /// of a field.
   FieldCheck(std::size_t object_bytes, bool has_padding);
 
-  /// The bytes that are looked at: of a huge object, only the first.
+  /// The bytes that are checked; only a prefix of a large object.
   [[nodiscard]] std::string bytes_of(const void* object) const;
-  /// A new object was `fresh`, and is `loaded` after `load`. It was made while the one of the last call still existed.
+  /// `fresh` and `loaded` are the bytes of a new object before and after `load`. The object must have been created
+  /// while the object of the previous call still existed.
   void on_loaded(std::string_view fresh, std::string_view loaded);
   /// Call it after on_loaded() for the state `after`. Returns a description of the field, if one is found.
   [[nodiscard]] std::optional<std::string> on_applied(std::string_view before, std::string_view after);

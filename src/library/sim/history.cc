@@ -9,7 +9,7 @@ namespace quorate::library::simulated {
 namespace {
 
 constexpr std::size_t kShownBytes = 160;
-/// So the cost of comparing states does not grow with their size.
+/// The budget for comparing states, so that the cost per command does not grow with the state's size.
 constexpr std::size_t kStateBytesPerCommand = 1024;
 
 std::size_t first_difference(std::string_view one, std::string_view other) {
@@ -82,7 +82,7 @@ void History::on_ruled_out(CommandId id, const std::string& error) {
 std::uint64_t History::on_completed(CommandId id, const std::string& reply) {
   const std::uint64_t ordinal = commands_[id - 1].ordinal;
   if (ordinal == 0) {
-    fail("LB-3", size(), "after it, a client got a reply to " + shown(bytes_of(id)) + ", which nobody has applied");
+    fail("LB-3", size(), "after it, a client got a reply to " + shown(bytes_of(id)) + ", which no replica has applied");
   } else if (const Entry& entry = at(ordinal); entry.reply != reply) {
     fail("LB-1", ordinal, contrast(entry.who, entry.reply, " has the reply ", "its client", reply));
   }
@@ -95,7 +95,7 @@ void History::on_applied(const std::string& who, std::uint64_t ordinal, const v1
                          const std::string& reply) {
   const auto fields = [](const v1::Step& one) { return std::tie(one.index, one.time, one.random, one.version); };
   if (id == 0 || id > commands_.size() || ordinal > size() + 1) {
-    fail("LB-1", size(), "after it, " + who + " applies a command that nobody has sent, or in an unknown state");
+    fail("LB-1", size(), "after it, " + who + " applies a command that no client has sent, or in an unknown state");
   } else if (ordinal > size()) {
     append({step, id, reply, who});
   } else if (const Entry& first = at(ordinal); first.command != id || fields(first.step) != fields(step)) {
@@ -120,7 +120,7 @@ void History::append(Entry entry) {
   } else if (command.attempts == 0) {
     fail("LB-3", size(), added.who + " applies it, although it must not take effect: " + command.last_error);
   } else if (added.step.index <= before.index || added.step.time < before.time || added.step.version < before.version) {
-    fail("LB-4", size(), "its index has not risen, or its time or version has fallen");
+    fail("LB-4", size(), "its index has not increased, or its time or version has decreased");
   }
   command.ordinal = size();
 }

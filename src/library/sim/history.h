@@ -1,12 +1,12 @@
 #pragma once
-// The commands of a run in the order in which they took effect, with their replies and states. It judges every replica
-// against the first one that came to the same place. A replica's *ordinal* is the number of commands that it has
+// The commands of a run in the order in which they took effect, with their replies and states. It checks every replica
+// against the first replica that reached the same ordinal. A replica's *ordinal* is the number of commands that it has
 // applied.
 //
 //   LB-1 all replicas apply the same commands with the same v1::Step, and give the same replies
-//   LB-2 replicas of one class of machines have the same state at an ordinal, also after a load
+//   LB-2 replicas of one state machine class have the same state at an ordinal, also after a load
 //   LB-3 a command takes effect at most once, and never if each attempt got an error that rules this out
-//   LB-4 Step::index rises; Step::time and Step::version never fall
+//   LB-4 Step::index increases; Step::time and Step::version never decrease
 // Owned by the run. It outlives a cluster that is replaced from a backup.
 
 #include <cstddef>
@@ -23,13 +23,13 @@
 
 namespace quorate::library::simulated {
 
-/// Equal commands of the workload are different requests. So each is sent with its number before it.
+/// Equal commands of the workload are different requests. So each is sent with its number as a prefix.
 using CommandId = std::uint64_t;
 [[nodiscard]] std::string with_number(std::uint64_t number, std::string_view bytes);
 [[nodiscard]] std::uint64_t number_before(std::string_view bytes);
 inline constexpr std::size_t kNumberBytes = 8;
 
-/// In quotes, with escapes. Of long bytes, only those near `focus`.
+/// Quotes and escapes `bytes`. A long string is truncated to the part around `focus`.
 [[nodiscard]] std::string shown(std::string_view bytes, std::size_t focus = 0);
 
 class History {
@@ -48,19 +48,19 @@ class History {
   std::uint64_t on_completed(CommandId id, const std::string& reply);
   [[nodiscard]] bool is_applied(CommandId id) const { return commands_[id - 1].ordinal != 0; }
 
-  // ---- replicas. `who` is for people; `ordinal` includes the command
+  // ---- replicas. `who` is for messages; `ordinal` includes the command
   void on_applied(const std::string& who, std::uint64_t ordinal, const v1::Step& step, CommandId id,
                   const std::string& reply);
   /// Large states are not compared at every ordinal.
   [[nodiscard]] bool wants_state(std::uint64_t ordinal) const { return ordinal == 0 || at(ordinal).wants_state; }
-  /// `kind` numbers the class of the machine.
+  /// `kind` is the index of the state machine class.
   void on_state(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::string state);
-  /// A machine on disk has committed, with this index.
+  /// An on-disk state machine has committed, with this index.
   void on_committed(std::uint64_t index, std::uint64_t ordinal) { commits_[index] = ordinal; }
   [[nodiscard]] std::optional<std::uint64_t> position_of_commit(std::uint64_t index) const;
 
   [[nodiscard]] std::uint64_t size() const { return entries_.size(); }
-  /// For ordinal 0: a default one.
+  /// Returns a default Step for ordinal 0.
   [[nodiscard]] v1::Step step_at(std::uint64_t ordinal) const { return ordinal == 0 ? v1::Step() : at(ordinal).step; }
   /// The cluster is lost, and a new one begins with the command of this Step::index.
   void go_back_to(std::uint64_t index);
@@ -73,7 +73,7 @@ class History {
  private:
   struct Command {
     std::string bytes;
-    std::uint32_t attempts = 0;  ///< those that may take effect
+    std::uint32_t attempts = 0;  ///< the attempts that may take effect
     std::uint64_t ordinal = 0;   ///< 0: not applied
     std::string last_error{};
   };

@@ -33,7 +33,8 @@ std::string saved_by(StateMachineChecker& checker, ProcessState& host, std::uint
 
 }  // namespace
 
-InstrumentedStateMachine::InstrumentedStateMachine(StateMachineChecker& checker, std::shared_ptr<ProcessState> host, const v1::Path& directory)
+InstrumentedStateMachine::InstrumentedStateMachine(StateMachineChecker& checker, std::shared_ptr<ProcessState> host,
+                                                   const v1::Path& directory)
     : checker_(checker), host_(std::move(host)), who_(host_->name) {
   History& history = checker_.history();
   const v1::detail::StateMachineType& type = checker_.kinds()[kind()].type;
@@ -42,9 +43,9 @@ InstrumentedStateMachine::InstrumentedStateMachine(StateMachineChecker& checker,
     const std::uint64_t index = committed();
     const std::optional<std::uint64_t> ordinal = history.position_of_commit(index);
     if (!ordinal) {
-      history.fail(
-          "LB-5", history.size(),
-          "later, committed() of " + who_ + " returns " + std::to_string(index) + ", which no commit() has got");
+      history.fail("LB-5", history.size(),
+                   "later, committed() of " + who_ + " returns " + std::to_string(index) +
+                       ", which was never passed to commit()");
     }
     ordinal_ = ordinal.value_or(0);
     who_ += index == 0 ? "" : " (which has opened its commit " + std::to_string(index) + ")";
@@ -142,7 +143,7 @@ void InstrumentedStateMachine::load(std::istream& in) {
   History& history = checker_.history();
   ordinal_ = number_before(saved);
   if (ordinal_ > history.size()) {
-    history.fail("LB-2", history.size(), "later, " + who_ + " loads a state that nobody has had");
+    history.fail("LB-2", history.size(), "later, " + who_ + " loads a state that no replica has had");
     return;
   }
   who_ += " (which has loaded the state of index " + std::to_string(history.step_at(ordinal_).index) + ")";

@@ -1,9 +1,9 @@
 #pragma once
-// The user's machine as the simulator runs it. It tells the history about each command and state, and runs the user's
-// functions in the surroundings of its process. Their exceptions are violations.
+// The user's state machine as the simulator runs it. It reports each command and state to the history, and runs the
+// user's functions in the fake environment of its process. Their exceptions are violations.
 //
-// A saved state begins with the ordinal. A machine on disk finds its ordinal by the index of its last commit.
-// Owned by the library's service, or by the examiner if it is a twin.
+// A saved state begins with the ordinal. An on-disk state machine finds its ordinal by the index of its last commit.
+// Owned by the library's service, or by the checker if it is a twin.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,13 +20,13 @@ namespace quorate::library::simulated {
 
 class StateMachineChecker;
 
-/// The text of an exception that the simulator throws in place of the machine.
+/// The text of an exception that the simulator throws in place of the state machine.
 inline constexpr std::string_view kSimulatedException = "a simulated exception";
 
-/// The state that the machines of one process share.
+/// The state that the state machines of one process share.
 struct ProcessState {
   std::string name;
-  std::size_t kind = 0;  ///< which of the run's classes of machines it has
+  std::size_t kind = 0;  ///< the index of its state machine class
   FakeProcessEnv process_env;
   /// Called before `apply`, `save` and `commit`. True: the call throws instead. May be empty.
   std::function<bool()> throws{};
@@ -51,7 +51,7 @@ class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
   [[nodiscard]] std::uint64_t ordinal() const { return ordinal_; }
   [[nodiscard]] std::size_t kind() const { return host_->kind; }
   [[nodiscard]] const void* users_object() const { return state_machine_->object(); }
-  /// Gives the history the state, if the machine can show one.
+  /// Reports the state to the history, if the state machine exposes it.
   void compare_state() const;
   /// The bytes that save() writes.
   [[nodiscard]] std::string saved() const;

@@ -38,8 +38,9 @@ void Operator::add_member() {
   if (random_.chance(1, 2)) {
     cluster_.start(server);
   }
-  retry_until_success("add " + server.name(),
-         [id](Member& member, Done<void> done) { member.changes().add(member_of(id), std::move(done), id); });
+  retry_until_success("add " + server.name(), [id](Member& member, Done<void> done) {
+    member.changes().add(member_of(id), std::move(done), id);
+  });
   cluster_.start(server);
   cluster_.trace({"sim.member_added"});
   cluster_.on_delicate_step(server);
@@ -51,8 +52,9 @@ void Operator::remove_member(Server& leaving) {
     switch_off(leaving);
     cluster_.trace({"sim.member_lost"});
   }
-  retry_until_success("remove " + leaving.name(),
-         [&leaving](Member& member, Done<void> done) { member.changes().remove(leaving.name(), std::move(done)); });
+  retry_until_success("remove " + leaving.name(), [&leaving](Member& member, Done<void> done) {
+    member.changes().remove(leaving.name(), std::move(done));
+  });
   cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.chance(1, 2) ? 0 : random_.between(1, 3)));
   switch_off(leaving);
   cluster_.trace({"sim.member_removed"});

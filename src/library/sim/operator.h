@@ -1,8 +1,8 @@
 #pragma once
-// Changes the members and upgrades the machines, with the calls that a user has, while faults happen.
+// Changes the members and upgrades the state machines, with the calls that a user has, while faults happen.
 //
-// It trusts their results: a member whose removal has succeeded is switched off for good, often at once. Sometimes a
-// member is switched off as soon as `can_stop` allows it, and removed then.
+// It trusts their results: a member whose removal has succeeded is shut down permanently, often immediately. Sometimes
+// a member is shut down as soon as `can_stop` allows it, and removed afterwards.
 // Its functions let virtual time pass until they are done. Owned by the run.
 
 #include <functional>
@@ -18,7 +18,7 @@ class Operator {
 
   /// Adds or removes one member.
   void change_members();
-  /// Restarts one server that has an old class of machines, with the newest. False if there is none.
+  /// Restarts one server that runs an old state machine class, with the newest class. False if there is none.
   bool upgrade_one();
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
-// The settings that the seed of a run draws. All limits are tiny and all times are a few election timeouts. So some
-// hundred commands cause many saves, snapshots and full queues. Values.
+// The settings that the seed of a run draws. All limits are tiny and all times are a few election timeouts. So a few
+// hundred commands cause many saves, snapshots and full queues.
 
 #include <cstdint>
 #include <optional>
@@ -14,7 +14,7 @@ namespace quorate::library::simulated {
 inline constexpr v1::GroupNumber kGroup = 1;
 
 struct Plan {
-  /// Some faults do not go together. For example, a log whose end is uncertain needs the answers of all voters.
+  /// Some faults cannot be combined. For example, a log with an uncertain tail needs responses from all voters.
   enum class Kind : std::uint8_t {
     fixed_members,  ///< a power loss keeps any sectors of the last writes
     changing_members,
@@ -26,12 +26,12 @@ struct Plan {
   std::uint32_t initial_members = 3;
   Duration election_timeout{};
   Duration session_timeout{};
-  bool has_short_sessions = false;  ///< they may expire during the run
-  bool opens_late = false;          ///< a member may run for a while before it opens the group
-  bool begins_late = false;  ///< nobody opens the group at first, so it may begin with other members than the founders
-  bool interrupts_jobs = false;        ///< a process may end between two calls of a job to the disk
-  bool has_exceptions = false;         ///< a machine may throw once, as if it had no memory
-  bool ends_with_restore = false;      ///< at the end the cluster is lost, and a new one begins with the last backup
+  bool has_short_sessions = false;   ///< they may expire during the run
+  bool opens_late = false;           ///< a member may run for a while before it opens the group
+  bool begins_late = false;          ///< the group is opened late, so its initial members may differ from the cluster's
+  bool interrupts_jobs = false;      ///< a process may end between two calls of a job to the disk
+  bool has_exceptions = false;       ///< a state machine may throw once, as if it were out of memory
+  bool ends_with_restore = false;    ///< at the end the cluster is lost, and a new one begins with the last backup
   std::uint32_t min_block_bits = 9;  ///< lower only for small states, or their snapshots take too long
 };
 

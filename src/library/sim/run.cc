@@ -20,7 +20,7 @@ constexpr int kTimeWithFaults = 25;
 constexpr int kTimeWithFaultsAfterRestore = 8;
 constexpr int kTimeToRecover = 400;  // a large state needs many small chunks
 
-/// A real directory that is removed with this object. In memory if possible, because machines on disk sync often.
+/// A real directory that is removed with this object. In memory if possible, because on-disk state machines sync often.
 class Scratch {
  public:
   Scratch() {
@@ -42,11 +42,11 @@ class Scratch {
   v1::Path path;
 };
 
-/// One cluster, from its founding to its last check.
+/// One cluster, from its bootstrap to its last check.
 class ClusterRun {
  public:
-  ClusterRun(const Plan& plan, StateMachineChecker& checker, const v1::Workload& workload, const v1::Simulation& options,
-             sim::Random random, sim::RunResult& result)
+  ClusterRun(const Plan& plan, StateMachineChecker& checker, const v1::Workload& workload,
+             const v1::Simulation& options, sim::Random random, sim::RunResult& result)
       : random_(random),
         cluster_(plan, checker, scratch_.path, options.on_event, random_.split("cluster"), result),
         clients_(cluster_, workload, random_.split("clients")),
@@ -125,7 +125,7 @@ class ClusterRun {
 
   /// Repeats a call until it succeeds and `holds`.
   void retry_until_success(const Server& server, const std::string& what, const std::function<void()>& call,
-              const std::function<bool()>& holds) {
+                           const std::function<bool()>& holds) {
     while (!cluster_.has_failed()) {
       if (cluster_.now() + 20 * timeout() > limit_) {
         cluster_.fail("V-11: without faults, " + server.name() + " waits in vain for " + what + cluster_.describe());

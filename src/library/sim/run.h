@@ -1,6 +1,6 @@
 #pragma once
-// One run of the library: a cluster of the user's machines, its clients and faults, from one seed. README.md has the
-// phases. Equal arguments give equal runs, if the machines are deterministic.
+// One run of the library: a cluster of the user's state machines, its clients and faults, from one seed. README.md has
+// the phases. Equal arguments give equal runs, if the state machines are deterministic.
 
 #include <cstdint>
 #include <vector>

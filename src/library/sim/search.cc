@@ -76,7 +76,7 @@ std::string draw_command(v1::Random& random) {
 }  // namespace
 
 sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view protocol,
-                               std::function<void(std::string_view)> print) {
+                                         std::function<void(std::string_view)> print) {
   sim::Random random = sim::Random(seed).split("machine");
   Plan plan = draw_plan(seed, protocol == "raft"  ? v1::Protocol::raft
                               : protocol == "zab" ? v1::Protocol::zab

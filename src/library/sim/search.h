@@ -1,5 +1,5 @@
 #pragma once
-// Runs that test the library itself, with correct machines of ours: `quorate sim --service library`.
+// Runs that test the library itself, with correct built-in state machines: `quorate sim --service library`.
 
 #include <cstdint>
 #include <functional>
@@ -11,11 +11,11 @@
 
 namespace quorate::library::simulated {
 
-/// The seed chooses a machine in memory or on disk, and whether it is upgraded. `print` may be empty.
+/// The seed chooses an in-memory or on-disk state machine, and whether it is upgraded. `print` may be empty.
 [[nodiscard]] sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view protocol,
-                                             std::function<void(std::string_view)> print);
+                                                       std::function<void(std::string_view)> print);
 
-/// The hard cases that `runs` runs should have had, and have not. `count_of` gives the total of a trace point.
+/// The coverage gaps: rare cases that occurred too seldom in `runs` runs. `count_of` gives the total of a trace point.
 [[nodiscard]] std::vector<std::string> untested(std::uint64_t runs,
                                                 const std::function<std::uint64_t(std::string_view)>& count_of);
 

@@ -22,7 +22,8 @@ Server::Server(node::ClusterIdentity identity, Cluster& cluster, sim::Random ran
       cluster_(cluster),
       state_machine_root_(cluster.directory() / name()),
       known_identity_(identity_.bootstrapped ? std::optional(identity_) : std::nullopt),
-      workers_(cluster.queue(), random_.split("lanes"), [this](Worker worker, Job job) { run_job(worker, std::move(job)); }) {
+      workers_(cluster.queue(), random_.split("lanes"),
+               [this](Worker worker, Job job) { run_job(worker, std::move(job)); }) {
   directory_.disk->behaviour.writes_in_order = cluster.plan().kind != Plan::Kind::fixed_members;
 }
 
@@ -81,15 +82,16 @@ Status Server::open() {
 
 void Server::join(std::uint64_t) {
   joiner_.reset();
-  joiner_ =
-      std::make_unique<Joiner>(options(), *env_, *env_, *transport_, [this](v1::Result<node::ClusterIdentity> reported) {
+  joiner_ = std::make_unique<Joiner>(
+      options(), *env_, *env_, *transport_, [this](v1::Result<node::ClusterIdentity> reported) {
         cluster_.log_event(name() + (reported ? " has joined" : " cannot join: " + reported.error().text));
         if (reported) {
           known_identity_ = std::move(*reported);
         } else if (reported.error().code == v1::ErrorCode::refused) {
           cluster_.fail("a new member: " + name() + " is refused: " + reported.error().text);
         }
-        env_->arm(env_->now(), reported ? Callback<>::to<&Server::on_joined>(this) : Callback<>::to<&Server::join>(this));
+        env_->arm(env_->now(),
+                  reported ? Callback<>::to<&Server::on_joined>(this) : Callback<>::to<&Server::join>(this));
       });
 }
 

@@ -1,8 +1,9 @@
 #pragma once
 // A simulated server whose process runs a library::Member, as v1::Node does.
 //
-// The library's own files are on the simulated disk. A machine on disk has a real directory. When the process ends,
-// that keeps the files of this moment, without what a destructor would write. Owned by the cluster.
+// The library's own files are on the simulated disk. An on-disk state machine has a real directory. When the process
+// ends, that directory keeps its files as they are, without anything that a destructor would write. Owned by the
+// cluster.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,8 +13,8 @@
 
 #include "library/service/joiner.h"
 #include "library/service/member.h"
-#include "library/sim/simulated_workers.h"
 #include "library/sim/instrumented_state_machine.h"
+#include "library/sim/simulated_workers.h"
 #include "library/state/record_file.h"
 #include "testing/world/server.h"
 
@@ -26,7 +27,7 @@ class Cluster;
 
 class Server final : public sim::Server, private MemberOwner {
  public:
-  /// If `identity` is not a founder's, only its `self` counts: the server asks the members for the rest.
+  /// If `identity` is not an initial member's, only its `self` is used: the server asks the members for the rest.
   Server(node::ClusterIdentity identity, Cluster& cluster, sim::Random random);
   ~Server() override;
 
@@ -45,12 +46,12 @@ class Server final : public sim::Server, private MemberOwner {
 
   /// Null while no process runs, or it is still joining.
   [[nodiscard]] Member* member() const { return member_.get(); }
-  /// True if this process has opened the group, so that it takes calls.
+  /// True if this process has opened the group, so that it accepts calls.
   [[nodiscard]] bool has_group() const { return member_ != nullptr && has_group_; }
   /// Why the process or its group has stopped, unless it was closed.
   [[nodiscard]] std::optional<std::string> stop_reason() const;
 
-  std::size_t kind = 0;  ///< the class of machines for its next start
+  std::size_t kind = 0;  ///< the state machine class for its next start
 
  private:
   [[nodiscard]] Status open() override;

@@ -12,7 +12,7 @@ thread_local const std::string* t_how_to_repeat = nullptr;
 
 void print_how_to_repeat(std::string_view /*report*/) {
   if (t_how_to_repeat != nullptr) {
-    std::fprintf(stderr, "This is a bug of Quorate, not of your machine. %s", t_how_to_repeat->c_str());
+    std::fprintf(stderr, "This is a bug in Quorate, not in your state machine. %s", t_how_to_repeat->c_str());
   }
 }
 
@@ -31,12 +31,12 @@ std::string detail::simulate(const std::vector<Subject>& versions, const Workloa
     return "simulate needs a workload, and SimulateOptions::runs must be at least 1";
   }
   if (versions.front().type.version > versions.back().type.version) {
-    return "simulate_upgrade needs a new machine whose version is not below that of the old one";
+    return "simulate_upgrade needs a new state machine whose version is not below that of the old one";
   }
   [[maybe_unused]] static const bool has_hook = (set_assert_hook(&print_how_to_repeat), true);
   for (std::uint64_t seed = options.seed; seed != options.seed + options.runs; ++seed) {
     const std::string how_to_repeat = "To repeat it, set SimulateOptions::seed to " + std::to_string(seed) +
-                                      ". SimulateOptions::on_event tells what happens in the run.\n";
+                                      ". SimulateOptions::on_event reports the events of the run.\n";
     t_how_to_repeat = &how_to_repeat;
     const sim::RunResult result = library::simulated::run(seed, library::simulated::draw_plan(seed, options.protocol),
                                                           versions, workload, options);

@@ -94,7 +94,7 @@ TEST(Simulate, FindsAFieldThatIsNotLoaded) {
   };
   const std::string failure = simulate<Forgetful>(digit);
   EXPECT_HAS(failure, "seed 1, LB-2: index 1, command \"");
-  EXPECT_HAS(failure, " 7\", but a new machine (which has loaded the state of index 1) has the state \"");
+  EXPECT_HAS(failure, " 7\", but a new state machine (which has loaded the state of index 1) has the state \"");
   EXPECT_HAS(failure, "set SimulateOptions::seed to 1");
 }
 
@@ -178,7 +178,7 @@ TEST(Simulate, AsksTheInvariantAndTheModelAndCatchesExceptions) {
   options.model = [sum = 0](Step, std::string_view command) mutable {
     return std::to_string(sum += command == "9" ? 0 : command[0] - '0');
   };
-  EXPECT_HAS(simulate<Sum>(digit, options), "command \"9\": the machine replies");
+  EXPECT_HAS(simulate<Sum>(digit, options), "command \"9\": the state machine replies");
   EXPECT_HAS(simulate<Sum>([](Random&) { return "x"; }), "index 1, command \"x\": apply() of n");
 }
 

@@ -1,7 +1,7 @@
 #pragma once
-// The threads of a group in virtual time. A job takes no time, but waits a random time for its turn.
+// The threads of a group in virtual time. A job takes no time, but starts after a random delay.
 //
-// Owned by the server. It serves one process after the other.
+// Owned by the server. It is reused by the server's successive processes.
 
 #include <array>
 #include <cstdint>
@@ -26,8 +26,8 @@ class SimulatedWorkers final : public Workers {
   void end();
   void post(Worker worker, Job job) override;
 
-  Duration usual_delay = std::chrono::microseconds(200);  ///< at most; likewise the next
-  Duration rare_delay{};                                  ///< for one job in 50. The loop is never slow
+  Duration usual_delay = std::chrono::microseconds(200);  ///< upper bound of the usual delay
+  Duration rare_delay{};                                  ///< upper bound for one job in 50, except on the loop
 
  private:
   void schedule(Worker worker);
@@ -37,7 +37,7 @@ class SimulatedWorkers final : public Workers {
   sim::Random random_;
   const Runner runner_;
   sim::Owner process_;
-  std::array<std::deque<Job>, 4> jobs_;  ///< by lane. An event is scheduled for each lane that has some
+  std::array<std::deque<Job>, 4> jobs_;  ///< by worker; each non-empty queue has a scheduled event
 };
 
 }  // namespace quorate::library::simulated

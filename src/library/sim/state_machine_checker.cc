@@ -6,7 +6,7 @@
 namespace quorate::library::simulated {
 namespace {
 
-/// The machines of different processes also get different addresses on the stack.
+/// The state machines of different processes also get different addresses on the stack.
 [[gnu::noinline]] void call_deeper(std::size_t bytes, const std::function<void()>& body) {
   auto* const volatile gap = static_cast<char*>(__builtin_alloca(bytes));
   body();
@@ -15,8 +15,8 @@ namespace {
 
 }  // namespace
 
-StateMachineChecker::StateMachineChecker(const std::vector<v1::detail::Subject>& kinds, const v1::Simulation& options, History& history,
-                   sim::Random random)
+StateMachineChecker::StateMachineChecker(const std::vector<v1::detail::Subject>& kinds, const v1::Simulation& options,
+                                         History& history, sim::Random random)
     : kinds_(kinds), options_(options), history_(history), random_(random), model_(options.model) {
   for (const v1::detail::Subject& kind : kinds_) {
     fields_.emplace_back(kind.object_bytes, kind.has_padding);
@@ -36,7 +36,7 @@ v1::detail::StateMachineType StateMachineChecker::type_for(std::shared_ptr<Proce
 }
 
 void StateMachineChecker::call(ProcessState& host, std::string_view function, std::uint64_t ordinal,
-                    const std::function<void()>& body) {
+                               const std::function<void()>& body) {
   const auto fail = [&](const std::string& what) {
     history_.fail("LB-5", ordinal, std::string(function) + " of " + host.name + " throws: " + what);
   };
@@ -57,12 +57,13 @@ std::string StateMachineChecker::bytes_of(const InstrumentedStateMachine& state_
   return fields_[state_machine.kind()].bytes_of(state_machine.users_object());
 }
 
-void StateMachineChecker::on_first(const InstrumentedStateMachine& state_machine, std::string_view before, const v1::Step& step,
-                        std::string_view command, const std::string& reply) {
+void StateMachineChecker::on_first(const InstrumentedStateMachine& state_machine, std::string_view before,
+                                   const v1::Step& step, std::string_view command, const std::string& reply) {
   const v1::detail::Subject& kind = kinds_[state_machine.kind()];
   const std::uint64_t ordinal = state_machine.ordinal();
   if (step.version > kind.type.version) {
-    history_.fail("LB-4", ordinal, "a machine of version " + std::to_string(kind.type.version) + " gets a higher one");
+    history_.fail("LB-4", ordinal,
+                  "a state machine of version " + std::to_string(kind.type.version) + " gets a higher one");
   }
   if (const std::string wrong = kind.invariant ? kind.invariant(state_machine.users_object()) : ""; !wrong.empty()) {
     history_.fail("LB-5", ordinal, "the invariant does not hold: " + wrong);
@@ -71,7 +72,7 @@ void StateMachineChecker::on_first(const InstrumentedStateMachine& state_machine
     given_to_model_.emplace_back(step, command.substr(kNumberBytes));
     if (const std::string expected = model_(step, given_to_model_.back().second); expected != reply) {
       history_.fail("LB-5", ordinal,
-                    "the machine replies " + shown(reply) + ", but the model replies " + shown(expected));
+                    "the state machine replies " + shown(reply) + ", but the model replies " + shown(expected));
     }
   }
   if (twin_ != nullptr && kinds_[twin_->kind()].type.version < step.version) {
@@ -93,7 +94,7 @@ void StateMachineChecker::on_first(const InstrumentedStateMachine& state_machine
 std::unique_ptr<InstrumentedStateMachine> StateMachineChecker::load_twin(std::size_t kind, const std::string& saved) {
   const FakeProcessEnv process_env(static_cast<std::uint32_t>(random_.next()), random_.split("twin"));
   auto twin = std::make_unique<InstrumentedStateMachine>(
-      *this, std::make_shared<ProcessState>(ProcessState{"a new machine", kind, process_env}), v1::Path());
+      *this, std::make_shared<ProcessState>(ProcessState{"a new state machine", kind, process_env}), v1::Path());
   if (!history_.has_failed()) {
     const std::string fresh = bytes_of(*twin);
     std::istringstream in(saved);

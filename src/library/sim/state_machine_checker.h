@@ -1,9 +1,10 @@
 #pragma once
-// Makes the machines of a run, and examines the replica that applies a command first: by the user's invariant and
-// model, and by a *twin*. That is a new machine which loads the replica's state at once, and then applies the next
-// commands too. So a mistake in `save` or `load` shows at the first command that it concerns, not at some restart.
+// Creates the state machines of a run, and checks the first replica that applies each command: against the user's
+// invariant and model, and against a *twin*. A twin is a new state machine that immediately loads the replica's state,
+// and then applies the next commands too. So a mistake in `save` or `load` shows at the first command that it affects,
+// not at a later restart.
 //
-//   LB-5 the machine throws no exception, keeps its invariant, replies as the model does, and saves its fields
+//   LB-5 the state machine throws no exception, keeps its invariant, replies as the model does, and saves its fields
 // Owned by the run.
 
 #include <cstddef>
@@ -26,23 +27,23 @@ class StateMachineChecker {
  public:
   /// The arguments outlive this.
   StateMachineChecker(const std::vector<v1::detail::Subject>& kinds, const v1::Simulation& options, History& history,
-           sim::Random random);
+                      sim::Random random);
 
-  /// Its machines are WatchedMachines. Its `check` refuses the command with number 0.
+  /// A type that creates InstrumentedStateMachines. Its `check` refuses the command with number 0.
   [[nodiscard]] v1::detail::StateMachineType type_for(std::shared_ptr<ProcessState> host);
   [[nodiscard]] const std::vector<v1::detail::Subject>& kinds() const { return kinds_; }
   [[nodiscard]] History& history() const { return history_; }
 
-  /// Runs a function of the user's machine. Does nothing after a violation.
+  /// Runs a function of the user's state machine. Does nothing after a violation.
   void call(ProcessState& host, std::string_view function, std::uint64_t ordinal, const std::function<void()>& body);
-  /// The machine's object, for on_first().
+  /// The state machine's object, for on_first().
   [[nodiscard]] std::string bytes_of(const InstrumentedStateMachine& state_machine) const;
-  /// The machine is the first that has applied this command. Its object was `before`.
-  void on_first(const InstrumentedStateMachine& state_machine, std::string_view before, const v1::Step& step, std::string_view command,
-                const std::string& reply);
-  /// A new machine of the kind, which has loaded `saved`.
+  /// Call for the first state machine that applies this command. `before`: the bytes of its object before the command.
+  void on_first(const InstrumentedStateMachine& state_machine, std::string_view before, const v1::Step& step,
+                std::string_view command, const std::string& reply);
+  /// A new state machine of the kind, which has loaded `saved`.
   std::unique_ptr<InstrumentedStateMachine> load_twin(std::size_t kind, const std::string& saved);
-  /// The history has gone back. The model is brought to its end.
+  /// Call after the history was rolled back. Replays the remaining history into a fresh model.
   void start_over();
 
  private:

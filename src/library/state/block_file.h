@@ -2,10 +2,9 @@
 // A stream of any length in a file of checksummed blocks. Saved states and backups are such files.
 //
 // Invariants:
-//   1. A reader gives out no byte before it has checked its block.
-//   2. Each checksum covers all earlier blocks too, and an empty block ends the file. So a reader notices blocks that
-//   are
-//      missing, exchanged or from another file.
+//   1. A reader returns no byte before it has verified the byte's block.
+//   2. Each checksum covers all earlier blocks too, and an empty block ends the file. So a reader detects blocks that
+//      are missing, reordered or from another file.
 //   3. After the first error the stream fails, and status() or finish() has the error.
 // Format: docs/internals/formats/library.md. The calls block. One thread at a time.
 
@@ -55,7 +54,7 @@ class BlockWriter final : public std::streambuf {
 
   FileAppender file_;
   const std::atomic<bool>& is_cancelled_;
-  std::string block_;  ///< room for the head, then the stream's buffer
+  std::string block_;  ///< space for the header, then the stream's buffer
   std::uint32_t sum_ = 0;
   Status status_;
 };
@@ -65,7 +64,7 @@ class BlockReader final : public std::streambuf {
   /// `name` is for errors.
   BlockReader(std::unique_ptr<env::File> file, std::string name) : file_(std::move(file)), name_(std::move(name)) {}
 
-  /// Fewer bytes at the end of the stream, or after an error.
+  /// Returns fewer bytes at the end of the stream, or after an error.
   [[nodiscard]] std::string read(std::size_t size);
   /// Checks the rest of the file.
   [[nodiscard]] Status finish();
@@ -81,7 +80,7 @@ class BlockReader final : public std::streambuf {
 
   std::unique_ptr<env::File> file_;
   const std::string name_;
-  std::string block_;  ///< the last byte of the block before, for unget(); then the present block
+  std::string block_;  ///< the last byte of the block before, for unget(); then the current block
   std::uint64_t offset_ = 0;
   std::uint32_t sum_ = 0;
   bool is_at_end_ = false;

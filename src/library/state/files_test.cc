@@ -24,7 +24,8 @@ class StateFiles : public testing::Test {
 
   fakes::TestDisk disk;
   fakes::TestFiles file_system{disk};
-  GroupFiles files{group_of(7), {.state_machine_root = testing::TempDir() + "never_made", .block_bytes = 4}, file_system};
+  GroupFiles files{
+      group_of(7), {.state_machine_root = testing::TempDir() + "never_made", .block_bytes = 4}, file_system};
 };
 
 TEST_F(StateFiles, AStreamIsReadAcrossBlocks) {

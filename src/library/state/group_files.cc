@@ -108,8 +108,9 @@ Status GroupFiles::check_state(StateName name, bool is_on_disk) {
     QUORATE_TRY(file);
     QUORATE_TRY((*file)->finish());
   }
-  if (std::error_code reason; is_on_disk && !std::filesystem::exists(state_machine_directory(name.generation), reason)) {
-    return fail(ErrorCode::corrupt, "the machine's directory is missing");
+  if (std::error_code reason;
+      is_on_disk && !std::filesystem::exists(state_machine_directory(name.generation), reason)) {
+    return fail(ErrorCode::corrupt, "the state machine's directory is missing");
   }
   return {};
 }
@@ -128,8 +129,8 @@ Status GroupFiles::remove_states(const Filter& is_removed) {
 Status GroupFiles::remove_directories(std::string_view prefix, const Filter& is_removed) const {
   std::vector<std::filesystem::path> paths;
   std::error_code reason;
-  for (std::filesystem::directory_iterator at(config_.state_machine_root / directory_, reason), end; !reason && at != end;
-       at.increment(reason)) {
+  for (std::filesystem::directory_iterator at(config_.state_machine_root / directory_, reason), end;
+       !reason && at != end; at.increment(reason)) {
     const Numbers numbers = numbers_in_name(at->path().filename().string(), prefix);
     if (!numbers.empty() && is_removed(numbers)) {
       paths.push_back(at->path());

@@ -1,11 +1,11 @@
 #pragma once
 // The files of one group on one member.
 //
-//   group-7/state-G-I    the state of generation G at log index I: the metadata, then the bytes of a machine in memory
-//   group-7/machine-G/   the directory of a machine on disk
-//   group-7/copy-N/      a copy of it, while a snapshot or a backup needs that
+//   group-7/state-G-I    generation G at log index I: the metadata, then the bytes of an in-memory state machine
+//   group-7/machine-G/   the directory of an on-disk state machine
+//   group-7/copy-N/      a copy of that directory, while a snapshot or a backup needs it
 //
-// Invariant: a state file has its name only when it is complete and durable.
+// Invariant: a state file gets its final name only when it is complete and durable.
 // The calls block. Any thread, but only one at a time for each file.
 
 #include <atomic>
@@ -35,7 +35,7 @@ class GroupFiles {
   GroupFiles(GroupId group, FileConfig config, env::FileSystem& files);
 
   [[nodiscard]] const FileConfig& config() const { return config_; }
-  /// The node stops: long writes fail from now on, so that nobody waits for them.
+  /// Call when the node stops: long writes fail from now on, so that they do not delay the shutdown.
   void cancel() { is_cancelled_ = true; }
   [[nodiscard]] const std::atomic<bool>& is_cancelled() const { return is_cancelled_; }
 
@@ -55,7 +55,7 @@ class GroupFiles {
   [[nodiscard]] std::filesystem::path copy_directory(std::uint64_t number) const;
 
   [[nodiscard]] Status remove_states_before(StateName name);
-  /// Removes the state files and the machine's directories of the generations from `first` to `last`.
+  /// Removes the state files and the state machine's directories of the generations from `first` to `last`.
   [[nodiscard]] Status remove_generations(Generation first, Generation last);
   [[nodiscard]] Status remove_copies();
 

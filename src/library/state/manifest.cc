@@ -11,7 +11,7 @@ namespace quorate::library {
 namespace {
 
 constexpr std::uint8_t kManifestFormat = 1;
-enum MarkFlag : std::uint8_t { on_disk_flag = 1, damaged_flag = 2 };
+enum ManifestFlag : std::uint8_t { on_disk_flag = 1, damaged_flag = 2 };
 
 Buffer manifest_key(group::RecordSpace space) { return Buffer::adopt(std::string(space.first().view()) + 'm'); }
 
@@ -28,7 +28,7 @@ Result<Manifest> read_manifest(env::RecordStore& records, group::RecordSpace spa
   const std::uint8_t flags = in.u8();
   const LogIndex index(in.u64());
   if (format != kManifestFormat || !in.finished()) {
-    return fail(ErrorCode::newer_format, "the mark of a saved state has format " + std::to_string(format) +
+    return fail(ErrorCode::newer_format, "the manifest of a saved state has format " + std::to_string(format) +
                                              "; this library knows format " + std::to_string(kManifestFormat));
   }
   return Manifest{.index = index, .is_on_disk = (flags & on_disk_flag) != 0, .is_damaged = (flags & damaged_flag) != 0};
@@ -37,7 +37,8 @@ Result<Manifest> read_manifest(env::RecordStore& records, group::RecordSpace spa
 void put_manifest(env::RecordBatch& batch, group::RecordSpace space, const Manifest& manifest) {
   codec::Writer out;
   out.u8(kManifestFormat);
-  out.u8(static_cast<std::uint8_t>((manifest.is_on_disk ? on_disk_flag : 0) | (manifest.is_damaged ? damaged_flag : 0)));
+  out.u8(
+      static_cast<std::uint8_t>((manifest.is_on_disk ? on_disk_flag : 0) | (manifest.is_damaged ? damaged_flag : 0)));
   out.u64(manifest.index.value());
   batch.put(manifest_key(space), out.take_buffer());
 }

@@ -2,8 +2,9 @@
 // The one record that a group has for each generation. It names the saved state after which the log is replayed.
 //
 // Invariants:
-//   1. A mark is written only after its files are durable. Older files are removed only after the mark is durable.
-//   2. A machine on disk may have committed more than its mark says, but never less.
+//   1. A manifest is written only after its files are durable. Older files are removed only after the manifest is
+//      durable.
+//   2. An on-disk state machine may have committed more than its manifest says, but never less.
 // Format: docs/internals/formats/library.md.
 
 #include <cstdint>
@@ -16,12 +17,12 @@
 namespace quorate::library {
 
 struct Manifest {
-  LogIndex index{};  ///< none: the machine begins empty, whatever files there are
+  LogIndex index{};  ///< none: the state machine starts empty, regardless of its files
   bool is_on_disk = false;
   bool is_damaged = false;  ///< the files could not be loaded; each start checks them again
 };
 
-/// An empty mark if there is no record.
+/// An empty manifest if there is no record.
 [[nodiscard]] Result<Manifest> read_manifest(env::RecordStore& records, group::RecordSpace space);
 void put_manifest(env::RecordBatch& batch, group::RecordSpace space, const Manifest& manifest);
 [[nodiscard]] Status write_manifest(env::RecordStore& records, group::RecordSpace space, const Manifest& manifest);

@@ -1,7 +1,7 @@
 #pragma once
-// The replicated state that the library keeps beside the user's machine. Each state file begins with it.
+// The replicated state that the library keeps beside the user's state machine. Each state file begins with it.
 //
-// Invariant: it depends only on the log, like the machine. Format: docs/internals/formats/library.md.
+// Invariant: it depends only on the log, like the state machine. Format: docs/internals/formats/library.md.
 
 #include <cstdint>
 #include <string>
@@ -15,7 +15,7 @@ namespace quorate::library {
 struct Metadata {
   bool is_on_disk = false;
   std::uint32_t version = 1;  ///< v1::Step::version
-  std::uint64_t index = 0;    ///< the number of commands that the machine has applied: v1::Step::index
+  std::uint64_t index = 0;    ///< the number of commands that the state machine has applied: v1::Step::index
   std::uint64_t time_ms = 0;  ///< the highest time in the log, since 1970
   Sessions sessions{};
 };

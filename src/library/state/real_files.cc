@@ -68,7 +68,7 @@ class RealFile final : public env::File {
   [[nodiscard]] Result<std::uint64_t> size() const override {
     struct stat about{};
     if (::fstat(descriptor_, &about) != 0) {
-      return file_error("look at", path_, last_system_error());
+      return file_error("stat", path_, last_system_error());
     }
     return static_cast<std::uint64_t>(about.st_size);
   }
@@ -109,7 +109,7 @@ Status make_real_directory(const std::filesystem::path& path, const FileConfig& 
   QUORATE_TRY(make_real_directory(path.parent_path(), config));
   std::filesystem::create_directory(path, reason);
   if (reason) {
-    return file_error("make the directory", path, reason);
+    return file_error("create the directory", path, reason);
   }
   return sync_real_directory(path.parent_path(), config);
 }

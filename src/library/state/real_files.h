@@ -1,5 +1,5 @@
 #pragma once
-// Files at real paths, outside env::FileSystem: those of machines on disk, and backups.
+// Files at real paths, outside env::FileSystem: those of on-disk state machines, and backups.
 //
 // Everything here blocks. Any thread.
 

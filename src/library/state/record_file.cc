@@ -19,7 +19,7 @@ struct RecordFileContent {
   env::RecordBatch records;
 };
 
-/// Nothing if the bytes are torn or damaged. Bytes after the content remain from an earlier, longer one.
+/// Nothing if the bytes are torn or damaged. Trailing bytes are left over from earlier, longer content.
 Result<std::optional<RecordFileContent>> decode_record_file(ByteView bytes, std::string_view name) {
   codec::Reader file(bytes);
   const ByteView magic = file.bytes(kRecordFileMagic.size());
@@ -115,7 +115,7 @@ std::string RecordFile::encode() {
 
 void RecordFile::flush(Callback<Status> done) {
   if (!failure_) {
-    done(failure_);  // a failed write is never tried again
+    done(failure_);  // a failed write is never retried
     return;
   }
   next_.flushes.push_back(done);

@@ -2,9 +2,10 @@
 // The library's record store. It is for few and small records: all are in memory, and a flush writes them all.
 //
 // There are two files with the same content (docs/internals/formats/record_file.md). A flush writes one, then the
-// other. Invariants:
+// other.
+// Invariants:
 //   1. The invariants of env/record_store.h.
-//   2. While one file is being written, the other one is whole and durable. So a crash loses no completed flush.
+//   2. While one file is being written, the other one is intact and durable. So a crash loses no completed flush.
 //   3. After a flush both files have its records. So damage in one of them loses nothing.
 // Deterministic. Owned by the member, on its loop. No callback runs after its destruction.
 
@@ -63,12 +64,12 @@ class RecordFile final : public env::RecordStore {
   void on_written(std::uint64_t file, Status written);
 
   env::MemoryRecords records_;
-  env::MemoryRecordStore memory_;  ///< serves the reads
-  std::uint64_t flush_number_ = 0;     ///< of the last flush that began
-  std::string after_last_key_;         ///< greater than every key
-  std::string bytes_;                  ///< the content that is being written
+  env::MemoryRecordStore memory_;   ///< serves the reads
+  std::uint64_t flush_number_ = 0;  ///< the number of the last flush that was started
+  std::string after_last_key_;      ///< greater than every key
+  std::string bytes_;               ///< the content that is being written
   ByteView bytes_view_;
-  Waiting running_;  ///< no flushes: no file is being written
+  Waiting running_;  ///< has no flushes while no file is being written
   Waiting next_;
   Status failure_;
   std::array<std::unique_ptr<env::File>, 2> files_;  ///< in the order of the writes; destroyed before `bytes_`

@@ -2,11 +2,12 @@
 // The sessions of a group, with the replies that they remember (Ongaro's thesis, 6.3).
 //
 // Invariants:
-//   1. The table depends only on the log. So the limits below are part of the format: all members need the same.
+//   1. The table depends only on the log. So the limits below are part of the format: they must be equal on all
+//      members.
 //   2. A number is new only if its session has never applied it.
-//   3. Above a limit, the session that would expire first ends. But sessions with large replies make room first, so one
-//      of them cannot end all others.
-// Times are those of the log, in milliseconds. Owned by the machine's thread.
+//   3. Above a limit, the session that would expire first is evicted. But sessions with large replies are evicted
+//      first, so that one of them cannot evict all others.
+// Times are log timestamps, in milliseconds. Owned by the apply worker.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,8 +25,8 @@ class Sessions {
  public:
   static constexpr std::uint64_t kWindow = 64;  ///< a session remembers its highest number and those just below
   static constexpr std::size_t kMaxSessions = 65'536;
-  static constexpr std::uint64_t kMaxReplyBytes = 64U << 20;  ///< of all sessions together
-  static constexpr std::uint64_t kLargeBytes = 1U << 20;      ///< of one session
+  static constexpr std::uint64_t kMaxReplyBytes = 64U << 20;  ///< for all sessions together
+  static constexpr std::uint64_t kLargeBytes = 1U << 20;      ///< a session with more reply bytes is large
 
   struct Known {
     enum class Kind : std::uint8_t { is_new, completed, no_session, forgotten };
@@ -39,11 +40,11 @@ class Sessions {
   void expire(std::uint64_t now_ms);
   /// Also renews the session.
   [[nodiscard]] Known look_up(std::uint64_t id, std::uint64_t number, std::uint64_t now_ms);
-  /// Only after look_up() has said `is_new`.
+  /// Only after look_up() has returned `is_new`.
   void remember(std::uint64_t id, std::uint64_t number, std::string reply);
 
   void write(codec::Writer& out) const;
-  /// Fills an empty table. Wrong bytes make `in` fail.
+  /// Fills an empty table. Invalid bytes make `in` fail.
   void read(codec::Reader& in);
 
  private:
@@ -58,7 +59,7 @@ class Sessions {
 
   std::map<std::uint64_t, Session> sessions_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> by_expiry_;  ///< expires_ms and id
-  std::set<std::pair<std::uint64_t, std::uint64_t>> large_;      ///< reply_bytes and id, of those above kLargeBytes
+  std::set<std::pair<std::uint64_t, std::uint64_t>> large_;      ///< reply_bytes and id, of the large sessions
   std::uint64_t reply_bytes_ = 0;
 };
 

@@ -1,13 +1,13 @@
 #pragma once
-// A saved state as a row of records, for another member or for a backup.
+// A saved state as a sequence of records, for another member or for a backup.
 //
-//   key "s"          a piece of the state file's stream; these come first
-//   key "d" + path   a directory of a machine on disk; the first has the empty path
-//   key "f" + path   a piece of one of its files; the pieces of a file follow each other
+//   key "s"          a chunk of the state file's stream; these come first
+//   key "d" + path   a directory of an on-disk state machine; the first has the empty path
+//   key "f" + path   a chunk of one of its files; the chunks of a file are consecutive
 //
 // Invariants:
 //   1. The reader checks the state file's checksums, so its damage does not spread.
-//   2. The writer makes files only in its own generation, whatever paths the records have.
+//   2. The writer creates files only in its own generation, whatever paths the records have.
 // The calls block. One thread at a time.
 
 #include <cstddef>
@@ -27,9 +27,9 @@ namespace quorate::library {
 struct SavedState {
   StateName name;
   std::uint64_t command_index = 0;  ///< Metadata::index
-  std::uint64_t size_bytes = 0;     ///< of the state file
+  std::uint64_t size_bytes = 0;     ///< size of the state file
   bool is_on_disk = false;
-  /// Only on disk, and only if a copy was asked for: the directory that copy_to() has filled, and the stream of the
+  /// Only on disk, and only if a copy was requested: the directory that copy_to() has filled, and the stream of the
   /// state file. That file may be removed long before the copy.
   std::filesystem::path copy{};
   std::string metadata{};
@@ -55,7 +55,7 @@ class SnapshotReader {
   const std::shared_ptr<const SavedState> state_;
   std::unique_ptr<BlockReader> state_file_;  ///< null on disk
   std::size_t metadata_offset_ = 0;
-  std::vector<std::string> keys_;  ///< of the copy's directories and files that are still to be read; the next is last
+  std::vector<std::string> keys_;  ///< the copy's unread directories and files, in reverse order
   std::unique_ptr<env::File> file_;
   std::uint64_t offset_ = 0;
 };

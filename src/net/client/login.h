@@ -1,5 +1,5 @@
 #pragma once
-// A user and the password, with the token that the cluster gave for them.
+// A user name and password, and the auth token that the cluster issued for them.
 //
 // All connections of a command share it, so that the command logs in once. May be used by several threads.
 
@@ -14,8 +14,8 @@ class Login {
  public:
   Login(std::string user, std::string password) : user_(std::move(user)), password_(std::move(password)) {}
 
-  /// For a program that sends requests on behalf of another user. `token` is that user's; empty if the user has not
-  /// logged in. The program's own certificate then does not count as a user.
+  /// For a program that sends requests on behalf of another user. `token` is that user's token, or empty if the user
+  /// has not logged in. The program's own certificate is then not used as an identity.
   [[nodiscard]] static std::shared_ptr<Login> forwarded(std::string token) {
     auto login = std::make_shared<Login>("", "");
     login->token_ = std::move(token);

@@ -103,17 +103,17 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
     headers.push_back(field("token", token));
   }
   if (login_ != nullptr && login_->is_forwarded()) {
-    // Like etcd's gateway: the certificate must not count as a user.
+    // Like etcd's gateway: the certificate must not be used as an identity.
     headers.push_back(field("grpcgateway-accept", "application/json"));
   }
   nghttp2_data_provider body{};
   body.read_callback = read_body;
   if (nghttp2_submit_request(session_, nullptr, headers.data(), headers.size(), &body, nullptr) < 0) {
-    return fail(ErrorCode::io, authority_ + " takes no more requests on this connection");
+    return fail(ErrorCode::io, authority_ + " accepts no more requests on this connection");
   }
   while (!has_response_ && taken_) {
     if (!send_pending() || !receive_some()) {
-      return taken_ ? fail(ErrorCode::io, authority_ + " closed the connection or did not answer") : taken_;
+      return taken_ ? fail(ErrorCode::io, authority_ + " closed the connection or did not respond") : taken_;
     }
   }
   if (taken_ && status_ != "0") {
@@ -124,10 +124,10 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
 
 std::string RpcClient::explain_refusal(std::string_view path) const {
   if (text_.starts_with("unknown service ")) {
-    return text_ + "; its cluster has another --consensus, or it is not Quorate";
+    return text_ + "; its cluster uses a different --consensus, or it is not Quorate";
   }
   if (text_ == "etcdserver: user name is empty") {
-    return text_ + "; authentication is on: say who you are with --user NAME:PASSWORD, or with ETCDCTL_USER";
+    return text_ + "; authentication is enabled: log in with --user NAME:PASSWORD, or set ETCDCTL_USER";
   }
   if (text_ == "etcdserver: permission denied" && !path.starts_with("/etcdserverpb.KV/")) {
     return text_ + "; " + (login_ == nullptr ? "the certificate's user" : "user " + login_->user()) +

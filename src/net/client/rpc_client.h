@@ -2,7 +2,7 @@
 // A blocking gRPC client, for programs that send requests to nodes: one call at a time on one connection.
 //
 // Invariants:
-//   1. A message larger than kMaxMessageBytes ends the call before its bytes are stored.
+//   1. A message larger than kMaxMessageBytes fails the call before its bytes are stored.
 //   2. After a connection error the client cannot be used any more.
 // Owned by its caller, on one thread.
 
@@ -21,7 +21,7 @@ namespace quorate::client {
 class RpcClient {
  public:
   static constexpr std::size_t kMaxMessageBytes = 16U << 20;
-  /// Receives one message of the answer, which is valid only during the call. An error ends the RPC.
+  /// Receives one message of the response, which is valid only during the callback. An error ends the RPC.
   using OnMessage = std::function<Status(std::string_view)>;
 
   explicit RpcClient(Socket socket, const Endpoint& endpoint);
@@ -29,7 +29,7 @@ class RpcClient {
   RpcClient(const RpcClient&) = delete;
   RpcClient& operator=(const RpcClient&) = delete;
 
-  /// Sends one message and returns when the node has answered. If the endpoint has a user, the call logs this user in
+  /// Sends one message and returns when the node has responded. If the endpoint has a user, the call logs this user in
   /// first. `path` is for example "/etcdserverpb.KV/Put". An error comes from the node, from on_message, or from the
   /// connection.
   [[nodiscard]] Status call(std::string_view path, std::string_view message, const OnMessage& on_message);
@@ -58,14 +58,14 @@ class RpcClient {
   std::string body_;                       ///< the framed request
   std::size_t sent_ = 0;                   ///< the bytes of body_ that were sent
   const OnMessage* on_message_ = nullptr;  ///< the callback of the current call
-  std::string received_;                   ///< bytes of the answer that are not a complete message yet
+  std::string received_;                   ///< response bytes that do not form a complete message yet
   Status taken_;                           ///< the result of on_message
-  std::string status_;                     ///< grpc-status of the answer
-  std::string text_;                       ///< grpc-message of the answer
-  bool has_response_ = false;                  ///< the stream has ended
+  std::string status_;                     ///< grpc-status of the response
+  std::string text_;                       ///< grpc-message of the response
+  bool has_response_ = false;              ///< the stream has ended
 };
 
-/// Makes one call to a node, over a new connection. Returns the answer's last message. `endpoint` is host:port.
+/// Makes one call to a node, over a new connection. Returns the last message of the response. `endpoint` is host:port.
 [[nodiscard]] Result<std::string> call_node(const std::string& endpoint, std::string_view path,
                                             std::string_view message, int timeout_ms, const Security& security = {});
 

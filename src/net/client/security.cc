@@ -31,7 +31,7 @@ Status use_files(SSL_CTX& context, const Security& security) {
     SSL_CTX_set_verify(&context, SSL_VERIFY_PEER, nullptr);
   }
   if (security.cert_file.empty() != security.key_file.empty()) {
-    return fail(ErrorCode::invalid, "--cert and --key go together");
+    return fail(ErrorCode::invalid, "--cert and --key must be given together");
   }
   if (!security.cert_file.empty()) {
     if (SSL_CTX_use_certificate_chain_file(&context, security.cert_file.c_str()) != 1) {
@@ -56,7 +56,7 @@ int verify_server(X509_STORE_CTX* chain, void* host) {
   return 1;
 }
 
-/// Tells the server which name we want. An address is not sent.
+/// Sets the server name indication (SNI), unless `host` is an IP address.
 void announce_host(SSL& ssl, std::string host) {
   in6_addr address{};
   if (::inet_pton(AF_INET, host.c_str(), &address) != 1 && ::inet_pton(AF_INET6, host.c_str(), &address) != 1) {
@@ -75,7 +75,7 @@ bool Security::applies_to(std::string_view endpoint) const {
 
 Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& security, const std::string& host,
                                            std::string_view protocol) {
-  // OpenSSL writes to a closed connection without MSG_NOSIGNAL, which would end the process.
+  // OpenSSL writes without MSG_NOSIGNAL, so a write to a closed connection would kill the process.
   if (struct sigaction now{}; ::sigaction(SIGPIPE, nullptr, &now) == 0 && now.sa_handler == SIG_DFL) {
     std::signal(SIGPIPE, SIG_IGN);
   }
@@ -99,7 +99,7 @@ Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& secur
     const bool is_plaintext = ERR_GET_REASON(ERR_peek_error()) == SSL_R_WRONG_VERSION_NUMBER;
     const std::string reason = last_openssl_error();
     if (is_plaintext) {
-      return fail(ErrorCode::io, "the port does not use TLS: leave out https://, --cacert and --cert");
+      return fail(ErrorCode::io, "the port does not use TLS: omit https://, --cacert and --cert");
     }
     if (verdict == X509_V_ERR_HOSTNAME_MISMATCH) {
       return fail(ErrorCode::io, "the server's certificate is not valid for " + host);

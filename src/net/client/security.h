@@ -1,5 +1,5 @@
 #pragma once
-// How a client checks a node, and shows who it is: etcdctl's flags --cacert, --cert, --key, --insecure-transport,
+// How a client verifies a node and authenticates itself: etcdctl's flags --cacert, --cert, --key, --insecure-transport,
 // --insecure-skip-tls-verify, --user and --password.
 
 #include <memory>
@@ -14,7 +14,7 @@ using SSL = struct ssl_st;  // OpenSSL's type
 namespace quorate::client {
 
 struct Security {
-  std::string ca_file;  ///< PEM; empty: the authorities of this machine
+  std::string ca_file;  ///< PEM; empty: the system's CAs
   std::string cert_file;
   std::string key_file;
   bool insecure_transport = true;  ///< if no file is set, an endpoint without https:// uses plaintext
@@ -26,8 +26,8 @@ struct Security {
   [[nodiscard]] bool applies_to(std::string_view endpoint) const;
 };
 
-/// Does a TLS handshake on a connected socket. `host`: what the node's certificate must name. `protocol`: "h2" or
-/// "http/1.1".
+/// Does a TLS handshake on a connected socket. `host`: the host that the node's certificate must be valid for.
+/// `protocol`: "h2" or "http/1.1".
 [[nodiscard]] Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& security,
                                                          const std::string& host, std::string_view protocol);
 

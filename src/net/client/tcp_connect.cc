@@ -32,17 +32,18 @@ Result<Socket> connect_to_path(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof address.sun_path) {
-    return fail(ErrorCode::invalid, "cannot connect to unix:" + path + ": the path of a socket has at most " +
+    return fail(ErrorCode::invalid, "cannot connect to unix:" + path + ": a socket path may have at most " +
                                         std::to_string(sizeof address.sun_path - 1) + " bytes");
   }
   std::memcpy(address.sun_path, path.data(), path.size());
   Socket socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const auto* const any = static_cast<const sockaddr*>(static_cast<const void*>(&address));
   if (::connect(socket.get(), any, sizeof address) != 0) {
-    return fail(ErrorCode::io, "cannot connect to unix:" + path + ": " +
-                                   (errno == ECONNREFUSED ? "nobody listens there; start the node, or name others with "
-                                                            "--endpoints"
-                                                          : std::strerror(errno)));
+    return fail(ErrorCode::io,
+                "cannot connect to unix:" + path + ": " +
+                    (errno == ECONNREFUSED ? "connection refused; start the node, or specify others with "
+                                             "--endpoints"
+                                           : std::strerror(errno)));
   }
   return socket;
 }
@@ -172,10 +173,10 @@ Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms, std::string_
     if (::connect(socket.get(), address->ai_addr, address->ai_addrlen) == 0) {
       return with_tls(std::move(socket), endpoint, protocol);
     }
-    // After the time-out, connect() reports EINPROGRESS.
-    reason = errno == EINPROGRESS    ? "no answer within " + std::to_string(timeout_ms) + " ms"
-          : errno == ECONNREFUSED ? "nobody listens there; start the node, or name others with --endpoints"
-                                  : std::strerror(errno);
+    // After a timeout, connect() reports EINPROGRESS.
+    reason = errno == EINPROGRESS    ? "timed out after " + std::to_string(timeout_ms) + " ms"
+             : errno == ECONNREFUSED ? "connection refused; start the node, or specify others with --endpoints"
+                                     : std::strerror(errno);
   }
   return fail(ErrorCode::io, "cannot connect to " + endpoint.text() + ": " + reason);
 }

@@ -1,6 +1,6 @@
 #pragma once
-// A blocking connection, over TCP or a unix socket, with or without TLS, for programs that send requests to nodes. Its
-// calls end after a time-out.
+// A blocking connection, over TCP or a unix socket, with or without TLS, for programs that send requests to nodes. All
+// calls have a timeout.
 
 #include <chrono>
 #include <cstdint>
@@ -30,7 +30,7 @@ struct Endpoint {
   [[nodiscard]] std::string text() const {
     return socket_path.empty() ? host + ":" + std::to_string(port) : "unix:" + socket_path;
   }
-  /// The host that requests name.
+  /// The value for the :authority or Host header.
   [[nodiscard]] std::string authority() const { return socket_path.empty() ? text() : host; }
 };
 
@@ -48,14 +48,13 @@ class Socket {
   }
 
   [[nodiscard]] int get() const { return descriptor_; }
-  /// How long the node's certificate is still valid; none for plaintext.
+  /// How long the node's certificate is still valid; nullopt for plaintext.
   [[nodiscard]] std::optional<std::chrono::seconds> certificate_validity() const;
-  /// Sets the time-out of each call on this socket.
+  /// Sets the timeout of each call on this socket.
   void set_timeout(int timeout_ms) const;
-  /// False if the other side closed the connection, or did not read within the time-out.
+  /// False if the peer closed the connection, or did not read within the timeout.
   [[nodiscard]] bool send_all(std::string_view bytes) const;
-  /// The number of bytes that were received, at least one; 0 if the connection ended or nothing came within the
-  /// time-out.
+  /// Returns the number of bytes received, or 0 if the connection was closed or timed out.
   [[nodiscard]] std::size_t receive(std::span<char> to) const;
 
  private:
@@ -63,7 +62,7 @@ class Socket {
   int descriptor_;
 };
 
-/// `protocol`: what is spoken over TLS, "h2" for gRPC or "http/1.1".
+/// `protocol`: the ALPN protocol for TLS, "h2" for gRPC or "http/1.1".
 [[nodiscard]] Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms, std::string_view protocol = "h2");
 
 }  // namespace quorate::client

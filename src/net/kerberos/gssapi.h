@@ -1,5 +1,5 @@
 #pragma once
-// MIT's Kerberos library. It is loaded only when it is needed, so the program also runs where it is not installed.
+// MIT's Kerberos library. It is loaded on demand, so the program also runs where the library is not installed.
 
 #include <gssapi/gssapi.h>
 #include <gssapi/gssapi_ext.h>
@@ -24,7 +24,7 @@ struct Gssapi {
   decltype(&gss_wrap) wrap = nullptr;
 };
 
-/// Blocking. The library stays loaded. An error names it and the package that has it.
+/// Blocking. The library stays loaded. An error names the package to install.
 [[nodiscard]] Result<Gssapi> load_gssapi();
 
 }  // namespace quorate::kerberos

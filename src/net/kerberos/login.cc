@@ -8,8 +8,8 @@ namespace quorate::kerberos {
 namespace {
 
 constexpr std::size_t kMaxNameBytes = 1000;   // limited, because each write of the client carries the name
-constexpr std::size_t kMaxReasonBytes = 300;  // limited, because clients choose parts of the text
-constexpr char kNoLayer = 1;                  // a bit for each security layer; this one stands for none
+constexpr std::size_t kMaxReasonBytes = 300;  // limited, because clients control parts of the text
+constexpr char kNoLayer = 1;                  // bit mask of security layers; this bit means "none"
 
 char kKerberosBytes[] = "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02";           // 1.2.840.113554.1.2.2
 char kPrincipalNameBytes[] = "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01";  // 1.2.840.113554.1.2.2.1
@@ -47,8 +47,9 @@ std::string describe(const Gssapi& api, OM_uint32 code, int kind) {
   return text.text().substr(0, kMaxReasonBytes);
 }
 
-/// Also used for a status that asks for more tokens or warns of replayed ones: a login needs only one ticket, and sends
-/// no token twice. `minor` is Kerberos' own reason, which is more specific than `major`.
+/// Converts a GSSAPI status to an error. A status that requests more tokens or warns of replays is an error too,
+/// because a login needs only one ticket and sends no token twice. `minor` is the Kerberos code, which is more specific
+/// than `major`.
 std::unexpected<Error> failure(const Gssapi& api, OM_uint32 major, OM_uint32 minor) {
   return fail(ErrorCode::invalid,
               minor != 0 ? describe(api, minor, GSS_C_MECH_CODE) : describe(api, major, GSS_C_GSS_CODE));
@@ -180,8 +181,8 @@ Result<std::optional<std::string>> Login::offer_layers() {
   return output.text();
 }
 
-/// The client's answer has the same form as the offer, followed by the name under which the client wants to act. That
-/// name is ignored, as in ZooKeeper: a client is always the principal of its ticket.
+/// The client's response has the same form as the offer, followed by an authorization id. That id is ignored, as in
+/// ZooKeeper: a client is always the principal of its ticket.
 Status Login::handle_choice(ByteView token) {
   const Gssapi& api = *key_->api_;
   OM_uint32 minor = 0;

@@ -1,11 +1,14 @@
 #pragma once
-// The server's side of SASL with the mechanism GSSAPI (RFC 4752), for Kerberos and without a security layer.
+// The server side of the SASL GSSAPI mechanism (RFC 4752), for Kerberos and without a security layer.
 //
-//   client: ticket -> server: proof that it has the key, if the client wants it -> client: nothing
-//     -> server: offers no security layer -> client: accepts that -> done
+// The exchange:
+// 1. The client sends its ticket.
+// 2. If the client requested mutual authentication, the server proves its identity, and the client sends an empty
+//    token.
+// 3. The server offers "no security layer", and the client accepts.
 //
-// Blocking: MIT's library reads the file with the keys, and notes each ticket against replays. A ServiceKey may be used
-// on any thread, and a Login by one thread at a time.
+// Blocking: MIT's library reads the keytab, and records each ticket in its replay cache. A ServiceKey may be used on
+// any thread, and a Login by one thread at a time.
 
 #include <cstdint>
 #include <memory>
@@ -15,7 +18,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 
-// MIT's names, so that its headers stay inside this folder.
+// Forward declarations, so that MIT's headers are included only in this folder.
 struct gss_cred_id_struct;
 struct gss_ctx_id_struct;
 
@@ -23,11 +26,11 @@ namespace quorate::kerberos {
 
 struct Gssapi;
 
-/// How the service proves itself to clients.
+/// The credential with which the service authenticates itself to clients.
 class ServiceKey {
  public:
-  /// `principal`: such as "zookeeper/host@REALM"; empty: any in the file. `file`: a keytab; empty: the system's.
-  /// The file is read again for each login, so keys can be replaced. An error says what is missing.
+  /// `principal`: such as "zookeeper/host@REALM"; empty: any in the file. `file`: a keytab; empty: the system's. The
+  /// file is read again for each login, so keys can be rotated. An error says what is missing.
   [[nodiscard]] static Result<std::shared_ptr<const ServiceKey>> open(const std::string& principal,
                                                                       const std::string& file);
   explicit ServiceKey(std::unique_ptr<const Gssapi> api);
@@ -42,21 +45,21 @@ class ServiceKey {
   gss_cred_id_struct* credential_ = nullptr;
 };
 
-/// One client that logs in.
+/// The login exchange with one client.
 class Login {
  public:
-  static constexpr std::size_t kMaxTokenBytes = 64U << 10;  ///< Windows makes tickets of 48,000 bytes
+  static constexpr std::size_t kMaxTokenBytes = 64U << 10;  ///< Windows tickets can have 48,000 bytes
 
   explicit Login(std::shared_ptr<const ServiceKey> key) : key_(std::move(key)) {}
   ~Login();
   Login(const Login&) = delete;
   Login& operator=(const Login&) = delete;
 
-  /// The answer to the client's next token. None if the client has proved who it is, and needs no answer. After an
-  /// error the login is over.
+  /// Returns the response to the client's next token, or nullopt if the client is now authenticated and needs no
+  /// response. An error ends the login.
   [[nodiscard]] Result<std::optional<std::string>> respond(ByteView token);
 
-  /// "alice@REALM", as soon as response() has returned none; before: empty.
+  /// "alice@REALM" once respond() has returned nullopt; empty before that.
   [[nodiscard]] const std::string& client() const { return client_; }
   /// The realm that ZooKeeper's rule DEFAULT refers to: the default realm of krb5.conf, else the service's realm. Empty
   /// while client() is empty.

@@ -1,4 +1,5 @@
-// Clients that have no ticket, with any bytes. Real ones log in in tests/compat/test_zookeeper_config.py.
+// Tests clients that send arbitrary bytes instead of a ticket. Real logins are in
+// tests/compat/test_zookeeper_config.py.
 
 #include "net/kerberos/login.h"
 

@@ -1,23 +1,24 @@
 #pragma once
-// The silence after which the peer of one link is suspected (docs/internals/decisions/adaptive-timeout.md). It is one
-// heartbeat interval and three times the longest recent delay.
+// The adaptive timeout of one link: how long the peer may be silent before it is suspected of having failed
+// (docs/internals/decisions/adaptive-timeout.md). It is one heartbeat interval plus three times the longest recent
+// delay.
 //
 // Invariants:
-// 1. It is at least a quarter of the silence limit and two and a half heartbeat intervals.
-// 2. It is never above the silence limit, and equals it until the link has been measured for that long.
-// A pure value inside a link.
+// 1. It is at least a quarter of the silence limit, and at least 2.5 heartbeat intervals.
+// 2. It never exceeds the silence limit, and equals it until the link has been up for one silence limit.
+// A pure value, owned by a link.
 
 #include "base/time.h"
 
 namespace quorate::peer {
 
-/// The longest of the recent durations. Each counts for at least one window, and for less than two.
+/// The maximum of the recent durations. A duration expires after one to two windows.
 class RecentMaximum {
  public:
   explicit RecentMaximum(Duration window) : window_(window) {}
 
   void add(Instant now, Duration value);
-  /// Zero if no duration counts.
+  /// Zero if all durations have expired.
   [[nodiscard]] Duration at(Instant now) const;
 
  private:
@@ -29,12 +30,12 @@ class RecentMaximum {
 
 class AdaptiveTimeout {
  public:
-  /// How long a delay and a wrong suspicion count, in silence limits.
+  /// The windows for delays and for wrong suspicions, as multiples of the silence limit.
   static constexpr int kDelayWindow = 30;
   static constexpr int kMistakeWindow = 600;
 
-  /// `mistakes`: the silences after which a suspicion was wrong. All links of a node share them, because the next
-  /// leader probably has the same kind of disk and machine.
+  /// `mistakes`: the lengths of the silences that caused wrong suspicions. All links of a node share them, because the
+  /// next leader probably has similar hardware.
   AdaptiveTimeout(Duration heartbeat_interval, Duration silence_limit, RecentMaximum& mistakes)
       : heartbeat_interval_(heartbeat_interval),
         silence_limit_(silence_limit),
@@ -42,9 +43,9 @@ class AdaptiveTimeout {
         mistakes_(mistakes) {}
 
   void on_link_up(Instant now) { measured_at_ = now + silence_limit_; }
-  /// A round trip, or the time by which a frame of the peer or a timer of this node was late.
+  /// Records a round-trip time, or how late a frame of the peer or a local timer was.
   void on_delay(Instant now, Duration delay) { delays_.add(now, delay); }
-  /// The suspected peer was heard again after `silence`.
+  /// Called when a suspected peer sends again, after `silence`.
   void on_wrong_suspicion(Instant now, Duration silence) { mistakes_.add(now, silence); }
 
   [[nodiscard]] Duration at(Instant now) const;

@@ -20,7 +20,7 @@ std::string_view without_scheme(std::string_view url) {
   return url.starts_with(env::kTlsPrefix) ? url.substr(env::kTlsPrefix.size()) : url;
 }
 
-/// In the library, "name://NAME" is no address.
+/// Skips "name://NAME" entries, which the library uses and which are not addresses.
 std::vector<std::string_view> addresses_in(std::string_view urls) {
   std::vector<std::string_view> addresses;
   for (std::string_view url : split_items(urls)) {
@@ -41,11 +41,11 @@ std::string or_exceptions(const env::MemberCertificate& certificate) {
   return certificate.exceptions.empty() ? "" : ", or set " + std::string(certificate.exceptions);
 }
 
-/// `is_claimed` selects the entries of the member that the other side says it is.
+/// `is_claimed` selects the entries of the member that the peer claims to be.
 template <class IsClaimed>
 std::optional<Refusal> validate_entries(const env::MemberCertificate& certificate, std::span<const MemberNames> members,
-                                     IsClaimed is_claimed) {
-  // A single allowed name is shared by all members, even if one of them is called so.
+                                        IsClaimed is_claimed) {
+  // A single allowed name is shared by all members, even if one of them has that name.
   const bool identifies_member = certificate.allowed_names > 1 && !certificate.common_name.empty();
   const MemberNames* owner = nullptr;
   std::string address;
@@ -79,18 +79,19 @@ std::optional<Refusal> validate_certificate(const env::MemberCertificate& certif
     return std::nullopt;
   }
   const std::string reason = certificate.has_hosts ? "is only for clients; a member needs serverAuth too"
-                                                : "names no host; a member needs its host in subjectAltName";
+                                                   : "names no host; a member needs its host in subjectAltName";
   return wrong_certificate(certificate, reason + or_exceptions(certificate));
 }
 
 std::optional<Refusal> validate_claimed_id(const env::MemberCertificate& certificate, NodeId claimed,
-                                   std::span<const MemberNames> members) {
-  return validate_entries(certificate, members, [claimed](const MemberNames& member) { return member.node == claimed; });
+                                           std::span<const MemberNames> members) {
+  return validate_entries(certificate, members,
+                          [claimed](const MemberNames& member) { return member.node == claimed; });
 }
 
 std::optional<Refusal> validate_join_urls(const env::MemberCertificate& certificate, std::string_view joining,
-                                     std::span<const MemberNames> members) {
-  // Admission finds a server by any of these URLs, whatever its scheme. So each of them is a claim of its own.
+                                          std::span<const MemberNames> members) {
+  // Auto-join matches a server by any of these URLs, regardless of the scheme. So each URL is checked separately.
   for (const std::string_view url : split_items(joining)) {
     const auto is_claimed = [address = without_scheme(url)](const MemberNames& member) {
       return std::ranges::count(addresses_in(member.urls), address) > 0;

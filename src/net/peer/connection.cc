@@ -6,12 +6,12 @@
 namespace quorate::peer {
 namespace {
 
-/// With TLS 1.3 a stream is open before the other side has checked our certificate. That check may look up names.
+/// With TLS 1.3 a stream is open before the peer has verified our certificate. That check may involve DNS lookups.
 constexpr Duration kCertificateCheckLimit = std::chrono::seconds(30);
 
 constexpr std::string_view kSpeaksHttp =
-    "answers with HTTP, so it is a member of etcd, or a port for clients. Quorate cannot join a cluster of etcd: to "
-    "move, stop all its members and run `quorate import etcd` (docs/etcd/moving-from-etcd.md)";
+    "responds with HTTP, so it is an etcd member or a client port. Quorate cannot join an etcd cluster: to "
+    "migrate, stop all its members and run `quorate import etcd` (docs/etcd/moving-from-etcd.md)";
 
 }  // namespace
 

@@ -1,11 +1,11 @@
 #pragma once
-// One stream between two nodes, as frames. Its owner knows which node it belongs to and whether it is accepted.
+// A framed stream between two nodes. Its owner knows which node it belongs to and whether it was accepted.
 //
 // Invariants:
 // 1. No frame is delivered after close() or on_lost.
-// 2. Each call of send() leaves as whole frames in one Stream::send.
-// 3. A connection is never destroyed inside its own events: the owner keeps it until the end of the loop iteration.
-// Owned by a link, or by the mesh until the other side has identified itself. On the loop.
+// 2. Each call of send() is sent as whole frames in one Stream::send.
+// 3. A connection is never destroyed inside its own callbacks: the owner keeps it until the end of the loop iteration.
+// Owned by a link, or by the mesh until the peer has identified itself. On the loop.
 
 #include <cstdint>
 #include <memory>
@@ -22,12 +22,12 @@ namespace quorate::peer {
 
 class Connection;
 
-/// Why a connection ended that its owner did not close.
+/// Why a connection ended, if its owner did not close it.
 struct Loss {
-  bool by_damage = false;  ///< the bytes broke the format; otherwise the stream closed
+  bool by_damage = false;  ///< the data was malformed; otherwise the stream closed
   env::CloseReason reason = env::CloseReason::local;
   std::string_view detail;  ///< text for log lines
-  bool is_foreign = false;  ///< another kind of server has answered; `detail` says what to do
+  bool is_foreign = false;  ///< a different kind of server responded; `detail` says what to do
 };
 
 class ConnectionOwner {
@@ -43,7 +43,7 @@ class ConnectionOwner {
 
 class Connection final : public env::StreamEvents {
  public:
-  /// Frames may have at most the size of a handshake until allow_messages() is called.
+  /// Frames are limited to kMaxHandshakeBytes until allow_messages() is called.
   explicit Connection(ConnectionOwner& owner) : owner_(&owner), reader_(kMaxHandshakeBytes) {}
 
   void connect(env::Transport& transport, std::string_view address) { stream_ = transport.connect(address, *this); }
@@ -64,9 +64,9 @@ class Connection final : public env::StreamEvents {
   /// Null if this connection has no certificate to check.
   [[nodiscard]] const env::MemberCertificate* certificate() const { return stream_->member_certificate(); }
 
-  /// True while a stream opens that has time limits of its own: the owner must wait for its outcome.
+  /// True while the stream is opening and enforces its own timeouts. The owner must then wait for the outcome.
   [[nodiscard]] bool is_opening_within_limits() const { return !is_open_ && stream_->limits_opening(); }
-  /// How long the other side may take to answer the first frame. `usual`: the limit without TLS.
+  /// How long the peer may take to respond to the first frame. `usual`: the timeout without TLS.
   [[nodiscard]] Duration response_timeout(Duration usual) const;
 
   /// No event follows. The stream itself is closed when this object is destroyed.

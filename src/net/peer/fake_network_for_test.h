@@ -101,7 +101,7 @@ class FakeStream : public env::Stream {
   FakeNetwork& network_;
   env::StreamEvents* events = nullptr;
   FakeStream* other = nullptr;
-  std::size_t unsent = 0;  ///< the value that a test wants
+  std::size_t unsent = 0;  ///< set by the test
   std::size_t sends = 0;
 };
 
@@ -137,7 +137,7 @@ class FakeNetwork : public env::Transport {
     loop_.advance_to(end);
     deliver();
   }
-  /// Delivers everything that is on its way; no time passes.
+  /// Delivers everything that is in flight; no time passes.
   void deliver() {
     loop_.end_iteration();
     for (int bound = 0; !queue_.empty() && bound < 100'000; ++bound) {

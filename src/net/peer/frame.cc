@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kCheckedHeaderBytes = kFrameHeaderBytes - 4;
 
-/// Memory that is reserved for a frame at once. The system provides it only as bytes arrive.
+/// The initial reservation for a large frame. The kernel commits the pages only as bytes arrive.
 constexpr std::size_t kReservedAtOnce = 256U << 10;
 
 }  // namespace

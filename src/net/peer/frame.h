@@ -1,11 +1,11 @@
 #pragma once
-// Frames: the units that are sent on a link. Each has a header of 32 bytes and a body, with a checksum each.
+// Frames: the units that are sent on a link. Each has a 32-byte header and a body, which are checksummed separately.
 //
 // Invariants:
 // 1. A frame is returned only if both checksums match and its length is within the limit.
-// 2. Above 256 KiB memory is allocated as bytes arrive, never for a length that only the header claims.
+// 2. Beyond 256 KiB, memory is allocated only as bytes arrive, never on the basis of the header's length field alone.
 // 3. A frame that arrived in one chunk is a slice of it. One that arrived in several is copied once or twice.
-// A chunk may begin and end at any byte of a frame. Pure; docs/internals/formats/peer.md has the bytes.
+// A chunk may begin and end at any byte of a frame. Pure; docs/internals/formats/peer.md describes the format.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,13 +22,13 @@ namespace quorate::peer {
 inline constexpr std::size_t kFrameHeaderBytes = 32;
 
 enum class FrameType : std::uint8_t {
-  hello = 1,             ///< identifies the sender: the first frame of either side
-  refusal = 2,           ///< instead of a hello: why the other side is refused
-  heartbeat = 3,         ///< sent by the side that connected
-  heartbeat_response = 4,  ///< sent at once by the side that accepted
-  message = 5,           ///< names a channel and a group
-  members_request = 6,          ///< instead of a hello, from a node that wants to join: asks for the members
-  members = 7,           ///< the answer to it, and the last frame of its connection
+  hello = 1,               ///< identifies the sender: the first frame of either side
+  refusal = 2,             ///< instead of a hello: why the peer is refused
+  heartbeat = 3,           ///< sent by the side that connected
+  heartbeat_response = 4,  ///< sent immediately by the side that accepted
+  message = 5,             ///< names a channel and a group
+  members_request = 6,     ///< instead of a hello: a joining node requests the member list
+  members = 7,             ///< the response to members_request; the last frame of its connection
 };
 
 struct Frame {
@@ -48,13 +48,13 @@ class FrameReader {
 
   void set_limit(std::size_t max_body_bytes) { max_body_bytes_ = max_body_bytes; }
 
-  /// Takes the next chunk; only when next() returned need_more.
+  /// Adds the next chunk. Call it only after next() has returned need_more.
   void add(Buffer chunk);
-  /// The next frame. After damage the reader is of no further use: it cannot know where the next frame begins.
+  /// Reads the next frame. After `damaged` the reader is unusable, because it cannot find the next frame boundary.
   [[nodiscard]] Found next(Frame& frame);
   /// After `damaged`: what is wrong, as text for log lines.
   [[nodiscard]] std::string_view damage() const { return damage_; }
-  /// Bytes held of an incomplete frame.
+  /// The number of buffered bytes of an incomplete frame.
   [[nodiscard]] std::size_t held_bytes() const { return partial_.size(); }
 
  private:
@@ -76,8 +76,8 @@ class FrameReader {
 class FrameBatch {
  public:
   static constexpr std::size_t kCopyBelow = 1024;  ///< smaller parts are copied
-  /// A block takes no more small parts once it is larger than this. Allocators reuse blocks of this size, but return
-  /// much larger ones to the system each time.
+  /// A block is closed once it reaches this size. Allocators reuse blocks of this size, but return much larger ones to
+  /// the system each time.
   static constexpr std::size_t kBlockBytes = 64U << 10;
 
   /// `frame.body` is ignored: the body is the concatenation of `parts`.

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kHelloMagic = "quorpeer";
 constexpr std::size_t kMaxRefusalText = 256;
-constexpr std::uint8_t kOffersLink = '\n';    // a line end, so that an HTTP server answers at once
+constexpr std::uint8_t kOffersLink = '\n';             // a newline, so that an HTTP server responds immediately
 constexpr std::string_view kDefaultProtocol = "raft";  // the only protocol of the versions that do not send this field
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {
@@ -79,11 +79,11 @@ Result<Hello> decode_hello(ByteView body) {
   hello.offers_link = reader.ok() && reader.remaining() > 0 && reader.u8() == kOffersLink;
   // Later versions may append fields: ignore the rest.
   if (!reader.ok() || magic != kHelloMagic) {
-    return fail(ErrorCode::invalid, "the first message is not a hello of Quorate");
+    return fail(ErrorCode::invalid, "the first message is not a Quorate hello");
   }
   if (hello.from.is_none() || hello.instance.incarnation.is_none() || declared_size > kMaxConsensusName ||
       hello.oldest_version > hello.version) {
-    return fail(ErrorCode::invalid, "a greeting without node, instance or version");
+    return fail(ErrorCode::invalid, "a hello without node, instance or version");
   }
   return hello;
 }
@@ -189,7 +189,8 @@ std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, boo
 
 std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known, NodeId self) {
   const std::string node = "node " + hex(hello.from.value());
-  if (known.data_dir_id != 0 && hello.instance.data_dir_id != known.data_dir_id && !QUORATE_INJECTED_BUG(accept_other_data_dir)) {
+  if (known.data_dir_id != 0 && hello.instance.data_dir_id != known.data_dir_id &&
+      !QUORATE_INJECTED_BUG(accept_other_data_dir)) {
     return Refusal{RefusalCode::other_data_dir,
                    "lost data: " + node + " was here before with another data directory than it has now, node " +
                        hex(self.value()) + " says; put the right one back, or remove the member and add a new one"};

@@ -1,14 +1,14 @@
 #pragma once
-// The handshake of a link: the hello of either side, and the rules by which it is accepted or refused.
+// The handshake of a link: the hello that each side sends, and the rules for accepting or refusing it.
 //
 // Invariants:
 // 1. A link comes up only between two members of one cluster that have the same protocol and quorum sizes. Each must
 //    name the other in its hello.
-// 2. A hello and a refusal have the same layout in every version. So any two versions can tell each other why they do
-//    not fit.
-// 3. An older instance of a node, or one with another data directory, never replaces an instance that this node has
+// 2. A hello and a refusal have the same layout in every version. So any two versions can report to each other why they
+//    are incompatible.
+// 3. An older instance of a node, or one with a different data directory, never replaces an instance that this node has
 //    accepted.
-// Pure; docs/internals/formats/peer.md has the bytes.
+// Pure; docs/internals/formats/peer.md describes the format.
 
 #include <cstdint>
 #include <optional>
@@ -36,9 +36,9 @@ struct Hello {
   NodeId from;
   NodeId to;
   ProcessInstance instance;   ///< the sender's process
-  std::uint64_t attempt = 0;  ///< rises with each connection that one instance of `from` makes to `to`
-  /// The consensus protocol of the sender's groups. Empty if the sender's version is older than this field, and knows
-  /// one protocol only.
+  std::uint64_t attempt = 0;  ///< increases with each connection from this instance of `from` to `to`
+  /// The consensus protocol of the sender's groups. Empty means "raft", the only protocol of versions that predate this
+  /// field.
   std::string consensus;
   quorum::PhaseSizes quorum_sizes{};  ///< the quorum sizes of the sender's groups
   /// The version that the sender runs as (base/version.h). 0 also if the hello does not have this field.
@@ -51,21 +51,21 @@ struct Hello {
 
 enum class RefusalCode : std::uint8_t {
   version = 1,        ///< no version that both sides understand
-  wrong_cluster = 2,  ///< the other side belongs to another cluster
-  wrong_node = 3,     ///< the hello is for another node: its address belongs to this one now
-  unknown_node = 4,   ///< this side does not know the other as a member
-  same_node = 5,      ///< the other side has this side's own id
+  wrong_cluster = 2,  ///< the peer belongs to another cluster
+  wrong_node = 3,     ///< the hello is for another node, whose address this node now has
+  unknown_node = 4,   ///< this node does not know the peer as a member
+  same_node = 5,      ///< the peer has this node's id
   /// A newer instance of the same node was accepted before, or another one with the same incarnation.
   older_incarnation = 6,
   older_attempt = 7,     ///< a newer connection of the same instance exists; needs no operator
-  wrong_side = 8,        ///< the node with the greater id connected, but the other uses its own connection
-  removed = 9,           ///< the other side was removed from the cluster for good
-  wrong_consensus = 10,  ///< the other side's groups run another consensus protocol
-  wrong_quorums = 11,    ///< the other side's groups have other quorum sizes
-  other_data_dir = 12,    ///< the same node was accepted before with another data directory
-  old_program = 13,      ///< the other side runs as an older version than the cluster has
-  duplicate = 14,        ///< another process of the same node has answered after this hello arrived
-  /// The other side's certificate is not that of the member which it claims to be.
+  wrong_side = 8,        ///< the node with the greater id connected, but the other node prefers its own connection
+  removed = 9,           ///< the peer was permanently removed from the cluster
+  wrong_consensus = 10,  ///< the peer's groups run a different consensus protocol
+  wrong_quorums = 11,    ///< the peer's groups have different quorum sizes
+  other_data_dir = 12,   ///< the same node was accepted before with a different data directory
+  old_program = 13,      ///< the peer runs as a version older than the cluster version
+  duplicate = 14,        ///< another process of the same node responded after this hello arrived
+  /// The peer's certificate does not belong to the member that it claims to be.
   wrong_certificate = 20,
 };
 
@@ -79,7 +79,8 @@ struct Refusal {
 [[nodiscard]] std::string encode_refusal(const Refusal& refusal);
 [[nodiscard]] Result<Refusal> decode_refusal(ByteView body);
 
-/// The question of a node that is not a member yet. `joining`: its peer URLs, if it wants to be added; may be empty.
+/// Encodes the members request of a node that is not a member yet. `joining`: its peer URLs if it wants to be added,
+/// else empty.
 [[nodiscard]] std::string encode_members_request(std::string_view joining);
 [[nodiscard]] bool is_members_request(ByteView body);
 /// Returns the `joining` that was given to encode_members_request().
@@ -89,19 +90,20 @@ struct Refusal {
 /// known node may connect. `is_known`: hello.from is a known node.
 [[nodiscard]] std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, bool is_known);
 
-/// Checks the hello of a node that this node (`self`) has accepted before, as the instance `met`. The sender must not
-/// be older than `met`.
-[[nodiscard]] std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known, NodeId self);
+/// Checks the hello of a node that this node (`self`) last accepted as the instance `known`. The sender must not be
+/// older than `known`.
+[[nodiscard]] std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known,
+                                                          NodeId self);
 
-/// The refusal of a process of `node` by `self`, whose link to another process of `node` works.
+/// The refusal that `self` sends to a process of `node` while it has a working link to another process of `node`.
 [[nodiscard]] Refusal duplicate_refusal(NodeId node, NodeId self);
 /// True if `text` is that of duplicate_refusal(node, by).
 [[nodiscard]] bool is_duplicate_refusal(std::string_view text, NodeId node, NodeId by);
 
-/// Checks the hello of a known node: it must not run as an older version than the cluster has.
+/// Checks the hello of a known node: it must not run as a version older than the cluster version.
 [[nodiscard]] std::optional<Refusal> validate_version(const Hello& hello, Version cluster_version);
 
-/// The name of the trace for such a refusal.
+/// The trace point for a refusal with this code.
 [[nodiscard]] std::string_view trace_name(RefusalCode code);
 
 }  // namespace quorate::peer

@@ -137,7 +137,7 @@ TEST(HandshakeTest, ARefusalNamesWhatDiffersOnBothSides) {
 // C-12, C-13
 TEST(HandshakeTest, AKnownMemberMustComeBackInALaterIncarnation) {
   const ProcessInstance known{Incarnation(9), 0xB1, 0x57};
-  const auto judge = [](ProcessInstance instance, const ProcessInstance& before) {
+  const auto validate = [](ProcessInstance instance, const ProcessInstance& before) {
     Hello hello = hello_from_1();
     hello.instance = instance;
     const std::optional<Refusal> refusal = validate_incarnation(hello, before, NodeId(2));
@@ -146,15 +146,15 @@ TEST(HandshakeTest, AKnownMemberMustComeBackInALaterIncarnation) {
     }
     return refusal ? std::optional(refusal->code) : std::nullopt;
   };
-  EXPECT_EQ(judge(known, known), std::nullopt) << "another connection";
-  EXPECT_EQ(judge({Incarnation(10), 0xB1, 0x58}, known), std::nullopt);
-  EXPECT_EQ(judge({Incarnation(8), 0xB1, 0x56}, known), RefusalCode::older_incarnation);
-  EXPECT_EQ(judge({Incarnation(9), 0xB1, 0x58}, known), RefusalCode::older_incarnation)
+  EXPECT_EQ(validate(known, known), std::nullopt) << "another connection";
+  EXPECT_EQ(validate({Incarnation(10), 0xB1, 0x58}, known), std::nullopt);
+  EXPECT_EQ(validate({Incarnation(8), 0xB1, 0x56}, known), RefusalCode::older_incarnation);
+  EXPECT_EQ(validate({Incarnation(9), 0xB1, 0x58}, known), RefusalCode::older_incarnation)
       << "a copy of instance 8 was started";
-  EXPECT_EQ(judge({Incarnation(1), 0xB2, 0x58}, known), RefusalCode::other_data_dir);
-  EXPECT_EQ(judge({Incarnation(99), 0xB2, 0x58}, known), RefusalCode::other_data_dir) << "started often enough";
-  EXPECT_EQ(judge({Incarnation(10)}, known), RefusalCode::other_data_dir) << "an old program has another directory";
-  EXPECT_EQ(judge({Incarnation(10), 0xB1, 0x58}, {Incarnation(9)}), std::nullopt) << "it was brought up to date";
+  EXPECT_EQ(validate({Incarnation(1), 0xB2, 0x58}, known), RefusalCode::other_data_dir);
+  EXPECT_EQ(validate({Incarnation(99), 0xB2, 0x58}, known), RefusalCode::other_data_dir) << "started often enough";
+  EXPECT_EQ(validate({Incarnation(10)}, known), RefusalCode::other_data_dir) << "an old program has another directory";
+  EXPECT_EQ(validate({Incarnation(10), 0xB1, 0x58}, {Incarnation(9)}), std::nullopt) << "it was brought up to date";
 }
 
 TEST(HandshakeTest, AHelloWithoutAVersionIsOfVersion0) {

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kFileMagic = "quorlife";
 constexpr std::uint32_t kVersion = 1;
-// Has added fields before the checksum; only later programs write it.
+// This version has added fields before the checksum. Only later programs write it.
 constexpr std::uint32_t kVersionWithAddedFields = 2;
 constexpr std::size_t kCopyBytes = std::size_t{16} << 10;
 constexpr std::size_t kHeadBytes = 24;
@@ -34,9 +34,9 @@ Result<std::unique_ptr<KnownIncarnations>> KnownIncarnations::open(env::FileSyst
     instances->file_ = std::move(*file);
     const Status read = instances->read();
     if (!read) {
-      return fail(read.error().code,
-                  "'" + std::string(path) +
-                      "', which lists the incarnations of the other members that this one knows: " + read.error().text);
+      return fail(
+          read.error().code,
+          "'" + std::string(path) + "', which lists the known incarnations of the other members: " + read.error().text);
     }
     return instances;
   }
@@ -51,7 +51,7 @@ Result<std::unique_ptr<KnownIncarnations>> KnownIncarnations::open(env::FileSyst
   return instances;
 }
 
-/// One copy may be incomplete or damaged: then it is written again from the other.
+/// If one copy is incomplete or damaged, it is rewritten from the other.
 Status KnownIncarnations::read() {
   std::optional<Contents> newest;
   bool is_damaged = false;
@@ -75,8 +75,8 @@ Status KnownIncarnations::read() {
   }
   if (!newest && is_damaged && !is_unwritten) {
     return fail(ErrorCode::corrupt,
-                "both copies are damaged. If no other member's data directory was lost or put back from a copy, "
-                "remove the file and start again; if one was, replace this member by a new one");
+                "both copies are damaged. If no other member's data directory was lost or restored from a copy, "
+                "remove the file and start again; if one was, replace this member with a new one");
   }
   if (newest) {
     contents_ = std::move(*newest);
@@ -186,7 +186,7 @@ Result<KnownIncarnations::Contents> KnownIncarnations::decode(ByteView copy) {
   codec::UnknownField unknown;
   if (!codec::skip_added_fields(fields, &unknown)) {
     return unknown.is_present() ? fail(ErrorCode::newer_format, "a newer program wrote it: there is " + unknown.text())
-                              : fail(ErrorCode::corrupt, "a copy has unreadable fields");
+                                : fail(ErrorCode::corrupt, "a copy has unreadable fields");
   }
   return kept;
 }

@@ -1,11 +1,11 @@
 #pragma once
-// The last accepted instance of each other node, stored on disk. A member may come back with an empty data directory or
-// an old copy of it. Then it has forgotten its promises, and only other nodes can notice that.
+// The last accepted instance of each other node, stored on disk. A member may restart with an empty data directory or
+// an old copy of it. It has then forgotten its promises, which only other nodes can detect.
 //
 // Invariants:
-// 1. An instance is durable here before its link comes up, so before any of its messages counts.
-// 2. The file has two copies of its content, written one after the other. An incomplete write or damage in one copy
-//    loses no recorded instance.
+// 1. An instance is durable here before its link comes up, and thus before any of its messages is delivered.
+// 2. The file has two copies of its content, written sequentially. An incomplete write or damage in one copy loses no
+//    recorded instance.
 // Owned by the node's host, on the loop. Format: docs/internals/formats/known_incarnations.md.
 
 #include <cstddef>
@@ -26,7 +26,7 @@ namespace quorate::peer {
 
 class KnownIncarnations {
  public:
-  static constexpr std::size_t kMaxNodes = 500;  ///< limit for the links that a node has at a time
+  static constexpr std::size_t kMaxNodes = 500;  ///< the maximum number of peers at a time
 
   /// Keeps the instances in memory only.
   KnownIncarnations() = default;
@@ -34,7 +34,8 @@ class KnownIncarnations {
   /// no_space: errors of the file system.
   [[nodiscard]] static Result<std::unique_ptr<KnownIncarnations>> open(env::FileSystem& files, std::string_view path);
 
-  /// `noted`: an instance is durable now; call record() again. `failed`: no instance can be recorded any more.
+  /// `recorded`: an instance has become durable; call record() again. `failed`: a write failed, and no more instances
+  /// can be recorded.
   void set_events(Callback<NodeId> recorded, Callback<const Error&> failed) {
     recorded_ = recorded;
     failed_ = failed;
@@ -42,9 +43,9 @@ class KnownIncarnations {
 
   /// The last accepted instance, even if it is not durable yet; null: none.
   [[nodiscard]] const ProcessInstance* find(NodeId node) const;
-  /// Records the instance. Returns true if it is durable already. Else `noted` is called when it is.
+  /// Records the instance. Returns true if it is durable already. Otherwise `recorded` is called once it is.
   [[nodiscard]] bool record(NodeId node, const ProcessInstance& instance);
-  /// The node will never connect again.
+  /// Removes a node that will never connect again.
   void forget(NodeId node);
 
  private:
@@ -70,8 +71,8 @@ class KnownIncarnations {
   Callback<NodeId> recorded_;
   Callback<const Error&> failed_;
   std::vector<NodeId> waiting_;   ///< the nodes that wait for the next write
-  std::vector<NodeId> in_write_;  ///< the nodes that wait for the running write
-  std::string written_;           ///< the bytes of the running write
+  std::vector<NodeId> in_write_;  ///< the nodes that wait for the write in progress
+  std::string written_;           ///< the bytes of the write in progress
   ByteView written_view_;
 };
 

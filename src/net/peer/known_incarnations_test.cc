@@ -1,5 +1,4 @@
-// The known instances of other nodes, on real files: they survive restarts of this node and damage of one copy, in the
-// right order.
+// Tests KnownIncarnations on real files: the instances survive restarts of this node and damage to one copy.
 
 #include "net/peer/known_incarnations.h"
 

@@ -80,7 +80,7 @@ void Link::start() {
   }
 }
 
-/// The node with the greater id waits longer. So if the addresses work, the other node makes the link first.
+/// The node with the greater id waits longer. So if the addresses work, the other node establishes the link first.
 Duration Link::min_back_off() const {
   return connects_first() ? context_.config.reconnect_min : context_.config.reconnect_max / 2;
 }
@@ -103,7 +103,7 @@ Hello Link::own_hello() const {
                .offers_link = !accepted_};
 }
 
-// Connecting and greeting.
+// Connecting and handshake.
 
 void Link::connect(std::uint64_t /*token*/) {
   ++attempt_;
@@ -164,7 +164,7 @@ void Link::handle_refusal(const Frame& frame) {
   const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
   const bool is_known_process = is_wrong_side && known != nullptr && known->incarnation == frame.sender;
   go_down(is_wrong_side ? waits : refusal->text, repairable);
-  has_tried_address_ = !is_known_process;  // it runs, and its own connection is on the way
+  has_tried_address_ = !is_known_process;  // a known process is alive and about to connect
   if (refusal->code == RefusalCode::wrong_cluster) {
     context_.events.on_link_event(peer_.node, LinkEvent::other_cluster);
   }
@@ -194,7 +194,7 @@ std::optional<Refusal> Link::validate_newer(const Hello& hello) const {
 }
 
 /// If two hellos cross, only one may be accepted: otherwise each node would close its own connection. But this node's
-/// own hello may have gone to a stale address. So this node refuses only every second crossing hello.
+/// own hello may have been sent to a stale address. So this node refuses only every second crossing hello.
 std::optional<Refusal> Link::validate_direction(const Hello& hello) {
   if (!connects_first()) {
     return std::nullopt;
@@ -207,15 +207,15 @@ std::optional<Refusal> Link::validate_direction(const Hello& hello) {
                                               hex(context_.config.self.value()) + " to connect"};
 }
 
-/// A process with another directory is refused in any case (validate_incarnation()).
+/// A process with a different data directory is refused in any case (validate_incarnation()).
 bool Link::is_contested_by(const Hello& hello) const {
   const bool has_process = state_ == State::recording || state_ == State::accepted || state_ == State::up;
   return has_process && hello.instance != peer_instance_ && hello.instance.data_dir_id == peer_instance_.data_dir_id &&
          !QUORATE_INJECTED_BUG(newcomer_expels_member);
 }
 
-/// After a start, a copy of the peer may connect before the peer does. The node with the smaller id connects at once
-/// anyway, and its own hello wins (validate_direction()).
+/// After this node starts, a copy of the peer may connect before the real peer does. The node with the smaller id needs
+/// no check: it connects immediately, and its own hello wins (validate_direction()).
 bool Link::tries_address_before(const Hello& hello) {
   const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
   if (has_tried_address_ || connects_first() || known == nullptr || *known == hello.instance ||
@@ -229,8 +229,8 @@ bool Link::tries_address_before(const Hello& hello) {
   return true;
 }
 
-/// Arriving bytes prove nothing: a process may have sent them before it ended and was restarted. Only the echo of a
-/// later time stamp shows that two processes run at once.
+/// Received bytes prove nothing, because the process may have sent them before it exited and was restarted. Only the
+/// echo of a later timestamp shows that two processes are running at the same time.
 void Link::challenge() {
   challenged_at_ = context_.clock.now();
   trace("peer.challenged");
@@ -280,7 +280,7 @@ void Link::on_incarnation_recorded() {
   }
 }
 
-/// The other side sends its first frame only after it has accepted our hello.
+/// The peer sends its first frame only after it has accepted our hello.
 void Link::handle_accepted(Frame& frame) {
   if (frame.type == FrameType::refusal) {
     handle_refusal(frame);
@@ -328,7 +328,8 @@ void Link::come_up() {
   context_.events.on_peer_up(peer_.node, peer_instance_.incarnation);
 }
 
-/// The frame is a heartbeat. So the peer answers it, and this node finds no silence when its loop continues.
+/// The keepalive is a heartbeat, so the peer responds to it, and this node does not see a silent peer when its loop
+/// resumes.
 void Link::start_keepalive() {
   const MeshConfig& config = context_.config;
   const Buffer body = encode_heartbeat({.is_keepalive = true});
@@ -382,7 +383,7 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
     return;
   }
   if (loss.reason == env::CloseReason::refused) {
-    // The host answers, so its process is starting or was just killed. Try often; it costs little.
+    // The host is reachable, so the process is starting or was just killed. Retry often; it is cheap.
     back_off_ = std::min(back_off_, std::max(min_back_off(), context_.config.reconnect_max / 8));
   }
   go_down(words(loss), false);
@@ -418,7 +419,7 @@ void Link::on_frame(Connection& /*connection*/, Frame& frame) {
   switch (state_) {
     case State::up: handle_established(frame); return;
     case State::accepted: handle_accepted(frame); return;
-    // While noting, even a refusal is ignored: the connection ends after it anyway.
+    // While recording, even a refusal is ignored: the connection ends after it anyway.
     case State::recording: trace("peer.early_frame"); return;
     case State::waiting:
     case State::connecting:
@@ -441,11 +442,11 @@ void Link::handle_established(Frame& frame) {
     case FrameType::hello:  // a duplicate
       trace("peer.repeated_hello");
       return;
-    case FrameType::refusal:  // the other side has accepted a newer connection
+    case FrameType::refusal:  // the peer has accepted a newer connection
       go_down("closed by the other side", false);
       return;
     case FrameType::members_request:
-    case FrameType::members: damaged("a question among members"); return;
+    case FrameType::members: damaged("a members request or response on an established link"); return;
   }
 }
 
@@ -491,7 +492,7 @@ void Link::handle_heartbeat(const Frame& frame) {
   }
 }
 
-/// The time stamp is read only by its sender, so it is in the sender's own clock.
+/// Only the sender interprets the timestamp, so it uses the sender's clock.
 void Link::send_heartbeat(FrameType type, Instant now) {
   const Buffer part = encode_heartbeat({.sent_at = stamp(now),
                                         .echo = echo_,
@@ -501,8 +502,8 @@ void Link::send_heartbeat(FrameType type, Instant now) {
   request_flush();
 }
 
-/// All groups share the queue. Entries and snapshots are sent again when there is room, so they may not fill it:
-/// heartbeats and forwarded requests must find room and must not wait long.
+/// All groups share the queue. Entries and snapshots can be resent later, so they may use only part of it. The rest is
+/// reserved for heartbeats and forwarded requests, which must not be dropped or delayed.
 bool Link::has_room(Channel channel, std::size_t bytes) const {
   const std::size_t limit = context_.config.max_queue_bytes;
   const std::size_t queued = batch_.bytes() + connection_->unsent_bytes();
@@ -557,11 +558,12 @@ void Link::on_timer(std::uint64_t /*token*/) {
     return;
   }
   if (state_ != State::up) {
-    go_down(state_ == State::connecting ? "timed out" : "connected, but does not answer", false);
+    go_down(state_ == State::connecting ? "timed out" : "connected, but does not respond", false);
     return;
   }
   const Instant now = context_.clock.now();
-  // The loop has read its sockets since the timer was due, but it may have computed for long since then.
+  // Compare with the deadline, not with `now`: the loop has read its sockets since the deadline, but may have been busy
+  // for a long time after that.
   if (timer_.deadline() - last_heard_ >= context_.config.silence_limit) {
     go_down("silent for " + milliseconds_text(now - last_heard_), false);
     return;
@@ -575,9 +577,9 @@ void Link::on_timer(std::uint64_t /*token*/) {
   arm(std::min(next_heartbeat_, check_silence(now)));
 }
 
-/// A node that was paused itself accuses nobody. Its timer is due in each heartbeat interval, so it measures the pause
-/// as a delay, and the time-out grows by more than the pause. A node that hears no other peer is probably cut off
-/// itself, and could not be elected anyway.
+/// A node that was itself paused suspects no peer. Its timer fires every heartbeat interval, so it measures the pause
+/// as a delay, and the timeout grows by more than the pause. A node that hears from no other peer is probably
+/// partitioned itself, and could not be elected anyway.
 Instant Link::check_silence(Instant now) {
   const MeshConfig& config = context_.config;
   const Instant down_at = last_heard_ + config.silence_limit;

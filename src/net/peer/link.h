@@ -1,20 +1,21 @@
 #pragma once
 // The link to one peer: connects or waits for a connection, does the handshake, carries messages, and detects silence.
 //
-//           connect          opened, hello          their hello        their instance is recorded
-//  waiting ---------> connecting ---------> greeting ---------> noting ----------------------> up
-//           adopt()          their instance is recorded, hello        their first frame
-//  waiting ---------> noting --------------------------> answered -------------------> up
-//  any: closed, damaged, silent, refused ---> waiting
-//  any: close() ---> closed
-// Both nodes connect while there is no link, after a back-off with jitter: one of them may have a stale address. The
-// node with the greater id waits longer, and the other one decides when two connections cross.
+//           connect              opened, hello               their hello             their instance is recorded
+//  waiting ---------> connecting -------------> handshaking -------------> recording --------------------------> up
+//           adopt()             their instance is recorded, hello            their first frame
+//  waiting ---------> recording ---------------------------------> accepted -------------------> up
+//  any state: closed, damaged, silent, refused ---> waiting
+//  any state: close() ---> closed
+//
+// While there is no link, both nodes connect, because one of them may have a stale address. They back off with jitter.
+// The node with the greater id waits longer, and the other node breaks the tie if two connections cross.
 //
 // Invariants:
 // 1. Messages are delivered only while the link is up, and only from the instance that did the handshake.
 // 2. At most max_queue_bytes wait to be sent.
 // 3. on_peer_up and on_peer_down alternate.
-// 4. Another process of the peer gets the link only after the connection of the present one has ended.
+// 4. Another process of the peer can take over the link only after the current process's connection has ended.
 // Owned by the mesh, on the loop.
 
 #include <cstdint>
@@ -33,8 +34,8 @@
 
 namespace quorate::peer {
 
-/// Destroys the elements from the first to the last. Standard libraries use different orders, but a run of the
-/// simulator must be the same with each of them: the peers notice closed connections in this order.
+/// Destroys the elements in order. The peers see connections close in this order, which differs between standard
+/// libraries, and a simulator run must not depend on the library.
 template <class Element>
 void clear_in_order(std::vector<std::unique_ptr<Element>>& list) {
   for (std::unique_ptr<Element>& element : list) {
@@ -57,9 +58,9 @@ struct MeshContext {
   Version cluster_version = 0;                     ///< peers that run as an older version are refused
   Instant last_heard{};                            ///< when any link last received bytes
   RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
-  Callback<> revalidate_held{};  ///< the mesh looks again at the hellos that wait for Link::challenge()
+  Callback<> revalidate_held{};  ///< makes the mesh recheck the hellos that wait for Link::challenge()
 
-  /// Keeps a closed connection, which may be inside its own event, until the end of the loop iteration.
+  /// Keeps a closed connection, which may still be running its own callback, until the end of the loop iteration.
   void destroy_later(std::unique_ptr<Connection> connection);
   void clear_ended(std::uint64_t token);
 };
@@ -71,30 +72,34 @@ class Link final : public ConnectionOwner {
   void start();
   /// Sets the peer's address for later connections. A link that is up stays up.
   void set_address(std::string address) { peer_.address = std::move(address); }
-  /// Closes the link for good. It is destroyed at the end of the loop iteration at the earliest.
+  /// Closes the link permanently. It is destroyed at the end of the loop iteration at the earliest.
   void close();
   bool send(Channel channel, GroupId group, std::span<const Buffer> parts);
 
   /// The hello that this node sends to the peer.
   [[nodiscard]] Hello own_hello() const;
-  /// Checks a hello that validate_hello() accepted: it must be newer than the connection that this link has.
+  /// Checks a hello that validate_hello() accepted: it must be newer than this link's current connection.
   [[nodiscard]] std::optional<Refusal> validate_newer(const Hello& hello) const;
   /// Call it for a hello that validate_newer() accepted. Refuses it if this node's own connection is to be the link.
   [[nodiscard]] std::optional<Refusal> validate_direction(const Hello& hello);
-  /// True if the hello is of another process than the one that has the connection, on the same directory or a copy.
+  /// True if the hello is from a different process than the connected one, with the same data directory or a copy of
+  /// it.
   [[nodiscard]] bool is_contested_by(const Hello& hello) const;
-  /// True if the hello must wait, because the peer's known process may still run: this node has yet to try its address.
-  /// Then this begins an attempt, and MeshContext::revalidate_held is called when that has a result.
+  /// True if the hello must be held, because the peer's known process may still be running and this node has not tried
+  /// its address yet. In that case it starts a connection attempt, and calls MeshContext::revalidate_held when the
+  /// attempt ends.
   [[nodiscard]] bool tries_address_before(const Hello& hello);
-  /// Asks the connected process for an answer. MeshContext::revalidate_held is called when it answers or is gone.
+  /// Sends the connected process a heartbeat. MeshContext::revalidate_held is called when the process responds or its
+  /// connection ends.
   void challenge();
-  /// True if the connected process has answered a heartbeat that was sent at `time` or later.
+  /// True if the connected process has responded to a heartbeat that was sent at `time` or later.
   [[nodiscard]] bool has_responded_since(Instant time) const { return is_up() && last_acknowledged_ >= time; }
   /// Takes over an accepted connection whose hello was accepted.
   void adopt(std::unique_ptr<Connection> connection, const Hello& hello);
-  /// The peer's instance is durable here: the handshake continues.
+  /// Continues the handshake once the peer's instance is durably recorded.
   void on_incarnation_recorded();
-  /// Reports that this node and the peer are incompatible. Repeats it only after the text changed or the link was up.
+  /// Reports that this node and the peer are incompatible. Repeats the report only if the text changes or the link was
+  /// up in between.
   void report_rejection(std::string_view text);
 
   [[nodiscard]] const Peer& peer() const { return peer_; }
@@ -118,7 +123,7 @@ class Link final : public ConnectionOwner {
   void connect(std::uint64_t token);
   void handle_handshake(const Frame& frame);
   void handle_refusal(const Frame& frame);
-  /// Refuses a peer that is older than the instance recorded here, or runs as an older version than the cluster has.
+  /// Refuses a peer that is older than the instance recorded here, or runs as a version older than the cluster version.
   [[nodiscard]] std::optional<Refusal> validate_known_peer(const Hello& hello) const;
   void handle_accepted(Frame& frame);
   /// Records the peer's instance, and continues only when it is durable.
@@ -130,7 +135,7 @@ class Link final : public ConnectionOwner {
   void come_up();
   void start_keepalive();
   void end_challenge();
-  /// Closes the connection. `backs_off`: wait long before the next attempt, because an early one cannot succeed.
+  /// Closes the connection. `backs_off`: use the maximum backoff, because an early retry cannot succeed.
   void go_down(std::string reason, bool backs_off);
   void damaged(std::string_view what);
   void schedule_connect(bool backs_off);
@@ -158,9 +163,9 @@ class Link final : public ConnectionOwner {
   bool refused_crossing_ = false;   ///< the peer's last connection was refused because both sides connected at once
   std::string reported_rejection_;
   std::optional<Instant> challenged_at_;
-  Instant last_acknowledged_ = Instant::min();  ///< when the newest heartbeat was sent that the peer has answered
+  Instant last_acknowledged_ = Instant::min();  ///< send time of the latest heartbeat that the peer has acknowledged
 
-  /// Armed only while the link waits, and `timer_` only while it has a connection.
+  /// `connect_timer_` is armed only while the link is waiting, and `timer_` only while it has a connection.
   env::Timer connect_timer_{context_.loop, Callback<>::to<&Link::connect>(this)};
   env::Timer timer_{context_.loop, Callback<>::to<&Link::on_timer>(this)};
   AdaptiveTimeout timeout_;
@@ -172,8 +177,8 @@ class Link final : public ConnectionOwner {
   Instant down_since_;
   Instant last_heard_;
   Instant next_heartbeat_;
-  std::uint64_t echo_ = 0;  ///< the peer's time stamp that the next heartbeat returns; 0: none
-  Instant echo_since_;      ///< when the heartbeat arrived
+  std::uint64_t echo_ = 0;  ///< the peer's timestamp, to echo in the next heartbeat; 0: none
+  Instant echo_since_;      ///< when that timestamp arrived
 };
 
 }  // namespace quorate::peer

@@ -7,7 +7,8 @@
 
 namespace quorate::peer {
 
-MembersQuery::MembersQuery(env::Loop& loop, const env::Clock& clock, env::Transport& transport, std::function<void()> done)
+MembersQuery::MembersQuery(env::Loop& loop, const env::Clock& clock, env::Transport& transport,
+                           std::function<void()> done)
     : clock_(clock),
       transport_(transport),
       done_(std::move(done)),
@@ -32,7 +33,7 @@ void MembersQuery::on_connected(Connection& connection) {
       one.deadline = clock_.now() + connection.response_timeout(timeout_);
     }
   }
-  // A node that asks has no instance in the cluster yet; any number but 0 is valid.
+  // The requester has no incarnation in the cluster yet; any number but 0 is valid.
   connection.send(FrameType::members_request, Incarnation(1), encode_members_request(joining_));
 }
 
@@ -42,7 +43,7 @@ void MembersQuery::on_frame(Connection& connection, Frame& frame) {
   } else if (const Result<Refusal> refusal = decode_refusal(frame.body.view())) {
     end(connection, fail(ErrorCode::invalid, "refuses this node: " + refusal->text));
   } else {
-    end(connection, fail(ErrorCode::invalid, "does not tell who the members are"));
+    end(connection, fail(ErrorCode::invalid, "did not send the member list"));
   }
 }
 

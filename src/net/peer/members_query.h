@@ -1,9 +1,9 @@
 #pragma once
-// Asks nodes at given addresses for the members of their cluster. Used by a node that wants to join.
+// Queries the nodes at the given addresses for the members of their cluster. Used by a node that wants to join.
 //
 // Invariants:
-// 1. Every address gets exactly one outcome: an answer or an error.
-// 2. An answer has at most kMaxResponseBytes.
+// 1. Every address gets exactly one outcome: a response or an error.
+// 2. A response has at most kMaxResponseBytes.
 // Format: docs/internals/formats/peer.md. Owned by the caller, on its loop.
 
 #include <functional>
@@ -33,10 +33,10 @@ class MembersQuery final : private ConnectionOwner {
 
   MembersQuery(env::Loop& loop, const env::Clock& clock, env::Transport& transport, std::function<void()> done);
 
-  /// Before send_query(): this node wants to be added with these peer URLs.
+  /// Requests that this node be added with these peer URLs. Call it before send_query().
   void join_as(std::string urls) { joining_ = std::move(urls); }
-  /// Call this once. `done` is called when every address has its outcome. `timeout`: the time for an answer. A
-  /// look-up and TLS do not count if the transport limits them itself.
+  /// Call this once. `done` is called when every address has its outcome. `timeout`: the response timeout. It excludes
+  /// the DNS lookup and TLS handshake if the transport has its own timeouts for them.
   void send_query(std::vector<std::string> addresses, Duration timeout);
   [[nodiscard]] const std::vector<Outcome>& outcomes() const { return outcomes_; }
 

@@ -11,14 +11,14 @@
 namespace quorate::peer {
 namespace {
 
-constexpr std::size_t kMaxArrivals = 64;                     ///< connections whose other side is not identified yet
-constexpr Duration kArrivalLimit = std::chrono::seconds(5);  ///< time limit for the hello
-constexpr Duration kRefusedLimit = std::chrono::seconds(1);  ///< time limit for reading the refusal and closing
+constexpr std::size_t kMaxArrivals = 64;                     ///< connections whose peer is not identified yet
+constexpr Duration kArrivalLimit = std::chrono::seconds(5);  ///< timeout for the hello
+constexpr Duration kRefusedLimit = std::chrono::seconds(1);  ///< time for the peer to read the refusal and close
 constexpr std::size_t kRememberedRejections = 16;
 
 Status check_config(const MeshConfig& config) {
   if (config.self.is_none() || config.instance.incarnation.is_none() || config.cluster.is_none()) {
-    return fail(ErrorCode::invalid, "a node needs its id, its cluster's id and an incarnation to speak to others");
+    return fail(ErrorCode::invalid, "a node needs its id, its cluster's id and an incarnation to connect to peers");
   }
   std::vector<NodeId> seen{config.self};
   for (const Peer& peer : config.peers) {
@@ -124,8 +124,8 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   /// Accepts the hello, refuses it, or holds it. This may remove `arrival`.
   void handle_hello(Arrival& arrival, const Hello& hello);
   void revalidate_held(std::uint64_t token);
-  [[nodiscard]] std::optional<Refusal> judge(const Hello& hello);
-  void respond_to_inquiry(Arrival& arrival, std::string_view joining);
+  [[nodiscard]] std::optional<Refusal> validate(const Hello& hello);
+  void respond_to_members_request(Arrival& arrival, std::string_view joining);
   /// True if the sender of this first frame was refused for its certificate.
   [[nodiscard]] bool refuses_certificate(Arrival& arrival, const Frame& frame);
   void close_links(Instant now);
@@ -185,7 +185,7 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
     return;
   }
   if (frame.type == FrameType::members_request && is_members_request(frame.body.view())) {
-    respond_to_inquiry(*arrival, joining_urls(frame.body.view()));
+    respond_to_members_request(*arrival, joining_urls(frame.body.view()));
     return;
   }
   if (frame.type != FrameType::hello) {
@@ -203,7 +203,8 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
   }
 }
 
-/// A restarted member and a copy of its disk send the same hello. They differ only in whether the old process is gone.
+/// A restarted member and a copy of its disk send the same hello. They differ only in whether the old process is still
+/// running.
 void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
   Link* const link = find(hello.from);
   const bool was_held = std::exchange(arrival.held, std::nullopt).has_value();
@@ -215,7 +216,7 @@ void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
     arrival.held = hello;
     arrival.held_since = was_held ? arrival.held_since : context_.clock.now();
     link->challenge();
-  } else if (const std::optional<Refusal> refusal = judge(hello)) {
+  } else if (const std::optional<Refusal> refusal = validate(hello)) {
     refuse(arrival, hello, *refusal);
   } else if (find(hello.from)->tries_address_before(hello)) {
     arrival.held = hello;
@@ -225,7 +226,7 @@ void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
   }
 }
 
-/// Newest first: if a member has restarted twice, only its last process is left.
+/// Newest first: if a member has restarted twice, only its last process is still running.
 void NodeMesh::revalidate_held(std::uint64_t /*token*/) {
   for (std::size_t i = arrivals_.size(); i-- > 0;) {
     if (const std::optional<Hello> hello = arrivals_[i].held) {
@@ -234,7 +235,7 @@ void NodeMesh::revalidate_held(std::uint64_t /*token*/) {
   }
 }
 
-std::optional<Refusal> NodeMesh::judge(const Hello& hello) {
+std::optional<Refusal> NodeMesh::validate(const Hello& hello) {
   Link* link = find(hello.from);
   const Hello self{.cluster = context_.config.cluster,
                    .from = context_.config.self,
@@ -273,7 +274,7 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   }
   if (link != nullptr && link->is_up() &&
       (refusal.code == RefusalCode::wrong_cluster || refusal.code == RefusalCode::duplicate)) {
-    link = nullptr;  // another process has the id of a member, whose link works
+    link = nullptr;  // the sender is a second process with the id of a member whose link is up
   }
   if (link != nullptr) {
     link->report_rejection(refusal.text);
@@ -282,8 +283,8 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   }
 }
 
-/// The answer contains names and addresses of the members, which any member would tell, but no stored data.
-void NodeMesh::respond_to_inquiry(Arrival& arrival, std::string_view joining) {
+/// The response contains the names and addresses of the members, which are not secret, but no stored data.
+void NodeMesh::respond_to_members_request(Arrival& arrival, std::string_view joining) {
   context_.traces.trace({.name = "peer.members_told"});
   arrival.refused = true;
   arrival.deadline = context_.clock.now() + kRefusedLimit;
@@ -292,7 +293,8 @@ void NodeMesh::respond_to_inquiry(Arrival& arrival, std::string_view joining) {
   arm_timer();
 }
 
-/// This comes before all other checks, because their refusals tell about the cluster and may affect the link.
+/// This comes before all other checks, because their refusals reveal information about the cluster and may affect the
+/// link.
 bool NodeMesh::refuses_certificate(Arrival& arrival, const Frame& frame) {
   const env::MemberCertificate* const certificate = arrival.connection->certificate();
   if (certificate == nullptr) {
@@ -309,7 +311,7 @@ bool NodeMesh::refuses_certificate(Arrival& arrival, const Frame& frame) {
     refusal = validate_join_urls(*certificate, joining_urls(frame.body.view()), context_.events.member_names());
   }
   if (refusal) {
-    // A stranger must not change the status of a link that works.
+    // An unauthenticated peer must not change the status of a working link.
     refuse(arrival, link != nullptr && !link->is_up() ? hello : Hello(), *refusal);
   }
   return refusal.has_value();
@@ -421,10 +423,12 @@ Version lowest_version(Version own, std::span<const LinkStatus> links) {
 }
 
 Result<std::unique_ptr<Mesh>> Mesh::start(MeshConfig config, env::Loop& loop, const env::Clock& clock,
-                                          env::Entropy& entropy, env::Transport& transport, KnownIncarnations& known_incarnations,
-                                          MeshEvents& events, TraceSink& traces) {
+                                          env::Entropy& entropy, env::Transport& transport,
+                                          KnownIncarnations& known_incarnations, MeshEvents& events,
+                                          TraceSink& traces) {
   QUORATE_TRY(check_config(config));
-  auto mesh = std::make_unique<NodeMesh>(std::move(config), loop, clock, entropy, transport, known_incarnations, events, traces);
+  auto mesh = std::make_unique<NodeMesh>(std::move(config), loop, clock, entropy, transport, known_incarnations, events,
+                                         traces);
   QUORATE_TRY(mesh->start());
   return std::unique_ptr<Mesh>(std::move(mesh));
 }

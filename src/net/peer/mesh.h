@@ -4,10 +4,10 @@
 // Invariants:
 // 1. A frame is delivered only if its checksum matches and the handshake named this cluster, this node and a known
 //    peer.
-// 2. Queues are limited in bytes. Messages beyond the limit are dropped and counted: links do not guarantee delivery.
+// 2. Queues are bounded in bytes. Messages beyond the limit are dropped and counted: links do not guarantee delivery.
 // 3. Each pair has one heartbeat. A peer is down after a reset, or after a silence longer than the limit.
-// 4. An instance older than one that this node has ever accepted is refused, also after a restart.
-// 5. All messages of a loop iteration leave in one write per peer.
+// 4. An instance older than one that this node has ever accepted is refused, even after this node restarts.
+// 5. All messages of a loop iteration are sent in one write per peer.
 // Either node of a pair may open the connection. Format: docs/internals/formats/peer.md.
 // Owned by the node's host, on the loop.
 
@@ -34,15 +34,15 @@
 
 namespace quorate::peer {
 
-/// For so many heartbeat intervals after its last keepalive a peer counts as busy.
+/// A peer is considered busy for this many heartbeat intervals after its last keepalive.
 inline constexpr int kHeartbeatsPerKeepalive = 3;
 
 /// The receiver of a message within the other node.
 enum class Channel : std::uint8_t {
-  consensus = 1,  ///< the cores of groups
-  service = 2,    ///< forwarded requests and their answers
-  snapshot = 3,   ///< states of groups, in chunks
-  repairing = 4,  ///< payloads that a damaged log has lost
+  consensus = 1,  ///< messages of the consensus cores
+  service = 2,    ///< forwarded requests and their responses
+  snapshot = 3,   ///< snapshot chunks
+  repairing = 4,  ///< log repair: payloads lost from a damaged log
 };
 
 struct Peer {
@@ -52,7 +52,7 @@ struct Peer {
 
 /// The names by which a certificate can identify a server. A member may have several such entries.
 struct MemberNames {
-  NodeId node;  ///< none: the operator has listed the server, and it is no member yet
+  NodeId node;  ///< none: the server is listed by the operator, but is not a member yet
   std::string name;
   std::string urls;  ///< URLs or addresses, separated by commas
 };
@@ -69,7 +69,7 @@ struct MeshConfig {
   std::vector<Peer> peers;                    ///< without self
   std::vector<NodeId> removed;                ///< former members, which can never be members again
   Duration heartbeat_interval = std::chrono::milliseconds(100);
-  Duration silence_limit = std::chrono::milliseconds(1000);  ///< without a frame for this long, the link is down
+  Duration silence_limit = std::chrono::milliseconds(1000);  ///< the link goes down after this long without a frame
   /// A peer is suspected after a silence that is unusual for its link, before the link is down (adaptive_timeout.h).
   bool suspects_early = false;
   Duration reconnect_min = std::chrono::milliseconds(10);
@@ -88,7 +88,7 @@ struct LinkStatus {
   ProcessInstance instance;  ///< the peer's last accepted instance
   Version version = 0;       ///< the version that the peer's process runs as
   std::string last_error;    ///< "refused", "timed out", "does not resolve", "wrong cluster ..."
-  Duration round_trip{};     ///< the round trip of the last heartbeat
+  Duration round_trip{};     ///< the round-trip time of the last heartbeat
   Histogram round_trips{kRoundTripBounds};
   /// The peer's wall clock minus ours, with an error of up to half a round trip; none: not known.
   std::optional<Duration> clock_offset;
@@ -98,40 +98,40 @@ struct LinkStatus {
   std::uint64_t damaged_frames = 0;    ///< received with a wrong checksum or format; each ended its connection
   std::uint64_t stale_frames = 0;      ///< received from another instance of the peer, and ignored
   std::uint64_t losses = 0;            ///< how often the link went down
-  std::uint64_t late_heartbeats = 0;   ///< sent more than an interval too late: this node lacks CPU time
-  Duration unreachable{};              ///< all time without a link, since this node started
+  std::uint64_t late_heartbeats = 0;   ///< sent more than an interval too late: this node is starved of CPU
+  Duration unreachable{};              ///< total time without a link since this node started
   Duration timeout{};                  ///< the silence after which the peer is suspected; at most the silence limit
-  std::uint64_t wrong_suspicions = 0;  ///< how often a suspected peer was heard again before its link was down
+  std::uint64_t wrong_suspicions = 0;  ///< how often a suspected peer recovered before its link went down
 };
 
-/// The lowest version of this node, which runs as `own`, and of the peers that are linked.
+/// The minimum of this node's version (`own`) and the versions of all connected peers.
 [[nodiscard]] Version lowest_version(Version own, std::span<const LinkStatus> links);
 
 /// Outcomes of a handshake that tell a node whether it is the member that the others expect.
 enum class LinkEvent : std::uint8_t {
   established,
-  id_mismatch,  ///< a peer has connected, and expected another member at this address
-  other_cluster,      ///< this node has connected, and another cluster answers at the peer's address
+  id_mismatch,    ///< a peer connected and expected a different member at this address
+  other_cluster,  ///< this node connected and found a different cluster at the peer's address
 };
 
 class MeshEvents {
  public:
   virtual ~MeshEvents() = default;
-  /// One message. The receiver may slice and keep it, which also keeps the block that it arrived in.
+  /// Delivers one message. The receiver may slice and keep it, which also keeps its receive block alive.
   virtual void on_message(NodeId from, Channel channel, GroupId group, Buffer message) = 0;
   virtual void on_peer_up(NodeId node, Incarnation incarnation) = 0;
   virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) = 0;
-  /// See MeshConfig::suspects_early. Called once for each silence.
+  /// See MeshConfig::suspects_early. Called once per period of silence.
   virtual void on_peer_suspected(NodeId /*node*/) {}
-  /// One side refused the other for a reason that an operator must repair (wrong cluster, same id twice).
+  /// One side refused the other for a reason that an operator must fix (wrong cluster, duplicate id).
   virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
-  /// For the log. Repeated with each handshake.
+  /// For logging. Called for each handshake.
   virtual void on_link_event(NodeId /*node*/, LinkEvent /*event*/) {}
   /// A peer says that this node was removed from the cluster.
   virtual void on_removed(std::string_view reason) = 0;
-  /// The answer to a node that wants to join: the members, in the host's own format. `joining`: see encode_members_request().
+  /// The response to a members request: the members, in the host's own format. `joining`: see encode_members_request().
   [[nodiscard]] virtual Buffer describe_members(std::string_view joining) = 0;
-  /// All members, with this node. Called for each hello and question that comes with a certificate.
+  /// All members, including this node. Called for each hello and members request that comes with a certificate.
   [[nodiscard]] virtual std::vector<MemberNames> member_names() { return {}; }
 };
 
@@ -156,13 +156,14 @@ class Mesh {
   /// From now on peers that run as an older version are refused.
   virtual void set_cluster_version(Version version) = 0;
 
-  /// The event `noted` of KnownIncarnations: a link that waited for it continues.
+  /// Call this for the `recorded` event of KnownIncarnations. It resumes the link's handshake.
   virtual void on_incarnation_recorded(NodeId node) = 0;
 
   [[nodiscard]] virtual bool is_up(NodeId node) const = 0;
   /// When the link came up; none: it is down.
   [[nodiscard]] virtual std::optional<Instant> up_since(NodeId node) const = 0;
-  /// If the peer's last frame said that its loop is busy: how long that still holds without another frame. Else zero.
+  /// How much longer the peer is considered busy if no further frame arrives. Zero unless its last frame was a
+  /// keepalive.
   [[nodiscard]] virtual Duration busy_for(NodeId /*node*/) const { return {}; }
   [[nodiscard]] virtual bool has_busy_peer() const { return false; }
   [[nodiscard]] virtual std::vector<LinkStatus> links() const = 0;

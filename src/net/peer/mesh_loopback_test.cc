@@ -137,7 +137,7 @@ TEST_F(MeshLoopbackTest, MessagesStreamInBatches) {
     start(i, 1);
   }
   ASSERT_TRUE(run_until([&] { return all_up(); }));
-  // Each message is answered. A window of 100 keeps both directions busy.
+  // Each message gets a response. A window of 100 keeps both directions busy.
   constexpr std::size_t kMessages = 20'000;
   const Buffer body = Buffer::copy_of(std::string(300, 'm'));
   std::size_t sent = 0;
@@ -170,7 +170,8 @@ TEST_F(MeshLoopbackTest, ATakenPortIsAnErrorThatNamesIt) {
   config.self = NodeId(9);
   config.instance.incarnation = Incarnation(1);
   config.listen_addresses = {addresses[0]};
-  const auto mesh = Mesh::start(config, *loop, *loop, second.entropy, second.transport, second.known_incarnations, second, second);
+  const auto mesh =
+      Mesh::start(config, *loop, *loop, second.entropy, second.transport, second.known_incarnations, second, second);
   ASSERT_FALSE(mesh);
   EXPECT_EQ(mesh.error().code, ErrorCode::busy);
   EXPECT_NE(mesh.error().text.find("is in use by"), std::string::npos) << mesh.error().text;

@@ -67,8 +67,9 @@ TEST_F(MeshTest, HeartbeatsMeasureTheOffsetOfThePeersClock) {
   } clock(loop);
   one = start(config(NodeId(1), 11, {NodeId(2)}));
   two = std::make_unique<Node>(loop, network);
-  two->mesh =
-      Mesh::start(config(NodeId(2), 22, {NodeId(1)}), loop, clock, two->entropy, network, two->known_incarnations, *two, *two).value();
+  two->mesh = Mesh::start(config(NodeId(2), 22, {NodeId(1)}), loop, clock, two->entropy, network,
+                          two->known_incarnations, *two, *two)
+                  .value();
   network.run(seconds(1));
   EXPECT_EQ(one->mesh->links()[0].clock_offset, seconds(5));
   EXPECT_EQ(two->mesh->links()[0].clock_offset, -seconds(5));
@@ -212,21 +213,22 @@ TEST_F(MeshTest, AnOlderIncarnationIsRefused) {
 TEST_F(MeshTest, AKnownNodeWithAnotherDataDirectoryIsRefused) {
   for (const NodeId lost : {NodeId(1), NodeId(2)}) {
     const NodeId whole = lost == NodeId(1) ? NodeId(2) : NodeId(1);
-    const auto judge = std::make_unique<Node>(loop, network);
-    ASSERT_TRUE(judge->known_incarnations.record(lost, {Incarnation(22), 7, 1}));
-    judge->mesh =
-        Mesh::start(config(whole, 12, {lost}), loop, loop, judge->entropy, network, judge->known_incarnations, *judge, *judge).value();
+    const auto observer = std::make_unique<Node>(loop, network);
+    ASSERT_TRUE(observer->known_incarnations.record(lost, {Incarnation(22), 7, 1}));
+    observer->mesh = Mesh::start(config(whole, 12, {lost}), loop, loop, observer->entropy, network,
+                                 observer->known_incarnations, *observer, *observer)
+                         .value();
     MeshConfig with = config(lost, 99, {whole});
     with.instance.data_dir_id = 8;
     const std::unique_ptr<Node> refused = start(with);
     network.run(seconds(5));
-    EXPECT_FALSE(judge->mesh->is_up(lost));
+    EXPECT_FALSE(observer->mesh->is_up(lost));
     EXPECT_FALSE(refused->mesh->is_up(whole));
     ASSERT_EQ(refused->log.size(), 1U) << "its groups never saw a link";
-    ASSERT_EQ(judge->log.size(), 1U);
+    ASSERT_EQ(observer->log.size(), 1U);
     const std::string reason = "lost data: node " + std::to_string(lost.value()) + " was here before";
     EXPECT_TRUE(refused->log[0].starts_with("rejected " + std::to_string(whole.value()) + ": " + reason));
-    EXPECT_TRUE(judge->log[0].starts_with("rejected " + std::to_string(lost.value()) + ": " + reason));
+    EXPECT_TRUE(observer->log[0].starts_with("rejected " + std::to_string(lost.value()) + ": " + reason));
   }
 }
 
@@ -356,7 +358,7 @@ TEST_F(MeshTest, OneWorkingAddressIsEnoughForALink) {
   for (const char* stale : {"nobody:2380", "silent:2380"}) {
     MeshConfig with = config(NodeId(1), 11, {});
     with.peers = {{NodeId(2), stale}};
-    with.silence_limit = seconds(30);  // its own hello stays without an answer
+    with.silence_limit = seconds(30);  // its own hello gets no response
     one = start(with);
     two = start(config(NodeId(2), 22, {NodeId(1)}));
     network.run(seconds(2));
@@ -412,7 +414,7 @@ TEST_F(MeshTest, AStreamWithLimitsOfItsOwnMayTakeLongToOpen) {
   for (FakeStream* stream : opening) {
     stream->events->on_opened();
   }
-  network.run(seconds(20));  // the other side checks the certificate
+  network.run(seconds(20));  // the peer checks the certificate
   EXPECT_EQ(network.connects[address_of(NodeId(2))], 1);
   EXPECT_TRUE(members_query.outcomes().empty());
   network.run(seconds(11));
@@ -509,7 +511,7 @@ TEST_F(MeshTest, AnIdleLinkStaysUpAndKnowsItsRoundTrip) {
   network.run(seconds(60));
   EXPECT_TRUE(one->log.empty());
   EXPECT_TRUE(two->log.empty());
-  EXPECT_NEAR(static_cast<double>(network.chunks - chunks), 1200, 20);  // one heartbeat and its answer per 100 ms
+  EXPECT_NEAR(static_cast<double>(network.chunks - chunks), 1200, 20);  // one heartbeat and its response per 100 ms
   const LinkStatus link = one->link(NodeId(2));
   EXPECT_GT(link.round_trips.count(), 550U);
   EXPECT_LT(link.unreachable, seconds(2)) << "only before the first connection";
@@ -553,7 +555,7 @@ TEST_F(MeshTest, AFullQueueDropsAndCounts) {
   EXPECT_FALSE(one->send(NodeId(2), big, Channel::service));
   network.deliver();
   EXPECT_EQ(two->messages.size(), 2U);
-  network.streams.front()->unsent = 9'000;  // the network takes nothing
+  network.streams.front()->unsent = 9'000;  // the network accepts nothing
   network.streams.back()->unsent = 9'000;
   EXPECT_FALSE(one->send(NodeId(2), big, Channel::service));
   EXPECT_TRUE(one->send(NodeId(2), "small"));

@@ -87,7 +87,9 @@ class MeshTest : public testing::Test {
   }
   std::unique_ptr<Node> start(MeshConfig with) {
     auto node = std::make_unique<Node>(loop, network);
-    node->mesh = Mesh::start(std::move(with), loop, loop, node->entropy, network, node->known_incarnations, *node, *node).value();
+    node->mesh =
+        Mesh::start(std::move(with), loop, loop, node->entropy, network, node->known_incarnations, *node, *node)
+            .value();
     return node;
   }
   void start_pair() {

@@ -1,4 +1,4 @@
-// When a mesh suspects a silent peer, and how its time-out adapts.
+// Tests when a mesh suspects a silent peer, and how its timeout adapts.
 
 #include <gtest/gtest.h>
 
@@ -12,7 +12,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// Nodes 1 and 3 suspect early. Node 2 is the one that falls silent: it connects to node 3, and node 1 connects to it.
+/// Nodes 1 and 3 suspect early. Node 2 goes silent: it connects to node 3, and node 1 connects to it.
 class SuspicionTest : public MeshTest {
  protected:
   SuspicionTest() {

@@ -1,16 +1,17 @@
 #pragma once
 // Limits the rate of client actions that are not requests: resets, control frames and pings.
 //
-// The limits depend on what the server sent, because honest clients react to it:
-//   - Clients answer our frames with PING and SETTINGS, to measure the bandwidth. So each frame of a response allows
-//     one control frame.
-//   - Clients cancel calls that we did not answer in time. A call that waited for kFreeCancelAfter may always be
-//     cancelled, because the limit of concurrent calls bounds their number. Each answered call allows one reset.
+// The limits depend on what the server sent, because well-behaved clients react to it:
+//   - Clients respond to our frames with PING and SETTINGS, to measure the bandwidth. So each frame of a response
+//     allows one control frame.
+//   - Clients cancel calls that we did not complete in time. A call that waited for kFreeCancelAfter may always be
+//     cancelled, because the limit of concurrent calls bounds their number. Each completed call allows one reset.
 //   - After the process or its loop was suspended, all calls that clients cancelled meanwhile arrive at once.
 //
 // Invariant: every check costs a few additions. A client over the limit gets ENHANCE_YOUR_CALM, and its connection is
 // closed. Resets count if the client sends them or provokes them by bad frames (CVE-2023-44487, CVE-2025-8671). Pings
-// follow gRPC's keepalive rule: not more often than the minimum interval, rarely without a call, three strikes.
+// follow gRPC's keepalive policy: a ping within the minimum interval, which is longer without active calls, is a
+// strike, and three strikes end the connection.
 
 #include "base/time.h"
 #include "net/rpc/server.h"
@@ -39,7 +40,7 @@ class AbuseGuard {
   }
   void on_call_completed() { resets_.earn(); }
 
-  /// The server read nothing for the time `away`. Meanwhile, clients with a time-out of kFreeCancelAfter may have
+  /// The server read nothing for the duration `away`. Meanwhile, clients with a timeout of kFreeCancelAfter may have
   /// cancelled all their calls several times.
   void on_stall(Duration away) { resets_.allow(kCallsAtATime * static_cast<double>(away / kFreeCancelAfter)); }
 
@@ -57,7 +58,7 @@ class AbuseGuard {
 
  private:
   static constexpr Duration kFreeCancelAfter = std::chrono::milliseconds(100);
-  /// A busy client has this many open calls, all with short time-outs.
+  /// The assumed number of open calls of a busy client, all with short timeouts.
   static constexpr double kCallsAtATime = 256;
   static constexpr int kMaxStrikes = 2;
 

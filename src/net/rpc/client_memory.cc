@@ -10,13 +10,13 @@ void ClientMemory::count(Holder& holder) {
   if (bytes_ <= limit_bytes_) {
     return;
   }
-  for (Holder* each : std::vector(holders_)) {  // sockets have taken bytes since their last count
+  for (Holder* each : std::vector(holders_)) {  // sockets may have drained since the last count
     set(*each, each->held_bytes());
   }
   if (bytes_ <= limit_bytes_) {
     return;
   }
-  // Leave some room. Otherwise each further holder that grows in this loop iteration would count all others again.
+  // Leave headroom. Otherwise every other holder that grows in this loop iteration would trigger a full recount.
   const std::size_t target_bytes = limit_bytes_ - limit_bytes_ / 8;
   std::vector<Holder*> largest_first = holders_;
   std::ranges::stable_sort(largest_first, std::greater<>(), &Holder::bytes_);

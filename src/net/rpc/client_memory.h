@@ -1,8 +1,9 @@
 #pragma once
-// The memory that the clients of a node hold, as requests and as answers that they have not read, over all ports.
+// Limits the memory that the clients of a node hold across all ports: their requests and their unread responses.
 //
-// Invariant: after each call of count() the sum is within the limit. The largest holders are cut off for that. So a
-// client that holds at most 7/8 of the limit, divided by the number of connections, is served during any flood.
+// Invariant: after each call of count() the total is within the limit; the largest holders are evicted to ensure this.
+// So a client that holds at most 7/8 of the limit, divided by the number of connections, is still served during a
+// flood.
 // Owned by the daemon, on the loop. It outlives the listeners.
 
 #include <cstddef>
@@ -16,27 +17,27 @@ namespace quorate::rpc {
 
 class ClientMemory {
  public:
-  /// A connection, or a large answer that is not yet in the queue of its connection.
+  /// A connection, or a large response that is not yet in the queue of its connection.
   class Holder {
    public:
     virtual ~Holder() = default;
     [[nodiscard]] virtual std::string_view remote() const = 0;
-    /// The bytes held now. They must be 0, and counted, before the holder is destroyed.
+    /// The bytes currently held. Before the holder is destroyed, this must be 0 and count() must have been called.
     [[nodiscard]] virtual std::size_t held_bytes() const = 0;
-    /// Frees the memory by the end of the loop iteration. held_bytes() is 0 from now on.
+    /// Evicts the holder, which frees its memory by the end of the loop iteration. held_bytes() is 0 from now on.
     virtual void cut_off() = 0;
 
    private:
     friend class ClientMemory;
     std::size_t bytes_ = 0;
-    std::size_t index_ = 0;  ///< its place in holders_, if `bytes_` is not 0
+    std::size_t index_ = 0;  ///< its index in holders_, if `bytes_` is not 0
   };
-  /// Gets the address of a client that is cut off, and the bytes that it held.
+  /// Called with the address of an evicted client and the bytes that it held.
   using Report = std::function<void(std::string_view remote, std::size_t bytes)>;
 
   ClientMemory(std::size_t limit_bytes, Report report) : limit_bytes_(limit_bytes), report_(std::move(report)) {}
 
-  /// Counts what `holder` holds now. May cut off any holder, also this one.
+  /// Updates the total with the current usage of `holder`. May evict any holder, including this one.
   void count(Holder& holder);
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
@@ -48,7 +49,7 @@ class ClientMemory {
 
   const std::size_t limit_bytes_;
   const Report report_;
-  std::vector<Holder*> holders_;  ///< those that hold anything
+  std::vector<Holder*> holders_;  ///< the holders with nonzero usage
   std::size_t bytes_ = 0;
   std::uint64_t cut_off_count_ = 0;
 };

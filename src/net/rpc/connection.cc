@@ -1,4 +1,4 @@
-// A client's connection. The first bytes show its protocol, and a session of that protocol then handles it.
+// A client's connection. The protocol is detected from the first bytes, and a session for that protocol takes over.
 
 #include <algorithm>
 #include <optional>

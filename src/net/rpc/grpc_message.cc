@@ -59,7 +59,7 @@ MessageReader::Event MessageReader::next(ByteView& input, std::size_t max_bytes,
 }
 
 MessageReader::Event MessageReader::decompress(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget,
-                                           Buffer& message) {
+                                               Buffer& message) {
   if (decompressor_ == nullptr) {
     decompressor_ = std::make_unique<Decompressor>();
   }
@@ -74,7 +74,7 @@ MessageReader::Event MessageReader::decompress(ByteView& input, std::size_t max_
   if (partial_.size() > max_bytes) {
     return Event::decompressed_too_large;
   }
-  // The checksum comes last. So when all bytes are consumed, zlib holds nothing back.
+  // The gzip checksum comes last, so zlib has no pending output once all input is consumed.
   if (!is_gzip || (compressed_bytes_ == length_ && !decompressor_->is_complete())) {
     return Event::bad_gzip;
   }

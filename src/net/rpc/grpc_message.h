@@ -1,11 +1,11 @@
 #pragma once
-// The framing of gRPC over HTTP/2: length-prefixed messages, percent-encoded status texts, time-outs in metadata.
+// The framing of gRPC over HTTP/2: length-prefixed messages, percent-encoded status messages, timeouts in metadata.
 //
 // Invariants:
 //   1. A message's length is checked before memory is allocated for it.
 //   2. The memory is at most about twice the bytes that arrived.
-//   3. A message that arrives in one piece is copied once, into a block of its own.
-//   4. A compressed message is unpacked in steps. Invariants 1 and 2 then apply to the unpacked bytes.
+//   3. A message that arrives in one chunk is copied once, into a new block.
+//   4. A compressed message is decompressed in steps. Invariants 1 and 2 then apply to the decompressed bytes.
 // MessageReader is owned by one call.
 
 #include <array>
@@ -25,19 +25,27 @@ inline constexpr std::size_t kMessagePrefixBytes = 5;
 
 class MessageReader {
  public:
-  enum class Event : std::uint8_t { needs_more, message, too_large, compressed, bad_flag, bad_gzip, decompressed_too_large };
+  enum class Event : std::uint8_t {
+    needs_more,
+    message,
+    too_large,
+    compressed,
+    bad_flag,
+    bad_gzip,
+    decompressed_too_large
+  };
 
   /// Consumes bytes from the front of `input` until a message is complete (then in `message`), the input is used up, or
   /// the message is refused. After a refusal, call reset() before reading more.
   [[nodiscard]] Event next(ByteView& input, std::size_t max_bytes, Buffer& message);
   /// Call this instead of next() after Event::compressed, until that message is complete. It does one short step, and
-  /// subtracts its work from `budget`. One unit of work is one unpacked byte.
+  /// subtracts its work from `budget`. One unit of work is one decompressed byte.
   [[nodiscard]] Event decompress(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget, Buffer& message);
   [[nodiscard]] bool is_in_compressed() const { return prefix_[0] != 0 && prefix_filled_ == kMessagePrefixBytes; }
 
   /// True if no part of an incomplete message has arrived.
   [[nodiscard]] bool at_boundary() const { return prefix_filled_ == 0; }
-  /// Bytes of an incomplete message.
+  /// The bytes buffered for an incomplete message.
   [[nodiscard]] std::size_t held_bytes() const {
     return partial_.size() + (decompressor_ != nullptr ? Decompressor::kOwnBytes : 0);
   }
@@ -52,7 +60,7 @@ class MessageReader {
   std::uint32_t length_ = 0;
   std::string partial_;
   std::unique_ptr<Decompressor> decompressor_;
-  std::size_t compressed_bytes_ = 0;  ///< the bytes that the unpacker has consumed
+  std::size_t compressed_bytes_ = 0;  ///< the bytes that the decompressor has consumed
 };
 
 /// The five bytes before a message of `size` bytes.

@@ -13,7 +13,7 @@
 namespace quorate::rpc {
 namespace {
 
-constexpr int kGzipFormat = MAX_WBITS + 16;  // zlib's way to ask for the header and checksum of gzip
+constexpr int kGzipFormat = MAX_WBITS + 16;  // selects the gzip header and checksum
 constexpr int kMemoryLevel = 8;              // zlib's default
 constexpr std::size_t kStepInputBytes = 1U << 10;
 constexpr std::size_t kStepOutputBytes = 16U << 10;
@@ -54,7 +54,7 @@ bool Decompressor::step(ByteView& input, std::string& output) {
 
 std::string gzip(ByteView bytes) {
   z_stream stream{};
-  // The fastest level, because the loop waits.
+  // The fastest level, because this blocks the loop.
   QUORATE_ASSERT(deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, kGzipFormat, kMemoryLevel, Z_DEFAULT_STRATEGY) == Z_OK,
                  "there is memory for zlib");
   std::string packed(deflateBound(&stream, bytes.size()), '\0');

@@ -1,5 +1,6 @@
 #pragma once
-// gzip (RFC 1952), with zlib: unpacks the messages of gRPC clients, and packs pages for clients that ask for it.
+// gzip (RFC 1952), using zlib: decompresses gRPC request messages, and compresses HTTP responses for clients that
+// accept it.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +14,7 @@ struct z_stream_s;
 
 namespace quorate::rpc {
 
-/// Unpacks in short steps, because the output can be a thousand times larger than the input.
+/// Decompresses in short steps, because the output can be a thousand times larger than the input.
 class Decompressor {
  public:
   static constexpr std::size_t kOwnBytes = 48U << 10;  ///< zlib's window and tables
@@ -26,7 +27,7 @@ class Decompressor {
   /// Consumes at most 1 KiB from the front of `input`, and appends at most 16 KiB to `output`. False if the bytes are
   /// not gzip.
   [[nodiscard]] bool step(ByteView& input, std::string& output);
-  /// True if the bytes so far end with a checksum that was right.
+  /// True if the input so far is a complete gzip stream with a valid checksum.
   [[nodiscard]] bool is_complete() const { return is_complete_; }
 
  private:
@@ -36,7 +37,7 @@ class Decompressor {
 
 [[nodiscard]] std::string gzip(ByteView bytes);
 
-/// `response`, packed if the Accept-Encoding of `request` allows gzip.
+/// Returns `response`, compressed if the Accept-Encoding header of `request` allows gzip.
 [[nodiscard]] HttpResponse gzip_if_accepted(const HttpRequest& request, HttpResponse response);
 
 }  // namespace quorate::rpc

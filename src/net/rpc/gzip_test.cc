@@ -1,4 +1,4 @@
-// Messages and pages with gzip, and what a bomb may cost.
+// Tests gzip for messages and HTTP responses, and the limits on decompression bombs.
 
 #include "net/rpc/gzip.h"
 

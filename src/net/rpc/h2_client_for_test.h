@@ -50,11 +50,11 @@ class TestOutput : public Output {
   bool flush_requested = false;
   int writes = 0;
   int later_flushes = 0;          ///< requested
-  mutable std::size_t looks = 0;  ///< how often the connection asked for unsent_bytes()
+  mutable std::size_t looks = 0;  ///< how often the connection called unsent_bytes()
   std::vector<std::string> ends;  ///< the connections and streams that the server ended, with the reason
 };
 
-/// The answer on one stream.
+/// The response on one stream.
 struct Response {
   Headers headers;  ///< response headers and trailers, in order
   std::vector<std::string> messages;

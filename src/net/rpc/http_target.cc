@@ -49,9 +49,9 @@ Target parse_target(std::string_view target) {
   return result;
 }
 
-bool is_for_cluster_page(std::string_view target) {
-  return target.starts_with(kClusterPage) && (target.size() == kClusterPage.size() ||
-                                              target[kClusterPage.size()] == '/' || target[kClusterPage.size()] == '?');
+bool is_for_web_ui(std::string_view target) {
+  return target.starts_with(kWebUiPath) &&
+         (target.size() == kWebUiPath.size() || target[kWebUiPath.size()] == '/' || target[kWebUiPath.size()] == '?');
 }
 
 }  // namespace quorate::http

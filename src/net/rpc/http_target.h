@@ -19,8 +19,8 @@ struct Target {
 
 [[nodiscard]] Target parse_target(std::string_view target);
 
-/// The page of the running cluster (src/server/ui) and everything below it: it has its own rules for browsers.
-inline constexpr std::string_view kClusterPage = "/ui";
-[[nodiscard]] bool is_for_cluster_page(std::string_view target);
+/// The path prefix of the web UI (src/server/ui), which has its own rules for browser requests.
+inline constexpr std::string_view kWebUiPath = "/ui";
+[[nodiscard]] bool is_for_web_ui(std::string_view target);
 
 }  // namespace quorate::http

@@ -1,4 +1,4 @@
-// The limits for clients: sizes, rates and time-outs at limit - 1, limit and limit + 1, floods and garbage.
+// The limits for clients: sizes, rates and timeouts at limit - 1, limit and limit + 1, floods and garbage.
 
 #include <memory>
 #include <string>
@@ -45,7 +45,7 @@ class LimitsTest : public ::testing::Test {
   void expect_calm_down(std::string_view text) {
     EXPECT_FALSE(wire->is_open);
     // Expects GOAWAY with this error and text as the last frame. It reads the raw bytes, because nghttp2's client gives
-    // up on answers to frames that it did not send itself.
+    // up on responses to frames that it did not send itself.
     const std::string end = std::string("\0\0\0\x0B", 4) + std::string(text);
     EXPECT_TRUE(wire->received.ends_with(end)) << wire->received.substr(wire->received.size() - 60);
   }
@@ -87,7 +87,7 @@ TEST_F(LimitsTest, PartialMessagesOfAConnection) {
   }
   EXPECT_FALSE(response(streams[2]).is_closed);
   EXPECT_EQ(response(streams[3]).status(), "8");
-  client().reset(streams[0]);  // its place is free again
+  client().reset(streams[0]);  // frees its share of the limit
   wire->run();
   const auto next = client().open("/test.Service/Echo");
   client().send_raw(next, framed(std::string(500'000, 'x')).substr(0, 20'000));
@@ -148,7 +148,7 @@ TEST_F(LimitsTest, CallsServedAtATime) {
   EXPECT_EQ(response(echo).messages, std::vector<std::string>{"behind them"});
 }
 
-/// The client sends its requests in turns, a frame each. Bytes of waiting calls must not close the window for the calls
+/// The client interleaves its requests frame by frame. Bytes of waiting calls must not close the window for the calls
 /// that began.
 TEST_F(LimitsTest, LargeRequestsAreAllServed) {
   connect({.max_served_calls = 2, .connection_window_bytes = 200'000});
@@ -420,7 +420,7 @@ TEST_F(LimitsTest, PingsThatOurResponsesProvokeAreNotAFlood) {
     wire->feed(frame(NGHTTP2_SETTINGS, 0, 0, {}));
     ++sent;
   }
-  EXPECT_LE(sent, 51);  // earlier answers do not allow a flood now
+  EXPECT_LE(sent, 51);  // earlier responses do not allow a flood now
 }
 
 TEST_F(LimitsTest, CallsThatWaitedLongMayBeCancelled) {
@@ -622,7 +622,7 @@ TEST_F(LimitsTest, ACallBeginsWhenTheResponsesBeforeItAreRead) {
   EXPECT_EQ(response(small).messages, std::vector<std::string>{"2"});
 }
 
-// Each message of 6 bytes has an answer of 10 bytes.
+// Each message of 6 bytes has a response of 10 bytes.
 TEST_F(LimitsTest, AStreamWhoseResponsesAreNotReadIsHeldBack) {
   connect();
   const auto chat = client().open("/test.Service/Chat");
@@ -737,7 +737,7 @@ TEST_F(FullConnectionTest, OnlyResponsesThatEndMayPass) {
   EXPECT_GE(handler.writable, 1);
 }
 
-// As the renewals of leases, which all go over one stream.
+// Like lease renewals, which all use one stream.
 TEST_F(FullConnectionTest, AStreamGoesOnWhenItsOwnResponsesAreRead) {
   open_streams(2, 100'000);
   stop_reading();
@@ -756,7 +756,7 @@ TEST_F(FullConnectionTest, AStreamGoesOnWhenItsOwnResponsesAreRead) {
   EXPECT_EQ(handler.messages.size(), before + 1);
 }
 
-/// The connection is full again and again, and the socket is slow at times.
+/// The connection fills up repeatedly, and the socket is slow at times.
 TEST_F(FullConnectionTest, EveryCallThatWaitsContinues) {
   static constexpr int kMessages = 20;
   struct Producers : TestHandler {

@@ -1,17 +1,17 @@
 #pragma once
 // A gRPC server over nghttp2 without sockets. It receives a connection's bytes, passes calls to a handler, and writes
-// the answers' bytes.
+// the responses.
 //
 // There is one Connection for each client connection. It owns the HTTP/2 session and its calls. The Handler receives
-// the calls and answers later, in any order, through the methods of Call. Everything runs on the loop, without locks or
-// coroutines.
+// the calls and responds later, in any order, through the methods of Call. Everything runs on the loop, without locks
+// or coroutines.
 //
 // Invariants:
 //   1. The limits of docs/reference/limits.md are checked before anything is allocated for a request.
-//   2. A Call stays valid until finish() or on_call_gone(). Answers after the client went away are ignored.
-//   3. All answers of a loop iteration leave in one write for each connection: flush() runs at the end of the
+//   2. A Call stays valid until finish() or on_call_gone(). Responses to a disconnected client are ignored.
+//   3. All responses of a loop iteration are sent in one write per connection: flush() runs at the end of the
 //      iteration.
-// HTTP/1.1 requests on the same port are recognised by their first bytes. The HttpHandler gets them whole.
+// HTTP/1.1 requests on the same port are recognised by their first bytes. The HttpHandler receives complete requests.
 
 #include <cstdint>
 #include <memory>
@@ -54,8 +54,9 @@ struct Method {
   std::string path;  ///< "/etcdserverpb.KV/Put"
   bool client_streams = false;
   bool server_streams = false;
-  std::uint32_t id = 0;  ///< an id that the handler chose
-  /// True if a call may last as long as its client wants, such as a wait for a lock. Streaming calls always may.
+  std::uint32_t id = 0;  ///< chosen by the handler
+  /// True if a call may last as long as its client wants, such as a wait for a lock. Streaming calls are always
+  /// long-lived.
   bool is_long_lived = false;
 };
 
@@ -65,22 +66,23 @@ class Handler {
   virtual ~Handler() = default;
   /// The method with this path. If null, the client gets UNIMPLEMENTED with "unknown method ...".
   [[nodiscard]] virtual const Method* find(std::string_view path) const = 0;
-  /// True if some method of this service ("etcdserverpb.KV") is served. This chooses between two UNIMPLEMENTED texts.
+  /// True if some method of this service ("etcdserverpb.KV") is served. This selects between two UNIMPLEMENTED
+  /// messages.
   [[nodiscard]] virtual bool serves(std::string_view service) const = 0;
   /// A call began, and its metadata is complete. For unary calls, on_message follows once.
   virtual void on_call(Call& call) = 0;
-  /// One request message. `message` may be kept; it holds only its own memory.
+  /// One request message. `message` may be kept; it does not pin a larger block.
   virtual void on_message(Call& call, Buffer message) = 0;
   /// The client will send no more messages (streams only).
   virtual void on_half_close(Call& call) = 0;
   /// The client cancelled, the connection is closed, or the deadline passed: the handler must not use the call any
   /// more. Not called after finish().
   virtual void on_call_gone(Call& call) = 0;
-  /// The unsent_bytes() of a call were above kResumeBelowBytes and have fallen below it: its producer may continue.
+  /// The call's unsent_bytes() have dropped to kResumeBelowBytes after exceeding it, so its producer may continue.
   virtual void on_writable(Call& /*call*/) {}
 };
 
-/// The object that serves one call at present. A Handler may keep it in Call::owner, and pass the call's events on.
+/// The object that currently serves a call. A Handler may store it in Call::owner and forward the call's events to it.
 class CallOwner {
  public:
   virtual ~CallOwner() = default;
@@ -92,7 +94,7 @@ class CallOwner {
 
 /// Handler::on_writable is called when a call's unsent bytes have fallen to this.
 inline constexpr std::size_t kResumeBelowBytes = 64U << 10;
-/// Above this, a client that streams messages must read answers before its next messages are taken.
+/// Above this many unread response bytes, a streaming client's messages are held until it reads.
 inline constexpr std::size_t kMaxUnreadBytes = 1U << 20;
 
 /// One gRPC call. Owned by its connection.
@@ -100,25 +102,25 @@ class Call {
  public:
   virtual ~Call() = default;
   [[nodiscard]] virtual const Method& method() const = 0;
-  /// When the call's headers came. None if not known.
+  /// When the call's headers arrived. Zero if unknown.
   [[nodiscard]] virtual Instant began() const { return {}; }
-  /// The client's address, for texts.
+  /// The client's address, for log and error messages.
   [[nodiscard]] virtual std::string_view remote() const { return {}; }
   /// The value of a request metadata key (lower case); empty if it is absent.
   [[nodiscard]] virtual std::string_view metadata(std::string_view key) const = 0;
   /// The client's grpc-timeout as an instant, or Instant::max().
   [[nodiscard]] virtual Instant deadline() const = 0;
-  /// The common name in the client's verified certificate. Empty if it showed none, or none was asked for.
+  /// The common name in the client's verified certificate. Empty if it presented none, or none was requested.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
 
   /// Sends one response message that consists of the parts in order.
   virtual void send(std::span<const Buffer> parts) = 0;
-  /// Begins a response message of `size` bytes. add_part() adds them in order, and each part is sent at once. Nothing
-  /// else may be sent before the message is complete. If the call is finished earlier, its stream is reset.
+  /// Begins a response message of `size` bytes. add_part() adds them in order, and each part is sent immediately.
+  /// Nothing else may be sent before the message is complete. If the call is finished earlier, its stream is reset.
   virtual void begin_message(std::size_t size) = 0;
   virtual void add_part(Buffer bytes) = 0;
-  /// Bytes of messages that flow control or the socket has not taken yet. The producer of a stream must stop above its
-  /// own limit. If the connection is full, these are the bytes of all calls.
+  /// The message bytes that flow control or the socket has not accepted yet. A stream's producer must pause when this
+  /// exceeds its own limit. If the connection is full, this is the total of all calls.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
   /// Stops on_message() until resume_messages(). Flow control then stops the client from sending more. Streams only.
   virtual void pause_messages() = 0;
@@ -136,7 +138,7 @@ struct HttpRequest {
   std::string body;
   bool is_encrypted = false;  ///< the request came over TLS
 
-  /// The first header with that name, which is in lower case. Empty if there is none.
+  /// The value of the first header named `name`, which must be in lower case. Empty if there is none.
   [[nodiscard]] std::string_view header(std::string_view name) const {
     for (const auto& [one, value] : headers) {
       if (one == name) {
@@ -154,40 +156,41 @@ struct HttpResponse {
   std::vector<std::pair<std::string, std::string>> headers;
 };
 
-/// Makes the body of an HTTP answer in pieces. Called on the loop.
+/// Produces the body of an HTTP response in chunks. Called on the loop.
 class HttpProducer {
  public:
   virtual ~HttpProducer() = default;
-  /// The client went away before the end of the answer. The responder has no effect any more.
+  /// The client disconnected before the response was complete. Further calls to the responder have no effect.
   virtual void on_client_gone() = 0;
-  /// The answer's unsent_bytes() were above kResumeBelowBytes and have fallen below it: the producer may continue.
+  /// The response's unsent_bytes() have dropped to kResumeBelowBytes after exceeding it, so the producer may continue.
   virtual void on_writable() {}
 };
 
-/// Answers one HTTP request, now or later, on the loop: with respond(), or in pieces with begin(), add() and end().
+/// Responds to one HTTP request, now or later, on the loop: with respond(), or in chunks with begin(), add() and end().
 class HttpResponder {
  public:
   virtual ~HttpResponder() = default;
   virtual void respond(HttpResponse response) = 0;
 
-  /// `producer` gets events until the answer is complete. It must exist until then, or be replaced by null.
+  /// `producer` gets events until the response is complete. It must exist until then, or be replaced by null.
   virtual void set_producer(HttpProducer* producer) = 0;
-  /// Sends the head of an answer of unknown length. `head.body` is its first piece.
+  /// Sends the status and headers of a response of unknown length. `head.body` is the first chunk.
   virtual void begin(HttpResponse head) = 0;
   virtual void add(std::string chunk) = 0;
   virtual void end() = 0;
-  /// Ends an answer that cannot be completed, so that the client sees that a part is missing.
+  /// Aborts a response that cannot be completed, so that the client can detect the truncation.
   virtual void abort() = 0;
-  /// The answer may take as long as the client wants. So it does not count for ServerLimits::max_served_calls.
+  /// Marks the response as long-lived: it may last indefinitely, and does not count toward
+  /// ServerLimits::max_served_calls.
   virtual void set_long_lived() {}
-  /// Bytes of the answer that the client has not taken yet. The producer must stop above its own limit.
+  /// The response bytes that the client has not accepted yet. The producer must pause when this exceeds its own limit.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
 };
 
 class HttpHandler {
  public:
   virtual ~HttpHandler() = default;
-  /// `responder` is shared. If the connection closes before the answer, its methods do nothing.
+  /// `responder` is shared. If the connection closes before the response, its methods do nothing.
   virtual void on_request(HttpRequest request, std::shared_ptr<HttpResponder> responder) = 0;
 };
 
@@ -195,13 +198,13 @@ struct ServerLimits {
   /// This is high because clients hold many streams open: some never end a watch, and others wait for hundreds of
   /// locks. The byte limits and max_served_calls bound the memory of a connection instead.
   std::uint32_t max_concurrent_streams = 65'536;
-  /// The most calls of a connection that are served at a time. Further ones wait. Long-lived calls do not count.
+  /// The maximum number of calls served concurrently per connection. Further calls wait. Long-lived calls do not count.
   std::uint32_t max_served_calls = 256;
-  std::size_t max_waiting_bytes = 256U << 20;  ///< limits the requests of the waiting calls
-  /// Limits the headers of all open calls of a connection, as RFC 9113 counts them.
+  std::size_t max_waiting_bytes = 256U << 20;  ///< total request bytes of the waiting calls
+  /// The total header size of all open calls of a connection, measured as in RFC 9113.
   std::size_t max_kept_header_bytes = 64U << 20;
   std::size_t max_message_bytes = 1'572'864 + 524'288;  ///< etcd: max-request-bytes + 512 KiB
-  std::size_t max_http_body_bytes = 3U << 20;           ///< room for a message as JSON, with its bytes in base64
+  std::size_t max_http_body_bytes = 3U << 20;           ///< enough for a message as JSON with base64-encoded bytes
   std::size_t max_header_bytes = 16U << 10;
   std::size_t max_unsent_bytes = 64U << 20;  ///< per connection; above it, a client that does not read is disconnected
   /// Limits resets that the client sends or provokes (abuse_guard.h). A client may cancel all its calls at once, so the
@@ -213,17 +216,17 @@ struct ServerLimits {
   Duration idle_keepalive_min_time = std::chrono::hours(2);  ///< the same for a connection without calls
   Duration first_byte_timeout = std::chrono::seconds(5);
   Duration header_timeout = std::chrono::seconds(10);   ///< preface, header block, HTTP/1.1 request
-  Duration message_timeout = std::chrono::seconds(30);  ///< from the begin of a call to its first complete message
-  /// How long a client may read nothing while bytes wait for it.
+  Duration message_timeout = std::chrono::seconds(30);  ///< from the start of a call to its first complete message
+  /// How long a client may go without reading while data is pending.
   Duration stall_timeout = std::chrono::seconds(60);
   Duration keepalive_interval = std::chrono::hours(2);  ///< the server sends a PING after this time without data
   Duration keepalive_timeout = std::chrono::seconds(20);
-  std::size_t max_partial_bytes = 32U << 20;  ///< limits the incomplete messages of a connection
+  std::size_t max_partial_bytes = 32U << 20;  ///< total size of a connection's incomplete messages
   std::uint32_t stream_window_bytes = 1U << 20;
   std::uint32_t connection_window_bytes = 16U << 20;
 };
 
-/// Takes the bytes that a connection writes. Implemented over env::Stream.
+/// Receives the bytes that a connection writes. Implemented over env::Stream.
 class Output {
  public:
   virtual ~Output() = default;
@@ -237,13 +240,13 @@ class Output {
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
   /// See HttpRequest::is_encrypted.
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
-  /// The connection needs a flush(): call it at the end of this loop iteration. The connection calls this whenever an
-  /// answer is queued outside receive(), also several times in one iteration.
+  /// The connection needs a flush(): call it at the end of this loop iteration. The connection calls this whenever a
+  /// response is queued outside receive(), possibly several times in one iteration.
   virtual void request_flush() = 0;
-  /// As request_flush(), but for the next loop iteration, so that other connections have their turn.
+  /// Like request_flush(), but for the next loop iteration, so that other connections are not starved.
   virtual void request_later_flush() { request_flush(); }
-  /// The server ends the connection, or has reset one of its streams. `reason` is a constant, for metrics. The end of a
-  /// connection may be reported again with another reason: the first one counts.
+  /// Reports that the server is closing the connection, or has reset one of its streams. `reason` is a constant, for
+  /// metrics. The end of a connection may be reported again with another reason: the first one counts.
   virtual void on_connection_ended(std::string_view /*reason*/) {}
   virtual void on_stream_reset(std::string_view /*reason*/) {}
 };
@@ -256,17 +259,17 @@ class Connection {
 
   /// Processes bytes from the client. If false, flush() and then close the connection.
   [[nodiscard]] virtual bool receive(Buffer bytes, Instant now) = 0;
-  /// Writes the answers of this loop iteration with one Output::write. If false, close the connection now.
+  /// Writes the responses of this loop iteration with one Output::write. If false, close the connection now.
   [[nodiscard]] virtual bool flush() = 0;
-  /// The socket has taken all bytes. If true, call flush().
+  /// The socket has accepted all bytes. If true, call flush().
   virtual bool on_drained() = 0;
-  /// Checks the time-outs. Call it about once a second.
+  /// Checks the timeouts. Call it about once a second.
   [[nodiscard]] virtual bool check_timeouts(Instant now) = 0;
-  /// Sends GOAWAY. Calls that have begun are answered, and the client closes the connection after the last answer.
+  /// Sends GOAWAY. Calls in progress are completed, and the client closes the connection after the last response.
   virtual void shut_down() = 0;
   /// True if there is something to flush.
   [[nodiscard]] virtual bool wants_flush() const = 0;
-  /// The memory of its requests, and of the answers that the Output has not got yet. Takes constant time.
+  /// The memory held by requests, and by responses not yet passed to the Output. Takes constant time.
   [[nodiscard]] virtual std::size_t held_bytes() const = 0;
 };
 

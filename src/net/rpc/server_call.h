@@ -1,12 +1,12 @@
 #pragma once
-// One gRPC call on an HTTP/2 stream: the received part of the request, and the answer that waits to be sent.
+// One gRPC call on an HTTP/2 stream: the received part of the request, and the queued response.
 //
 // Invariants:
 //   1. After finish() the handler does not see the call again. The object exists until its stream is closed.
 //   2. The response of a stream begins with its first message. That of a unary call begins when the call ends, so
-//      headers, message and trailers leave together.
+//      headers, message and trailers are sent together.
 //   3. Bytes are copied once, from the parts into the output.
-// Owned by its Http2Session; taken from a pool of the thread and returned to it.
+// Owned by its Http2Session; taken from a thread-local pool and returned to it.
 
 #include <array>
 #include <cstdint>
@@ -75,8 +75,8 @@ class ServerCall final : public Call {
   const Method* method_ = nullptr;
   Instant deadline_ = Instant::max();
   Instant began_;
-  Instant waits_since_;  ///< since when the call has waited for a message, or for the rest of one
-  Instant progressed_;   ///< when bytes of the answer were last sent or queued
+  Instant waits_since_;  ///< when the call began to wait for a message, or for the rest of one
+  Instant progressed_;   ///< when bytes of the response were last sent or queued
 
   // ---- request
   std::string metadata_;  ///< names and values without separators
@@ -94,35 +94,35 @@ class ServerCall final : public Call {
   bool is_post_ = false;
   bool is_grpc_ = false;
   bool has_bad_timeout_ = false;
-  bool has_message_ = false;      ///< the handler has the first complete message
-  bool is_dispatched_ = false;    ///< the handler knows the call
-  bool is_half_closed_ = false;   ///< the client sends no more
-  bool is_paused_ = false;        ///< the handler accepts no messages now
-  bool must_read_first_ = false;  ///< the client must read answers before the handler gets more of its messages
-  bool waits_for_slot_ = false;  ///< the call begins later; see Http2Session::may_begin()
+  bool has_message_ = false;          ///< the handler has received the first complete message
+  bool is_dispatched_ = false;        ///< on_call() has been called
+  bool is_half_closed_ = false;       ///< the client sends no more
+  bool is_paused_ = false;            ///< the handler has paused message delivery
+  bool must_read_first_ = false;      ///< message delivery is held until the client reads its responses
+  bool waits_for_slot_ = false;       ///< the call is waiting to begin; see Http2Session::may_begin()
   bool waits_to_decompress_ = false;  ///< see Http2Session::may_decompress()
-  bool is_resumed_ = false;       ///< the next flush delivers the held messages
-  bool is_counted_ = false;       ///< Http2Session::served_calls_ includes this call
-  std::string held_;              ///< bytes that the handler gets later; they reduce the client's window
-  std::size_t lent_bytes_ = 0;    ///< the part of held_ that reduces only the stream's window
+  bool is_resumed_ = false;           ///< the next flush delivers the held messages
+  bool is_counted_ = false;           ///< Http2Session::served_calls_ includes this call
+  std::string held_;                  ///< bytes held for later delivery; they count against the flow-control windows
+  std::size_t lent_bytes_ = 0;        ///< the part of held_ that counts only against the stream's window
   /// The size of a long-lived call's request, or of a stream's large compressed messages.
   std::size_t kept_bytes_ = 0;
   std::size_t passed_bytes_ =
-      0;  ///< the size of the only request, once the handler has it; unless it is in kept_bytes_
-  std::size_t decompressed_bytes_ = 0;  ///< the unpacked size of a compressed request, if the call ends by itself
+      0;  ///< The size of a unary request once it was delivered, unless it is counted in kept_bytes_.
+  std::size_t decompressed_bytes_ = 0;  ///< the decompressed request size of a short-lived call
 
   // ---- response
   std::vector<Piece> queue_;
   std::size_t queue_head_ = 0;
-  std::size_t head_offset_ = 0;  ///< bytes of the first queued piece (with its prefix) that are written already
+  std::size_t head_offset_ = 0;  ///< bytes of the first queued Piece, including its prefix, already written
   std::size_t queued_bytes_ = 0;
-  std::size_t missing_bytes_ = 0;  ///< missing bytes of the message that begin_message() began
-  bool has_priority_ = false;         ///< the answer has its position among the connection's answers
+  std::size_t missing_bytes_ = 0;  ///< bytes still to be added to the message from begin_message()
+  bool has_priority_ = false;      ///< the stream's priority has been set
   bool goes_first_ = false;
   bool is_submitted_ = false;
   bool is_deferred_ = false;
   bool is_finished_ = false;
-  /// Not 0: the producer saw more unsent bytes than it may queue. The calls continue in the order of these numbers.
+  /// Nonzero if the producer saw more than kResumeBelowBytes unsent bytes. Congested calls resume in this order.
   mutable std::uint64_t congestion_ = 0;
   Code code_ = Code::ok;
   std::string text_;  ///< percent-encoded

@@ -1,4 +1,4 @@
-// Calls over HTTP/2 from the client's view: answers, errors, streams and endings.
+// Tests calls over HTTP/2 from the client's side: responses, errors, streams and termination.
 
 #include "net/rpc/server.h"
 
@@ -121,7 +121,8 @@ TEST_F(ServerTest, RespondsToAllCallsOfALoopIterationInOneWrite) {
   EXPECT_EQ(handler.gone, 0);
 }
 
-// The socket accepts a few bytes at a time. While a large answer is being sent, small answers and an event are added.
+// The socket accepts a few bytes at a time. While a large response is being sent, small responses and an event are
+// added.
 TEST_F(ServerTest, SmallResponsesDoNotWaitForALargeOne) {
   connect();
   const auto chat = client().open("/test.Service/Chat");
@@ -331,7 +332,7 @@ TEST_F(ServerTest, EndsCallsAfterTheirDeadline) {
   connect();
   const auto stream = client().unary("/test.Service/Hold", "x", {{"grpc-timeout", "2S"}});
   wire->run();
-  wire->pass(std::chrono::milliseconds(2900));  // the handler has one more second to answer
+  wire->pass(std::chrono::milliseconds(2900));  // the handler has one more second to respond
   EXPECT_EQ(handler.held.size(), 1U);
   wire->pass(std::chrono::milliseconds(200));
   EXPECT_TRUE(handler.held.empty());

@@ -1,8 +1,8 @@
 #pragma once
-// A small gRPC service and an HTTP page for tests, fuzzing and benchmarks of the server.
+// A small gRPC service and an HTTP handler for tests, fuzzing and benchmarks of the server.
 //
-// Methods of test.Service: Echo answers at once, Hold and Lock answer when the test tells them to, Chat streams in both
-// directions, Fail fails. Not part of the server. Owned by a test.
+// Methods of test.Service: Echo responds immediately, Hold and Lock respond when the test tells them to, Chat streams
+// in both directions, Fail fails. Not part of the server. Owned by a test.
 
 #include <algorithm>
 #include <map>
@@ -86,7 +86,7 @@ class TestHandler : public Handler {
   std::size_t unsent_when_writable = 0;
 };
 
-/// Keeps the answer to one request.
+/// Stores the response to one request.
 class TestResponder : public HttpResponder {
  public:
   void respond(HttpResponse given) override {
@@ -104,13 +104,13 @@ class TestResponder : public HttpResponder {
 
   HttpResponse response;
   HttpProducer* producer = nullptr;
-  int response_count = 0;  ///< complete ones
+  int response_count = 0;  ///< complete responses
   bool is_aborted = false;
   bool is_long_lived = false;
   std::size_t unsent = 0;
 };
 
-/// Answers with the request's content; "/later" is answered when the test says so.
+/// Echoes the request's content. A request for "/later" is completed when the test says so.
 class TestHttp : public HttpHandler {
  public:
   void on_request(HttpRequest request, std::shared_ptr<HttpResponder> responder) override {

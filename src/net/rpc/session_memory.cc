@@ -10,9 +10,9 @@
 namespace quorate::rpc {
 namespace {
 
-/// Is stored before each block. Its size of 16 bytes keeps the block aligned for any type.
+/// The header before each block. Its size of 16 bytes keeps the block aligned for any type.
 struct alignas(16) PieceHead {
-  std::size_t capacity;    ///< usable bytes after this head
+  std::size_t capacity;    ///< usable bytes after this header
   std::size_t size_class;  ///< kHeapClass: too large to be kept
 };
 

@@ -1,11 +1,11 @@
 #pragma once
-// Memory for HTTP/2 sessions. Freed blocks are kept by size and reused. So in the steady state a call allocates only
-// its message on the heap.
+// A memory pool for HTTP/2 sessions. Freed blocks are cached by size class, so in the steady state a call's only heap
+// allocation is its message.
 //
 // Invariants:
-//   1. Unused memory is bounded: kKeptBytes for each size.
+//   1. Unused memory is bounded: kKeptBytes per size class.
 //   2. A block returns to the thread that it came from, because a session stays on one loop.
-//   3. Sanitizer builds keep nothing, so that wrong uses are found.
+//   3. Sanitizer builds cache nothing, so that memory errors are detected.
 // One per thread, shared by all connections of its loop.
 
 #include <array>

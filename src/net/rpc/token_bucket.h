@@ -1,5 +1,5 @@
 #pragma once
-// A rate limiter with a burst (token bucket). Tokens return evenly over time, up to the burst. An event without a token
+// A token bucket rate limiter. Tokens are refilled at a constant rate, up to the burst size. An event without a token
 // is over the limit.
 //
 // Invariants:

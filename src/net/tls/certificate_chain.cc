@@ -17,7 +17,7 @@ namespace {
 constexpr int kMaxIssuersTried = 100;  // as in Go
 constexpr std::array kBitsOfSecurityLevel = {0, 80, 112, 128, 192, 256};
 
-/// Searches for a chain by Go's rules. Verdicts are OpenSSL's: X509_V_OK or X509_V_ERR_...
+/// Searches for a chain by Go's rules. Results are OpenSSL's verify codes: X509_V_OK or X509_V_ERR_...
 class ChainSearch {
  public:
   ChainSearch(X509_STORE_CTX& context, bool common_name_is_host)
@@ -30,7 +30,7 @@ class ChainSearch {
     min_bits_ = kBitsOfSecurityLevel[static_cast<std::size_t>(std::clamp(level, 0, 5))];
   }
 
-  /// If no issuer is found, OpenSSL's verdict is returned.
+  /// If no issuer is found, OpenSSL's verify result is returned.
   [[nodiscard]] int run() {
     X509& leaf = *X509_STORE_CTX_get0_cert(&context_);
     path_ = {&leaf};
@@ -38,7 +38,7 @@ class ChainSearch {
   }
 
  private:
-  /// The authorities named `subject`. `are_rejected` selects those that are rejected for this purpose, or the others.
+  /// The CAs named `subject`. `are_rejected` selects either the CAs that are rejected for this purpose, or the others.
   [[nodiscard]] std::vector<Certificate> known_with_name(const X509_NAME* subject, bool are_rejected) const {
     const int purpose = is_of_client_ ? X509_TRUST_SSL_CLIENT : X509_TRUST_SSL_SERVER;
     STACK_OF(X509)* const found = X509_STORE_CTX_get1_certs(&context_, subject);
@@ -58,7 +58,7 @@ class ChainSearch {
         [&certificate](const Certificate& one) { return X509_cmp(one.get(), &certificate) == 0; });
   }
 
-  /// True if valid issuers lead from the end of the path to a trusted one.
+  /// True if there is a valid chain from the end of the path to a trusted CA.
   [[nodiscard]] bool reaches_authority() {
     const X509_NAME* const name = X509_get_issuer_name(path_.back());
     for (const Certificate& issuer : known_with_name(name, false)) {
@@ -151,7 +151,8 @@ class ChainSearch {
     if (key == nullptr || EVP_PKEY_get_security_bits(key) < min_bits_) {
       return &certificate == path_.front() ? X509_V_ERR_EE_KEY_TOO_SMALL : X509_V_ERR_CA_KEY_TOO_SMALL;
     }
-    const std::uint32_t purposes = X509_get_extended_key_usage(&certificate);  // all, if it names none
+    // A certificate without the extension is valid for all purposes.
+    const std::uint32_t purposes = X509_get_extended_key_usage(&certificate);
     return (purposes & (XKU_ANYEKU | (is_of_client_ ? XKU_SSL_CLIENT : XKU_SSL_SERVER))) != 0
                ? X509_V_OK
                : X509_V_ERR_INVALID_PURPOSE;
@@ -161,10 +162,10 @@ class ChainSearch {
   const bool common_name_is_host_;
   const bool is_of_client_;
   int min_bits_ = 0;
-  std::vector<X509*> path_;  ///< begins with the other side's own certificate
+  std::vector<X509*> path_;  ///< begins with the peer's leaf certificate
   int tries_left_ = kMaxIssuersTried;
   int verdict_;              ///< why no chain was found so far
-  bool has_signer_ = false;  ///< the verdict is about an issuer with a valid signature, so it is the most useful
+  bool has_signer_ = false;  ///< `verdict_` is about an issuer with a valid signature, so keep it
 };
 
 std::string_view remedy_for(long verdict) {
@@ -174,9 +175,9 @@ std::string_view remedy_for(long verdict) {
       return "issue it again with an RSA key of at least 2048 bits, or an ECDSA key with P-256";
     case X509_V_ERR_CA_MD_TOO_WEAK: return "issue the certificate again with SHA-256 in place of SHA-1 or MD5";
     case X509_V_ERR_INVALID_PURPOSE:
-      return "its extendedKeyUsage, and that of its authorities, must allow serverAuth for a server, clientAuth for a "
+      return "its extendedKeyUsage, and that of its CAs, must allow serverAuth for a server, clientAuth for a "
              "client, and both for a member";
-    case X509_V_ERR_INVALID_CA: return "an authority needs basicConstraints CA:TRUE, and keyCertSign in its keyUsage";
+    case X509_V_ERR_INVALID_CA: return "a CA needs basicConstraints CA:TRUE, and keyCertSign in its keyUsage";
     case X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION:
     case X509_V_ERR_INVALID_EXTENSION:
       return "`openssl x509 -text` shows the extensions; issue the certificate again without that one";
@@ -184,16 +185,16 @@ std::string_view remedy_for(long verdict) {
     case X509_V_ERR_EXCLUDED_VIOLATION:
     case X509_V_ERR_UNSUPPORTED_CONSTRAINT_TYPE:
     case X509_V_ERR_UNSUPPORTED_NAME_SYNTAX:
-      return "issue the certificate again with a subject and names that the authority's nameConstraints allow";
+      return "issue the certificate again with a subject and names that the CA's nameConstraints allow";
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      return "its issuer has the name of a trusted authority, but another key; add that issuer to the file of "
-             "authorities, or issue the certificate again";
+      return "its issuer has the name of a trusted CA, but a different key; add that issuer to the CA file, "
+             "or issue the certificate again";
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-      return "add its authority to the file of authorities, and intermediate ones to the certificate's own file";
+      return "add its CA to the CA file, and any intermediate CAs to the certificate's own file";
     default: return {};
   }
 }
@@ -201,7 +202,7 @@ std::string_view remedy_for(long verdict) {
 }  // namespace
 
 bool verify_chain(X509_STORE_CTX& chain, bool common_name_is_host) {
-  ERR_set_mark();  // an error that stays in OpenSSL's queue would end the handshake
+  ERR_set_mark();  // an error left in OpenSSL's queue would fail the handshake
   const bool is_valid = X509_verify_cert(&chain) == 1;
   if (!is_valid && X509_STORE_CTX_get_error(&chain) == X509_V_OK) {
     X509_STORE_CTX_set_error(&chain, X509_V_ERR_UNSPECIFIED);

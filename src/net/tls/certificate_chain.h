@@ -1,15 +1,15 @@
 #pragma once
-// Checks that the other side's certificate leads to a trusted authority. It accepts what OpenSSL accepts, and what Go
-// accepts, because etcd's operators have made their certificates for Go.
+// Verifies that the peer's certificate chains to a trusted CA. It accepts a chain if OpenSSL or Go would, because etcd
+// operators have issued their certificates for Go.
 //
-// Go finds an issuer by its name and signature alone, and ignores the key usage and Netscape's type of the last
-// certificate. docs/reference/configuration.md lists the cases.
+// Go finds an issuer by its name and signature alone, and ignores the key usage and Netscape certificate type of the
+// leaf. docs/reference/configuration.md lists the cases.
 //
 // Invariants, under OpenSSL's rules and under Go's:
 //   1. Each certificate of the chain is valid now, is for this purpose, and has no unknown critical extension.
-//   2. Each is signed by the next, which is an authority and whose constraints it meets. The last one is trusted.
+//   2. Each is signed by the next, which is a CA and whose constraints it meets. The last one is trusted.
 //   3. Keys and signatures are as strong as OpenSSL's security level demands.
-// Host names and revocation are the caller's part: certificate_rules.h.
+// Host names and revocation are checked by the caller: see certificate_rules.h.
 
 #include <string>
 

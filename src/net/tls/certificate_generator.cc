@@ -114,7 +114,7 @@ std::string KeyAndCertificate::certificate_pem() const {
 Result<KeyAndCertificate> make_certificate(const CertificateRequest& request, const KeyAndCertificate* issuer) {
   KeyAndCertificate made{PrivateKey(EVP_EC_gen("P-256")), Certificate(X509_new())};
   if (made.key == nullptr || made.certificate == nullptr) {
-    return fail(ErrorCode::io, "cannot make a key: " + take_openssl_error());
+    return fail(ErrorCode::io, "cannot generate a key: " + take_openssl_error());
   }
   X509& certificate = *made.certificate;
   X509& signer = issuer == nullptr ? certificate : *issuer->certificate;
@@ -127,7 +127,7 @@ Result<KeyAndCertificate> make_certificate(const CertificateRequest& request, co
   X509_gmtime_adj(X509_getm_notAfter(&certificate), static_cast<long>((request.begins_in + request.valid_for).count()));
   if (!add_extensions(certificate, signer, request) ||
       X509_sign(&certificate, issuer == nullptr ? made.key.get() : issuer->key.get(), EVP_sha256()) == 0) {
-    return fail(ErrorCode::invalid, "cannot make a certificate: " + take_openssl_error());
+    return fail(ErrorCode::invalid, "cannot generate a certificate: " + take_openssl_error());
   }
   return made;
 }
@@ -141,7 +141,7 @@ Status ensure_self_signed(const std::string& directory, const CertificateRequest
   std::error_code failed;
   std::filesystem::create_directories(directory, failed);
   if (failed) {
-    return fail(ErrorCode::io, "cannot make '" + directory + "': " + failed.message());
+    return fail(ErrorCode::io, "cannot create '" + directory + "': " + failed.message());
   }
   const Result<KeyAndCertificate> made = make_certificate(request);
   QUORATE_TRY(made);

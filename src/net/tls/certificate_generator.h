@@ -1,5 +1,5 @@
 #pragma once
-// Makes keys and certificates: for --auto-tls, and for tests.
+// Generates keys and certificates, for --auto-tls and for tests.
 
 #include <chrono>
 #include <string>
@@ -29,12 +29,12 @@ struct KeyAndCertificate {
   [[nodiscard]] std::string certificate_pem() const;
 };
 
-/// Signed by `issuer`, or by itself.
+/// The certificate is signed by `issuer`, or self-signed if that is null.
 [[nodiscard]] Result<KeyAndCertificate> make_certificate(const CertificateRequest& request,
                                                          const KeyAndCertificate* issuer = nullptr);
 
-/// Writes cert.pem and key.pem into `directory`, unless both are there and still valid. It makes the directory. Etcd
-/// uses the same names.
+/// Writes cert.pem and key.pem into `directory`, unless both exist and the certificate has not expired. Creates the
+/// directory if needed. etcd uses the same file names.
 [[nodiscard]] Status ensure_self_signed(const std::string& directory, const CertificateRequest& request);
 
 }  // namespace quorate::tls

@@ -62,7 +62,7 @@ bool matches_host(std::string_view name, const std::string& host) {
          (name.starts_with("*.") && dot != 0 && dot != std::string::npos && equal(name.substr(1), plain.substr(dot)));
 }
 
-/// First a reverse DNS look-up of the address, which wildcard names need. Then a look-up of each name.
+/// First tries a reverse DNS lookup of the address, which wildcard names need, and then a forward lookup of each name.
 bool is_host_named(const std::string& remote_host, const std::vector<std::string>& names) {
   using posix::Lookup;
   const auto remote = posix::look_up({remote_host, 0}, Lookup::numeric_only);
@@ -125,7 +125,7 @@ std::string common_name_of(const X509& certificate) {
 
 bool is_valid_for(X509& certificate, const std::string& host, bool common_name_is_host) {
   const SubjectNames names = subject_names_of(certificate, common_name_is_host);
-  // An address of IPv4 is the same as its form in IPv6, ::ffff:10.0.0.1.
+  // An IPv4 address equals its IPv4-mapped IPv6 form, such as ::ffff:10.0.0.1.
   in6_addr address{};
   if (::inet_pton(AF_INET6, host.c_str(), &address) == 1 ||
       (host.contains('.') && ::inet_pton(AF_INET6, ("::ffff:" + host).c_str(), &address) == 1)) {

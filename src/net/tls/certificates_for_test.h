@@ -1,5 +1,5 @@
 #pragma once
-// Certificate files for tests, in a directory that ends with the object.
+// Certificate files for tests, in a directory that is removed with the object.
 
 #include <cstdio>
 #include <filesystem>
@@ -43,7 +43,7 @@ class CertificateFolder {
     std::ofstream(path(name) + ".new") << text;
     std::filesystem::rename(path(name) + ".new", path(name));
   }
-  /// A list in PEM with one serial number, signed by the authority.
+  /// A revocation list in PEM with one serial number, signed by the CA.
   void revoke(const std::string& name, long serial) const {
     const RevocationList list(X509_CRL_new());
     X509_CRL_set_issuer_name(list.get(), X509_get_subject_name(authority.certificate.get()));
@@ -65,7 +65,7 @@ class CertificateFolder {
   [[nodiscard]] Settings server() const {
     return {.cert_file = path("server.pem"), .key_file = path("server-key.pem")};
   }
-  /// Asks clients for certificates too.
+  /// Also requests client certificates.
   [[nodiscard]] Settings strict_server() const {
     Settings settings = server();
     settings.trusted_ca_file = path("ca.pem");

@@ -13,12 +13,12 @@
 namespace quorate::tls {
 namespace {
 
-// AES with 128 bits costs the least on processors with AES instructions, and is as safe as the others.
+// AES-128 is the fastest on CPUs with AES instructions, and is as safe as the others.
 constexpr const char* kTls13Suites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr const char* kTls12Suites = "ECDHE+AESGCM:ECDHE+CHACHA20";
 constexpr long kTicketSeconds = 3600;
 
-/// `password`: a std::string. Without one, OpenSSL would ask on the terminal.
+/// `password`: a std::string. Without one, OpenSSL would prompt on the terminal.
 int give_password(char* to, int size, int /*is_writing*/, void* password) {
   const std::string& known = *static_cast<const std::string*>(password);
   return known.empty() ? -1 : static_cast<int>(known.copy(to, static_cast<std::size_t>(size)));
@@ -55,7 +55,7 @@ Status use_certificate(SSL_CTX& context, const std::string& cert_file, const std
 }
 
 Status use_authorities(SSL_CTX& context, const std::string& ca_file, const std::string& password) {
-  // Like Go, accept every certificate in the file as an authority, also an intermediate one.
+  // Like Go, accept every certificate in the file as a trusted CA, even an intermediate one.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&context), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_TRUSTED_FIRST);
   if (!ca_file.empty() && is_key_store(ca_file)) {
     const Result<KeyStore> store = read_key_store(ca_file, password);
@@ -111,8 +111,8 @@ Result<SslContext> make_server_context(const Settings& settings) {
       SSL_CTX_set_client_CA_list(&context, SSL_load_client_CA_file(settings.trusted_ca_file.c_str()));
     }
   }
-  // Session tickets let a client reconnect without public key arithmetic. The server stores nothing for them. Clients
-  // whose address is checked get no ticket: they stay connected for long, and the check would have to be repeated.
+  // Session tickets let a client reconnect without public-key operations. The server stores nothing for them. Clients
+  // whose address is checked get no ticket: their connections are long-lived, and the check would have to be repeated.
   SSL_CTX_set_session_cache_mode(&context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_timeout(&context, kTicketSeconds);
   SSL_CTX_set_num_tickets(&context, settings.check_client_address ? 0 : 1);
@@ -142,15 +142,16 @@ Result<SslContext> make_client_context(const Settings& settings) {
 
 Status check_settings(const Settings& settings) {
   if (settings.cert_file.empty() != settings.key_file.empty()) {
-    return fail(ErrorCode::invalid, "a certificate and its key go together: certificate '" + settings.cert_file +
-                                        "', key '" + settings.key_file + "'");
+    return fail(ErrorCode::invalid, "a certificate and its key must be given together: certificate '" +
+                                        settings.cert_file + "', key '" + settings.key_file + "'");
   }
   if (settings.client_cert_file.empty() != settings.client_key_file.empty()) {
-    return fail(ErrorCode::invalid, "a client certificate and its key go together: certificate '" +
+    return fail(ErrorCode::invalid, "a client certificate and its key must be given together: certificate '" +
                                         settings.client_cert_file + "', key '" + settings.client_key_file + "'");
   }
   if (!settings.allowed_cns.empty() && !settings.allowed_hostnames.empty()) {
-    return fail(ErrorCode::invalid, "allowed common names and allowed host names exclude each other; use one of them");
+    return fail(ErrorCode::invalid,
+                "allowed common names and allowed host names are mutually exclusive; use one of them");
   }
   return {};
 }

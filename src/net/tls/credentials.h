@@ -1,11 +1,11 @@
 #pragma once
-// The certificates, keys, authorities and revocation lists of one side of a node, as OpenSSL needs them.
+// The certificates, keys, CAs and revocation lists of one side (client or peer) of a node, as OpenSSL contexts.
 //
 // Invariants:
-//   1. A connection uses the files as they are when its handshake begins. etcd reads new authorities only at a restart.
-//   2. Files that cannot be used change nothing: the earlier ones stay, and the error is returned once.
-//   3. Tickets of earlier sessions are void after a change, so every client is checked against the new files.
-// Reads files: after load(), used only by the thread that does the handshakes.
+//   1. A connection uses the files as they are when its handshake begins. etcd reloads CAs only on restart.
+//   2. If changed files are unusable, the previous ones stay in use, and the error is returned once.
+//   3. A change invalidates all session tickets, so every client is checked against the new files.
+// This class does file I/O, so after load() only the handshake thread uses it.
 
 #include <memory>
 #include <optional>
@@ -18,7 +18,7 @@
 
 namespace quorate::tls {
 
-/// One state of the files. Sessions keep it as long as they need it.
+/// One loaded version of the files. Sessions keep it as long as they need it.
 struct LoadedFiles {
   Settings settings;
   std::vector<RevocationList> revoked;
@@ -35,7 +35,7 @@ class Credentials {
   [[nodiscard]] Status refresh();
 
   [[nodiscard]] std::shared_ptr<const LoadedFiles> for_server() const { return files_; }
-  /// Like the current files, but with the client context, which the first call creates.
+  /// Returns the current files, including the client context, which the first call creates.
   [[nodiscard]] Result<std::shared_ptr<const LoadedFiles>> for_client();
 
  private:
@@ -49,10 +49,10 @@ class Credentials {
   std::shared_ptr<LoadedFiles> files_;
 };
 
-/// The names of cipher suites for OpenSSL, from their IANA names; empty if none is for TLS 1.2.
+/// Converts IANA cipher suite names to an OpenSSL cipher list. Empty if none of them is for TLS 1.2.
 [[nodiscard]] Result<std::string> cipher_list_of(const std::vector<std::string>& iana_names);
 
-/// "TLS1.2" or "TLS1.3" for OpenSSL; 0 for an empty text.
+/// Converts "TLS1.2" or "TLS1.3" to OpenSSL's constant. Returns 0 for an empty string.
 [[nodiscard]] Result<int> protocol_version_of(const std::string& text);
 
 }  // namespace quorate::tls

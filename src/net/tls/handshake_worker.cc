@@ -8,12 +8,12 @@
 namespace quorate::tls {
 namespace {
 
-constexpr int kWorkerNiceness = 5;  // above the process's own: requests go first when the processors are busy
+constexpr int kWorkerNiceness = 5;  // added to the process's niceness, so that requests have priority under load
 
 }  // namespace
 
 HandshakeWorker::HandshakeWorker(std::unique_ptr<Credentials> credentials, std::shared_ptr<posix::TaskRunner> loop,
-                       Reports reports)
+                                 Reports reports)
     : credentials_(std::move(credentials)),
       loop_(std::move(loop)),
       reports_(std::make_shared<const Reports>(std::move(reports))) {}

@@ -1,6 +1,6 @@
 #pragma once
-// Does the expensive part of TLS on a thread of its own: public key arithmetic, and reading certificate files. So a
-// flood of handshakes costs existing connections nothing.
+// Runs the expensive parts of TLS on a dedicated thread: public-key operations and reading certificate files. So a
+// flood of handshakes does not slow down existing connections.
 //
 // Invariants:
 //   1. A handshake is used either by the worker thread or by its stream, never by both at once.
@@ -23,7 +23,7 @@ namespace quorate::tls {
 struct Reports {
   /// A client was refused. `remote`: its address without the port.
   std::function<void(std::string_view remote, std::string_view reason)> rejected;
-  /// Changed files cannot be used: the earlier ones stay.
+  /// Changed files are unusable; the previous ones stay in use.
   std::function<void(std::string_view reason)> bad_files;
 };
 
@@ -48,7 +48,7 @@ class Handshake {
   void abandon() { owner_ = nullptr; }
   [[nodiscard]] bool is_running() const { return is_running_; }
 
-  // Only while it is not running:
+  // These two may be called only while is_running() is false.
   [[nodiscard]] std::unique_ptr<Session> take_session() { return std::move(session_); }
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
@@ -66,7 +66,7 @@ class HandshakeWorker {
  public:
   HandshakeWorker(std::unique_ptr<Credentials> credentials, std::shared_ptr<posix::TaskRunner> loop, Reports reports);
 
-  /// Takes one step with the bytes that have arrived.
+  /// Runs one handshake step on the bytes received.
   void run(const std::shared_ptr<Handshake>& handshake, std::string bytes);
   [[nodiscard]] const Reports& reports() const { return *reports_; }
 
@@ -77,7 +77,7 @@ class HandshakeWorker {
   const std::unique_ptr<Credentials> credentials_;  ///< used only by the worker
   const std::shared_ptr<posix::TaskRunner> loop_;
   const std::shared_ptr<const Reports> reports_;
-  std::optional<posix::WorkerThread> worker_;  ///< begins with the first handshake
+  std::optional<posix::WorkerThread> worker_;  ///< started by the first handshake
 };
 
 }  // namespace quorate::tls

@@ -22,7 +22,7 @@ std::string sha1(std::string_view text) {
   return sum;
 }
 
-/// Two bytes for each character. Enough for ASCII, which is all that Java's keytool accepts here.
+/// Converts to UTF-16BE. Handles only ASCII, which is all that Java's keytool accepts here.
 std::string as_java_text(std::string_view password) {
   std::string wide;
   for (const char c : password) {
@@ -120,7 +120,7 @@ Result<KeyStore> read_jks(std::string_view bytes, std::string_view password) {
     if (is_wanted) {
       store.key = decrypt(wrapped, secret);
       if (store.key == nullptr) {
-        return fail(ErrorCode::invalid, "its key has another password, or a format that is not supported");
+        return fail(ErrorCode::invalid, "its key has a different password or an unsupported format");
       }
     }
     for (std::uint32_t certificates = is_key ? in.number() : 1; certificates > 0 && in.ok(); --certificates) {
@@ -137,7 +137,7 @@ Result<KeyStore> read_jks(std::string_view bytes, std::string_view password) {
       }
     }
   }
-  return in.ok() ? Result<KeyStore>(std::move(store)) : fail(ErrorCode::invalid, "it ends too early");
+  return in.ok() ? Result<KeyStore>(std::move(store)) : fail(ErrorCode::invalid, "it is truncated");
 }
 
 }  // namespace quorate::tls

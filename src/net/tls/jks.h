@@ -1,10 +1,10 @@
 #pragma once
-// Reads JKS, the format in which Java programs kept certificates and keys before PKCS12.
+// Reads JKS, Java's key store format before PKCS12.
 //
-//   magic, version, count (4 bytes each), entries, SHA-1 sum of the password, a constant and everything before
-//   entry: kind (4 bytes: 1 key, 2 authority), name, time (8 bytes); a key with its certificates, or one certificate
+//   file:  magic, version, count (4 bytes each), entries, SHA-1 digest of (password, a constant, all preceding bytes)
+//   entry: kind (4 bytes: 1 key, 2 CA), name, time (8 bytes); a key with its certificates, or one certificate
 //
-// A key is encrypted with SHA-1 sums of the password. All numbers are big-endian. Pure functions.
+// A key is encrypted with SHA-1 digests of the password. All numbers are big-endian. Pure functions.
 
 #include <string_view>
 

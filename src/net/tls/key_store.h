@@ -1,5 +1,5 @@
 #pragma once
-// Certificates and keys in PKCS12 and JKS files, as Java programs have them beside PEM. Blocking.
+// Reads certificates and keys from PKCS12 and JKS files, the formats that Java programs use besides PEM. Blocking.
 
 #include <string>
 #include <vector>
@@ -10,10 +10,10 @@
 namespace quorate::tls {
 
 struct KeyStore {
-  PrivateKey key;                        ///< null in a store that only has authorities
+  PrivateKey key;                        ///< null in a store that only has CAs
   Certificate certificate;               ///< the key's own certificate
-  std::vector<Certificate> others;       ///< the chain from that certificate to an authority
-  std::vector<Certificate> authorities;  ///< trusted; in a PKCS12 file only if it has no key
+  std::vector<Certificate> others;       ///< the chain from that certificate to a CA
+  std::vector<Certificate> authorities;  ///< trusted CAs; set for a PKCS12 file only if it has no key
 };
 
 /// True if the file is not PEM.

@@ -1,5 +1,5 @@
 #pragma once
-// Owners of OpenSSL's objects, and its errors as text.
+// Smart pointers for OpenSSL objects, and OpenSSL errors as text.
 
 #include <memory>
 #include <string>
@@ -24,7 +24,7 @@ using RevocationList = std::unique_ptr<X509_CRL, Deleter<&X509_CRL_free>>;
 using PrivateKey = std::unique_ptr<EVP_PKEY, Deleter<&EVP_PKEY_free>>;
 using BioOwner = std::unique_ptr<BIO, Deleter<&BIO_free>>;
 
-/// The reason of the last failure on this thread; forgets it.
+/// Returns the reason for the last failure on this thread, and clears the error queue.
 [[nodiscard]] std::string take_openssl_error();
 
 }  // namespace quorate::tls

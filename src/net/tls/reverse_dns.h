@@ -8,7 +8,7 @@
 
 namespace quorate::tls {
 
-/// The names from the hosts file and from DNS, without a last dot. Waits for the name server.
+/// The names from the hosts file and from DNS, without a trailing dot. Blocks on DNS.
 [[nodiscard]] std::vector<std::string> names_of_address(const posix::SocketAddress& address);
 
 }  // namespace quorate::tls

@@ -15,7 +15,7 @@
 namespace quorate::tls {
 namespace {
 
-constexpr std::size_t kRecordOverhead = 64;  // the most that header, nonce, tag and content type take
+constexpr std::size_t kRecordOverhead = 64;  // upper bound for header, nonce, tag and content type
 constexpr std::size_t kMaxInputBytes = 1U << 30;
 
 bool is_address(const std::string& host) {
@@ -77,7 +77,7 @@ struct Session::Calls {
     return checked ? 1 : 0;
   }
 
-  /// gRPC needs h2. Pages and the JSON gateway are served over both, so clients that offer both get h2, as from etcd.
+  /// gRPC needs h2, and everything else works over both protocols. So clients that offer both get h2, as with etcd.
   static int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
                              const unsigned char* offered, unsigned offered_size, void* /*unused*/) {
     const std::string_view list(reinterpret_cast<const char*>(offered), offered_size);
@@ -133,7 +133,7 @@ Session::Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std
   } else {
     SSL_set_connect_state(ssl_.get());
     if (!is_address(peer_host_)) {
-      std::string name = peer_host_;  // OpenSSL copies it, although its parameter has no const
+      std::string name = peer_host_;  // OpenSSL copies it, although its parameter is not const
       SSL_ctrl(ssl_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
     }
   }
@@ -159,7 +159,7 @@ Session::Progress Session::handshake(ByteView bytes) {
   rest_ = std::string(std::exchange(input_, {}));
   if (const Status checked = check_resumed(); !checked) {
     fail_with(checked.error().text);
-    output_.clear();  // the end of the handshake, which would tell the client that it was accepted
+    output_.clear();  // drop the final message, which would tell the client that it was accepted
     return Progress::failed;
   }
   X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
@@ -206,7 +206,7 @@ void Session::fail_with(std::string reason) {
   ERR_clear_error();
 }
 
-// ---- content
+// ---- application data
 
 Buffer Session::encrypt(std::span<const Buffer> chunks) {
   std::size_t total = 0;
@@ -217,7 +217,7 @@ Buffer Session::encrypt(std::span<const Buffer> chunks) {
   if (chunks.size() == 1) {
     write(chunks.front().view());
   } else {
-    // Small chunks are copied together, because each record has a cost of its own.
+    // Small chunks are coalesced, because each record has a fixed overhead.
     static thread_local std::array<char, kRecordBytes> record;
     std::size_t filled = 0;
     for (const Buffer& chunk : chunks) {

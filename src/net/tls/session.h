@@ -2,10 +2,10 @@
 // One TLS connection without a socket: bytes in, bytes out.
 //
 // Invariants:
-//   1. After handshake() returned Progress::done, the other side has passed all checks of the settings.
-//   2. The bytes of one encrypt() leave in as few records as possible, one for up to 16 KiB.
-//   3. Renegotiation is refused, and the caller decides what it means if the bytes end without a close_notify.
-// The handshake may run on another thread than the rest, but never at the same time.
+//   1. After handshake() returned Progress::done, the peer has passed all checks of the settings.
+//   2. The bytes of one encrypt() are sent in as few records as possible, each of up to 16 KiB.
+//   3. Renegotiation is refused. The caller decides how to treat input that ends without a close_notify.
+// The handshake may run on a different thread than the other calls, but never concurrently with them.
 
 #include <cstddef>
 #include <memory>
@@ -23,7 +23,7 @@ namespace quorate::tls {
 
 class Session {
  public:
-  static constexpr std::size_t kRecordBytes = 16384;  ///< the most plaintext bytes in a record
+  static constexpr std::size_t kRecordBytes = 16384;  ///< maximum plaintext bytes per record
 
   /// `remote_host`: the client's address.
   [[nodiscard]] static std::unique_ptr<Session> for_server(std::shared_ptr<const LoadedFiles> files,
@@ -37,7 +37,7 @@ class Session {
 
   // ---- the handshake
   enum class Progress : std::uint8_t { needs_bytes, done, failed };
-  /// Takes bytes of the other side; a client begins with none. Afterwards send take_output(), also after a failure.
+  /// Processes bytes from the peer; a client starts with none. Afterwards, send take_output(), even after a failure.
   [[nodiscard]] Progress handshake(ByteView bytes);
   /// Why the handshake failed, or why the connection broke later.
   [[nodiscard]] const std::string& failure() const { return failure_; }
@@ -47,17 +47,17 @@ class Session {
   [[nodiscard]] const env::MemberCertificate* member_certificate() const { return member_certificate_.get(); }
   [[nodiscard]] bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
 
-  // ---- content
-  /// The records for `chunks`, and whatever waited before them. Empty if the connection is broken.
+  // ---- application data
+  // Returns any pending output, followed by the records for `chunks`. Empty if the connection is broken.
   [[nodiscard]] Buffer encrypt(std::span<const Buffer> chunks);
-  /// Gives bytes of the other side to the next calls of read(). They must stay valid until it returns 0.
+  /// Sets the input for the next calls of read(). The bytes must stay valid until read() returns 0.
   void add_input(ByteView bytes) { input_ = bytes; }
   /// Decrypts into `to`, and returns the number of bytes. 0: the input is used up, or the connection has ended.
   [[nodiscard]] std::size_t read(std::span<char> to);
   [[nodiscard]] bool has_ended() const { return has_ended_; }
-  /// Returns the bytes to send to the other side. read() can produce some too.
+  /// Returns the bytes to send to the peer. read() can produce some too.
   [[nodiscard]] std::string take_output() { return std::exchange(output_, {}); }
-  /// Queues the message that no more content follows.
+  /// Queues a close_notify alert.
   void close();
 
   // ---- for Credentials: functions that OpenSSL calls during a handshake
@@ -78,7 +78,7 @@ class Session {
   const bool is_server_;
   Ssl ssl_;
   ByteView input_;
-  std::string rest_;  ///< content that arrived with the end of the handshake
+  std::string rest_;  ///< application data that arrived with the end of the handshake
   std::string output_;
   std::string failure_;
   std::string peer_common_name_;

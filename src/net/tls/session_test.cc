@@ -1,4 +1,4 @@
-// Two sessions in memory: who is accepted, and how content travels.
+// Tests two sessions in memory: which peers are accepted, and how data is transferred.
 
 #include "net/tls/session.h"
 
@@ -25,14 +25,14 @@ class SessionPair : public ::testing::Test {
   void begin(const Settings& server_settings, const Settings& client_settings, const std::string& name = "127.0.0.1") {
     server_files = *Credentials::load(server_settings);
     client_files = *Credentials::load(client_settings);
-    restart_bootstrap(name);
+    reconnect(name);
   }
-  void restart_bootstrap(const std::string& name = "127.0.0.1") {
+  void reconnect(const std::string& name = "127.0.0.1") {
     server = Session::for_server(server_files->for_server(), "127.0.0.1");
     client = Session::for_client(*client_files->for_client(), name);
   }
 
-  /// Exchanges bytes in pieces until both are done or one has failed. True if both are done.
+  /// Exchanges bytes in chunks until both are done or one has failed. True if both are done.
   bool shake_hands(std::size_t piece = 100'000) {
     client_progress = client->handshake({});
     server_progress = Progress::needs_bytes;
@@ -165,7 +165,7 @@ TEST_F(SessionPair, NamesInTheCertificateDecide) {
   EXPECT_NE(refusal(files.client(), allowed).find("none of the allowed host names"), std::string::npos);
   allowed.allowed_hostnames = {"10.0.0.7"};
   EXPECT_EQ(refusal(files.client("named"), allowed), "");
-  allowed.allowed_hostnames = {"n1"};  // the common name is no host name
+  allowed.allowed_hostnames = {"n1"};  // the common name is not a host name
   EXPECT_NE(refusal(files.client("named"), allowed), "");
 }
 
@@ -263,7 +263,7 @@ TEST_F(SessionPair, ChangedFilesAreUsedAndBrokenOnesAreNot) {
   ASSERT_FALSE(broken);
   EXPECT_NE(broken.error().text.find("server.pem"), std::string::npos) << broken.error().text;
   EXPECT_TRUE(server_files->refresh());  // reported once
-  restart_bootstrap();
+  reconnect();
   EXPECT_TRUE(shake_hands());
 
   files.authority = CertificateFolder::make_authority("second");
@@ -271,17 +271,17 @@ TEST_F(SessionPair, ChangedFilesAreUsedAndBrokenOnesAreNot) {
   files.write("ca.pem", old_authority + files.authority.certificate_pem());
   ASSERT_TRUE(server_files->refresh());
   ASSERT_TRUE(client_files->refresh());
-  restart_bootstrap();
+  reconnect();
   EXPECT_TRUE(shake_hands()) << client->failure() << server->failure();  // the client's certificate is the old one
   files.write("ca.pem", files.authority.certificate_pem());
   ASSERT_TRUE(server_files->refresh());
-  restart_bootstrap();
+  reconnect();
   EXPECT_FALSE(shake_hands());
 }
 
 // ---- certificates that Go accepts and OpenSSL alone does not
 
-/// A certificate, the intermediate one that is shown with it, and the authorities that the other side trusts.
+/// A certificate, the intermediate that is presented with it, and the CAs that the peer trusts.
 struct Chain {
   KeyAndCertificate root = CertificateFolder::make_authority("root");
   KeyAndCertificate middle;  ///< optional
@@ -357,7 +357,7 @@ const std::map<std::string, ChainChange> kShapesOfGo = {
 
 class ChainsOfGo : public SessionPair {
  protected:
-  /// Why the certificate is refused when a client shows it, and when a server does. Empty: it is accepted.
+  /// Why the certificate is refused when a client presents it, and when a server does. Empty: it is accepted.
   std::vector<std::string> refusals(const ChainChange& shape, const ChainChange& flaw = {}, long revoked = 1,
                                     const std::string& host = "127.0.0.1") {
     Chain chain;

@@ -11,18 +11,18 @@ struct Settings {
   /// PEM: the server's certificate, then the intermediate ones. Or PKCS12 or JKS, which also have the key.
   std::string cert_file;
   std::string key_file;
-  std::string key_password;  ///< opens the key or its store; empty: no password
-  /// The certificate that this node shows when it connects to others. Empty: cert_file.
+  std::string key_password;  ///< decrypts the key or its store; empty: no password
+  /// The certificate that this node presents when it connects to others. Empty: cert_file.
   std::string client_cert_file;
   std::string client_key_file;
-  /// PEM, PKCS12 or JKS. Clients must then show a certificate from one of these authorities.
+  /// PEM, PKCS12 or JKS. Clients must then present a certificate from one of these CAs.
   std::string trusted_ca_file;
-  std::string trusted_ca_password;  ///< opens the authorities' file if that is a store
+  std::string trusted_ca_password;  ///< decrypts trusted_ca_file if it is a key store
   std::string crl_file;             ///< PEM or DER; certificates with these serial numbers are refused
   bool client_cert_auth = false;
   /// With client_cert_auth, a client may have no certificate; a wrong one is still refused.
   bool accepts_no_certificate = false;
-  /// If one of the lists is not empty, the other side's certificate must have one of the names.
+  /// If one of the lists is not empty, the peer's certificate must have one of the names.
   std::vector<std::string> allowed_cns;
   std::vector<std::string> allowed_hostnames;
   /// The addresses or names in a client's certificate must include the address that it connects from.
@@ -32,10 +32,10 @@ struct Settings {
   std::string member_exceptions;  ///< see env::MemberCertificate::exceptions
   /// ZooKeeper's rule: a certificate without host names and addresses is for the host in its common name.
   bool common_name_is_host = false;
-  /// Stream::peer_common_name() is the whole subject of the certificate, as RFC 2253 writes it: "CN=name,O=company".
+  /// Stream::peer_common_name() is the whole subject of the certificate, in RFC 2253 format: "CN=name,O=company".
   bool names_whole_subject = false;
   bool verify_server = true;               ///< applies when this node connects to others
-  bool verify_server_name = true;          ///< false: any certificate of the authorities will do
+  bool verify_server_name = true;          ///< false: any certificate from a trusted CA is accepted
   std::vector<std::string> cipher_suites;  ///< for TLS 1.2, with their IANA names
   std::string min_version = "TLS1.2";
   std::string max_version;  ///< empty: the newest

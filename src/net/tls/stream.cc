@@ -8,7 +8,7 @@ namespace quorate::tls {
 namespace {
 
 constexpr char kHandshakeRecord = 0x16;  // the first byte of TLS; no request in plaintext begins with it
-// A client may send a whole request after the last bytes of its handshake, while this side still works on them.
+// A client may send a whole request after the last bytes of its handshake, while the server is still processing them.
 constexpr std::size_t kMaxEarlyBytes = 4U << 20;        // the limit for one client
 constexpr std::size_t kMaxEarlyBytesOfAll = 64U << 20;  // the limit for all clients of a port
 
@@ -74,7 +74,7 @@ std::string TlsStream::take_received() {
 void TlsStream::await_response() { timer_.arm(context_.clock.now() + kResponseTimeout); }
 
 void TlsStream::on_step(Session::Progress progress, std::string output) {
-  if (!output.empty()) {  // no output: the other side's message is incomplete, so its timer is not restarted
+  if (!output.empty()) {  // no output: the peer's message is incomplete, so its timer is not restarted
     await_response();
     send_to_inner(std::move(output));
   }
@@ -85,7 +85,7 @@ void TlsStream::on_step(Session::Progress progress, std::string output) {
       session_ = handshake_->take_session();
       handshake_.reset();
       if (become_open(State::open)) {
-        receive(take_received());  // content may have come with the last bytes of the handshake
+        receive(take_received());  // application data may have arrived with the last bytes of the handshake
       }
   }
 }
@@ -124,7 +124,7 @@ void TlsStream::on_timer(std::uint64_t /*token*/) {
                                                            : "no TLS handshake in time");
 }
 
-// ---- content
+// ---- application data
 
 void TlsStream::on_bytes(Buffer bytes) {
   if (state_ == State::first_byte) {
@@ -244,7 +244,7 @@ void TlsStream::on_drained() {
   }
 }
 
-// ---- the end
+// ---- closing
 
 void TlsStream::on_closed(env::CloseReason reason, std::string_view detail) {
   const bool was_quiet = handshake_ == nullptr && received_.empty();

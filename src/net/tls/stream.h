@@ -6,10 +6,10 @@
 //   connecting:  connecting -> handshaking -> open
 //
 // Invariants:
-// 1. The bytes of one send() are encrypted at once, in as few records as possible.
-// 2. Events may destroy the stream. on_closed is the last one.
+// 1. The bytes of one send() are encrypted immediately, in as few records as possible.
+// 2. Event handlers may destroy the stream. on_closed is the last one.
 // 3. An open stream without traffic holds no buffer.
-// Owned by its user, on the loop; until an accepted one is open, by its listener.
+// Owned by its user, on the loop. An accepted stream is owned by its listener until it is open.
 
 #include <memory>
 #include <mutex>
@@ -35,17 +35,17 @@ struct StreamContext {
   HandshakeWorker& handshakes;
   posix::ReceiveBlocks& blocks;
   posix::Watchdog& watchdog;
-  std::size_t& early_bytes;  ///< the bytes that wait for the end of a handshake
+  std::size_t& early_bytes;  ///< total bytes buffered until handshakes complete
 };
 
 class TlsStream;
 
-/// Waits for the end of accepted handshakes, and owns their streams until then.
+/// Owns accepted streams until their handshakes end.
 class AcceptingOwner {
  public:
   /// Takes the stream and returns its events, or null if the stream was destroyed.
   virtual env::StreamEvents* on_ready(TlsStream& stream) = 0;
-  /// Must destroy the stream. `reason` is empty if the client only checked that the port is open.
+  /// Must destroy the stream. `description` is empty if the client only checked that the port is open.
   virtual void on_failed(TlsStream& stream, std::string_view description) = 0;
 
  protected:
@@ -54,11 +54,10 @@ class AcceptingOwner {
 
 class TlsStream final : public env::Stream, public env::StreamEvents, private HandshakeOwner {
  public:
-  /// The other side must answer each message of the handshake in this time. The time that this side needs does not
-  /// count.
+  /// The time that the peer has to respond to each handshake message. Local processing time does not count.
   static constexpr Duration kResponseTimeout = std::chrono::seconds(10);
 
-  /// An accepted stream. `remote`: the client's address. `accepts_plaintext`: the first byte decides.
+  /// An accepted stream. `remote`: the client's address. `accepts_plaintext`: TLS is detected from the first byte.
   TlsStream(const StreamContext& context, AcceptingOwner& owner, std::unique_ptr<env::Stream> below, std::string remote,
             bool accepts_plaintext);
   /// Connects to "host:port" through `transport`.
@@ -79,7 +78,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
 
   [[nodiscard]] const std::string& remote() const { return remote_; }
-  /// True while the handshake waits for the other side, and not for work on this side.
+  /// True while the handshake is waiting for the peer rather than for the handshake worker.
   [[nodiscard]] bool waits_for_client() const { return handshake_ == nullptr || !handshake_->is_running(); }
 
  private:
@@ -94,14 +93,14 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   void begin_handshake(bool is_server);
   void take_step();
   [[nodiscard]] std::string take_received();
-  /// Gives the other side kResponseTimeout from now on.
+  /// Restarts the kResponseTimeout timer.
   void await_response();
   /// False if the stream was destroyed.
   [[nodiscard]] bool become_open(State state);
   void receive(ByteView bytes);
   void send_to_inner(std::string bytes);
   void on_timer(std::uint64_t token);
-  /// Closes the stream below, and tells the owner.
+  /// Closes the inner stream, and notifies the owner.
   void end(env::CloseReason reason, std::string description);
 
   const StreamContext context_;
@@ -110,14 +109,15 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   std::string remote_;
   State state_;
   std::shared_ptr<Handshake> handshake_;
-  std::string received_;  ///< during the handshake
+  std::string received_;  ///< bytes received during the handshake
   posix::Watchdog::Registration keepalive_;
-  /// Guards an open session against send_now(), until its records are queued below. Never held during an event.
+  /// Guards an open session against send_now(), until its records are queued on the inner stream. Never held during an
+  /// event.
   std::mutex session_mutex_;
   std::unique_ptr<Session> session_;
   std::vector<Buffer> waiting_;  ///< sent before the stream was open
   env::Timer timer_{context_.loop, Callback<>::to<&TlsStream::on_timer>(this)};
-  bool* destroyed_ = nullptr;  ///< set by the destructor, for a function that calls events
+  bool* destroyed_ = nullptr;  ///< the destructor sets this flag, so that callers of event handlers can detect it
   std::unique_ptr<env::Stream> inner_;
 };
 

@@ -1,4 +1,4 @@
-// The time that a client has for its handshake, with timers that fire when the test says so.
+// Tests the handshake timeout, with timers that the test fires.
 
 #include "net/tls/stream.h"
 
@@ -48,7 +48,7 @@ class ManualTimers final : public env::Loop, public env::Clock {
   Instant now_{};
 };
 
-/// The connection below: keeps what the server sends.
+/// The inner stream: records what the server sends.
 class SentBytes final : public env::Stream {
  public:
   explicit SentBytes(std::string& sent) : sent_(sent) {}
@@ -115,7 +115,7 @@ TEST_F(TlsStreamTest, AClientDoesNotPayForABusyServer) {
 TEST_F(TlsStreamTest, ASilentClientIsClosed) {
   timers.advance(TlsStream::kResponseTimeout);
   EXPECT_EQ(stream, nullptr);
-  EXPECT_EQ(failure, "");  // it only looked whether somebody listens
+  EXPECT_EQ(failure, "");  // it only probed the port
 }
 
 }  // namespace

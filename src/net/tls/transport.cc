@@ -8,7 +8,7 @@
 namespace quorate::tls {
 namespace {
 
-/// Receives the events of a connection that was refused at once.
+/// Receives the events of a connection that was refused immediately.
 class NoEvents final : public env::StreamEvents {
  public:
   void on_opened() override {}
@@ -58,8 +58,8 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
     return taken;
   }
 
-  /// Drops the oldest handshake that waits for its client; false if there is none. So a flood cannot push out clients
-  /// that only wait for this server.
+  /// Drops the oldest handshake that waits for its client; false if there is none. So a flood cannot evict clients that
+  /// are only waiting for this server.
   bool drop_oldest() {
     const auto oldest = std::ranges::find_if(streams_, [](const auto& stream) { return stream->waits_for_client(); });
     if (oldest == streams_.end()) {

@@ -1,12 +1,12 @@
 #pragma once
-// TLS as env::Transport, on top of another transport. Addresses that begin with env::kTlsPrefix use TLS, all others
-// pass through and cost nothing, unless treat_plain_addresses() says otherwise.
+// TLS as env::Transport, on top of another transport. Addresses that begin with env::kTlsPrefix use TLS. All others
+// pass through with no overhead, unless treat_plain_addresses() says otherwise.
 //
 // Invariants:
 //   1. A listener passes a connection on only after its handshake. So users never see a client that failed the checks.
 //   2. At most kMaxHandshakes clients are in their handshake. A further one replaces the oldest handshake that is
 //      waiting for its client.
-// Owned by `server`, on the loop; the transport below outlives it, and all streams end before it.
+// Owned by `server`, on the loop; the inner transport outlives it, and it outlives all its streams.
 
 #include <functional>
 #include <memory>
@@ -38,10 +38,10 @@ class TlsTransport final : public env::Transport {
   /// Accepts both TLS and plaintext on one address. `address` has no prefix.
   [[nodiscard]] Status listen_for_both(std::string_view address, env::AcceptEvents& events);
 
-  /// Closes the connections of clients that are in their handshake. The transport below must not accept any more.
+  /// Closes the connections of clients that are in their handshake. The inner transport must have stopped accepting.
   void stop_accepting();
 
-  /// Clients that are in their handshake.
+  /// The number of clients that are in their handshake.
   [[nodiscard]] std::size_t handshakes() const;
 
  private:

@@ -1,4 +1,4 @@
-// TLS on real sockets: both kinds of clients on a port, large answers, and clients that disturb a handshake.
+// Tests TLS on real sockets: TLS and plaintext clients on one port, large responses, and misbehaving handshakes.
 
 #include "net/tls/transport.h"
 
@@ -15,7 +15,7 @@
 namespace quorate::tls {
 namespace {
 
-/// Records the events of a stream, and may send back what it gets.
+/// Records the events of a stream, and optionally echoes its input.
 struct StreamEnd : env::StreamEvents {
   void on_opened() override { opened = true; }
   void on_bytes(Buffer bytes) override {
@@ -62,8 +62,9 @@ class TlsTransportTest : public ::testing::Test {
   std::unique_ptr<TlsTransport> make(const Settings& settings) {
     return std::make_unique<TlsTransport>(
         *loop, tcp, *Credentials::load(settings),
-        Reports{.rejected = [this](std::string_view, std::string_view reason) { rejected += std::string(reason) + "\n"; },
-                .bad_files = [](std::string_view) {}});
+        Reports{
+            .rejected = [this](std::string_view, std::string_view reason) { rejected += std::string(reason) + "\n"; },
+            .bad_files = [](std::string_view) {}});
   }
   bool run_until(const std::function<bool()>& done) {
     const Instant limit = loop->now() + std::chrono::seconds(20);
@@ -162,7 +163,7 @@ TEST_F(TlsTransportTest, OnlyFinishedHandshakesReachTheListener) {
   rejected.clear();
   silent.stream.reset();
   EXPECT_TRUE(run_until([&] { return server->handshakes() == 0; }));
-  EXPECT_EQ(rejected, "");  // it only looked whether somebody listens
+  EXPECT_EQ(rejected, "");  // it only probed the port
   EXPECT_TRUE(echo.ends.empty());
 }
 

@@ -12,7 +12,7 @@
 namespace quorate::health {
 namespace {
 
-/// Higher for a member that knows more about the service. A deposed leader has a lower term than those who replaced it.
+/// Higher for a member that knows more about the service. A deposed leader has a lower term than its successor.
 auto knowledge(const NodeReport& node, const ServiceReport& service) {
   const bool has_leader = !service.leader.is_none();
   const auto links = std::ranges::count_if(node.peers, &PeerReport::is_linked);
@@ -23,7 +23,7 @@ const RefusalCause* refusal_on(const PeerReport& peer) {
   return peer.is_linked ? nullptr : find_refusal_cause(peer.link_error);
 }
 
-/// Applies only to a member without data. If it has data, the others may be the ones that were set up again.
+/// Applies only to a member without data. If it has data, the others may be the ones that were reinitialized.
 bool is_new_and_refused_by_majority(const NodeReport& node) {
   const auto refusals = std::ranges::count_if(node.peers, [](const auto& peer) { return refusal_on(peer) != nullptr; });
   return node.services.front().commit.is_none() && std::cmp_greater(2 * refusals, node.peers.size() + 1);
@@ -56,17 +56,17 @@ std::string ServiceSummary::count_text() const {
   const std::string counted = std::to_string(working.size()) + " of " + std::to_string(voters) + " members ";
   const std::string verb = working.size() + down.size() == voters ? "reachable" : "run it";
   if (!members.weights.empty() || members.is_joint()) {
-    return counted + verb + (members.is_joint() ? ", in a change of the voters" : ", with weights");
+    return counted + verb + (members.is_joint() ? ", during a membership change" : ", with weights");
   }
   return counted + verb + ", " + std::to_string(report->quorum_sizes.larger_of(voters)) + " needed";
 }
 
 ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::move(reports)) {
-  QUORATE_ASSERT(!reports_.empty(), "a survey has a report");
+  QUORATE_ASSERT(!reports_.empty(), "a summary has a report");
   std::ranges::stable_sort(reports_, std::ranges::greater(),
                            [](const NodeReport& node) { return knowledge(node, node.services.front()); });
   find_refusals();
-  // Members that have lost their data may have elected a leader among themselves. That one does not count.
+  // Members that have lost their data may have elected a leader among themselves. That leader does not count.
   std::ranges::stable_partition(reports_, [this](const NodeReport& node) { return !refusals_.contains(node.self); });
   find_services();
   for (ServiceSummary& service : services_) {
@@ -77,7 +77,8 @@ ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::
   members_.erase(std::unique(members_.begin(), members_.end()), members_.end());
 }
 
-/// Both sides of a link have the same error. If the error names no node, the side that knows more is taken to be right.
+/// Both sides of a link have the same error. If the error names no node, the side that knows more is assumed to be
+/// right.
 void ClusterSummary::find_refusals() {
   for (const NodeReport& node : reports_) {
     if (refusals_.contains(node.self)) {
@@ -212,11 +213,11 @@ std::vector<std::string> ClusterSummary::gaps() const {
   }
   std::vector<std::string> lines;
   if (!unqueried.empty()) {
-    lines.push_back("the disks and limits of " + names_of(unqueried) + ": only other members have said that " +
+    lines.push_back("the disks and limits of " + names_of(unqueried) + ": only other members report that " +
                     (unqueried.size() == 1 ? "it is" : "they are") + " connected");
   }
   if (!older.empty()) {
-    lines.push_back("other services than " + services_.front().report->name + " on " + names_of(older) +
+    lines.push_back("services other than " + services_.front().report->name + " on " + names_of(older) +
                     ": an older version does not report them");
   }
   return lines;

@@ -1,8 +1,8 @@
 #pragma once
-// The reports of one or more members of a cluster, put together: which members work, and which count for each service.
+// Combines the reports of one or more members of a cluster: which members are up, and which count for each service.
 //
 // Invariants:
-//   1. A member is up if it has reported or is linked to one that has, and the others do not refuse it.
+//   1. A member is up if it has reported or is linked to a member that has, and the others do not refuse it.
 //   2. A member that is up counts for a service, unless its own report says that it does not run it.
 // A pure value. It points into its own reports, so it can be moved but not copied.
 
@@ -36,11 +36,11 @@ struct ServiceSummary {
 
 class ClusterSummary {
  public:
-  /// `reports`: at least one, each of another member and with at least one service.
+  /// `reports`: at least one, each from a different member and with at least one service.
   explicit ClusterSummary(std::vector<NodeReport> reports);
   ClusterSummary(ClusterSummary&&) = default;
 
-  /// The first one knows most about the cluster's members.
+  /// The first report knows most about the cluster's members.
   [[nodiscard]] const std::vector<NodeReport>& reports() const { return reports_; }
   [[nodiscard]] const std::vector<ServiceSummary>& services() const { return services_; }
   /// The members of any service, ordered by name.
@@ -57,9 +57,9 @@ class ClusterSummary {
   /// "n1 and n2"
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;
 
-  /// The services and members that were looked at: "one and two on n1, n2 and n3".
+  /// The services and members that were checked: "one and two on n1, n2 and n3".
   [[nodiscard]] std::string scope() const;
-  /// The parts that were not looked at, one line each.
+  /// The parts that were not checked, one line each.
   [[nodiscard]] std::vector<std::string> gaps() const;
 
  private:

@@ -5,8 +5,8 @@
 // Invariants:
 //   1. There is one event when a condition begins and one when it ends, and none between.
 //   2. The same condition begins at most once a minute, however often it changes.
-//   3. If a report no longer has the facts to judge a condition, the condition ends without an event. For example, only
-//      the leader knows which members are behind.
+//   3. If a report no longer has the information to evaluate a condition, the condition ends without an event. For
+//      example, only the leader knows which members are behind.
 // Pure: the caller has the clock. Owned by the node.
 
 #include <map>
@@ -41,7 +41,7 @@ class Conditions {
   struct State {
     Finding finding;
     std::optional<Instant> since;     ///< since when the condition holds
-    std::optional<Instant> reported;  ///< when its begin was last reported
+    std::optional<Instant> reported;  ///< when its start was last reported
     bool is_reported = false;         ///< the condition's start was reported, but not yet its end
   };
 

@@ -1,5 +1,5 @@
 #pragma once
-// A problem of a cluster or of a member: what is wrong, what that means, and what to do. A value.
+// A problem of a cluster or of a member: its description, its impact, and advice. A value type.
 
 #include <algorithm>
 #include <cstdint>
@@ -11,9 +11,9 @@
 namespace quorate::health {
 
 enum class Urgency : std::uint8_t {
-  now,    ///< clients are refused, or data are in danger
+  now,    ///< clients are refused, or data is at risk
   soon,   ///< clients notice nothing yet; one more failure may change that
-  later,  ///< something is not as it should be
+  later,  ///< an anomaly without immediate risk
 };
 
 struct Finding {
@@ -22,7 +22,8 @@ struct Finding {
   std::string headline{};  ///< one line, with the names of the members
   std::string impact{};
   std::string advice{};
-  /// The log line for the end of the problem. It has no figures, so it also identifies the problem while it lasts.
+  /// The log line for the end of the problem. It contains no changing numbers, so it also identifies the problem while
+  /// it lasts.
   /// Empty: the problem is not logged.
   std::string resolved_message{};
   std::string service{};  ///< empty: it concerns no single service

@@ -27,7 +27,7 @@ std::string cause_of(const PeerReport* peer) {
              : ": " + peer->link_error;
 }
 
-/// The service that suffers most without the member. Null if it votes for none.
+/// The service that is most affected by the loss of the member. Null if it votes for none.
 const ServiceSummary* weakest_service(const ClusterSummary& summary, NodeId member) {
   const auto strength = [](const ServiceSummary& service) {
     return std::pair(service.has_quorum, service.survives_failure);
@@ -49,8 +49,8 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
   Finding finding{.kind = "member_silent",
                   .headline = "member " + name + " does not answer" + cause_of(peer),
                   .impact = service == nullptr  ? "it does not count for a majority"
-                           : service == &first ? describe_fault_tolerance(first)
-                                               : service->report->name + ": " + describe_fault_tolerance(*service),
+                            : service == &first ? describe_fault_tolerance(first)
+                                                : service->report->name + ": " + describe_fault_tolerance(*service),
                   .advice =
                       "start it, or repair the network to it; if its disk is lost, replace it: "
                       "docs/operating/membership.md#lost-disk",
@@ -61,16 +61,16 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
     finding.headline = "member " + name + " " + std::string(cause->headline);
     finding.advice = cause->advice;
     if (const NodeReport* own = summary.report_of(member); own != nullptr && !own->services.front().leader.is_none()) {
-      finding.impact += ". It has a leader of its own, and answers clients from the wrong data";
+      finding.impact += ". It follows a different leader, and serves clients the wrong data";
       finding.advice = "stop it now. Then " + finding.advice;
     }
-    finding.urgency = Urgency::now;  // the problem does not end by itself, and the member's clients are refused
+    finding.urgency = Urgency::now;  // the problem needs an operator, and the member's clients are refused
   } else if (peer != nullptr && !peer->has_started && first.is_available()) {  // else has_started may be stale
     finding.kind = "never_started";
     finding.headline = "member " + name + " has never started, or never reached the others" + cause_of(peer);
     finding.advice =
-        "start it, with --initial-cluster-state=existing if it was added later. If it runs, look at its "
-        "log, and check that it listens at " +
+        "start it, with --initial-cluster-state=existing if it was added later. If it is running, check its "
+        "log, and that it listens at " +
         peer->urls + ". Or remove it: `quorate member remove`";
     finding.urgency = service == nullptr ? Urgency::later : Urgency::soon;
   }
@@ -117,7 +117,7 @@ void evaluate_links(const ClusterSummary& summary, std::vector<Finding>& finding
     findings.push_back({.kind = "link_missing",
                         .headline = "member " + summary.name_of(member) + " has no connection to " +
                                     summary.names_of(worst->second) + cause_of_cut(summary, member),
-                        .impact = "it runs, but cannot exchange log entries and votes with these members",
+                        .impact = "it is running, but cannot exchange log entries and votes with these members",
                         .advice = "its log names the reason. Check that the members reach each other's peer URLs (" +
                                   (peer == nullptr ? "" : peer->urls) +
                                   "): --initial-advertise-peer-urls, firewalls, certificates",
@@ -144,30 +144,30 @@ void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findin
                                       (*peer.clock_offset < Duration() ? "behind" : "ahead of") + " that of " +
                                       node.name,
                           .impact = "times in the members' logs cannot be compared; the data is not affected",
-                          .advice = "synchronise the clocks (NTP) of both machines",
-                          .resolved_message = clock + " agrees again",
+                          .advice = "synchronize the clocks (NTP) of both machines",
+                          .resolved_message = clock + " is in sync again",
                           .member = peer.node});
     }
   }
 }
 
-/// The finding has no `over`: it is only for `doctor`, and must not keep a rollout waiting.
+/// The finding has no `resolved_message`: it is only for `doctor`, and must not keep a rollout waiting.
 void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::vector<Finding>& findings) {
-  constexpr std::uint64_t kManyRestarts = 5;  // a rolling change of certificates needs three
+  constexpr std::uint64_t kManyRestarts = 5;  // a certificate rotation needs three
   std::uint64_t restarts = 0;
   for (const NodeReport& node : summary.reports()) {
     const PeerReport* peer = node.find_peer(member);
     restarts = std::max(restarts, peer == nullptr ? 0 : peer->restarts);
   }
   if (restarts >= kManyRestarts) {
-    findings.push_back({.kind = "member_restarts",
-                        .headline = "member " + summary.name_of(member) + " has restarted " + std::to_string(restarts) +
-                                    " times in the last " +
-                                    std::to_string(Trends::kRestartMemory / std::chrono::minutes(1)) + " min",
-                        .impact = "each time its clients lose their connections, and it is missing for the majority",
-                        .advice = "nothing if that was intended. Else read its log before each line \"starting\", and "
-                                  "check its memory limit and its liveness probe",
-                        .member = member});
+    findings.push_back(
+        {.kind = "member_restarts",
+         .headline = "member " + summary.name_of(member) + " has restarted " + std::to_string(restarts) +
+                     " times in the last " + std::to_string(Trends::kRestartMemory / std::chrono::minutes(1)) + " min",
+         .impact = "each restart disconnects its clients and reduces fault tolerance",
+         .advice = "nothing if that was intended. Otherwise read its log before each line \"starting\", and "
+                   "check its memory limit and its liveness probe",
+         .member = member});
   }
 }
 
@@ -180,7 +180,7 @@ void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::v
     findings.push_back({.kind = "not_ready",
                         .headline = member + " is not ready: " + node.not_ready,
                         .impact = "it does not serve clients",
-                        .advice = "nothing if it has just started; else look at its log",
+                        .advice = "nothing if it has just started; otherwise check its log",
                         .member = node.self});
   }
   if (node.disk.is_slow) {
@@ -205,7 +205,7 @@ Finding full_disk_finding(const std::string& where, const DiskReport& disk) {
                       gib_text(disk.total_bytes) + " free",
           .impact = "a member whose disk is full stops; nothing that it acknowledged is lost",
           .advice = "free disk space, or move the data directory to a larger disk",
-          .resolved_message = where + ": the disk has room again"};
+          .resolved_message = where + ": the disk has enough free space again"};
 }
 
 void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings) {

@@ -1,5 +1,5 @@
 #pragma once
-// The rules about members, whatever services they run: down, refused or not ready; their links, clocks and disks.
+// The rules about members, independent of their services: down, refused or not ready; their links, clocks and disks.
 // A part of rules.h.
 
 #include <vector>

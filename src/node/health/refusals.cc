@@ -8,7 +8,7 @@ namespace {
 
 constexpr RefusalCause kRefusalCauses[] = {
     {"lost data", true, "member_lost_data", "has lost its data, so the other members refuse it",
-     "put its data directory back (is its disk mounted?). If the data are gone, remove the member and add a new one: "
+     "put its data directory back (is its disk mounted?). If the data is lost, remove the member and add a new one: "
      "`quorate member remove`, `quorate member add`; see docs/operating/membership.md#lost-disk"},
     {"same node id twice, or", true, "member_old_copy",
      "runs twice or with an old copy of its data, so the other members refuse it",
@@ -24,7 +24,7 @@ constexpr RefusalCause kRefusalCauses[] = {
      "stop the member that differs, move its data directory away, and start it with the value of the others"},
     {"wrong quorum sizes", false, "member_other_quorums", "has another --phase-1-quorum or --phase-2-quorum",
      "stop the member that differs, move its data directory away, and start it with the values of the others"},
-    {"wrong node", false, "member_wrong_address", "is not at its peer URL: another member answers there",
+    {"wrong node", false, "member_wrong_address", "is not at its peer URL: another member listens there",
      "check --listen-peer-urls and the names of both machines, or correct the URL: `quorate member update`"},
 };
 

@@ -9,7 +9,7 @@
 namespace quorate::health {
 
 struct RefusalCause {
-  std::string_view begins;  ///< the first words of the link's error
+  std::string_view begins;  ///< the prefix of the link's error
   bool names_member;        ///< the first node in that text is at fault; else the two sides only differ
   std::string_view kind;
   std::string_view headline;  ///< completes "member n3 ..."

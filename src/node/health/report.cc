@@ -169,7 +169,6 @@ const PeerReport* NodeReport::find_peer(NodeId node) const {
   return found == peers.end() ? nullptr : &*found;
 }
 
-/// Also matches by group, because a node whose program lacks the service does not know the service's name.
 std::optional<Duration> NodeReport::election_timeout() const {
   if (const PeerReport* leader = services.empty() ? nullptr : find_peer(services.front().leader)) {
     return leader->timeout;
@@ -181,6 +180,7 @@ std::optional<Duration> NodeReport::election_timeout() const {
   return longest;
 }
 
+/// Also matches by group, because a node whose binary lacks the service does not know the service's name.
 const ServiceReport* NodeReport::find_service(const ServiceReport& other) const {
   const auto found = std::ranges::find_if(services, [&other](const ServiceReport& own) {
     return own.name == other.name || own.first_group == other.first_group;

@@ -1,7 +1,7 @@
 #pragma once
-// A node's report about itself, its links and each of its services. Facts only: rules.h judges them.
+// A node's report about itself, its links and each of its services. Facts only: rules.h evaluates them.
 //
-// Values. docs/internals/formats/health.md has the encoding, in which commands get a report.
+// Value types. docs/internals/formats/health.md describes the encoding in which the CLI receives a report.
 
 #include <cstdint>
 #include <optional>
@@ -34,7 +34,7 @@ struct PeerReport {
   friend bool operator==(const PeerReport&, const PeerReport&) = default;
 };
 
-/// The log of another member. Only the leader knows it.
+/// The replication progress of another member. Only the leader knows it.
 struct Progress {
   NodeId node{};
   LogIndex match{};
@@ -57,14 +57,14 @@ struct ServiceReport {
   // The service fills in these fields.
   std::string name{};
   std::string start_hint{};  ///< completes "start it with ...", for a member that does not run the service
-  std::string setup{};       ///< settings in which all members must agree, in words
+  std::string setup{};       ///< settings in which all members must agree, as text
   std::string policy{};      ///< settings in which they should agree; a difference does not harm the data
   bool needs_leader = true;
   quorum::PhaseSizes quorum_sizes{};
   std::vector<ReachedLimit> limits{};
   std::vector<Finding> alarms{};  ///< problems that only this service has; all its members may report the same
   std::uint64_t revision = 0;     ///< the revision of the service's data on this node; 0: the service has no revisions
-  /// Advice for a majority that is lost for good. The word ENDPOINT stands for the survivor with the newest data.
+  /// Advice for a permanently lost majority. The word ENDPOINT stands for the survivor with the newest data.
   std::string recovery_advice = "see docs/operating/disaster-recovery.md#quorum-loss-in-one-service";
   std::string
       not_ready{};  ///< why this node fails the service's check in /readyz, even with a leader; empty: it passes
@@ -100,11 +100,11 @@ struct NodeReport {
   std::string not_ready{};    ///< why it does not serve clients; empty: it does
   DiskReport disk{};
   std::vector<PeerReport> peers{};
-  std::vector<ServiceReport> services{};  ///< the first one keeps the cluster's members
+  std::vector<ServiceReport> services{};  ///< the first one owns the cluster's membership
 
-  // A command adds these; they are not encoded.
+  // The CLI adds these; they are not encoded.
   std::string endpoint{};
-  bool names_all_services = true;  ///< false: made from the answer of an older version
+  bool names_all_services = true;  ///< false: built from the response of an older version
 
   /// Null if the node does not know that member.
   [[nodiscard]] const PeerReport* find_peer(NodeId node) const;

@@ -22,8 +22,8 @@ std::vector<ServiceCheck> check_services(const NodeReport& report) {
   std::vector<ServiceCheck> checks;
   for (const ServiceSummary& service : summary.services()) {
     if (service.report->is_hosted) {
-      checks.push_back({service.report->name,
-                        service.is_available() ? service.report->not_ready : explain_outage(summary, service).headline});
+      checks.push_back({service.report->name, service.is_available() ? service.report->not_ready
+                                                                     : explain_outage(summary, service).headline});
     }
   }
   return checks;

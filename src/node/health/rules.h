@@ -1,16 +1,17 @@
 #pragma once
-// The rules that say what is wrong with members and their services, with the words for operators.
+// The rules that diagnose members and their services, with the messages for operators.
 //
 // Invariants:
-//   1. One cause gives one finding. For example, a member that the others refuse is not also called slow or not ready.
-//   2. Each finding says what it means and what to do.
+//   1. One cause gives one finding. For example, a member that the others refuse is not also reported as slow or not
+//      ready.
+//   2. Each finding has an impact and advice.
 // Pure functions.
 
 #include <string>
 #include <vector>
 
-#include "node/health/finding.h"
 #include "node/health/cluster_summary.h"
+#include "node/health/finding.h"
 
 namespace quorate::health {
 

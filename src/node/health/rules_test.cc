@@ -78,7 +78,7 @@ TEST_F(RulesTest, two_members_that_do_not_run_a_service_take_its_majority) {
   EXPECT_EQ(first().urgency, Urgency::now);
   EXPECT_EQ(first().headline,
             "tree has no majority and no leader: 1 of 3 members run it, 2 needed; not running it: n2 and n3");
-  EXPECT_TRUE(first().advice.starts_with("start n2 and n3 with --tree. Only if they are lost for good: see"));
+  EXPECT_TRUE(first().advice.starts_with("start n2 and n3 with --tree. Only if they are permanently lost: see"));
 }
 
 TEST_F(RulesTest, one_member_that_does_not_run_a_service_leaves_no_reserve) {

@@ -29,7 +29,7 @@ std::pair<std::string, std::string> describe_survivors(const ClusterSummary& sum
   const std::string names = summary.names_of(survivors);
   return {". " + (survivors.size() == 1 ? "Only " + names + " answers; it" : names + " answer; " + newest->name) +
               " has the data up to revision " + std::to_string(revision) +
-              ". If the other members are lost for good, later writes are lost with them",
+              ". If the other members are permanently lost, later writes are lost with them",
           newest->endpoint};
 }
 
@@ -39,7 +39,7 @@ Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummar
   Finding finding{.kind = "no_majority",
                   .headline = report.name + " has no majority" + (report.needs_leader ? " and no leader: " : ": ") +
                               service.count_text(),
-                  .impact = "its clients cannot write, or read the newest data"};
+                  .impact = "its clients cannot write or make linearizable reads"};
   if (service.working.size() == 1 && service.idle.empty()) {
     finding.impact = summary.names_of(service.working) + " is cut off, or all others are down; " + finding.impact;
   }
@@ -58,12 +58,12 @@ Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummar
     steps.push_back("start " + summary.names_of(silent) + ", or repair the network");
   }
   if (!refused.empty()) {
-    steps.push_back("see what is said about " + summary.names_of(refused));
+    steps.push_back("see the findings for " + summary.names_of(refused));
   }
   for (const std::string& step : steps) {
     finding.advice += (finding.advice.empty() ? "" : "; ") + step;
   }
-  finding.advice += ". Only if they are lost for good: " + report.recovery_advice;
+  finding.advice += ". Only if they are permanently lost: " + report.recovery_advice;
   constexpr std::string_view kPlace = "ENDPOINT";
   if (const std::size_t at = finding.advice.find(kPlace); at != std::string::npos && !endpoint.empty()) {
     finding.advice.replace(at, kPlace.size(), endpoint);
@@ -79,13 +79,13 @@ Finding explain_missing_leader(const ClusterSummary& summary, const ServiceSumma
   const bool may_be_idle = !sees_all && &service != &summary.services().front();
   return {.kind = "no_leader",
           .headline = report.name + " has no leader: " + service.count_text(),
-          .impact = "its clients cannot write, or read the newest data",
-          .advice = "nothing if an election has just begun. Else look at the logs of the other members: " +
+          .impact = "its clients cannot write or make linearizable reads",
+          .advice = "nothing if an election has just begun. Otherwise check the logs of the other members: " +
                     (may_be_idle ? "were they started with " + report.start_hint + "? `quorate doctor` asks them"
                                  : "can they reach each other, and do their disks work?")};
 }
 
-/// For a service whose data the asked members have, although none of them runs it.
+/// For a service whose data the queried members have, although none of them runs it.
 Finding explain_unused_data(const ClusterSummary& summary, const ServiceReport& service) {
   std::vector<NodeId> holders;
   for (const NodeReport& node : summary.reports()) {
@@ -99,14 +99,15 @@ Finding explain_unused_data(const ClusterSummary& summary, const ServiceReport& 
   const std::string names = summary.names_of(holders);
   return {.urgency = sees_all ? Urgency::now : Urgency::soon,
           .kind = "service_not_running",
-          .headline = service.name + " does not run on " + names + ", although its data are there",
+          .headline = service.name + " does not run on " + names + ", although its data is present",
           .impact = sees_all ? "no member serves its clients" : "there it has no vote, and serves no clients",
           .advice = "start " + names + " with " + service.start_hint +
-                    ", as before. If it is no longer needed, its data go when a member is replaced",
+                    ", as before. If it is no longer needed, its data is removed when a member is replaced",
           .resolved_message = service.name + " runs again"};
 }
 
-void evaluate_idle_members(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
+void evaluate_idle_members(const ClusterSummary& summary, const ServiceSummary& service,
+                           std::vector<Finding>& findings) {
   if (service.idle.empty() || !(service.has_quorum || service.is_available())) {
     return;  // the finding about the lost majority already names these members
   }
@@ -117,7 +118,8 @@ void evaluate_idle_members(const ClusterSummary& summary, const ServiceSummary& 
                       .advice = "start " + names + " with " + service.report->start_hint});
 }
 
-/// Each value of `settings` with the members that have it, without the items that all have. Empty if the members agree.
+/// Each value of `settings` with the members that have it, without the items that are common to all. Empty if the
+/// members agree.
 std::string describe_differences(const ClusterSummary& summary, const ServiceSummary& service,
                                  std::string ServiceReport::* settings) {
   std::map<std::string, std::vector<NodeId>> members;
@@ -141,12 +143,11 @@ std::string describe_differences(const ClusterSummary& summary, const ServiceSum
 
 void evaluate_policies(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
   if (const std::string all = describe_differences(summary, service, &ServiceReport::policy); !all.empty()) {
-    findings.push_back(
-        {.urgency = Urgency::later,
-         .kind = "settings_differ",
-         .headline = "the members have different settings for " + service.report->name + ": " + all,
-         .impact = "the data are safe, but what the service does depends on which member leads or is asked",
-         .advice = "nothing during a rolling change; else start all members with the same values"});
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "settings_differ",
+                        .headline = "the members have different settings for " + service.report->name + ": " + all,
+                        .impact = "the data is safe, but behavior depends on which member leads or gets the request",
+                        .advice = "nothing during a rolling change; otherwise start all members with the same values"});
   }
 }
 
@@ -177,15 +178,17 @@ void evaluate_progress(const ClusterSummary& summary, const ServiceSummary& serv
         {.kind = "member_behind",
          .headline = member + " is behind by " + std::to_string(report.commit.value() - progress.match.value()) +
                      " entries of " + report.name,
-         .impact = "it lacks everything that was committed since then; if the leader fails, it cannot become the leader",
-         .advice = "look at its log, its disk and the network to it" +
+         .impact =
+             "it lacks everything that was committed since then; if the leader fails, it cannot become the leader",
+         .advice = "check its log, its disk and the network to it" +
                    (may_be_idle ? ". Was it started with " + report.start_hint + "?" : ""),
          .resolved_message = member + " has caught up with " + report.name,
          .member = progress.node});
   }
 }
 
-/// A member is expected to be without a leader while it starts, is cut off or waits for repair. Other rules say that.
+/// A member is expected to be without a leader while it starts, is cut off or waits for repair. Other rules report
+/// those cases.
 void evaluate_followers(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
   for (const NodeReport& node : summary.reports()) {
     const ServiceReport* its = node.find_service(*service.report);
@@ -196,7 +199,7 @@ void evaluate_followers(const ClusterSummary& summary, const ServiceSummary& ser
                           .headline = "member " + node.name + " knows no leader of " + its->name + ", although " +
                                       leader->name + " leads",
                           .impact = "it does not serve the clients of " + its->name,
-                          .advice = "nothing if it has just started or joined; else look at its log",
+                          .advice = "nothing if it has just started or joined; otherwise check its log",
                           .member = node.self});
     }
   }
@@ -218,7 +221,7 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
          .kind = "limit_reached",
          .headline = where + " refuses " + (limit.who.empty() ? "new clients" : "clients at " + limit.who) +
                      ": the limit of " + std::to_string(limit.limit) + " " + limit.what + " is reached",
-         .impact = "further connections are closed at once; those that exist go on",
+         .impact = "new connections are closed immediately; existing connections are not affected",
          .advice =
              "look for a client that does not close its connections" +
              (limit.setting.empty() ? ", or spread the clients over more members" : ", or raise " + limit.setting),
@@ -228,7 +231,8 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
   for (const Finding& alarm : service.alarms) {
     // Members may count differently for a moment, so the same problem may have different headlines.
     const auto is_same = [&alarm](const Finding& one) {
-      return one.headline == alarm.headline || (!alarm.resolved_message.empty() && one.resolved_message == alarm.resolved_message);
+      return one.headline == alarm.headline ||
+             (!alarm.resolved_message.empty() && one.resolved_message == alarm.resolved_message);
     };
     if (std::ranges::none_of(findings, is_same)) {
       findings.push_back(alarm);
@@ -251,7 +255,7 @@ Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& serv
     finding = {.kind = "no_leader",
                .headline = report.name + " has no leader here: this member has not been added to it yet",
                .impact = "this member does not serve its clients",
-               .advice = "nothing if it has just joined; else ask all members: `quorate doctor`"};
+               .advice = "nothing if it has just joined; otherwise check all members: `quorate doctor`"};
   } else {
     finding = service.has_quorum ? explain_missing_leader(summary, service) : explain_lost_majority(summary, service);
   }

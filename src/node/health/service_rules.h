@@ -13,7 +13,7 @@ void evaluate_service(const ClusterSummary& summary, const ServiceSummary& servi
 
 /// For a service that some member runs, and that is not available.
 [[nodiscard]] Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& service);
-/// Says what the failure of one more member would cause.
+/// Describes the effect of one more member failing.
 [[nodiscard]] std::string describe_fault_tolerance(const ServiceSummary& service);
 
 }  // namespace quorate::health

@@ -64,7 +64,7 @@ void Trends::complete_clocks(Instant now, NodeReport& report) {
   }
 }
 
-/// Each start raises the incarnation by one. So processes count that ended before they had a link.
+/// Each start raises the incarnation by one. So even processes that exited before they connected are counted.
 void Trends::complete_restarts(Instant now, NodeReport& report) {
   std::erase_if(incarnations_, [&report](const auto& one) { return report.find_peer(one.first) == nullptr; });
   for (PeerReport& peer : report.peers) {

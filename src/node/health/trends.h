@@ -1,6 +1,6 @@
 #pragma once
-// Adds to a node's report the facts that take time to see: members that stay behind, clocks that stay apart, a disk
-// that was slow a moment ago, members that restart.
+// Adds to a node's report the conditions that only show over time: lagging members, persistent clock skew, a recently
+// slow disk, and restarts.
 //
 // Pure: the caller has the clock, and its time must not decrease. Owned by the node.
 
@@ -19,7 +19,7 @@ namespace quorate::health {
 
 class Trends {
  public:
-  static constexpr Duration kBehind = std::chrono::seconds(15);      ///< time to get the entries that were committed
+  static constexpr Duration kBehind = std::chrono::seconds(15);      ///< time allowed for receiving committed entries
   static constexpr Duration kClockOffset = std::chrono::seconds(1);  ///< the same limit as in etcd
   static constexpr Duration kClockGracePeriod = std::chrono::seconds(3);  ///< one late heartbeat looks like an offset
   static constexpr Duration kSlowDiskMemory = std::chrono::minutes(1);
@@ -47,7 +47,7 @@ class Trends {
   std::map<std::pair<GroupId, NodeId>, Target> targets_;
   std::map<NodeId, Instant> clocks_apart_;  ///< since when each node's clock has differed from ours
   std::optional<Instant> slow_sync_;        ///< when the last slow sync happened
-  /// When each incarnation of a peer was first seen. The first entry is the one from which the restarts count.
+  /// When each incarnation of a peer was first seen. The first entry is the baseline for counting restarts.
   std::map<NodeId, std::map<Incarnation, Instant>> incarnations_;
   bool is_nearly_full_ = false;
 };

@@ -1,11 +1,11 @@
 #pragma once
-// A node's record of its last hour, for the page of a running cluster: events such as elections, and measurements of
-// its disk and of the network.
+// A node's record of its last hour, for the web UI: events such as elections, and measurements of its disk and of the
+// network.
 //
 // Invariants:
 //   1. Memory is bounded: at most kMaxEvents events and kMaxSamples samples. The oldest are dropped first.
-//   2. An event that repeats at once is one event with a count. So a node that asks for votes for hours keeps its other
-//      events.
+//   2. Consecutive identical events are merged into one with a count. So a node that campaigns for hours keeps its
+//      other events.
 // Nothing is written to disk: after a restart the history is empty. Owned by the node, on its loop.
 
 #include <cstddef>
@@ -59,7 +59,7 @@ struct Sample {
   std::vector<RoundTrip> round_trips;  ///< the longest for each peer
 };
 
-/// The present leader, as this node knows it.
+/// The current leader, as this node knows it.
 struct Leadership {
   NodeId leader;              ///< none: not known
   std::int64_t since_ms = 0;  ///< Unix time
@@ -92,7 +92,7 @@ class NodeHistory {
   std::deque<Sample> samples_;
   Leadership leadership_;
   Term term_;                               ///< the term of leadership_
-  std::string_view cause_;                  ///< why this node began to ask for votes
+  std::string_view cause_;                  ///< why this node started to campaign
   NodeId last_leader_;                      ///< the last known leader; kept while there is none
   std::optional<Instant> leader_unlinked_;  ///< when the link to that leader ended
   Sample current_;                          ///< the sample that is not complete

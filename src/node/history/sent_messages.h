@@ -1,8 +1,8 @@
 #pragma once
-// The messages that a node's replica sends to the other members, for the picture of the running cluster.
+// The messages that a node's replica sends to the other members, for the web UI's live diagram.
 //
 // Invariants:
-//   1. While nobody watches, nothing is kept, and a message costs one comparison.
+//   1. While no client is watching, nothing is kept, and a message costs one comparison.
 //   2. If many messages go to a member at once, only some are kept, but all are counted.
 //   3. Memory is bounded: at most kMaxMessages. The oldest are dropped first.
 // Owned by the node, on its loop.
@@ -31,7 +31,7 @@ struct SentMessage {
 };
 
 struct SentReport {
-  std::uint64_t count = 0;  ///< all messages sent while somebody watched
+  std::uint64_t count = 0;  ///< all messages sent while a client was watching
   std::int64_t unix_ms = 0;
   std::vector<SentMessage> messages;
 };
@@ -62,7 +62,7 @@ class SentMessages {
   const env::Clock& clock_;
   const Describe describe_;
   bool is_watched_ = false;
-  Instant requested_;  ///< when somebody asked last
+  Instant requested_;  ///< the time of the last watch()
   std::uint64_t count_ = 0;
   std::map<NodeId, Instant> kept_;  ///< when the last message to each member was kept
   std::deque<SentMessage> messages_;

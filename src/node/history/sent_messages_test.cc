@@ -27,7 +27,7 @@ TEST_F(SentMessagesTest, nothing_is_kept_while_nobody_watches) {
   EXPECT_EQ(kept[0].text, "hello");
   EXPECT_EQ(kept[0].unix_ms, 1000);
   EXPECT_TRUE(messages_.watch(kept[0].number).messages.empty());
-  ms_ += 6000;  // the page was closed
+  ms_ += 6000;  // the web UI was closed
   send(2);
   EXPECT_EQ(messages_.watch(0).count, 1U);
   EXPECT_TRUE(messages_.watch(0).messages.empty());

@@ -14,7 +14,7 @@ class PeerProbes::Probe : public env::StreamEvents {
   void on_bytes(Buffer) override {}
   void on_drained() override {}
   void on_closed(env::CloseReason reason, std::string_view detail) override {
-    if (!opened_) {  // a close after the connection was open is no error: the peer closes it because no hello came
+    if (!opened_) {  // a later close is not an error: the peer closes the connection because it gets no hello
       found_ = reason == env::CloseReason::refused ? "refused" : detail;
     }
   }

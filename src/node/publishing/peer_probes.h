@@ -1,8 +1,9 @@
 #pragma once
-// Checks whether missing peers answer at their addresses, for an operator who waits during the start.
+// Checks whether missing peers accept connections, to explain a slow start to the operator.
 //
 // A probe opens a connection and sends nothing. Its result appears only in a notice. At most one probe for each peer is
-// open at a time, until the next start_probe() or end(). Owned by the publisher, on the loop; the transport must outlive it.
+// open at a time, until the next start_probe() or end(). Owned by the publisher, on the loop; the transport must
+// outlive it.
 
 #include <map>
 #include <memory>
@@ -23,7 +24,7 @@ class PeerProbes {
 
   /// Begins to probe `member` and forgets the result of an earlier probe.
   void start_probe(const consensus::MemberUrls& member);
-  /// "refused", "does not resolve", "answers, but has not connected yet"; "timed out" if there is no answer yet.
+  /// The probe's result, such as "refused" or "does not resolve"; "timed out" if there is no result yet.
   [[nodiscard]] std::string_view found(NodeId node) const;
   /// Ends all probes.
   void end();

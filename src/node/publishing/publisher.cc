@@ -42,7 +42,7 @@ void Publisher::on_response(std::uint64_t, const service::Response& response) {
     probes_.end();
     published_();
   } else if (response.outcome != service::Outcome::stopped) {
-    // Publishing twice changes nothing, so it is tried again after an unknown outcome.
+    // Publishing is idempotent, so it is retried after an unknown outcome.
     retry_timer_.arm(context_.clock.now() + kPublishRetryPause);
   }
 }

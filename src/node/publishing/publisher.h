@@ -1,6 +1,6 @@
 #pragma once
-// Publishes this member's name, client URLs and version at each start. The write must be committed and executed here,
-// which proves that a majority works. Until then notices say what is missing.
+// Publishes this member's name, client URLs and version at each start. The write must be committed and applied here,
+// which proves that a majority is available. Until then, log messages explain what is missing.
 //
 // Owned by the node, on the loop.
 
@@ -9,8 +9,8 @@
 #include <string>
 
 #include "env/timer.h"
-#include "node/publishing/peer_probes.h"
 #include "node/node_context.h"
+#include "node/publishing/peer_probes.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
@@ -19,7 +19,7 @@ class Node;
 
 class Publisher {
  public:
-  /// Begins at once. `group` decides about the members. `published` is called once.
+  /// Starts immediately. `group` is the membership group. `published` is called once.
   Publisher(const Node& node, GroupId group, std::function<void()> published);
 
  private:

@@ -15,7 +15,7 @@ constexpr std::size_t kMaxListedRanges = 2000;
 constexpr std::size_t kMaxListedKeyBytes = 1U << 20;
 constexpr std::size_t kMaxUploadBytes = kMaxWriteBytes + kMaxCallBytes;
 
-/// Turns the user's keys into bounds.
+/// Converts user keys into range bounds.
 Status encode_split_keys(KeySpaceKind kind, SplitCommand& command) {
   for (std::string& key : command.keys) {
     if (key.size() > max_user_key_bytes(kind)) {
@@ -55,19 +55,19 @@ void AdminCalls::add_to(service::OperatorCalls& calls) {
   add(kReportCall, false, &AdminCalls::serve_report);
   add(kTimestampCall, true, &AdminCalls::serve_timestamp);
   add(kServiceSafePointCall, true, &AdminCalls::serve_service_safe_point);
-  add(kPageCall, true, &AdminCalls::serve_play_ui);
+  add(kPageCall, true, &AdminCalls::serve_backup_page);
 }
 
 std::unexpected<Error> AdminCalls::malformed() { return fail(ErrorCode::invalid, "the request is malformed"); }
 
 std::unexpected<Error> AdminCalls::refusal_of(const Reply& reply) {
   return fail(reply.code == ReplyCode::invalid ? ErrorCode::invalid : ErrorCode::busy,
-              !reply.reason.empty()               ? reply.reason
+              !reply.reason.empty()           ? reply.reason
               : reply.code == ReplyCode::busy ? "the range is busy"
-                                               : "the range or its leader has changed");
+                                              : "the range or its leader has changed");
 }
 
-// ---- what this node knows -------------------------------------------------------------------------------
+// ---- this node's view -----------------------------------------------------------------------------------
 
 Result<const Descriptor*> AdminCalls::locate(ByteView key) const {
   if (const std::optional<RangeView> range = space_.locate(bound_of(kind(), key))) {
@@ -151,8 +151,9 @@ void AdminCalls::serve_admin_command(const Buffer& request, Done done) {
     }
   }
   Waiting& call = wait(std::move(done));
-  call.tickets.push_back(space_.run_admin_command(std::move(*command), call.deadline,
-                                      Callback<const Status&>::to<&AdminCalls::on_command_done>(this, call.ticket)));
+  call.tickets.push_back(
+      space_.run_admin_command(std::move(*command), call.deadline,
+                               Callback<const Status&>::to<&AdminCalls::on_command_done>(this, call.ticket)));
 }
 
 void AdminCalls::on_command_done(std::uint64_t number, const Status& status) {
@@ -269,8 +270,8 @@ void AdminCalls::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done do
   }
 }
 
-/// The call ends only with its last write. So no write of a failed attempt is still under way here when the next
-/// begins.
+/// The call ends only when all its writes have, so no write of a failed attempt is still pending here when the next
+/// attempt begins.
 void AdminCalls::on_loaded(std::uint64_t number, const Reply& reply) {
   Waiting& call = waiting_.at(number);
   if (reply.code != ReplyCode::done) {

@@ -1,10 +1,11 @@
 #pragma once
-// The server's side of `quorate range`: answers the calls of messages.h and transaction_messages.h from one
-// node's key space.
+// The server side of `quorate range`: serves the calls of messages.h and transaction_messages.h from one node's key
+// space.
 //
 // Invariants:
 //   1. A call that changes something, or reads values, needs root.
-//   2. Each call ends within a few seconds. Commands repeat calls, so the node keeps nothing for them but one upload.
+//   2. Each call ends within a few seconds. The command line tool retries calls, so the node keeps no state for them
+//      except one upload.
 // Owned by the hosted service, on the loop. Destroy it before the key space is closed.
 
 #include <chrono>
@@ -23,9 +24,9 @@ namespace quorate::ranges {
 
 class AdminCalls {
  public:
-  /// The arguments outlive it. `transactions`: null for a raw key space.
-  AdminCalls(KeySpace& space, Transactions* transactions, StatisticsCache& statistics, const env::Clock& clock, env::Loop& loop,
-             NodeId self)
+  /// The arguments must outlive this object. `transactions`: null for a raw key space.
+  AdminCalls(KeySpace& space, Transactions* transactions, StatisticsCache& statistics, const env::Clock& clock,
+             env::Loop& loop, NodeId self)
       : space_(space),
         transactions_(transactions),
         statistics_(statistics),
@@ -44,10 +45,10 @@ class AdminCalls {
     std::vector<Ticket> tickets{};
     std::size_t outstanding = 0;  ///< only for a load
     Result<std::string> response{};
-    Descriptor range{};               ///< of a page, with the user's keys
-    std::vector<mvcc::Lock> locks{};  ///< those that were in the way
+    Descriptor range{};               ///< the range of a page, with user keys as bounds
+    std::vector<mvcc::Lock> locks{};  ///< the locks that blocked the call
   };
-  /// It is never swept: a call ends with its calls of the key space, which have the same deadline.
+  /// Never swept: a call ends with its calls to the key space, which have the same deadline.
   using Table = service::PendingCalls<State, Result<std::string>, Done>;
   using Waiting = Table::Call;
 
@@ -55,7 +56,7 @@ class AdminCalls {
   [[nodiscard]] static std::unexpected<Error> refusal_of(const Reply& reply);
   [[nodiscard]] KeySpaceKind kind() const { return space_.options().kind; }
   [[nodiscard]] std::size_t replicas() const { return space_.options().placement.replicas; }
-  /// The range of the user's `key`. Valid until the loop goes on.
+  /// The range of the user's `key`. Valid until control returns to the loop.
   [[nodiscard]] Result<const Descriptor*> locate(ByteView key) const;
   [[nodiscard]] NodeList list_nodes();
   [[nodiscard]] Result<RangeList> list_ranges(const ListQuery& query) const;
@@ -81,11 +82,11 @@ class AdminCalls {
   void serve_report(const Buffer& request, Done done);
   void serve_timestamp(const Buffer& request, Done done);
   void serve_service_safe_point(const Buffer& request, Done done);
-  void serve_play_ui(const Buffer& request, Done done);
+  void serve_backup_page(const Buffer& request, Done done);
   [[nodiscard]] static mvcc::Prewrite as_transaction(const Put& put, mvcc::Timestamp start_ts);
   void on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp>& ts);
   void on_page(std::uint64_t number, const Reply& reply);
-  /// Collects the locks among the errors, and sets the answer if there are errors.
+  /// Collects the locks among the errors, and sets the response if there are errors.
   static void take_errors(Waiting& call, const mvcc::Reply& reply);
   /// Ends the call with its `response`, after an attempt to resolve its `locks`.
   void resolve_and_finish(std::uint64_t number);

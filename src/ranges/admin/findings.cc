@@ -13,7 +13,7 @@ namespace {
 using health::Finding;
 using health::Urgency;
 
-constexpr std::uint64_t kMinOverdueMs = 5000;  ///< one round of the safe point may take so long
+constexpr std::uint64_t kMinOverdueMs = 5000;  ///< advancing the safe point may take this long
 
 /// "range 7 has", or "12 ranges (7, 9, 11, ...) have".
 std::string ranges_have(const std::vector<RangeId>& ranges) {
@@ -44,9 +44,9 @@ void diagnose_availability(const RangeStatistics& statistics, std::vector<Findin
          .kind = "ranges_no_majority",
          .headline = ranges_have(statistics.no_majority) + " no majority",
          .impact = "these keys can be neither read nor written; all other ranges work. A range that has a leader waits "
-                  "for a snapshot, and recovers by itself",
+                   "for a snapshot, and recovers automatically",
          .advice = silent.empty() ? "the missing nodes were removed: `quorate range recover` says what may be lost"
-                                  : "start " + silent + ", or repair the network. Only if they are lost for good: " +
+                                  : "start " + silent + ", or repair the network. Only if they are permanently lost: " +
                                         "`quorate range recover --lost " + silent + "` says what may be lost",
          .resolved_message = "all ranges have a majority again"});
   }
@@ -55,7 +55,8 @@ void diagnose_availability(const RangeStatistics& statistics, std::vector<Findin
                         .kind = "ranges_no_leader",
                         .headline = ranges_have(statistics.no_leader) + " no leader",
                         .impact = "requests for these keys wait, and fail at their deadline",
-                        .advice = "nothing if a node has just failed. Else " + show_first(statistics.no_leader) +
+                        .advice = "no action is needed if a node has just failed. Otherwise " +
+                                  show_first(statistics.no_leader) +
                                   " names the voters: can they reach each other, and do their disks work?",
                         .resolved_message = "no range waits for a leader any more"});
   }
@@ -65,31 +66,33 @@ void diagnose_availability(const RangeStatistics& statistics, std::vector<Findin
          .kind = "ranges_lost_child",
          .headline = ranges_have(statistics.lost_child) + " split, but no node has reported the new range",
          .impact = "its keys can be neither read nor written; all other ranges work",
-         .advice = "start the nodes that are down. Only if they are lost for good: `quorate range recover`",
+         .advice = "start the nodes that are down. Only if they are permanently lost: `quorate range recover`",
          .resolved_message = "all keys have a range again"});
   }
 }
 
 void diagnose_layout(const RangeStatistics& statistics, const PlacementOptions& options, bool has_room,
-                  std::vector<Finding>& findings) {
+                     std::vector<Finding>& findings) {
   if (!statistics.under_replicated.empty()) {
     findings.push_back({.kind = "ranges_few_replicas",
                         .headline = ranges_have(statistics.under_replicated) + " too few replicas with data",
-                        .impact = "one more failure may stop these keys; do not stop or replace a node now",
-                        .advice = has_room ? "nothing while their number falls: they are being repaired"
+                        .impact = "one more failure may make these keys unavailable; do not stop or replace a node now",
+                        .advice = has_room ? "no action is needed while their number decreases: they are being repaired"
                                            : "fewer than " + std::to_string(options.replicas) +
                                                  " nodes can take replicas: start the missing node, or add one with "
                                                  "`quorate serve --join`",
                         .resolved_message = "all ranges have their replicas again"});
   }
   if (!statistics.not_isolated.empty()) {
-    findings.push_back({.urgency = Urgency::later,
-                        .kind = "ranges_not_apart",
-                        .headline = ranges_have(statistics.not_isolated) + " two replicas in one zone or on one host",
-                        .impact = "the failure of that zone or host may stop these keys",
-                        .advice = "nothing while their number falls. Else start the nodes that are down, and check the "
-                                  "labels: `quorate range nodes`",
-                        .resolved_message = "the replicas of all ranges are apart again"});
+    findings.push_back(
+        {.urgency = Urgency::later,
+         .kind = "ranges_not_apart",
+         .headline = ranges_have(statistics.not_isolated) + " two replicas in one zone or on one host",
+         .impact = "the failure of that zone or host may make these keys unavailable",
+         .advice =
+             "no action is needed while their number decreases. Otherwise start the nodes that are down, and check the "
+             "labels: `quorate range nodes`",
+         .resolved_message = "the replicas of all ranges are isolated again"});
   }
   if (!statistics.too_large.empty()) {
     findings.push_back({.urgency = Urgency::later,
@@ -111,11 +114,11 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
                                                           (is_stuck ? "have nowhere to go" : "move to other nodes");
   if (totals.node.health == NodeView::Health::dead) {
     findings.push_back({.kind = "node_dead",
-                        .headline = "node " + name + " has been silent for so long that it counts as dead",
+                        .headline = "node " + name + " has been unreachable for so long that it is considered dead",
                         .impact = replicas,
-                        .advice = "start it. If it is lost for good: " +
+                        .advice = "start it. If it is permanently lost: " +
                                   std::string(is_stuck ? "add a node with `quorate serve --join`, then " : "") + remove,
-                        .resolved_message = "node " + name + " no longer counts as dead"});
+                        .resolved_message = "node " + name + " is no longer considered dead"});
   } else if (totals.node.is_draining) {
     findings.push_back({.urgency = Urgency::later,
                         .kind = "node_draining",
@@ -130,20 +133,22 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
 std::string advice_for(GcBlocker gc_blocker) {
   switch (gc_blocker) {
     case GcBlocker::service_safe_point:
-      return "let the backup or client that has the hold finish, or stop it. If it is gone: `quorate range "
+      return "let the backup or client that owns the service safe point finish, or stop it. If it is gone: `quorate "
+             "range "
              "transactions --release NAME`";
     case GcBlocker::range:
-      return "`quorate range list --key-space txn` shows which ranges are not well, and `quorate range transactions` "
+      return "`quorate range list --key-space txn` shows which ranges are unhealthy, and `quorate range transactions` "
              "the old locks";
     default:
-      return "look after the client that sets it; `quorate range transactions` shows its age. If there is no such "
+      return "check the client that sets it; `quorate range transactions` shows its age. If there is no such "
              "client any more, give all members a --tikv-txn-retention above 0";
   }
 }
 
 }  // namespace
 
-std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const PlacementOptions& options, KeySpaceKind kind) {
+std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const PlacementOptions& options,
+                                     KeySpaceKind kind) {
   const bool has_room =
       static_cast<std::size_t>(std::ranges::count_if(statistics.nodes, &NodeTotals::is_usable)) >= options.replicas;
   std::vector<Finding> findings;
@@ -152,7 +157,7 @@ std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const Pl
   for (const NodeTotals& totals : statistics.nodes) {
     diagnose_node(totals, has_room, findings);
   }
-  // Findings with the same texts count as one. That is right only for a dead node.
+  // Findings with the same texts are deduplicated. That is correct only for a dead node.
   for (Finding& finding : findings) {
     if (kind == KeySpaceKind::transactional && finding.kind != "node_dead") {
       finding.headline += " in the transactional key space";
@@ -164,20 +169,20 @@ std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const Pl
 
 std::vector<Finding> diagnose_transactions(const TransactionsReport& report) {
   std::vector<Finding> findings;
-  // A backup may take a while, so the old versions of one more retention are accepted.
+  // A backup may take a while, so a delay of up to one more retention period is tolerated.
   if (report.overdue_ms > std::max(report.retention_ms, kMinOverdueMs)) {
     findings.push_back({.kind = "safe_point_stands_still",
-                        .headline = "the safe point of transactions stands still: " + report.reason,
+                        .headline = "the safe point of transactions is not advancing: " + report.reason,
                         .impact = "old versions are not removed, so the disks fill up",
                         .advice = advice_for(report.gc_blocker),
-                        .resolved_message = "the safe point of transactions moves again"});
+                        .resolved_message = "the safe point of transactions is advancing again"});
   }
   if (constexpr std::uint64_t kHarmlessLeadMs = 60'000; report.lead_ms > kHarmlessLeadMs) {
     findings.push_back(
         {.kind = "timestamps_ahead",
          .headline = "the timestamps of transactions are " + age_text(report.lead_ms) + " ahead of the nodes' clocks",
          .impact = "clocks were wrong, or a backup had such timestamps. Transactions are correct, but a "
-                  "client that takes a timestamp for a date is misled",
+                   "client that interprets a timestamp as a date gets a wrong one",
          .advice =
              "check the clocks of all nodes. Timestamps never go back: they run 3 % slow until the clocks catch up",
          .resolved_message = "the timestamps of transactions agree with the nodes' clocks again"});

@@ -1,6 +1,6 @@
 #pragma once
-// The problems of ranges and transactions, with advice. There is one finding for each kind, however many ranges have
-// it. Pure.
+// Diagnoses problems of ranges and transactions, and gives advice. There is one finding for each kind of problem,
+// regardless of how many ranges have it. Pure.
 
 #include <vector>
 
@@ -10,8 +10,8 @@
 
 namespace quorate::ranges {
 
-[[nodiscard]] std::vector<health::Finding> diagnose_ranges(const RangeStatistics& statistics, const PlacementOptions& options,
-                                                        KeySpaceKind kind);
+[[nodiscard]] std::vector<health::Finding> diagnose_ranges(const RangeStatistics& statistics,
+                                                           const PlacementOptions& options, KeySpaceKind kind);
 [[nodiscard]] std::vector<health::Finding> diagnose_transactions(const TransactionsReport& report);
 
 }  // namespace quorate::ranges

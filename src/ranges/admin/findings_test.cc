@@ -29,7 +29,9 @@ class RangeFindings : public ::testing::Test {
     return ranges.emplace_back(RangeView{.descriptor = &descriptor, .leader = NodeId(leader)});
   }
   [[nodiscard]] RangeStatistics statistics() const { return compute_statistics(nodes, ranges, {}); }
-  [[nodiscard]] std::vector<health::Finding> findings() const { return diagnose_ranges(statistics(), {}, KeySpaceKind::raw); }
+  [[nodiscard]] std::vector<health::Finding> findings() const {
+    return diagnose_ranges(statistics(), {}, KeySpaceKind::raw);
+  }
   [[nodiscard]] std::string kinds() const { return join(findings(), " ", &health::Finding::kind); }
 
   std::vector<NodeView> nodes;
@@ -98,7 +100,9 @@ TEST_F(RangeFindings, ReplicasAreNotApartOnlyIfTheyCouldBe) {
 TEST_F(RangeFindings, ShortTroubleOfOneRangeAfterAnotherIsNone) {
   using std::chrono::seconds;
   GracePeriodFilter trouble(seconds(3));
-  const auto persistent = [&](int second) { return trouble.filter(statistics(), Instant() + seconds(second)).no_leader; };
+  const auto persistent = [&](int second) {
+    return trouble.filter(statistics(), Instant() + seconds(second)).no_leader;
+  };
   add_range({1, 2, 3}, 0);
   EXPECT_TRUE(persistent(1).empty());
   ranges[0].leader = NodeId(1);

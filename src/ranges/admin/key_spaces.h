@@ -15,11 +15,11 @@ namespace quorate::ranges {
 
 inline constexpr std::array kKeySpaceKinds = {KeySpaceKind::raw, KeySpaceKind::transactional};
 
-/// In flags, labels and JSON.
+/// The name used in flags, labels and JSON.
 [[nodiscard]] constexpr std::string_view label_of(KeySpaceKind kind) {
   return kind == KeySpaceKind::raw ? "raw" : "txn";
 }
-/// In sentences.
+/// The name used in messages.
 [[nodiscard]] constexpr std::string_view adjective_of(KeySpaceKind kind) {
   return kind == KeySpaceKind::raw ? "raw" : "transactional";
 }
@@ -32,7 +32,7 @@ inline constexpr std::array kKeySpaceKinds = {KeySpaceKind::raw, KeySpaceKind::t
 [[nodiscard]] inline std::string bound_of(KeySpaceKind kind, ByteView key) {
   return kind == KeySpaceKind::raw ? std::string(key) : mvcc::encode_bound(key);
 }
-/// The reverse of bound_of().
+/// The inverse of bound_of().
 [[nodiscard]] inline std::string user_key_of(KeySpaceKind kind, ByteView bound) {
   return kind == KeySpaceKind::raw ? std::string(bound) : mvcc::decode_bound(bound);
 }

@@ -1,5 +1,5 @@
 #pragma once
-// Keys as operators read and type them, and times as they read them. Pure functions.
+// Formats and parses keys for operators, and formats durations. Pure functions.
 
 #include <cstdint>
 #include <optional>
@@ -11,16 +11,17 @@
 
 namespace quorate::ranges {
 
-/// Printable ASCII stays. A backslash, a space and all other bytes become \xNN.
+/// Printable ASCII is unchanged. A backslash, a space and all other bytes become \xNN.
 [[nodiscard]] std::string key_text(ByteView key);
-/// The reverse of key_text(). Nothing if a backslash does not begin \xNN.
+/// The inverse of key_text(). Nothing if a backslash does not begin \xNN.
 [[nodiscard]] std::optional<std::string> parse_key_text(std::string_view text);
 
 /// As in "45 s", "12 min" or "30 h", rounded down.
 [[nodiscard]] std::string age_text(std::uint64_t time_ms);
 
 enum class Alphabet : std::uint8_t { bytes, digits };
-/// The `parts` - 1 ascending keys that cut the keys after `prefix` into even parts. `parts`: at most 10,000,000.
+/// The `parts` - 1 ascending keys that divide the keys starting with `prefix` into even parts. `parts`: at most
+/// 10,000,000.
 [[nodiscard]] std::vector<std::string> even_keys(ByteView prefix, std::uint32_t parts, Alphabet alphabet);
 
 }  // namespace quorate::ranges

@@ -24,7 +24,7 @@ std::string encode_operator_step(const Step& step) { return codec::encode_messag
 
 std::optional<Step> decode_operator_step(ByteView bytes) {
   std::optional<Step> step = codec::decode_message<Step>(bytes, kOperatorStepFields);
-  std::uint64_t kind = 0;  // all bits of it
+  std::uint64_t kind = 0;  // read at full width, so that the check sees no truncated value
   if (!step || !codec::read_fields<1>(bytes, kind) || kind == 0 || kind > std::to_underlying(Step::Kind::merge)) {
     return std::nullopt;
   }
@@ -114,7 +114,7 @@ std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes) {
   return codec::decode_message<std::vector<Pair>>(bytes.view(), kPairsFields, &bytes);
 }
 
-/// An order is one field, whose number is its position in Order, from 1.
+/// A command is one field, whose number is its index in AdminCommand plus 1.
 std::string encode_call(const AdminCommand& command) {
   const std::string nested =
       std::visit(Match{[](const SplitCommand& one) { return codec::encode_message(one, kSplitCommandFields); },
@@ -142,7 +142,8 @@ std::optional<AdminCommand> decode_admin_command(ByteView bytes) {
       return is_valid ? std::optional<AdminCommand>(drain) : std::nullopt;
     }
     case 4: {
-      std::optional<RecoverCommand> recover = codec::decode_message<RecoverCommand>(field.bytes(), kRecoverCommandFields);
+      std::optional<RecoverCommand> recover =
+          codec::decode_message<RecoverCommand>(field.bytes(), kRecoverCommandFields);
       if (!recover) {
         return std::nullopt;
       }

@@ -1,7 +1,7 @@
 #pragma once
-// The calls of `quorate range`, with their requests and answers.
+// The calls of `quorate range`, with their requests and responses.
 //
-// Each key space has its own calls. All keys in them, also the bounds of ranges, are the user's keys.
+// Each key space has its own calls. All keys in them, including range bounds, are user keys.
 // Values. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nothing if the bytes are malformed.
 
 #include <cstddef>
@@ -12,33 +12,33 @@
 #include <string_view>
 #include <vector>
 
-#include "ranges/admin/statistics.h"
 #include "ranges/admin/key_spaces.h"
+#include "ranges/admin/statistics.h"
 #include "ranges/service/key_space.h"
 
 namespace quorate::ranges {
 
 // Any user may make these calls.
-inline constexpr std::string_view kNodesCall = "nodes";  ///< answer: NodeList
-inline constexpr std::string_view kListCall = "list";    ///< ListQuery; answer: RangeList
-inline constexpr std::string_view kMapCall = "map";      ///< MapQuery; answer: JSON
-// These need root. After ErrorCode::busy they may be repeated.
-inline constexpr std::string_view kAdminCommandCall = "order";  ///< Order
-inline constexpr std::string_view kPlanCall = "plan";    ///< a RecoverCommand; answer: RecoveryPlan
-inline constexpr std::string_view kDumpCall = "dump";    ///< raw: a Request with a Dump; answer: Reply
-inline constexpr std::string_view kLoadCall = "load";    ///< LoadPiece
+inline constexpr std::string_view kNodesCall = "nodes";  ///< response: NodeList
+inline constexpr std::string_view kListCall = "list";    ///< ListQuery; response: RangeList
+inline constexpr std::string_view kMapCall = "map";      ///< MapQuery; response: JSON
+// These need root. After ErrorCode::busy they may be retried.
+inline constexpr std::string_view kAdminCommandCall = "order";  ///< AdminCommand
+inline constexpr std::string_view kPlanCall = "plan";           ///< a RecoverCommand; response: RecoveryPlan
+inline constexpr std::string_view kDumpCall = "dump";           ///< raw: a Request with a Dump; response: Reply
+inline constexpr std::string_view kLoadCall = "load";           ///< LoadPiece
 
 /// The name under which a member serves one of the calls above.
 [[nodiscard]] inline std::string call_name(KeySpaceKind kind, std::string_view call) {
   return (kind == KeySpaceKind::raw ? "ranges/" : "txn-ranges/") + std::string(call);
 }
 
-/// Requests of this size pass the client port, whatever --max-request-bytes is.
+/// Requests of this size are accepted on the client port regardless of --max-request-bytes.
 inline constexpr std::size_t kMaxCallBytes = 400U << 10;
 
 struct NodeList {
   std::vector<NodeTotals> nodes{};
-  std::uint64_t replicas = 0;  ///< the setting
+  std::uint64_t replicas = 0;  ///< the configured replica count
   std::uint64_t ranges = 0;
 };
 
@@ -64,14 +64,14 @@ struct RangeList {
   std::string next{};  ///< the `from` of the next page; empty: this is the last one
 };
 
-/// `count` ranges from the one with the position `first`, in at most `columns` columns. A count of 0 means all.
+/// `count` ranges, starting at index `first`, in at most `columns` columns. A count of 0 means all.
 struct MapQuery {
   std::uint64_t first = 0;
   std::uint64_t count = 0;
   std::uint64_t columns = 0;
 };
 
-/// A part of the result of encode_pairs(). One value may be larger than a request to the client port.
+/// A chunk of the result of encode_pairs(). One value may be larger than a request to the client port.
 struct LoadPiece {
   std::uint64_t upload = 0;  ///< the client's random number
   std::uint64_t offset = 0;
@@ -96,7 +96,7 @@ struct LoadPiece {
 /// The result points into `bytes`.
 [[nodiscard]] std::optional<LoadPiece> decode_load_piece(ByteView bytes);
 
-/// Backups have the same bytes.
+/// Backup files use the same encoding.
 [[nodiscard]] std::string encode_pairs(std::span<const Pair> pairs);
 /// The results share the block of `bytes`.
 [[nodiscard]] std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes);

@@ -22,7 +22,8 @@ TEST(OperatorMessages, AStepHasTheDocumentedFields) {
 
 TEST(OperatorMessages, AStepOfAnUnknownKindIsRefused) {
   for (const unsigned kind : {0U, 4U, 257U}) {
-    EXPECT_FALSE(decode_admin_command(codec::FieldWriter().bytes(2, codec::FieldWriter().number(1, kind).take()).take()));
+    EXPECT_FALSE(
+        decode_admin_command(codec::FieldWriter().bytes(2, codec::FieldWriter().number(1, kind).take()).take()));
   }
 }
 

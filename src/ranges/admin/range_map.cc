@@ -24,7 +24,7 @@ struct MapCell {
 
 std::string draw_column(std::span<const RangeView> ranges, std::span<const NodeView> nodes, std::size_t replicas,
                         const std::map<RangeId, const Step*>& moves) {
-  std::vector<MapCell> cells(nodes.size() + 1);  // the last one takes the nodes that have left
+  std::vector<MapCell> cells(nodes.size() + 1);  // the last cell counts the nodes that have left
   const auto cell_of = [&](NodeId id) -> MapCell& {
     const NodeView* node = find_node(nodes, id);
     return node == nullptr ? cells.back() : cells[static_cast<std::size_t>(node - nodes.data())];
@@ -72,7 +72,7 @@ std::string step_text(const Step& step, std::span<const NodeTotals> nodes) {
   switch (step.kind) {
     case Step::Kind::move:
       return "moves to " + join(step.voters, ", ", [nodes](NodeId voter) { return node_name(voter, nodes); });
-    case Step::Kind::lead: return "gets the leader " + node_name(step.leader, nodes);
+    case Step::Kind::lead: return "transfers its leadership to " + node_name(step.leader, nodes);
     case Step::Kind::merge: break;
   }
   return "absorbs range " + std::to_string(step.source.value());

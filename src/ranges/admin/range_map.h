@@ -1,5 +1,5 @@
 #pragma once
-// The map of ranges over nodes, for the cluster's page (src/ranges/hosting/page/ranges.js).
+// The map of ranges over nodes, for the web UI (src/ranges/hosting/page/ranges.js).
 //
 // Neighbouring ranges share a column, so the size of the map does not depend on the number of ranges. Pure.
 
@@ -11,13 +11,13 @@
 
 namespace quorate::ranges {
 
-/// JSON. `ranges`: all, by key.
+/// Returns JSON. `ranges` has all ranges, sorted by key.
 [[nodiscard]] std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<const RangeView> ranges,
                                    std::span<const Step> steps);
 
 /// Completes "Range 7 ...", as in "moves to n1, n2, n4".
 [[nodiscard]] std::string step_text(const Step& step, std::span<const NodeTotals> nodes);
-/// The id, if the node is not among `nodes`.
+/// The node's name, or its id if it is not among `nodes`.
 [[nodiscard]] std::string node_name(NodeId node, std::span<const NodeTotals> nodes);
 [[nodiscard]] json::Object node_json(const NodeTotals& totals);
 

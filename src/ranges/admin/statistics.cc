@@ -57,7 +57,7 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
     lacks_copy = lacks_copy || node == nullptr || pending > 0;
     has_leader = has_leader || (voter == range.leader && health == NodeView::Health::up);
   }
-  // A voter that waits for a snapshot keeps its leader in office, but nothing is committed with it.
+  // A voter that waits for a snapshot keeps the leader from stepping down, but cannot help to commit entries.
   up -= has_leader ? pending : 0;
   // During a joint change, half of all voters can be a majority of both sets.
   if (2 * up <= descriptor.voters.size() && !(descriptor.is_joint && has_leader && up > 1)) {
@@ -71,7 +71,7 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
 }
 
 RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
-                   const PlacementOptions& options) {
+                                   const PlacementOptions& options) {
   RangeStatistics statistics{.ranges = ranges.size()};
   std::vector<const NodeView*> some;
   for (const NodeView& node : nodes) {
@@ -105,7 +105,8 @@ RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<co
     };
     note(statistics.no_majority, condition == Condition::no_majority);
     const bool is_last = &range == &ranges.back();
-    note(statistics.lost_child, !descriptor.end.empty() && (is_last || descriptor.end < (&range + 1)->descriptor->start));
+    note(statistics.lost_child,
+         !descriptor.end.empty() && (is_last || descriptor.end < (&range + 1)->descriptor->start));
     note(statistics.no_leader, condition == Condition::no_leader);
     note(statistics.under_replicated,
          condition == Condition::under_replicated ||
@@ -121,8 +122,8 @@ RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<co
 RangeStatistics GracePeriodFilter::filter(RangeStatistics statistics, Instant now) {
   std::map<RangeId, Instant> since;
   is_waiting_ = false;
-  for (auto* list :
-       {&statistics.no_majority, &statistics.no_leader, &statistics.lost_child, &statistics.not_isolated, &statistics.too_large}) {
+  for (auto* list : {&statistics.no_majority, &statistics.no_leader, &statistics.lost_child, &statistics.not_isolated,
+                     &statistics.too_large}) {
     std::erase_if(*list, [&](RangeId range) {
       const auto known = since_.find(range);
       const Instant began = since[range] = known == since_.end() ? now : known->second;

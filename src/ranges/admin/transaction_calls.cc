@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint64_t kMaxOperatorSafePointTtlMs = 3'600'000;
 constexpr std::uint64_t kRestoreLockTtlMs = 1000;
-constexpr std::size_t kMaxLocksOfCall = 1024;  ///< the next attempt meets the others
+constexpr std::size_t kMaxLocksOfCall = 1024;  ///< the next attempt handles the rest
 
 }  // namespace
 
@@ -44,15 +44,16 @@ void AdminCalls::serve_service_safe_point(const Buffer& request, Done done) {
   }
   Waiting& call = wait(std::move(done));
   const std::chrono::milliseconds ttl(static_cast<std::int64_t>(command->ttl_ms));
-  call.tickets.push_back(transactions_->set_service_safe_point(std::move(command->name), command->at, ttl, call.deadline,
-                                             TimestampTo::to<&AdminCalls::on_timestamp>(this, call.ticket)));
+  call.tickets.push_back(
+      transactions_->set_service_safe_point(std::move(command->name), command->at, ttl, call.deadline,
+                                            TimestampTo::to<&AdminCalls::on_timestamp>(this, call.ticket)));
 }
 
 void AdminCalls::on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp>& ts) {
   waiting_.pass(number, ts ? Result<std::string>(encode_timestamp_call(*ts)) : std::unexpected(ts.error()));
 }
 
-void AdminCalls::serve_play_ui(const Buffer& request, Done done) {
+void AdminCalls::serve_backup_page(const Buffer& request, Done done) {
   const std::optional<PageQuery> query = decode_page_query(request.view());
   const Result<const Descriptor*> range = query ? locate(query->from) : malformed();
   if (!range) {
@@ -84,7 +85,8 @@ void AdminCalls::on_page(std::uint64_t number, const Reply& reply) {
   waiting_.pass(number, std::string(encode_reply(page).view()));
 }
 
-/// It commits in one phase, so an interrupted restore leaves no locks. A late copy conflicts with all later writes.
+/// It commits in one phase, so an interrupted restore leaves no locks. A delayed duplicate conflicts with all later
+/// writes.
 mvcc::Prewrite AdminCalls::as_transaction(const Put& put, mvcc::Timestamp start_ts) {
   // The limit of a request counts the primary key once for each key.
   const Pair& shortest = *std::ranges::min_element(put.pairs, {}, [](const Pair& pair) { return pair.key.size(); });
@@ -118,7 +120,7 @@ void AdminCalls::resolve_and_finish(std::uint64_t number) {
   }
   const mvcc::Lock& first = call.locks.front();
   call.response = fail(ErrorCode::busy, "the transaction " + std::to_string(first.start_ts) + " has locked the key `" +
-                                          key_text(first.key.view()) + "`");
+                                            key_text(first.key.view()) + "`");
   call.tickets.push_back(transactions_->resolve(
       std::move(call.locks), call.deadline, Callback<const Result<bool>&>::to<&AdminCalls::on_resolved>(this, number)));
 }

@@ -13,7 +13,9 @@ namespace {
 constexpr std::size_t kMaxReportedLocks = 10;
 
 constexpr auto kTimestampFields = [](auto& field, auto& ts) { field(1, ts); };
-constexpr auto kServiceSafePointCommandFields = [](auto& field, auto& command) { field.in_order(command.name, command.at, command.ttl_ms); };
+constexpr auto kServiceSafePointCommandFields = [](auto& field, auto& command) {
+  field.in_order(command.name, command.at, command.ttl_ms);
+};
 constexpr auto kPageQueryFields = [](auto& field, auto& query) { field.in_order(query.from, query.at); };
 constexpr auto kReportedServiceSafePointFields = [](auto& field, auto& service_safe_point) {
   field.in_order(service_safe_point.name, service_safe_point.at, service_safe_point.expires_ms);
@@ -43,7 +45,9 @@ TransactionsReport report_on(const Transactions& transactions, NodeId self) {
                             .service_safe_points = transactions.state().service_safe_points,
                             .old_locks = transactions.old_locks(),
                             .lead_ms = in_ms(transactions.timestamp_lead())};
-  std::erase_if(report.service_safe_points, [&](const ServiceSafePoint& service_safe_point) { return service_safe_point.expires_ms <= mvcc::physical_ms_of(report.now); });
+  std::erase_if(report.service_safe_points, [&](const ServiceSafePoint& service_safe_point) {
+    return service_safe_point.expires_ms <= mvcc::physical_ms_of(report.now);
+  });
   report.ranges_with_old_locks = report.old_locks.size();
   std::ranges::sort(report.old_locks, {}, [](const OldLock& old) { return std::pair(old.lock.start_ts, old.range); });
   report.old_locks.resize(std::min(report.old_locks.size(), kMaxReportedLocks));
@@ -51,7 +55,9 @@ TransactionsReport report_on(const Transactions& transactions, NodeId self) {
 }
 
 std::string encode_timestamp_call(mvcc::Timestamp ts) { return codec::encode_message(ts, kTimestampFields); }
-std::string encode_call(const ServiceSafePointCommand& command) { return codec::encode_message(command, kServiceSafePointCommandFields); }
+std::string encode_call(const ServiceSafePointCommand& command) {
+  return codec::encode_message(command, kServiceSafePointCommandFields);
+}
 std::string encode_call(const PageQuery& query) { return codec::encode_message(query, kPageQueryFields); }
 std::string encode_call(const TransactionsReport& report) {
   return codec::encode_message(report, kTransactionsReportFields);

@@ -1,5 +1,5 @@
 #pragma once
-// The calls that only a transactional key space has, with their requests and answers. See messages.h.
+// The calls that only a transactional key space has, with their requests and responses. See messages.h.
 //
 // Values. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nothing if the bytes are malformed.
 
@@ -13,21 +13,23 @@
 
 namespace quorate::ranges {
 
-/// Any user may make this call. Answer: TransactionsReport.
+/// Any user may make this call. Response: TransactionsReport.
 inline constexpr std::string_view kReportCall = "report";
-// These need root. After ErrorCode::busy they may be repeated.
-inline constexpr std::string_view kTimestampCall = "timestamp";  ///< a timestamp; answer: a new one above it
-inline constexpr std::string_view kServiceSafePointCall = "hold";            ///< ServiceSafePointCommand; answer: see Transactions::set_service_safe_point()
-inline constexpr std::string_view kPageCall = "page";            ///< PageQuery; answer: Reply
+// These need root. After ErrorCode::busy they may be retried.
+inline constexpr std::string_view kTimestampCall = "timestamp";  ///< a timestamp; response: a new one above it
+/// ServiceSafePointCommand; response: see Transactions::set_service_safe_point().
+inline constexpr std::string_view kServiceSafePointCall = "hold";
+inline constexpr std::string_view kPageCall = "page";  ///< PageQuery; response: Reply
 
 struct ServiceSafePointCommand {
   std::string name{};
   mvcc::Timestamp at = 0;
-  std::uint64_t ttl_ms = 0;  ///< 0 releases the hold
+  std::uint64_t ttl_ms = 0;  ///< 0 removes the service safe point
 };
 
-/// Asks for about 1 MiB of Reply::pairs, all of the range in Reply::ranges. Reply::next is the `from` of the next page;
-/// empty: the key space has no more. If locks are in the way, the member resolves them and answers ErrorCode::busy.
+/// Requests about 1 MiB of Reply::pairs, all from the range in Reply::ranges. Reply::next is the `from` of the next
+/// page, or empty at the end of the key space. If locks block the read, the member resolves them and returns
+/// ErrorCode::busy.
 struct PageQuery {
   std::string from{};
   mvcc::Timestamp at = 0;
@@ -42,9 +44,9 @@ struct TransactionsReport {
   std::string reason{};
   mvcc::Timestamp safe_point = 0;
   std::uint64_t retention_ms = 0;
-  std::vector<ServiceSafePoint> service_safe_points{};                ///< without those that have expired
-  std::uint64_t ranges_with_old_locks = 0;  ///< of those that the node leads
-  std::vector<OldLock> old_locks{};         ///< one each of a few of these ranges, the oldest first
+  std::vector<ServiceSafePoint> service_safe_points{};  ///< excluding expired ones
+  std::uint64_t ranges_with_old_locks = 0;              ///< among the ranges that the node leads
+  std::vector<OldLock> old_locks{};                     ///< one lock each for a few of these ranges, oldest first
   std::uint64_t lead_ms = 0;  ///< see Transactions::timestamp_lead(); only for the findings, so it is not sent
 
   /// The milliseconds from `ts` until now; 0 if it is later.

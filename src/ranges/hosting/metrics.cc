@@ -12,12 +12,13 @@
 namespace quorate::ranges {
 namespace {
 
-/// Adds whole numbers to `metrics`, all with the labels `common`.
+/// Adds integer values to `metrics`, all with the labels `common`.
 struct RangeSeries {
   server::Metrics& metrics;
   server::Metrics::Labels common{};
 
-  void gauge(std::string_view name, std::string_view help, std::uint64_t value, server::Metrics::Labels labels = {}) const {
+  void gauge(std::string_view name, std::string_view help, std::uint64_t value,
+             server::Metrics::Labels labels = {}) const {
     labels.insert(labels.end(), common.begin(), common.end());
     metrics.gauge(name, help, static_cast<double>(value), std::move(labels));
   }
@@ -26,11 +27,12 @@ struct RangeSeries {
   }
 };
 
-/// Each node reports the same, so a dashboard takes the maximum.
+/// All nodes report the same values, so a dashboard takes the maximum.
 void add_key_space_metrics(const RangeSeries& series, const KeySpace& space, const RangeStatistics& statistics) {
   series.gauge("quorate_ranges", "Ranges in the key space.", statistics.ranges);
-  series.gauge("quorate_ranges_size_bytes", "Keys and values of all ranges, each counted once.", statistics.size_bytes);
-  series.gauge("quorate_ranges_steps", "Moves, merges and transfers of leadership under way.", space.steps().size());
+  series.gauge("quorate_ranges_size_bytes", "Size of the keys and values of all ranges, each counted once.",
+               statistics.size_bytes);
+  series.gauge("quorate_ranges_steps", "Moves, merges and leadership transfers in progress.", space.steps().size());
   const auto add_unhealthy = [&series](const char* problem, const std::vector<RangeId>& which) {
     series.gauge("quorate_ranges_unwell", "Ranges of the key space that have this problem.", which.size(),
                  {{"problem", problem}});
@@ -52,38 +54,41 @@ void add_key_space_metrics(const RangeSeries& series, const KeySpace& space, con
 }
 
 void add_transaction_counts(const RangeSeries& series, const TransactionCounts& counts) {
-  series.counter("quorate_txn_timestamps_total", "Timestamps that this node has handed out.", counts.timestamps);
-  series.counter("quorate_txn_timestamp_rounds_total", "Read rounds for batches of timestamps.",
+  series.counter("quorate_txn_timestamps_total", "Timestamps that this node has issued.", counts.timestamps);
+  series.counter("quorate_txn_timestamp_rounds_total", "ReadIndex rounds for batches of timestamps.",
                  counts.timestamp_rounds);
-  series.counter("quorate_txn_timestamp_windows_total", "Writes to the directory for timestamps.", counts.windows);
-  series.counter("quorate_txn_one_phase_commits_total", "Commits in one phase.", counts.one_phase_commits);
-  series.counter("quorate_txn_one_phase_rounds_total", "Commits in one phase that needed a new timestamp.",
+  series.counter("quorate_txn_timestamp_windows_total", "Timestamp windows reserved in the range table.",
+                 counts.windows);
+  series.counter("quorate_txn_one_phase_commits_total", "One-phase commits.", counts.one_phase_commits);
+  series.counter("quorate_txn_one_phase_rounds_total", "One-phase commits that needed a new timestamp.",
                  counts.one_phase_rounds);
-  series.counter("quorate_txn_one_phase_fallbacks_total", "Requests for one phase that got two.",
+  series.counter("quorate_txn_one_phase_fallbacks_total", "One-phase commits that fell back to two phases.",
                  counts.one_phase_fallbacks);
-  series.gauge("quorate_txn_lock_waiters", "Requests that wait for a pessimistic lock now.", counts.lock_waiters);
+  series.gauge("quorate_txn_lock_waiters", "Requests currently waiting for a pessimistic lock.", counts.lock_waiters);
   series.counter("quorate_txn_lock_waits_total", "Waits for a pessimistic lock.", counts.lock_waits);
   series.counter("quorate_txn_lock_wait_timeouts_total", "Waits that ended without the lock.",
                  counts.lock_wait_timeouts);
-  series.counter("quorate_txn_deadlocks_total", "Deadlocks that this node has told its clients.", counts.deadlocks);
+  series.counter("quorate_txn_deadlocks_total", "Deadlocks that this node has reported to its clients.",
+                 counts.deadlocks);
   series.counter("quorate_txn_resolved_locks_total", "Locks that this node resolved for the safe point or a backup.",
                  counts.resolved_locks);
   series.counter("quorate_txn_safe_points_total", "Safe points that this node has committed.", counts.safe_points);
-  series.counter("quorate_txn_removals_total", "Slices of old versions removed in ranges that this node led.",
+  series.counter("quorate_txn_removals_total", "Batches of old versions removed in ranges that this node led.",
                  counts.removals);
 }
 
 }  // namespace
 
-void add_range_metrics(server::Metrics& metrics, const KeySpace& space, const RangeStatistics& statistics, NodeId self) {
+void add_range_metrics(server::Metrics& metrics, const KeySpace& space, const RangeStatistics& statistics,
+                       NodeId self) {
   const RangeSeries series{metrics, {{"key_space", std::string(label_of(space.options().kind))}}};
   add_key_space_metrics(series, space, statistics);
   const KeySpaceCounts counts = space.counts();
   const auto own = std::ranges::find(statistics.nodes, self, [](const NodeTotals& one) { return one.node.id; });
   series.gauge("quorate_ranges_replicas", "Replicas of ranges on this node.", counts.replicas);
-  series.gauge("quorate_ranges_replicas_size_bytes", "Keys and values of the replicas on this node.",
+  series.gauge("quorate_ranges_replicas_size_bytes", "Size of the keys and values of the replicas on this node.",
                own == statistics.nodes.end() ? 0 : own->size_bytes);
-  series.gauge("quorate_ranges_replicas_without_leader", "Replicas on this node that know no leader.",
+  series.gauge("quorate_ranges_replicas_without_leader", "Replicas on this node without a known leader.",
                counts.without_leader);
   series.gauge("quorate_ranges_leaders", "Ranges that this node leads.", counts.leaders);
   series.counter("quorate_ranges_reads_total", "Reads of ranges on this node.", counts.reads);
@@ -101,11 +106,13 @@ void add_transaction_metrics(server::Metrics& metrics, const Transactions& trans
   const TransactionsReport report = report_on(transactions, self);
   series.gauge("quorate_txn_safe_point_age_seconds", "Age of the safe point; 0 before the first one.",
                report.safe_point == 0 ? 0 : report.age_ms_of(report.safe_point) / 1000);
-  series.gauge("quorate_txn_safe_point_overdue_seconds", "By so much the safe point is older than it should be.",
+  series.gauge("quorate_txn_safe_point_overdue_seconds", "How far the safe point lags behind its target.",
                report.overdue_ms / 1000);
-  series.gauge("quorate_txn_safe_point_holds", "Holds of backups and clients on the safe point.", report.service_safe_points.size());
+  series.gauge("quorate_txn_safe_point_holds", "Service safe points set by backups and clients.",
+               report.service_safe_points.size());
   series.gauge("quorate_txn_ranges_with_old_locks",
-               "Ranges that this node leads, and that have a lock of a minute or more.", report.ranges_with_old_locks);
+               "Ranges that this node leads, and that have a lock at least a minute old.",
+               report.ranges_with_old_locks);
   add_transaction_counts(series, transactions.counts());
 }
 

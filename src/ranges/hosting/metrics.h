@@ -1,5 +1,5 @@
 #pragma once
-// The metrics of a key space in ranges. None has a label for the range, so their number does not grow with the ranges.
+// The metrics of a key space. None has a label for the range, so their number does not grow with the ranges.
 
 #include "ranges/admin/statistics.h"
 #include "ranges/transactions/transactions.h"

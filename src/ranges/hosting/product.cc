@@ -12,16 +12,18 @@ namespace {
 
 class RangesProduct final : public server::Product {
  public:
-  RangesProduct(KeySpaceKind kind, std::shared_ptr<KeySpacesSettings> both)
-      : kind_(kind), both_(std::move(both)) {}
+  RangesProduct(KeySpaceKind kind, std::shared_ptr<KeySpacesSettings> both) : kind_(kind), both_(std::move(both)) {}
 
-  [[nodiscard]] server::Flags flags(server::ServerOptions& /*server*/) override { return is_raw() ? ranges_flags(*both_) : server::Flags(); }
+  [[nodiscard]] server::Flags flags(server::ServerOptions& /*server*/) override {
+    return is_raw() ? ranges_flags(*both_) : server::Flags();
+  }
 
   [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& /*log*/) override {
     return is_raw() ? complete_ranges_settings(*both_, server) : Status();
   }
 
-  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(const server::ServiceContext& context) override {
+  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(
+      const server::ServiceContext& context) override {
     if (is_wanted() && !context.protocol.keeps_log()) {
       return fail(ErrorCode::invalid, std::string(listen_flag(kind_)) + " needs a protocol with a log; " +
                                           std::string(context.protocol.name()) + " has none");

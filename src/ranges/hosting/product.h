@@ -1,6 +1,6 @@
 #pragma once
-// The two key spaces in ranges as products of the server. They run beside etcd's API, with --tikv-raw-listen and
-// --tikv-txn-listen.
+// The raw and the transactional key space as products of the server. They run beside etcd's API, and are enabled by
+// --tikv-raw-listen and --tikv-txn-listen.
 
 #include <memory>
 
@@ -8,7 +8,7 @@
 
 namespace quorate::ranges {
 
-/// The raw one has the flags of both, so a program needs both, in this order.
+/// The raw product registers the flags of both, so a program needs both, in this order.
 struct RangesProducts {
   std::unique_ptr<server::Product> raw;
   std::unique_ptr<server::Product> transactional;

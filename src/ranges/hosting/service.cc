@@ -32,13 +32,12 @@ RangesService::RangesService(const server::ServiceContext& context, const Ranges
     : context_(context),
       settings_(settings),
       key_space_(context.node, *this, settings.key_space),
-      transactions_(kind() == KeySpaceKind::raw
-                        ? nullptr
-                        : std::make_unique<Transactions>(key_space_, settings.transactions)),
+      transactions_(kind() == KeySpaceKind::raw ? nullptr
+                                                : std::make_unique<Transactions>(key_space_, settings.transactions)),
       statistics_(key_space_, settings.key_space.placement, *context.resources.loop,
-              kElectionTimeoutsBeforeFinding * context.node.options().core.election_timeout),
+                  kElectionTimeoutsBeforeFinding * context.node.options().core.election_timeout),
       admin_(std::make_unique<AdminCalls>(key_space_, transactions_.get(), statistics_, *context.resources.loop,
-                                                  *context.resources.loop, context.node.identity().self)) {}
+                                          *context.resources.loop, context.node.identity().self)) {}
 RangesService::~RangesService() = default;
 
 Status RangesService::open() { return key_space_.open(); }
@@ -51,7 +50,7 @@ Status RangesService::listen() {
   return port_->listen();
 }
 
-/// Only the list of nodes has no key in it, so every other call is refused, also one that is added later.
+/// Only the node list exposes no keys, so every other call is refused, including any that is added later.
 void RangesService::add_operator_calls(service::OperatorCalls& calls) {
   service::OperatorCalls own;
   admin_->add_to(own);
@@ -69,7 +68,8 @@ health::ServiceReport RangesService::health() const {
   health::ServiceReport report = key_space_.health();
   report.start_hint = listen_flag(kind());
   report.policy = policy_of(settings_);
-  // A node that is cut off would take all ranges for lost. The finding about the directory says what is wrong then.
+  // A partitioned node would consider all ranges lost. In that case the finding about the range table explains the
+  // problem.
   const GroupId range_table = range_table_group(kind());
   if (context_.node.is_ready() && !context_.node.host().status(range_table).leader.is_none()) {
     report.alarms = diagnose_ranges(statistics_.persistent(), settings_.key_space.placement, kind());
@@ -94,12 +94,13 @@ void RangesService::add_metrics(server::Metrics& metrics) const {
 void RangesService::add_load(std::vector<server::ServiceLoad>& services) const {
   const tikv::CommandCounts& counts = port_->counts();
   const RangeStatistics& statistics = statistics_.current();
-  server::ServiceLoad load{.name = name(),
-                   .protocol = std::string(settings_.key_space.cores.protocol),
-                   .requests = std::accumulate(counts.commands.begin(), counts.commands.end(), std::uint64_t{0}),
-                   .errors = counts.failures,
-                   .own = {{"connections", port_->clients().connection_count()}},
-                   .shared = {{"ranges", statistics.ranges}, {"bytes", statistics.size_bytes}}};
+  server::ServiceLoad load{
+      .name = name(),
+      .protocol = std::string(settings_.key_space.cores.protocol),
+      .requests = std::accumulate(counts.commands.begin(), counts.commands.end(), std::uint64_t{0}),
+      .errors = counts.failures,
+      .own = {{"connections", port_->clients().connection_count()}},
+      .shared = {{"ranges", statistics.ranges}, {"bytes", statistics.size_bytes}}};
   if (transactions_ != nullptr) {
     load.own["lock_waiters"] = transactions_->counts().lock_waiters;
   }
@@ -107,7 +108,9 @@ void RangesService::add_load(std::vector<server::ServiceLoad>& services) const {
   services.push_back(std::move(load));
 }
 
-bool RangesService::has_pending_requests() const { return key_space_.has_pending_requests() || port_->has_pending_requests(); }
+bool RangesService::has_pending_requests() const {
+  return key_space_.has_pending_requests() || port_->has_pending_requests();
+}
 
 bool RangesService::has_clients() const { return port_->clients().connection_count() > 0; }
 

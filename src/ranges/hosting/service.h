@@ -1,7 +1,7 @@
 #pragma once
-// A key space in ranges on a node, raw or transactional, with its port for TiKV's clients.
+// The hosted service for one key space, raw or transactional, with its port for TiKV's clients.
 //
-// Only with its listen_flag(). Owned by the node, on its loop.
+// Exists only if its listen_flag() is set. Owned by the node, on its loop.
 
 #include <functional>
 #include <memory>
@@ -52,7 +52,7 @@ class RangesService final : public server::HostedService {
   std::unique_ptr<Transactions> transactions_;  ///< null in the raw key space
   mutable StatisticsCache statistics_;
   std::unique_ptr<AdminCalls> admin_;  ///< until close()
-  std::unique_ptr<TikvPort> port_;             ///< from listen() until close()
+  std::unique_ptr<TikvPort> port_;     ///< from listen() until close()
 };
 
 }  // namespace quorate::ranges

@@ -28,7 +28,7 @@ server::Flag::Setter set_host_and_port(std::optional<server::Url>& address) {
 
 Status complete_tikv_tls(tls::Settings& tls, const tls::Settings& of_client_port) {
   if (tls.cert_file.empty() != tls.key_file.empty()) {
-    return fail(ErrorCode::invalid, "--tikv-cert-file and --tikv-key-file need each other");
+    return fail(ErrorCode::invalid, "--tikv-cert-file and --tikv-key-file must be set together");
   }
   if (!tls.allowed_cns.empty() && tls.trusted_ca_file.empty()) {
     return fail(ErrorCode::invalid, "--tikv-cert-allowed-cn needs --tikv-trusted-ca-file");
@@ -48,8 +48,9 @@ std::string authorities_in(const std::string& file) {
   return in ? std::string(std::istreambuf_iterator<char>(in), {}) : file;
 }
 
-/// How the client URLs admit somebody whom the ports for TiKV's clients refuse; empty: they do not. etcd's users do not
-/// count: while there are none, anybody can become root. File permissions guard a unix socket.
+/// Describes how the client URLs admit a client that the TiKV ports would reject; empty if they do not. etcd's
+/// authentication does not count: while no user exists, anyone can become root. A unix socket is protected by file
+/// permissions.
 std::string weakness_of(const server::ClientOptions& clients, const tls::Settings& tikv) {
   const tls::Settings& own = clients.tls.settings;
   std::vector<server::Url> urls = clients.listen_urls;
@@ -70,8 +71,9 @@ std::string weakness_of(const server::ClientOptions& clients, const tls::Setting
              : "--client-cert-allowed-cn admits names that --tikv-cert-allowed-cn lacks";
 }
 
-/// Several nodes may share a machine, so etcd's fixed default ports will not do. A node's peer URL is enough: it
-/// listens there, and has its client port one below, as etcd has 2379 below 2380. No default leaves loopback.
+/// Several nodes may share a machine, so etcd's fixed default ports do not work. The peer URL is enough: the node
+/// listens on it, and uses the port below it for clients, like etcd's 2379 and 2380. Defaults only ever listen on
+/// loopback.
 void complete_ports(server::ServerOptions& server) {
   std::vector<server::Url>& advertised = server.member.advertise_peer_urls;
   const std::vector<server::InitialMember>& members = server.member.initial_cluster;
@@ -105,8 +107,7 @@ Status complete_key_space(RangesSettings& settings, server::ServerOptions& serve
   KeySpaceOptions& options = settings.key_space;
   const server::Url advertised = settings.advertise.value_or(*settings.listen);
   if (advertised.is_wildcard()) {
-    const std::string flag =
-        options.kind == KeySpaceKind::raw ? "--tikv-raw-advertise" : "--tikv-txn-advertise";
+    const std::string flag = options.kind == KeySpaceKind::raw ? "--tikv-raw-advertise" : "--tikv-txn-advertise";
     return fail(ErrorCode::invalid, "clients cannot connect to " + advertised.address() + ": add " + flag +
                                         "=HOST:" + std::to_string(advertised.port) +
                                         ", with this machine's name or address as HOST");
@@ -116,7 +117,7 @@ Status complete_key_space(RangesSettings& settings, server::ServerOptions& serve
 
   options.address = advertised.address();
   options.cores = protocols::find("raft")->cores;
-  // In proportion, but never above the default: the range's keys wait while a merge copies them.
+  // Scales with --range-max-bytes, but never above the default: the range's keys wait while a merge copies them.
   const PlacementOptions usual;
   options.placement.merge_max_bytes = std::min(
       usual.merge_max_bytes, options.placement.range_max_bytes / (usual.range_max_bytes / usual.merge_max_bytes));
@@ -147,45 +148,50 @@ server::Flags ranges_flags(KeySpacesSettings& both) {
   PlacementOptions& placement = options.placement;
   Duration& retention = both.transactional.transactions.retention;
   server::Flags flags = {
-      server::Flag{"tikv-raw-listen", "", "HOST:PORT for TiKV's RawKV clients, the same choice on all members",
-           set_host_and_port(settings.listen)},
-      server::Flag{"tikv-raw-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
-           set_host_and_port(settings.advertise)},
-      server::Flag{"tikv-txn-listen", "", "HOST:PORT for TiKV's transactional clients, the same choice on all members",
-           set_host_and_port(both.transactional.listen)},
-      server::Flag{"tikv-txn-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
-           set_host_and_port(both.transactional.advertise)},
+      server::Flag{"tikv-raw-listen", "", "HOST:PORT for TiKV's RawKV clients; set it on all members or on none",
+                   set_host_and_port(settings.listen)},
+      server::Flag{"tikv-raw-advertise", "", "HOST:PORT to advertise to clients, if it differs from the listen address",
+                   set_host_and_port(settings.advertise)},
+      server::Flag{"tikv-txn-listen", "",
+                   "HOST:PORT for TiKV's transactional clients; set it on all members or on none",
+                   set_host_and_port(both.transactional.listen)},
+      server::Flag{"tikv-txn-advertise", "", "HOST:PORT to advertise to clients, if it differs from the listen address",
+                   set_host_and_port(both.transactional.advertise)},
       server::flag("tikv-txn-retention", "10m",
-           "old versions stay for so long, unless a client sets the safe point; 0: only clients do", retention)
+                   "how long old versions are kept, unless a client sets the safe point; 0: only clients do", retention)
           .require([&retention] { return retention == Duration() || retention >= std::chrono::seconds(1); },
                    "must be 0 or at least 1s"),
-      server::flag("tikv-cert-file", "", "certificate of the ports for TiKV's clients; with it they have only TLS",
-           settings.tls.cert_file),
-      server::flag("tikv-key-file", "", "key of that certificate", settings.tls.key_file),
-      server::flag("tikv-trusted-ca-file", "", "TiKV's clients need a certificate from one of these authorities",
-           settings.tls.trusted_ca_file),
-      server::flag("tikv-cert-allowed-cn", "", "common names of which a TiKV client's certificate must have one",
-           settings.tls.allowed_cns),
-      server::flag("tikv-trust-client-urls", "false",
-           "serve `quorate range` also at client URLs that admit more clients than the ports for TiKV's clients do",
-           settings.trusts_client_urls),
-      server::flag("range-max-bytes", "100663296", "a larger range splits; a quiet one below a twelfth of it merges",
-           placement.range_max_bytes)
+      server::flag("tikv-cert-file", "",
+                   "TLS certificate of the ports for TiKV's clients; if set, they accept only TLS",
+                   settings.tls.cert_file),
+      server::flag("tikv-key-file", "", "private key of that certificate", settings.tls.key_file),
+      server::flag("tikv-trusted-ca-file", "",
+                   "trusted CA file; TiKV's clients must present a certificate signed by one of these CAs",
+                   settings.tls.trusted_ca_file),
+      server::flag("tikv-cert-allowed-cn", "", "allowed common names (CN) for the certificates of TiKV's clients",
+                   settings.tls.allowed_cns),
+      server::flag(
+          "tikv-trust-client-urls", "false",
+          "serve `quorate range` also at client URLs that admit more clients than the ports for TiKV's clients do",
+          settings.trusts_client_urls),
+      server::flag("range-max-bytes", "100663296",
+                   "a larger range splits; a cold one below a twelfth of this size merges", placement.range_max_bytes)
           .require([&placement] { return placement.range_max_bytes >= kSmallestRangeLimit; }, "must be at least 1024"),
       server::flag("range-replicas", "3", "replicas of each range, the same on all members", placement.replicas)
           .require([&placement] { return placement.replicas >= 1 && placement.replicas <= kMaxReplicas; },
                    "must be 1 to 9"),
       server::flag("range-zone", "", "this node's zone; the replicas of a range are spread over zones", options.zone),
-      server::flag("range-host", "", "this node's machine, if several nodes share one; replicas are spread over machines",
-           options.host),
-      server::flag("range-dead-after", "5m", "the replicas of a node that is silent for so long are replaced",
-           options.dead_after)
+      server::flag("range-host", "",
+                   "this node's machine, if several nodes share one; replicas are spread over machines", options.host),
+      server::flag("range-dead-after", "5m", "a node's replicas are replaced after it is unreachable for this long",
+                   options.dead_after)
           .require([&options] { return options.dead_after >= std::chrono::seconds(1); }, "must be at least 1s"),
-      server::flag("range-merge-after", "1m", "a small range that is quiet for so long merges into its left neighbour",
-           options.cold_after),
-      server::flag("range-split-load", "3000", "requests a second at which a range splits; 0: never", options.split_load),
+      server::flag("range-merge-after", "1m", "a small range that is cold for this long merges into its left neighbour",
+                   options.cold_after),
+      server::flag("range-split-load", "3000", "requests per second at which a range splits; 0: never",
+                   options.split_load),
       server::flag("range-balance", "true", "false: ranges move and merge only for a repair, a drain or an operator",
-           placement.balances),
+                   placement.balances),
   };
   for (server::Flag& own : flags) {
     own.description += "; Quorate's own flag";

@@ -1,5 +1,5 @@
 #pragma once
-// The flags of the two key spaces in ranges, and the options that they set.
+// The flags of the two key spaces, and the options that they set.
 
 #include <optional>
 #include <string_view>
@@ -20,11 +20,11 @@ namespace quorate::ranges {
 
 /// The settings of one key space.
 struct RangesSettings {
-  std::optional<server::Url> listen{};  ///< nothing: this node does not serve it
+  std::optional<server::Url> listen{};  ///< unset if this node does not serve the key space
   std::optional<server::Url> advertise{};
   tls::Settings tls{};  ///< without a certificate the port has no TLS
   bool trusts_client_urls = false;
-  /// Why the client URLs do not serve the operators' calls that show or change keys; empty: they do.
+  /// The reason why the client URLs refuse admin calls that show or change keys; empty if they are allowed.
   std::string operators_refusal{};
   KeySpaceOptions key_space{};
   TransactionOptions transactions{};  ///< only for the transactional key space
@@ -36,10 +36,10 @@ struct KeySpacesSettings {
   RangesSettings transactional;
 };
 
-/// `both` outlive the flags.
+/// `both` must outlive the flags.
 [[nodiscard]] server::Flags ranges_flags(KeySpacesSettings& both);
 
-/// Checks that the flags agree, and fills in what follows from them, also in `server`.
+/// Checks that the flags are consistent, and fills in derived settings, including in `server`.
 [[nodiscard]] Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptions& server);
 
 }  // namespace quorate::ranges

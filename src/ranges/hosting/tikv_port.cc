@@ -28,15 +28,16 @@ TikvPort::TikvPort(const server::ServiceContext& context, const RangesSettings& 
            {.name = context.member.name,
             .address = settings.key_space.address,
             .has_tls = settings.listen->is_secure()}),
-      clients_(tikv::port_limits(server::client_limits_of(context.clients)), api_, api_, loop_, loop_, kMaxTikvConnections,
-               &context.client_memory),
+      clients_(tikv::port_limits(server::client_limits_of(context.clients)), api_, api_, loop_, loop_,
+               kMaxTikvConnections, &context.client_memory),
       transport_(std::make_unique<posix::TcpTransport>(loop_)) {}
 
 Status TikvPort::listen() {
   const server::Url& url = *settings_.listen;
   if (url.is_secure()) {
-    server::TlsTransportOrError tls = server::add_tls(settings_.tls, loop_, *transport_, log_, "rejected connection of a TiKV client",
-                                      [this] { clients_.count_rejected_handshake(); });
+    server::TlsTransportOrError tls =
+        server::add_tls(settings_.tls, loop_, *transport_, log_, "rejected connection of a TiKV client",
+                        [this] { clients_.count_rejected_handshake(); });
     QUORATE_TRY(tls);
     tls_ = std::move(*tls);
     QUORATE_TRY(tls_->listen(url.transport_address(), clients_));
@@ -46,9 +47,9 @@ Status TikvPort::listen() {
   const std::string service(service_name(settings_.key_space.kind));
   log_.info("listening", {{"service", service}, {url.is_secure() ? "clients with TLS" : "clients", url.address()}});
   if (!url.is_loopback() && !settings_.tls.needs_client_certificate()) {
-    log_.warn("everybody who reaches the port for TiKV's clients can read and change all its keys",
+    log_.warn("anyone who can reach the port for TiKV's clients can read and change all its keys",
               {{"address", url.address()},
-               {"next", "ask for client certificates: --tikv-cert-file, --tikv-key-file and --tikv-trusted-ca-file"}});
+               {"next", "require client certificates: --tikv-cert-file, --tikv-key-file and --tikv-trusted-ca-file"}});
   }
   return {};
 }
@@ -81,14 +82,14 @@ void TikvPort::add_metrics(server::Metrics& metrics) const {
     }
   }
   for (const auto& [error, count] : counts.region_errors) {
-    metrics.counter("quorate_tikv_region_errors_total", "Commands that the client had to send again, by error.",
+    metrics.counter("quorate_tikv_region_errors_total", "Commands that the client had to retry, by error.",
                     static_cast<double>(count), {space, {"error", std::string(error)}});
   }
   metrics.counter("quorate_tikv_failed_commands_total", "Commands that the server could not serve.",
                   static_cast<double>(counts.failures), {space});
-  metrics.histogram("quorate_tikv_command_seconds", "Time of the commands of TiKV's clients, sampled under load.",
+  metrics.histogram("quorate_tikv_command_seconds", "Latency of the commands of TiKV's clients, sampled under load.",
                     counts.times, server::kNsPerSecond, {space});
-  metrics.gauge("quorate_tikv_pending_commands", "Commands that wait for an answer.",
+  metrics.gauge("quorate_tikv_pending_commands", "Commands waiting for a response.",
                 static_cast<double>(api_.commands().pending()), {space});
 }
 

@@ -25,9 +25,9 @@ class TikvPort final : private tikv::Ranges {
   TikvPort(const server::ServiceContext& context, const RangesSettings& settings, KeySpace& key_space,
            Transactions* transactions);
 
-  /// Reads the certificates. Logs a warning if everybody on the network may use the port.
+  /// Reads the certificates. Logs a warning if anyone on the network may use the port.
   [[nodiscard]] Status listen();
-  /// Accepts no more connections, and asks the clients to leave.
+  /// Accepts no more connections, and asks the clients to disconnect.
   void begin_graceful_stop();
 
   [[nodiscard]] bool has_pending_requests() const { return api_.commands().pending() > 0; }
@@ -49,9 +49,7 @@ class TikvPort final : private tikv::Ranges {
   }
   void abandon(Ticket ticket) override { key_space_.abandon(ticket); }
   [[nodiscard]] const RangeTable& range_table() const override { return key_space_.range_table(); }
-  [[nodiscard]] RangeView view_of(const RangeEntry& entry) const override {
-    return key_space_.view_of(entry);
-  }
+  [[nodiscard]] RangeView view_of(const RangeEntry& entry) const override { return key_space_.view_of(entry); }
   [[nodiscard]] std::optional<RangeView> locate(ByteView key) const override { return key_space_.locate(key); }
   [[nodiscard]] std::vector<NodeView> nodes() const override { return key_space_.nodes(); }
   Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to) override {
@@ -61,7 +59,7 @@ class TikvPort final : private tikv::Ranges {
     return transactions_->raise_safe_point(at, deadline, to);
   }
   Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
-                      TimestampTo to) override {
+                                TimestampTo to) override {
     return transactions_->set_service_safe_point(std::move(name), at, ttl, deadline, to);
   }
   [[nodiscard]] const TransactionState& transaction_state() const override { return transactions_->state(); }

@@ -23,7 +23,7 @@ Reply check_primary_lock(const CheckTxnStatus& request, Workspace::Key& key, Wor
     workspace.roll_back(key, request.start_ts);
     return {.action = Action::expired_rolled_back};
   }
-  // A reader of the latest versions comes before a transaction that is not committed, and need not push it.
+  // A read at kLatest is ordered before an uncommitted transaction, so it need not push min_commit_ts.
   const bool reads_latest = request.caller_start_ts == kLatest;
   if (!reads_latest && lock.min_commit_ts != 0 && lock.min_commit_ts <= request.caller_start_ts) {
     lock.min_commit_ts = request.caller_start_ts + 1;

@@ -6,7 +6,7 @@
 
 namespace quorate::ranges::mvcc {
 
-/// A head may have been written since it was found. Other garbage stays garbage.
+/// A head is checked again, because it may have been rewritten since the scan. Other garbage stays garbage.
 Reply gc(const RemoveGarbage& request, Workspace& workspace, GcState& gc_state) {
   for (Workspace::Key& key : workspace.keys()) {
     const Timestamp from = garbage_from(key.head);

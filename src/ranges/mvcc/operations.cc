@@ -11,7 +11,7 @@ namespace {
 
 /// Timestamps that a range stores are below this one, so adding to them cannot overflow.
 constexpr Timestamp kEndOfTime = 1ULL << 63;
-/// In one operation, which is executed without a pause.
+/// Limit per operation, because an operation is applied without yielding.
 constexpr std::size_t kMaxItems = 65'536;
 /// Each lock has a copy of the primary key.
 constexpr std::size_t kMaxPrimaryBytes = 32U << 20;
@@ -48,12 +48,12 @@ Status check_timestamp(std::string_view field, Timestamp ts, Timestamp min) {
                                       std::to_string(min) + " to " + std::to_string(kEndOfTime - 1));
 }
 
-/// 0 passes: the transaction does not commit now.
+/// 0 is valid, and means that the transaction does not commit now.
 Status check_commit_ts(Timestamp start_ts, Timestamp commit_ts) {
   return commit_ts == 0 ? Status() : check_timestamp("the commit timestamp", commit_ts, start_ts + 1);
 }
 
-/// The fields that several operations have.
+/// Checks the fields that several operations share.
 template <class One>
 Status check_common(const One& one) {
   std::size_t keys = 0;
@@ -92,7 +92,7 @@ Status check_common(const One& one) {
 Status check_own(const auto& /*other*/) { return {}; }
 
 Status check_own(const Scan& scan) {
-  return scan.is_paged && scan.is_backward ? fail(ErrorCode::invalid, "a scan in pages goes forward") : Status();
+  return scan.is_paged && scan.is_backward ? fail(ErrorCode::invalid, "a paged scan cannot be reversed") : Status();
 }
 
 Status check_own(const ScanLocks& scan) {
@@ -136,7 +136,9 @@ Status check_own(const ResolveLock& resolve) {
 
 Status check_own(const PessimisticLock& lock) { return check_timestamp("for_update_ts", lock.for_update_ts, 1); }
 
-Status check_own(const RaiseSafePoints& raise) { return check_timestamp("the fence", raise.txn_safe_point, 0); }
+Status check_own(const RaiseSafePoints& raise) {
+  return check_timestamp("the transaction safe point", raise.txn_safe_point, 0);
+}
 
 Status check_own(const RemoveGarbage& removal) {
   return at_most("the request", removal.records.size(), "records", kMaxItems);

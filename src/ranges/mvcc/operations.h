@@ -2,9 +2,9 @@
 // The requests to one range (Peng and Dabek, "Large-scale Incremental Processing", 2.2; TiKV's kvrpcpb.proto).
 //
 // Invariants:
-//   1. All keys are the user's plain keys. In an interval `to` is not included; empty: the end of the range.
-//   2. A write is atomic: if it has an error, it changes nothing. Each write may be repeated without harm.
-//   3. A range believes the timestamps that it is given. It refuses only 0, kLatest, and a commit not after its start.
+//   1. All keys are the user's plain keys. In an interval `to` is exclusive, and empty means the end of the range.
+//   2. A write is atomic: if it has an error, it changes nothing. Every write is idempotent.
+//   3. A range trusts the timestamps that it is given. It refuses only 0, kLatest, and a commit not after its start.
 // Values. The replies are in reply.h. Layout: docs/internals/formats/ranges.md.
 
 #include <cstddef>
@@ -20,10 +20,10 @@ namespace quorate::ranges::mvcc {
 
 // ---- reads
 
-/// A read sees the versions that were committed at or before `ts`. Below the range's safe point: BelowSafePoint.
-/// A lock of a put or an erasure is in its way if that transaction may commit at or before `ts`.
+/// A read sees the versions that were committed at or before `ts`. Below the range's safe point it fails with
+/// BelowSafePoint. A put or erase lock blocks the read if its transaction may commit at or before `ts`.
 struct Snapshot {
-  Timestamp ts = 0;                    ///< with kLatest, a primary's lock is not in the way
+  Timestamp ts = 0;                    ///< with kLatest, a primary lock does not block the read
   std::vector<Timestamp> resolved{};   ///< transactions that are rolled back or commit after `ts`: locks are ignored
   std::vector<Timestamp> committed{};  ///< transactions that committed at or before `ts`: their locks count as versions
 };
@@ -33,25 +33,26 @@ struct Get {
   std::vector<Buffer> keys{};
   Snapshot snapshot{};
 };
-/// Reply::rows: the keys that exist or are locked. The interval is cut to the range, and `from` must be in the range.
-/// Fewer rows than `limit` mean that it has no more, unless Reply::next is set.
+/// Reply::rows: the keys that exist or are locked. The interval is clamped to the range, and `from` must be in the
+/// range. Fewer than `limit` rows means that the interval is exhausted, unless Reply::next is set.
 struct Scan {
   Buffer from{};
   Buffer to{};
   Snapshot snapshot{};
   std::uint32_t limit = 0;
-  bool is_backward = false;  ///< from the last key down; then `to` must be in the range or its end, and `from` is cut
+  /// Scans in reverse. Then `to` must be in the range or equal its end, and `from` is clamped.
+  bool is_backward = false;
   bool keys_only = false;
-  /// For a backup, only forward: the reply may end after about 1 MiB, also without a row. Reply::next continues it.
+  /// For backups; forward only. The reply may end after about 1 MiB, possibly with no rows. Reply::next continues it.
   bool is_paged = false;
 };
-/// Reply::locks, ascending, of all kinds. Bounds as in a Scan. It reads nothing if History says that there are none.
+/// Reply::locks, ascending, of all kinds. Bounds as in a Scan. Reads nothing if GcState shows that there are no locks.
 struct ScanLocks {
   Buffer from{};
   Buffer to{};
   Timestamp max_ts = 0;                   ///< only locks that began at or before it
-  std::uint32_t limit = 0;                ///< 0: all. Fewer locks mean that there are no more
-  std::vector<Timestamp> transactions{};  ///< unless empty: only locks with these start timestamps
+  std::uint32_t limit = 0;                ///< 0: no limit. A shorter reply means that there are no more
+  std::vector<Timestamp> transactions{};  ///< if not empty, only locks with these start timestamps
 };
 
 // ---- writes of transactions
@@ -62,22 +63,23 @@ enum class Assertion : std::uint8_t { none = 0, exists = 1, does_not_exist = 2 }
 struct Mutation {
   /// `insert` is a put, and `check_absent` writes nothing. Both fail with AlreadyExists if the key exists.
   enum class Kind : std::uint8_t { put = 0, erase = 1, lock = 2, insert = 3, check_absent = 4 };
-  /// Which commits of others are a conflict. It matters only in a pessimistic transaction.
+  /// Which commits of other transactions conflict. Matters only in a pessimistic transaction.
   enum class Check : std::uint8_t {
-    unlocked = 0,     ///< those after Prewrite::for_update_ts (SKIP_PESSIMISTIC_CHECK)
+    unlocked = 0,     ///< commits after Prewrite::for_update_ts (SKIP_PESSIMISTIC_CHECK)
     locked = 1,       ///< none, because the key has the transaction's pessimistic lock (DO_PESSIMISTIC_CHECK)
-    since_start = 2,  ///< those after the start (DO_CONSTRAINT_CHECK)
+    since_start = 2,  ///< commits after start_ts (DO_CONSTRAINT_CHECK)
   };
   Kind kind = Kind::put;
   Buffer key{};
   Buffer value{};
   Assertion assertion = Assertion::none;
   Check check = Check::unlocked;
-  Timestamp expected_for_update_ts = 0;  ///< unless 0: that of the pessimistic lock must be this one
+  Timestamp expected_for_update_ts = 0;  ///< if not 0, must equal the pessimistic lock's for_update_ts
 };
 
-/// Locks the keys, which must differ. Errors: some Locked, or one of WriteConflict, AlreadyExists, AssertionFailed,
-/// PessimisticLockNotFound and BelowSafePoint. Reply::commit_ts is set if the keys are committed, now or earlier.
+/// Locks the keys, which must be distinct. Errors: one or more Locked, or one of WriteConflict, AlreadyExists,
+/// AssertionFailed, PessimisticLockNotFound and BelowSafePoint. Reply::commit_ts is set if the keys are committed, now
+/// or earlier.
 /// A restore writes each page as a one-phase commit.
 struct Prewrite {
   std::vector<Mutation> mutations{};
@@ -87,9 +89,9 @@ struct Prewrite {
   std::uint64_t txn_size = 0;
   Timestamp for_update_ts = 0;  ///< 0: the transaction is optimistic
   Timestamp min_commit_ts = 0;  ///< 0: readers cannot push the commit
-  /// Unless 0: commit in one phase. The range raises it above `for_update_ts`, and to the `min_commit_ts` of the
-  /// request and of the transaction's locks. It only locks the keys if the result is above `max_commit_ts`, or if an
-  /// earlier copy of the request has locked them.
+  /// If not 0, requests a one-phase commit. The range raises the timestamp above `for_update_ts`, and to the
+  /// `min_commit_ts` of the request and of the transaction's locks. It falls back to only locking the keys if the
+  /// result exceeds `max_commit_ts`, or if an earlier attempt of the request has locked them.
   Timestamp commit_ts = 0;
   Timestamp max_commit_ts = 0;  ///< 0: no limit
 };
@@ -99,7 +101,7 @@ struct Commit {
   Timestamp start_ts = 0;
   Timestamp commit_ts = 0;
 };
-/// Leaves a mark on each key, which stops a late prewrite. Errors: AlreadyCommitted, BelowSafePoint.
+/// Writes a rollback record on each key, which rejects a late prewrite. Errors: AlreadyCommitted, BelowSafePoint.
 struct Rollback {
   std::vector<Buffer> keys{};
   Timestamp start_ts = 0;
@@ -108,17 +110,18 @@ struct Rollback {
 struct Cleanup {
   Buffer key{};
   Timestamp start_ts = 0;
-  Timestamp current_ts = 0;  ///< 0: whatever the lock's TTL
+  Timestamp current_ts = 0;  ///< 0: ignore the lock's TTL
 };
-/// Asks the primary key. Alive: Reply::ttl_ms is above 0, and Reply::locks has the lock. Committed: Reply::commit_ts.
-/// Else it is rolled back, unless Reply::action says otherwise. Errors: TxnNotFound, PrimaryMismatch, BelowSafePoint.
+/// Checks the primary key. If the transaction is alive, Reply::ttl_ms is above 0 and Reply::locks has the lock. If it
+/// is committed, Reply::commit_ts is set. Otherwise it is rolled back, unless Reply::action says otherwise. Errors:
+/// TxnNotFound, PrimaryMismatch, BelowSafePoint.
 struct CheckTxnStatus {
   Buffer primary{};
   Timestamp start_ts = 0;
   Timestamp caller_start_ts = 0;  ///< the transaction must commit after it, if it can be pushed
   Timestamp current_ts = 0;       ///< a lock that is expired at this time is rolled back; kLatest: every lock
   bool rolls_back_if_missing = false;
-  bool is_for_pessimistic_lock = false;  ///< the caller has met a pessimistic lock: no mark is left
+  bool is_for_pessimistic_lock = false;  ///< the caller hit a pessimistic lock; write no rollback record
   bool verifies_primary = false;
 };
 /// Raises the TTL and the `min_commit_ts` of a lock. Reply::ttl_ms. Error: TxnNotFound.
@@ -133,9 +136,9 @@ struct Outcome {
   Timestamp start_ts = 0;
   Timestamp commit_ts = 0;  ///< 0: it is rolled back
 };
-/// Ends the locks that these transactions have on `keys`. It leaves other keys alone, and has no errors.
-/// It needs a key: for a whole range, the caller repeats a ScanLocks with a limit and a Resolve. The same holds for
-/// Unlock.
+/// Commits or rolls back the locks that these transactions hold on `keys`. Ignores other keys, and never fails.
+/// The keys must be explicit: for a whole range, the caller alternates a limited ScanLocks and a ResolveLock. The same
+/// applies to PessimisticRollback.
 struct ResolveLock {
   std::vector<Buffer> keys{};
   std::vector<Outcome> outcomes{};
@@ -143,10 +146,10 @@ struct ResolveLock {
 
 struct KeyToLock {
   Buffer key{};
-  bool must_be_absent = false;  ///< else AlreadyExists
+  bool must_be_absent = false;  ///< fail with AlreadyExists if the key exists
 };
 /// Takes pessimistic locks; it never waits. Errors: one Locked, WriteConflict, AlreadyExists or BelowSafePoint.
-/// With one of the three flags, Reply::rows has a row for each key in the order of the request; see Row::exists.
+/// If any of the three flags is set, Reply::rows has a row for each key in the order of the request; see Row::exists.
 struct PessimisticLock {
   std::vector<KeyToLock> keys{};
   Buffer primary{};
@@ -158,7 +161,8 @@ struct PessimisticLock {
   bool checks_existence = false;
   bool only_if_exists = false;  ///< a key that does not exist is not locked
 };
-/// Removes the transaction's pessimistic locks that were taken at or before `for_update_ts`. No mark, no errors.
+/// Removes the transaction's pessimistic locks that were taken at or before `for_update_ts`. Writes no rollback record,
+/// and never fails.
 struct PessimisticRollback {
   std::vector<Buffer> keys{};
   Timestamp start_ts = 0;
@@ -170,41 +174,46 @@ struct EraseRange {
   Buffer to{};
 };
 
-// ---- the removal of old versions
+// ---- garbage collection
 
-/// Raises GcState::txn_safe_point and GcState::safe_point; a lower value changes nothing. The fence is at least the safe point.
-/// The caller knows that no range has a lock that began below `safe_point`, or will get one. Reply::gc_state.
+/// Raises GcState::txn_safe_point and GcState::safe_point; a lower value changes nothing. The transaction safe point is
+/// raised to at least the GC safe point. The caller guarantees that no range has, or will get, a lock that began below
+/// `safe_point`. Reply::gc_state.
 struct RaiseSafePoints {
   Timestamp txn_safe_point = 0;
   Timestamp safe_point = 0;
 };
-/// A read. One step of a pass over the range; Reply::removal has the write of that step. All requests of a pass have
-/// the same Request::version. ReplyCode::mismatch unless `safe_point` is the range's: RaiseSafePoints comes first.
+/// A read: one step of a GC pass over the range. Reply::removal is the write for that step. All requests of a pass have
+/// the same Request::version. ReplyCode::mismatch unless `safe_point` equals the range's, so send RaiseSafePoints
+/// first.
 struct FindGarbage {
   Timestamp safe_point = 0;
   Buffer from{};              ///< empty in the first step, then RemoveGarbage::next
   Timestamp oldest_kept = 0;  ///< 0 in the first step, then RemoveGarbage::oldest_kept
 };
-/// Send it as it was found. It may be left out if it has no records and is not the last step. Reply::gc_state.
+/// Send it exactly as FindGarbage returned it. It may be skipped if it has no records and is not the last step.
+/// Reply::gc_state.
 struct RemoveGarbage {
   Timestamp safe_point = 0;
-  std::vector<Buffer> records{};  ///< keys of records, not of the user
+  std::vector<Buffer> records{};  ///< record keys, not user keys
   Buffer next{};                  ///< empty: the pass ends with this step, which updates GcState::oldest_garbage
   Timestamp oldest_kept = 0;      ///< GcState::oldest_garbage of the records that the pass has seen and kept
-  std::uint64_t bytes = 0;        ///< of `records` and their values, for the estimate of the range's size
+  std::uint64_t bytes = 0;        ///< size of `records` and their values, for the range's size estimate
 };
 
 /// The order is part of the format: add new operations at the end.
-using Operation = std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Commit, Rollback, Cleanup, CheckTxnStatus,
-                               TxnHeartbeat, ResolveLock, PessimisticLock, PessimisticRollback, EraseRange, RaiseSafePoints, RemoveGarbage>;
+using Operation =
+    std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Commit, Rollback, Cleanup, CheckTxnStatus, TxnHeartbeat,
+                 ResolveLock, PessimisticLock, PessimisticRollback, EraseRange, RaiseSafePoints, RemoveGarbage>;
 
-/// False if it goes through the log.
+/// False if the operation goes through the log.
 [[nodiscard]] bool is_read(const Operation& operation);
-/// The user's keys that it reads or writes, in its order. None if it has an interval. They point into `operation`.
+/// The user keys that the operation reads or writes, in request order. Empty for an operation on an interval. They
+/// point into `operation`.
 [[nodiscard]] std::vector<ByteView> keys_of(const Operation& operation);
 /// The bytes of its keys, values and lists.
 [[nodiscard]] std::size_t size_bytes_of(const Operation& operation);
-/// Fails if something is above its limit or makes no sense. The text names the field and the limit.
+/// Fails if a field exceeds its limit or is invalid. The text names the field and the limit.
 [[nodiscard]] Status validate(const Operation& operation);
 
 }  // namespace quorate::ranges::mvcc

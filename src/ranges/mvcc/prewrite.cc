@@ -14,10 +14,10 @@
 namespace quorate::ranges::mvcc {
 namespace {
 
-/// A client resolves so many locks at once, and then tries again.
+/// Maximum number of Locked errors in a reply. The client resolves these locks and retries.
 constexpr std::size_t kMaxLockedErrors = 256;
 
-/// Whether another transaction has locked or written the key. A pessimistic lock that is lost does no harm if none has.
+/// Checks whether another transaction has locked or written the key. If none has, a lost pessimistic lock is harmless.
 std::optional<KeyError> check_others(const Prewrite& prewrite, const Mutation& mutation, const Head& head) {
   const bool is_pessimistic = prewrite.for_update_ts != 0;
   const PessimisticLockNotFound lost{mutation.key, prewrite.start_ts};
@@ -67,7 +67,7 @@ bool is_prewritten(const Workspace::Key& state, Timestamp start_ts) {
   return state.head.is_locked_by(start_ts) && state.head.lock->kind != Lock::Kind::pessimistic;
 }
 
-/// The commit timestamp, if an earlier copy has committed all that the request writes; else 0.
+/// The commit timestamp, if an earlier attempt has committed all writes of the request; otherwise 0.
 Timestamp earlier_commit_of(const Prewrite& prewrite, Workspace& workspace) {
   Timestamp commit_ts = 0;
   for (const Mutation& mutation : prewrite.mutations) {
@@ -80,7 +80,7 @@ Timestamp earlier_commit_of(const Prewrite& prewrite, Workspace& workspace) {
   return commit_ts;
 }
 
-/// 0 if the request only locks.
+/// The commit timestamp of a one-phase commit, or 0 if the request only locks.
 Timestamp one_phase_commit_ts(const Prewrite& prewrite, Workspace& workspace) {
   if (prewrite.commit_ts == 0) {
     return 0;
@@ -88,7 +88,7 @@ Timestamp one_phase_commit_ts(const Prewrite& prewrite, Workspace& workspace) {
   Timestamp commit_ts = std::max({prewrite.commit_ts, prewrite.min_commit_ts, prewrite.for_update_ts + 1});
   for (const Workspace::Key& state : workspace.keys()) {
     if (is_prewritten(state, prewrite.start_ts)) {
-      return 0;  // the client may have the reply of that copy, and commit with a timestamp of its own
+      return 0;  // the client may have seen the earlier attempt's reply, and commit with its own timestamp
     }
     if (const std::optional<Lock>& lock = state.head.lock; state.head.is_locked_by(prewrite.start_ts)) {
       commit_ts = std::max({commit_ts, lock->min_commit_ts, lock->for_update_ts + 1});

@@ -22,13 +22,13 @@ void append_version(std::string& out, const Version& version) {
   out.append(version.value.bytes);
 }
 
-/// Takes the parts of a record from its front. After a malformed part all others are zero.
+/// Parses a record field by field. After a malformed field, all further fields are zero.
 class RecordParts {
  public:
   explicit RecordParts(ByteView record) : rest_(record) {}
 
   [[nodiscard]] bool is_at_end() const { return rest_.empty(); }
-  /// `whole`, if the record had exactly the parts that were taken.
+  /// Returns `whole` if the record was valid and is fully consumed.
   template <class Whole>
   [[nodiscard]] std::optional<Whole> result(Whole whole) const {
     return is_valid_ && is_at_end() ? std::optional(std::move(whole)) : std::nullopt;

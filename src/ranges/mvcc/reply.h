@@ -1,8 +1,8 @@
 #pragma once
-// The replies of a range to the operations of transactions, beside its verdict.
+// The replies of a range to transactional operations, in addition to the reply code.
 //
-// An operation that fails has ReplyCode::mismatch and at least one error. A read that meets locks has ReplyCode::done:
-// those rows are marked, and each has a Locked error, in the same order.
+// An operation that fails has ReplyCode::mismatch and at least one error. A read that encounters locks has
+// ReplyCode::done: those rows are marked, and each has a Locked error, in the same order.
 // Values. Layout: docs/internals/formats/ranges.md.
 
 #include <cstddef>
@@ -19,7 +19,7 @@
 namespace quorate::ranges::mvcc {
 
 struct Lock {
-  /// The numbers are part of the format. Only the first two are in the way of a read.
+  /// The numbers are part of the format. Only the first two block reads.
   enum class Kind : std::uint8_t { put = 0, erase = 1, lock = 2, pessimistic = 3 };
   Kind kind = Kind::put;
   Buffer key{};
@@ -31,9 +31,9 @@ struct Lock {
   Timestamp min_commit_ts = 0;
 };
 
-// ---- errors. `start_ts` is that of the transaction that has asked.
+// ---- errors. `start_ts` identifies the requesting transaction.
 
-/// Another transaction has the key.
+/// Another transaction has locked the key.
 struct Locked {
   Lock lock{};
 };
@@ -57,40 +57,40 @@ struct AssertionFailed {
   Timestamp existing_start_ts = 0;
   Timestamp existing_commit_ts = 0;
 };
-/// A reader has pushed the transaction. It may commit with a later timestamp.
+/// A reader has pushed min_commit_ts. The transaction may retry the commit with a later timestamp.
 struct CommitTsExpired {
   Buffer key{};
   Timestamp start_ts = 0;
   Timestamp attempted_commit_ts = 0;
   Timestamp min_commit_ts = 0;
 };
-/// The primary key has no lock of this transaction. After a CheckTxnStatus: and no outcome either.
+/// The primary key has no lock of this transaction. In reply to CheckTxnStatus, it has no outcome either.
 struct TxnNotFound {
   Buffer primary{};
   Timestamp start_ts = 0;
 };
-/// To a Commit: the transaction is rolled back, or has never prewritten the key (TiKV: `retryable`).
+/// Reply to Commit: the transaction is rolled back, or has never prewritten the key (TiKV: `retryable`).
 struct LockNotFound {
   Buffer key{};
   Timestamp start_ts = 0;
 };
-/// To a Prewrite: the pessimistic lock is gone, and the key was written since the start (TiKV: `abort`).
+/// Reply to Prewrite: the pessimistic lock is lost, and the key was written since the start (TiKV: `abort`).
 struct PessimisticLockNotFound {
   Buffer key{};
   Timestamp start_ts = 0;
 };
-/// To a Rollback (TiKV: `abort`).
+/// Reply to Rollback (TiKV: `abort`).
 struct AlreadyCommitted {
   Buffer key{};
   Timestamp start_ts = 0;
   Timestamp commit_ts = 0;
 };
-/// To a CheckTxnStatus: the key's lock names another primary.
+/// Reply to CheckTxnStatus: the key's lock names another primary.
 struct PrimaryMismatch {
   Lock lock{};
 };
-/// A read is below the safe point, a new lock below the fence, or the outcome of a transaction may be removed already.
-/// So it does not say that an earlier copy of the request has failed (TiKV: `abort`).
+/// A read is below the GC safe point, a new lock is below the transaction safe point, or GC may have removed the
+/// transaction's outcome. It does not imply that an earlier attempt of the request failed (TiKV: `abort`).
 struct BelowSafePoint {
   Timestamp ts = 0;
   Timestamp safe_point = 0;
@@ -101,10 +101,10 @@ struct Wait {
   Timestamp holder_ts = 0;
   Buffer key{};
 };
-/// Waiting for `lock` would close a cycle. A range never says this; the node that lets requests wait does.
+/// Waiting for `lock` would close a cycle. Returned by the LockWaitManager, never by a range.
 struct Deadlock {
   Lock lock{};
-  Buffer held_key{};  ///< a key of the asking transaction, for which another one in the cycle waits
+  Buffer held_key{};  ///< a key of the requester that another transaction in the cycle waits for
   std::vector<Wait> cycle{};
 };
 
@@ -113,7 +113,7 @@ using KeyError =
     std::variant<Locked, WriteConflict, AlreadyExists, AssertionFailed, CommitTsExpired, TxnNotFound, LockNotFound,
                  PessimisticLockNotFound, AlreadyCommitted, PrimaryMismatch, BelowSafePoint, Deadlock>;
 
-/// One sentence for a person. It has the timestamps, but no keys.
+/// A human-readable message. It contains the timestamps, but no keys.
 [[nodiscard]] std::string text_of(const KeyError& error);
 
 // ---- replies
@@ -122,7 +122,7 @@ struct Row {
   Buffer key{};
   Buffer value{};
   Timestamp commit_ts = 0;  ///< 0 if it was read from the lock of a committed transaction
-  bool is_locked = false;   ///< then it has only its key
+  bool is_locked = false;   ///< if true, only `key` is set
   bool exists = true;       ///< false only after PessimisticLock
 };
 
@@ -143,11 +143,11 @@ struct Reply {
   Timestamp commit_ts = 0;
   std::uint64_t ttl_ms = 0;
   Action action = Action::none;
-  Buffer next{};  ///< of a paged Scan: the `from` of the next page; empty: the interval has no more in this range
+  Buffer next{};  ///< For a paged Scan: the `from` of the next page. Empty if the interval is exhausted in this range.
   GcState gc_state{};
   RemoveGarbage removal{};
 
-  /// About the bytes of its keys and values.
+  /// The approximate size of its keys and values.
   [[nodiscard]] std::size_t size_bytes() const;
 };
 

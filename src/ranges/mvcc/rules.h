@@ -2,9 +2,9 @@
 // Percolator's rules for the writes of transactions, with TiKV's pessimistic locks and one-phase commit.
 //
 // Invariants:
-//   1. The result depends only on the operation, the loaded records and the History. No rule reads a clock.
+//   1. The result depends only on the operation, the loaded records and the GcState. No rule reads a clock.
 //   2. A transaction ends on a key at most once. While its outcome is kept, a repeated request finds it.
-//   3. Where an outcome may be removed already, no rule guesses it.
+//   3. If GC may have removed an outcome, no rule guesses it.
 // Pure functions.
 
 #include <vector>
@@ -20,7 +20,8 @@ struct Decision {
   std::vector<Change> changes{};  ///< none if the reply has an error
 };
 
-/// Decides a valid write, whose records `workspace` has loaded, and updates `history`. The caller does an EraseRange.
+/// Decides a valid write, whose records `workspace` has loaded, and updates `gc_state`. The caller handles EraseRange
+/// itself.
 [[nodiscard]] Decision decide(const Operation& operation, Workspace& workspace, GcState& gc_state);
 
 // ---- the rule of each write, for decide(). Each is in the file of its name, unless a comment names another file.
@@ -34,7 +35,8 @@ struct Decision {
 [[nodiscard]] Reply txn_heartbeat(const TxnHeartbeat& request, Workspace& workspace);
 [[nodiscard]] Reply resolve_lock(const ResolveLock& request, Workspace& workspace);
 [[nodiscard]] Reply pessimistic_lock(const PessimisticLock& request, Workspace& workspace, const GcState& gc_state);
-[[nodiscard]] Reply pessimistic_rollback(const PessimisticRollback& request, Workspace& workspace);  // pessimistic_lock.cc
+/// In pessimistic_lock.cc.
+[[nodiscard]] Reply pessimistic_rollback(const PessimisticRollback& request, Workspace& workspace);
 [[nodiscard]] Reply gc(const RemoveGarbage& request, Workspace& workspace, GcState& gc_state);
 
 }  // namespace quorate::ranges::mvcc

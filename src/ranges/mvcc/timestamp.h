@@ -1,5 +1,5 @@
 #pragma once
-// The timestamps of transactions, as TiKV's clients have them: Unix time in milliseconds, then an 18-bit counter.
+// The timestamps of transactions, in TiKV's format: Unix time in milliseconds, then an 18-bit counter.
 //
 // Values.
 

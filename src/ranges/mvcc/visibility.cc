@@ -15,7 +15,7 @@ bool may_commit_before(ByteView encoded, const Head& head, const Snapshot& snaps
       std::ranges::binary_search(snapshot.resolved, lock.start_ts)) {
     return false;
   }
-  // While its primary is locked, a transaction is not committed. A read of the latest versions comes before it then.
+  // While its primary is locked, a transaction is not committed. A read at kLatest is then ordered before it.
   return snapshot.ts != kLatest ||
          (encoded != encode_key(head.primary) && !QUORATE_INJECTED_BUG(latest_read_ignores_locks));
 }
@@ -25,8 +25,9 @@ bool may_commit_before(ByteView encoded, const Head& head, const Snapshot& snaps
 Visibility visibility_of(ByteView encoded, const Head& head, const Snapshot& snapshot) {
   if (head.lock && head.lock->kind <= Lock::Kind::erase &&
       std::ranges::binary_search(snapshot.committed, head.lock->start_ts)) {
-    return head.lock->kind == Lock::Kind::put ? Visibility{Visibility::Kind::version, {head.lock->start_ts, 0, head.pending}}
-                                              : Visibility();
+    return head.lock->kind == Lock::Kind::put
+               ? Visibility{Visibility::Kind::version, {head.lock->start_ts, 0, head.pending}}
+               : Visibility();
   }
   if (head.lock && may_commit_before(encoded, head, snapshot) && !QUORATE_INJECTED_BUG(read_ignores_lock)) {
     return {Visibility::Kind::lock};

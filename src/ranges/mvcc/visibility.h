@@ -1,5 +1,5 @@
 #pragma once
-// The rule of snapshot isolation: it decides from the head of a key which version a read sees.
+// The read rule of snapshot isolation: decides from the head of a key which version a read sees.
 //
 // Pure functions.
 
@@ -19,10 +19,10 @@ struct Visibility {
     old_version,
   };
   Kind kind = Kind::nothing;
-  Version version{};  ///< for Kind::version. From a lock, it has no commit timestamp
+  Version version{};  ///< for Kind::version. If read from a lock, it has no commit timestamp
 };
 
-/// `encoded` is the head's key. The lists of `snapshot` ascend.
+/// `encoded` is the head's key. The lists of `snapshot` must be sorted.
 [[nodiscard]] Visibility visibility_of(ByteView encoded, const Head& head, const Snapshot& snapshot);
 
 }  // namespace quorate::ranges::mvcc

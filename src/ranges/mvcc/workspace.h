@@ -1,11 +1,11 @@
 #pragma once
-// The keys of one write: first it loads their records, then the rules change them, then it hands out the changes.
+// The working set of one write. It loads the keys' records, lets the rules modify them, and returns the changes.
 //
 // Invariants:
-//   1. Nothing changes outside before take_changes(). So a write that fails is simply dropped.
-//   2. It keeps the records of a key consistent with each other, and the range's History with them.
+//   1. Nothing outside the workspace changes before take_changes(), so a write that fails is simply dropped.
+//   2. It keeps the records of a key consistent with each other, and the range's GcState with them.
 //   3. Its memory is bounded. It stops loading above kMaxLoadedBytes, at the same record on all replicas.
-// Lives for one command, and points into its operation.
+// An instance serves one command, and points into its operation.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,8 +21,8 @@ namespace quorate::ranges::mvcc {
 
 struct Change {
   std::string key{};
-  std::optional<Buffer> record{};  ///< nothing: it is erased
-  std::uint64_t former_bytes = 0;  ///< of key and record; 0: there was none
+  std::optional<Buffer> record{};  ///< unset if the record is erased
+  std::uint64_t former_bytes = 0;  ///< previous size of key and record; 0 if there was none
 };
 
 class Workspace {
@@ -33,37 +33,38 @@ class Workspace {
     std::string encoded{};
     ByteView plain{};  ///< empty in a RemoveGarbage
     Head head{};
-    /// How the operation's transaction has ended on this key: its commit timestamp, or 0. Nothing: it has not.
+    /// The outcome of the operation's transaction on this key: its commit timestamp, or 0 for a rollback. Unset if
+    /// there is none yet.
     std::optional<Timestamp> outcome{};
-    Buffer value{};  ///< the present one, if the operation returns values
+    Buffer value{};  ///< the current value, if the operation returns values
 
     Buffer record{};          ///< the head as it was loaded
-    Timestamp locked_by = 0;  ///< the lock as it was loaded
+    Timestamp locked_by = 0;  ///< start timestamp of the lock when it was loaded
     bool is_changed = false;
   };
 
   explicit Workspace(const Operation& operation);
 
   // ---- loading
-  /// The key of the next record that it needs; empty: it has all.
+  /// The key of the next record to load; empty when loading is complete.
   [[nodiscard]] ByteView wanted() const { return wanted_; }
-  /// The record that wanted() has named; nothing if there is none.
+  /// Supplies the record for wanted(); nullopt if it does not exist.
   void load(std::optional<Buffer> record);
-  /// The keys of the heads that it will want after this record.
+  /// The keys of the heads to load after the current record.
   [[nodiscard]] std::vector<ByteView> wanted_later(std::size_t max) const;
   [[nodiscard]] bool is_too_large() const { return loaded_bytes_ > kMaxLoadedBytes; }
 
   // ---- changing
-  /// Ascending, each once.
+  /// Sorted, without duplicates.
   [[nodiscard]] std::vector<Key>& keys() { return keys_; }
   [[nodiscard]] Key& at(const Buffer& plain);
-  /// Replaces no lock but a pessimistic one of the same transaction. The views must outlive the workspace.
+  /// May replace only a pessimistic lock of the same transaction. The views must outlive the workspace.
   void lock(Key& key, const Lock& lock, ByteView primary, const Buffer& value);
-  /// Removes the lock without a trace.
+  /// Removes the lock without writing a rollback record.
   void unlock(Key& key);
   /// Turns the lock, which is not pessimistic, into a commit.
   void commit(Key& key, Timestamp commit_ts);
-  /// Leaves the mark of a rollback, and removes the transaction's lock if there is one.
+  /// Writes a rollback record, and removes the transaction's lock if there is one.
   void roll_back(Key& key, Timestamp start_ts);
   void erase_head(Key& key);
   void erase_record(ByteView record_key) { changes_.push_back({std::string(record_key)}); }
@@ -80,12 +81,12 @@ class Workspace {
   std::vector<Key> keys_;
   Timestamp start_ts_ = 0;  ///< the transaction whose outcomes are loaded; 0: none
   bool loads_values_ = false;
-  std::size_t loading_ = 0;  ///< the place in `keys_`
+  std::size_t loading_ = 0;  ///< index into `keys_`
   RecordKind wanted_kind_ = RecordKind::head;
   std::string wanted_;
   std::size_t loaded_bytes_ = 0;
   std::vector<Change> changes_;
-  Timestamp garbage_from_ = 0;  ///< of `changes_`
+  Timestamp garbage_from_ = 0;  ///< lowest safe point at which one of `changes_` is garbage
 };
 
 }  // namespace quorate::ranges::mvcc

@@ -1,5 +1,5 @@
 #pragma once
-// A model of a cluster for the tests of placement. It carries out steps at once, or keeps them under way.
+// A model of a cluster for the tests of placement. It executes steps at once, or keeps them in progress.
 
 #include <algorithm>
 #include <cstdint>
@@ -45,7 +45,7 @@ struct ModelCluster {
   NodeView& node(NodeId id) { return nodes.at(id.value() - 1); }
   NodeView& node(std::uint64_t id) { return nodes.at(id - 1); }
 
-  /// Ids rise with the keys. The first voter leads.
+  /// Ids increase with the keys. The first voter leads.
   Range& add_range(std::vector<NodeId> voters, std::uint64_t size_bytes = 0) {
     const std::uint64_t id = ranges.size() + 1;
     const NodeId leader = voters.front();
@@ -107,7 +107,7 @@ struct ModelCluster {
     return counts;
   }
 
-  /// Of the nodes that are up and not draining.
+  /// The shares of the nodes that are up and not draining.
   [[nodiscard]] std::vector<std::int64_t> shares(std::int64_t Share::* part) const {
     std::map<NodeId, Share> all;
     for (const auto& [id, one] : ranges) {
@@ -126,7 +126,7 @@ struct ModelCluster {
     }
     return found;
   }
-  /// The greatest share less the least.
+  /// The largest share minus the smallest.
   [[nodiscard]] std::int64_t gap(std::int64_t Share::* part) const {
     const auto [min, max] = std::ranges::minmax(shares(part));
     return max - min;

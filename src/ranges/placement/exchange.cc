@@ -14,8 +14,8 @@ Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> 
   Exchange best;
   std::int64_t best_gap = gap;
   for (const Offer& given : to_give) {
-    // Amounts are estimates. Their noise must not look like a gain, so the two ranges differ clearly, and the nodes do
-    // not just swap their roles.
+    // Amounts are estimates. So that noise does not look like a gain, the two ranges must differ clearly, and the nodes
+    // must not merely swap roles.
     const std::int64_t shift = given.amount - taken.amount;
     const bool is_worth = shift >= min_shift && shift >= taken.amount && 4 * shift <= 3 * gap;
     if (const std::int64_t new_gap = std::abs(gap - 2 * shift); is_worth && new_gap < best_gap) {

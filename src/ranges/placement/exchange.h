@@ -1,10 +1,9 @@
 #pragma once
-// Evens out an amount between two nodes, and keeps their counts as even as they are. The amount is the size of
-// replicas, or the load of leaders. The node with more gives a heavy range, and takes a light one back unless it also
-// has more ranges.
+// Balances an amount (replica size or leader load) between two nodes without unbalancing their range counts. The node
+// with the larger amount gives away a heavy range, and takes a light one back unless it also has more ranges.
 //
 // An exchange lowers the sum of the squares of the nodes' amounts, and never raises that of their counts. So it cannot
-// undo the balance by count, and exchanges come to an end.
+// undo the balance by count, and exchanges terminate.
 
 #include <cstdint>
 #include <span>

@@ -11,7 +11,7 @@ namespace quorate::ranges::placement {
 namespace {
 
 constexpr int kOverlapOfZone = 1 << 14;  // more than all pairs of 128 voters
-/// Sizes, leaders and load are balanced if the leader of at most one in so many ranges is unknown.
+/// Sizes, leaders and load are rebalanced only if at most one in this many ranges has an unknown leader.
 constexpr std::size_t kRangesPerUnknownLeader = 50;
 
 /// `times` is 1 or -1.
@@ -184,8 +184,10 @@ void Layout::move(Range& range, const Node& from, Node& to, std::string reason) 
 
 void Layout::lead(Range& range, const Node& leader, std::string reason) {
   QUORATE_ASSERT(range.is_free, "a range has one step at a time", range.descriptor().id);
-  steps_.push_back(
-      {.kind = Step::Kind::lead, .range = range.descriptor().id, .leader = leader.view->id, .reason = std::move(reason)});
+  steps_.push_back({.kind = Step::Kind::lead,
+                    .range = range.descriptor().id,
+                    .leader = leader.view->id,
+                    .reason = std::move(reason)});
   count(steps_.back(), range, nullptr);
 }
 

@@ -1,10 +1,10 @@
 #pragma once
-// The cluster as it will be when all steps are done: those under way, and those that this plan has added so far.
+// The projected state of the cluster after all steps finish: both the steps in progress and those planned so far.
 //
 // Invariants:
-//   1. The sums of a node include the effect of every step.
+//   1. A node's totals include the effect of every step.
 //   2. A range with a step is not free, so it gets no second one. Its own fields show the state before that step.
-// Lives for one call of plan(), and points into its arguments.
+// An instance serves one call of plan(), and points into its arguments.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,11 +21,11 @@ struct Node {
   const NodeView* view = nullptr;
   std::size_t index = 0;  ///< in Layout::nodes()
   std::size_t zone = 0;   ///< the index of the first node in the same zone
-  std::size_t host = 0;   ///< likewise
+  std::size_t host = 0;   ///< the index of the first node on the same host
   std::int64_t replicas = 0;
   std::int64_t size_bytes = 0;
   std::int64_t leaders = 0;
-  std::int64_t load = 0;     ///< of the ranges that it leads
+  std::int64_t load = 0;              ///< of the ranges that it leads
   std::size_t incoming_replicas = 0;  ///< replicas that it is to receive
   std::uint64_t incoming_bytes = 0;
 
@@ -41,17 +41,18 @@ using Nodes = std::span<Node* const>;
 
 struct Range {
   const RangeView* view = nullptr;
-  Nodes voters{};          ///< without those that have left the cluster
+  Nodes voters{};          ///< excluding nodes that have left the cluster
   Node* leader = nullptr;  ///< null: unknown, or not up
   std::size_t voters_up = 0;
   std::size_t copies_up = 0;  ///< those of `voters_up` that are not pending
-  /// True if it has a leader and a majority that is up, no step, and no joint change. That change ends by itself.
+  /// True if the range has a leader, a majority that is up, no step, and no joint configuration (which ends
+  /// automatically).
   bool is_free = false;
 
   [[nodiscard]] const Descriptor& descriptor() const { return *view->descriptor; }
   [[nodiscard]] std::int64_t size_bytes() const { return static_cast<std::int64_t>(view->size_bytes); }
   [[nodiscard]] bool has_voter(const Node& node) const;
-  /// True if it is free, and neither a change of its members nor a merge has begun.
+  /// True if it is free, and neither a membership change nor a merge has begun.
   [[nodiscard]] bool is_idle() const { return is_free && descriptor().is_steady() && !view->is_merging; }
   /// Spreads the choice among equal ranges over the key space. Neighbours are often hot at the same time.
   [[nodiscard]] std::uint64_t tie_breaker() const { return descriptor().id.value() * 0x9E3779B97F4A7C15ULL; }
@@ -59,13 +60,14 @@ struct Range {
 
 [[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
 
-/// A search for a good range looks at a sample of the candidates. So its time does not grow with their number.
+/// A search for a good range examines only a sample of the candidates, so its cost does not grow with their number.
 [[nodiscard]] constexpr std::size_t sample_stride(std::size_t candidates) { return 1 + candidates / 256; }
 
-/// For the reasons of steps: "512 bytes", "96 MiB".
+/// Formats a size for Step::reason: "512 bytes", "96 MiB".
 [[nodiscard]] std::string size_text(std::int64_t bytes);
 
-/// How much `node` has in common with `others`, without itself and `left_out`. A zone weighs more than all hosts.
+/// Scores how many zones and hosts `node` shares with `others`, excluding itself and `left_out`. A shared zone
+/// outweighs any number of shared hosts.
 [[nodiscard]] int locality_overlap(const Node& node, Nodes others, const Node* left_out = nullptr);
 
 class Layout {
@@ -82,15 +84,16 @@ class Layout {
   [[nodiscard]] std::span<Range> ranges() { return ranges_; }
   /// Null if it is not in the cluster.
   [[nodiscard]] Node* find(NodeId id);
-  /// False while many leaders are unknown. The sums of sizes, leaders and load are then too small.
+  /// False while many leaders are unknown. The totals of sizes, leaders and load are then too small.
   [[nodiscard]] bool knows_leaders() const { return knows_leaders_; }
 
   [[nodiscard]] bool may_move() const { return moves_ < options_.moves_per_node * nodes_.size(); }
-  /// A small range's move mostly waits for commits and a flush, so many run at once. Large ones would only wait for
-  /// each other, and could not split meanwhile.
+  /// A small range's move mostly waits for commits and a flush, so many run at once. Moves of large ranges would only
+  /// queue up, and could not split meanwhile.
   [[nodiscard]] bool may_receive(const Node& node) const {
     constexpr std::uint64_t kFullRanges = 6;
-    return node.incoming_replicas < options_.moves_per_node && node.incoming_bytes / kFullRanges < options_.range_max_bytes;
+    return node.incoming_replicas < options_.moves_per_node &&
+           node.incoming_bytes / kFullRanges < options_.range_max_bytes;
   }
   [[nodiscard]] bool may_transfer() const { return transfers_ < options_.max_transfers; }
   [[nodiscard]] bool may_merge() const { return merges_ < options_.max_merges; }
@@ -107,7 +110,7 @@ class Layout {
   void add_nodes(std::span<const NodeView> nodes);
   void add_ranges(std::span<const RangeView> ranges);
   void count_in_progress(std::span<const Step> in_progress);
-  /// Adds the effect of `step` to the sums. `source` is null unless it is a merge whose source still exists.
+  /// Adds the effect of `step` to the totals. `source` is null unless it is a merge whose source still exists.
   void count(const Step& step, Range& range, Range* source);
 
   const PlacementOptions& options_;
@@ -116,7 +119,7 @@ class Layout {
   std::vector<Node*> voters_;  ///< the voters of all ranges, in one allocation
   std::vector<Range> ranges_;
   bool knows_leaders_ = true;
-  std::size_t moves_ = 0;  ///< this and the next two: under way, or added
+  std::size_t moves_ = 0;  ///< these three count the steps in progress or planned
   std::size_t transfers_ = 0;
   std::size_t merges_ = 0;
   std::vector<Step> steps_;

@@ -11,11 +11,11 @@
 namespace quorate::ranges::placement {
 namespace {
 
-/// Two nodes may differ by this part of the mean number of leaders.
+/// Two nodes may differ by this percentage of the mean number of leaders.
 constexpr std::int64_t kLeaderTolerancePercent = 3;
-/// A hot node gives load only to a node that has at most this part of its own.
+/// A hot node gives load only to a node that has at most this percentage of its load.
 constexpr std::int64_t kColderPercent = 75;
-/// An exchange must shift at least this part of PlacementOptions::hot_load.
+/// An exchange must shift at least this percentage of PlacementOptions::hot_load.
 constexpr std::int64_t kMinShiftPercent = 1;
 
 class LeaderBalance {
@@ -47,7 +47,7 @@ class LeaderBalance {
   }
 
  private:
-  /// The ranges that `from` leads, and in which `to` votes. Some may have got a step since.
+  /// The ranges that `from` leads, and in which `to` votes. Some may no longer be free.
   [[nodiscard]] std::vector<Range*>& between(const Node& from, const Node& to) {
     return transferable_[from.index * layout_.nodes().size() + to.index];
   }
@@ -60,7 +60,7 @@ class LeaderBalance {
   }
 
   /// The shortest chain of nodes from `from` to the one with the fewest leaders that it can reach, in reverse. Two
-  /// nodes may have no range in common. Then each node on the chain gives one leader to the next.
+  /// nodes may have no range in common, so each node on the chain gives one leader to the next.
   [[nodiscard]] std::vector<Node*> chain_from(Node& from) {
     std::vector<Node*> giver_of(layout_.nodes().size());
     std::vector<Node*> reached{&from};
@@ -88,8 +88,8 @@ class LeaderBalance {
       const std::vector<Node*> chain = chain_from(*from);
       const Node& to = *chain.front();
       if (from->leaders - to.leaders > tolerance) {
-        const std::string reason = from->name() + " leads " + std::to_string(from->leaders) + " ranges, and " + to.name() +
-                                " leads " + std::to_string(to.leaders);
+        const std::string reason = from->name() + " leads " + std::to_string(from->leaders) + " ranges, and " +
+                                   to.name() + " leads " + std::to_string(to.leaders);
         const std::int64_t ideal_load = (from->load - to.load) / (from->leaders - to.leaders);
         for (std::size_t i = 1; i < chain.size(); ++i) {
           layout_.lead(range_with_load(between(*chain[i], *chain[i - 1]), ideal_load), *chain[i - 1], reason);
@@ -100,7 +100,7 @@ class LeaderBalance {
     return false;
   }
 
-  /// A free range whose load is near `ideal_load`. With it the load gets even together with the counts.
+  /// A free range whose load is near `ideal_load`. This balances the load along with the counts.
   static Range& range_with_load(const std::vector<Range*>& ranges, std::int64_t ideal_load) {
     const auto cost = [ideal_load](const Range& range) {
       return std::pair(std::abs(range.view->load - ideal_load), range.tie_breaker());
@@ -146,7 +146,7 @@ class LeaderBalance {
       return false;
     }
     const std::string reason = from.name() + " serves " + std::to_string(from.load) + " requests a second, and " +
-                            to.name() + " serves " + std::to_string(to.load);
+                               to.name() + " serves " + std::to_string(to.load);
     layout_.lead(*exchange.given, to, reason);
     if (exchange.taken != nullptr) {
       layout_.lead(*exchange.taken, from, "in exchange for a hotter range: " + reason);

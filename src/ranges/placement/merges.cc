@@ -7,7 +7,7 @@
 namespace quorate::ranges::placement {
 namespace {
 
-/// The merged range is far from a split by size, and a hot range is not paused for a merge.
+/// The merged range must stay well below the split size, and a hot range must not be paused for a merge.
 bool should_merge(const Range& left, const Range& right, const PlacementOptions& options) {
   return right.view->is_cold && right.view->size_bytes <= options.merge_max_bytes && left.is_idle() &&
          right.is_idle() && left.view->size_bytes + right.view->size_bytes <= options.range_max_bytes / 2 &&
@@ -22,7 +22,7 @@ void merge_small_ranges(Layout& layout) {
   for (std::size_t i = 1; i < ranges.size() && layout.may_merge(); ++i) {
     if (should_merge(ranges[i - 1], ranges[i], layout.options())) {
       layout.merge(ranges[i - 1], ranges[i],
-                   "range " + std::to_string(ranges[i].descriptor().id.value()) + " is quiet, and has only " +
+                   "range " + std::to_string(ranges[i].descriptor().id.value()) + " is cold, and has only " +
                        size_text(ranges[i].size_bytes()));
     }
   }

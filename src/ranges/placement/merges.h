@@ -1,6 +1,6 @@
 #pragma once
-// Decides which ranges merge: a small, quiet range merges into its left neighbour. The range's leader reports whether
-// it is quiet (service/leader_task_scheduler.cc).
+// Decides which ranges merge: a small, cold range merges into its left neighbour. The range's leader reports whether it
+// is cold (service/leader_task_scheduler.cc).
 
 #include "ranges/placement/layout.h"
 

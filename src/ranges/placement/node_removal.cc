@@ -10,7 +10,7 @@ namespace quorate::ranges {
 namespace placement {
 namespace {
 
-/// The directory does not say which voters of a joint change are old and which are new. So each of them counts.
+/// The range table does not say which voters of a joint change are old and which are new. So each of them counts.
 bool depends_on(const Range& range, const Node& node) {
   const Descriptor& descriptor = range.descriptor();
   if (!range.has_voter(node)) {
@@ -24,7 +24,8 @@ bool depends_on(const Range& range, const Node& node) {
 
 /// Why the range may depend on `node`, although its descriptor does not say so.
 std::optional<std::string> doubt_about(const Range& range, const Node& node) {
-  // Its log may have other members than the directory knows. And a child may have been born on one node only.
+  // The range's log may have members that the range table does not know, and a child of a split may exist on only one
+  // node.
   if (range.view->leader.is_none()) {
     return "range " + std::to_string(range.descriptor().id.value()) + " has no leader, and may need " + node.name() +
            "; try again, or see `quorate doctor`";
@@ -78,7 +79,7 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
          (others == 0 ? " needs " : " and " + std::to_string(others) + " more need ") + leaving->name() +
          " for a majority; start the nodes that are down, or " +
          (leaving->is_up() ? "move its replicas first: quorate range drain " + leaving->name()
-                           : "if they are lost for good: quorate range recover");
+                           : "if they are permanently lost: quorate range recover");
 }
 
 }  // namespace quorate::ranges

@@ -194,7 +194,9 @@ TEST(Placement, MergesOnlySmallQuietNeighbours) {
 
 TEST(Placement, NeedsANodeUnlessTheOthersAreAMajority) {
   ModelCluster cluster = cluster_on_first_three(4, 2);
-  const auto reason = [&](std::uint64_t node) { return needs(cluster.nodes, cluster.views(), NodeId(node)).value_or(""); };
+  const auto reason = [&](std::uint64_t node) {
+    return needs(cluster.nodes, cluster.views(), NodeId(node)).value_or("");
+  };
   EXPECT_EQ(reason(1), "");
   EXPECT_NE(reason(0), "") << "several at once";
   cluster.node(3).has_uninitialized_replicas = true;

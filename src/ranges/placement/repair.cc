@@ -19,7 +19,8 @@ bool needs_repair(const Range& range, std::size_t replicas) {
          std::cmp_not_equal(std::ranges::count_if(range.voters, &Node::stays), replicas);
 }
 
-/// Less is more urgent: the failures that the range still survives, its copies, and the copies that stay.
+/// Lower is more urgent. Compares the failures that the range can still tolerate, then its up-to-date replicas, then
+/// its replicas on nodes that stay.
 using Safety = std::tuple<std::ptrdiff_t, std::size_t, std::ptrdiff_t>;
 Safety safety_of(const Range& range) {
   const auto majority = static_cast<std::ptrdiff_t>(majority_of(range.descriptor().voters.size()));
@@ -91,7 +92,7 @@ class VoterChoice {
     });
   }
 
-  /// Labels count most: a range waits for a busy node rather than move twice. A learner may have the data already.
+  /// Labels have priority: a range waits for a busy node rather than moving twice. A learner may have the data already.
   [[nodiscard]] Node* best_newcomer() const {
     const auto cost = [this](const Node& node) {
       return std::tuple(locality_overlap(node, voters_), !layout_.may_receive(node),

@@ -1,10 +1,10 @@
 #pragma once
-// Gives each range the right number of voters on nodes that stay. That repairs ranges and drains nodes. It also ends a
-// move that has left learners behind.
+// Gives each range the right number of voters on nodes that are neither dead nor draining. This repairs ranges and
+// drains nodes. It also completes or undoes a move that has left learners behind.
 //
 // Invariants:
 //   1. A majority of the new voters is up.
-//   2. A drain never lowers the number of replicas below the wanted one. It waits for another node instead.
+//   2. A drain never lowers the number of replicas below the target. It waits for another node instead.
 
 #include "ranges/placement/layout.h"
 

@@ -13,13 +13,14 @@
 namespace quorate::ranges::placement {
 namespace {
 
-// Two nodes may differ by these parts of the mean. Otherwise nearly every split and every write would cause a move.
+// Two nodes may differ by these percentages of the mean. Otherwise nearly every split and every write would cause a
+// move.
 constexpr std::int64_t kReplicaTolerancePercent = 2;
 constexpr std::int64_t kSizeTolerancePercent = 10;
-/// Sizes that differ by less than this part of a full range count as equal.
+/// Sizes that differ by less than 1/kSizeStepsPerRange of a full range count as equal.
 constexpr std::uint64_t kSizeStepsPerRange = 8;
 
-/// The closeness of all pairs of these nodes.
+/// The locality overlap, summed over all pairs of these nodes.
 int crowding_of(Nodes nodes) {
   int twice = 0;
   for (const Node* node : nodes) {
@@ -60,7 +61,7 @@ class ReplicaBalance {
  private:
   using Sum = std::int64_t Node::*;
 
-  /// A move is a small risk, so a range with a voter that is down does not take it.
+  /// A move carries some risk, so a range is not moved while one of its voters is down.
   [[nodiscard]] bool is_movable(const Range& range) const {
     return range.is_idle() && range.descriptor().voters.size() == range.voters.size() &&
            std::ranges::all_of(range.voters, &Node::is_usable);
@@ -74,7 +75,7 @@ class ReplicaBalance {
     return all / std::ssize(layout_.usable());
   }
 
-  /// The best that the usable nodes allow. A host is in one zone, so taking the farthest node each time finds it.
+  /// The lowest crowding that the usable nodes allow. A host is in only one zone, so a greedy choice finds it.
   [[nodiscard]] int min_crowding() const {
     std::vector<Node*> others(layout_.usable().begin(), layout_.usable().end());
     std::vector<Node*> chosen;
@@ -132,7 +133,7 @@ class ReplicaBalance {
   void even_out(Sum sum, std::int64_t tolerance, bool (ReplicaBalance::*shift)(Node& from, Node& to)) {
     std::vector<Node*> nodes(layout_.usable().begin(), layout_.usable().end());
     const std::size_t all = layout_.nodes().size();
-    std::vector<bool> has_failed(all * all);  // a search is dear, and ranges only get fewer
+    std::vector<bool> has_failed(all * all);  // searches are expensive, and the candidates only shrink
     const auto shift_once = [&] {
       std::ranges::sort(nodes, {}, [sum](const Node* node) { return std::pair(node->*sum, node->index); });
       for (Node* const to : nodes) {
@@ -150,11 +151,13 @@ class ReplicaBalance {
     }
   }
 
-  /// Takes a range whose size lets the sizes get even together with the counts. A follower moves without a transfer.
+  /// Picks a range whose size balances the sizes along with the counts. Prefers a follower replica, which moves without
+  /// a leadership transfer.
   bool move_for_count(Node& from, Node& to) {
     const std::int64_t ideal_bytes = (from.size_bytes - to.size_bytes) / (from.replicas - to.replicas);
     const auto cost = [&](const Range& range) {
-      return std::tuple(std::abs(range.size_bytes() - ideal_bytes) / size_step_, range.leader == &from, range.tie_breaker());
+      return std::tuple(std::abs(range.size_bytes() - ideal_bytes) / size_step_, range.leader == &from,
+                        range.tie_breaker());
     };
     Range* best = nullptr;
     const std::vector<Range*>& ranges = movable_[from.index];

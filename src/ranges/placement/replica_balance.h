@@ -1,6 +1,6 @@
 #pragma once
-// Moves replicas of healthy ranges between usable nodes: first apart, by zone and host; then to even counts; then to
-// even sizes. A later goal never makes an earlier one worse, so the moves come to an end.
+// Moves replicas of healthy ranges between usable nodes. The goals, in order: isolation by zone and host, even replica
+// counts, even sizes. A later goal never worsens an earlier one, so the moves terminate.
 
 #include "ranges/placement/layout.h"
 

@@ -44,7 +44,8 @@ std::optional<VoteChange> plan_vote(std::span<const NodeView> nodes, std::span<c
                       "the cluster has " + std::to_string(usable) + " nodes"};
   }
   for (const Node* from : staying) {
-    if (const Node* const to = farthest_learner(from); locality_overlap(*to, staying, from) < locality_overlap(*from, staying)) {
+    if (const Node* const to = farthest_learner(from);
+        locality_overlap(*to, staying, from) < locality_overlap(*from, staying)) {
       return VoteChange{to->view->id, from->view->id, from->name() + " shares a zone or a host with another voter"};
     }
   }

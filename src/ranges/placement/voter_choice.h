@@ -1,9 +1,12 @@
 #pragma once
-// Chooses which members of the cluster vote in the groups that all nodes have: that of the members, and the directory.
+// Chooses which members of the cluster vote in the groups that span all nodes: the membership group and the range
+// table.
 //
-// Three nodes vote, or five if there are five usable ones. Invariants:
+// Three nodes vote, or five if there are five usable ones.
+//
+// Invariants:
 //   1. Only a node that is up and not draining gets a vote.
-//   2. The number of voters never falls. A voter loses its vote only to a learner.
+//   2. The number of voters never decreases. A voter loses its vote only to a learner.
 // Pure.
 
 #include <optional>
@@ -21,7 +24,8 @@ struct VoteChange {
   friend bool operator==(const VoteChange&, const VoteChange&) = default;
 };
 
-/// The next change. `nodes` and `voters` ascend by id. A voter that is not among `nodes` has not started, and stays.
+/// The next change. `nodes` and `voters` are sorted by id. A voter that is not among `nodes` has not started yet, and
+/// keeps its vote.
 [[nodiscard]] std::optional<VoteChange> plan_vote(std::span<const NodeView> nodes, std::span<const NodeId> voters);
 
 }  // namespace quorate::ranges

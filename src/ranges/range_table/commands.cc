@@ -50,7 +50,8 @@ std::optional<RangeTableCommand> decode_range_report(ByteView bytes) {
   return report;
 }
 
-void write_replacements(const Descriptor& range, NodeId first, const std::vector<Replacement>& further, codec::FieldWriter& out) {
+void write_replacements(const Descriptor& range, NodeId first, const std::vector<Replacement>& further,
+                        codec::FieldWriter& out) {
   out.bytes(1, encode_descriptor(range)).number(2, first.value());
   for (const Replacement& replacement : further) {
     out.bytes(3, codec::FieldWriter().bytes(1, replacement.start).number(2, replacement.node.value()).take());
@@ -91,23 +92,24 @@ std::optional<NodeEntry> decode_node(ByteView bytes) {
 
 Buffer encode_range_table_command(const RangeTableCommand& command) {
   codec::FieldWriter out;
-  std::visit(Match{[&](const RegisterNode& one) { out.bytes(1, encode_node(one.node)).number_if_set(2, one.has_joined); },
-                   [&](const SetDraining& one) { out.number(1, one.node.value()).flag(2, one.is_draining); },
-                   [&](const BootstrapFirstRange& one) {
-                     for (const NodeId voter : one.voters) {
-                       out.number(1, voter.value());
-                     }
-                   },
-                   [&](const ReportDescriptors& one) {
-                     for (const Descriptor& range : one.ranges) {
-                       out.bytes(1, encode_descriptor(range));
-                     }
-                   },
-                   [&](const AllocateIds& one) { out.number(1, one.count); },
-                   [&](const ReplaceRange& one) { write_replacements(one.lost, one.survivor, one.further, out); },
-                   [&](const FillGap& one) { write_replacements(one.left, one.node, one.further, out); },
-                   [&](const TransactionCommand& one) { out.bytes(1, encode_transaction_command(one)); }},
-             command);
+  std::visit(
+      Match{[&](const RegisterNode& one) { out.bytes(1, encode_node(one.node)).number_if_set(2, one.has_joined); },
+            [&](const SetDraining& one) { out.number(1, one.node.value()).flag(2, one.is_draining); },
+            [&](const BootstrapFirstRange& one) {
+              for (const NodeId voter : one.voters) {
+                out.number(1, voter.value());
+              }
+            },
+            [&](const ReportDescriptors& one) {
+              for (const Descriptor& range : one.ranges) {
+                out.bytes(1, encode_descriptor(range));
+              }
+            },
+            [&](const AllocateIds& one) { out.number(1, one.count); },
+            [&](const ReplaceRange& one) { write_replacements(one.lost, one.survivor, one.further, out); },
+            [&](const FillGap& one) { write_replacements(one.left, one.node, one.further, out); },
+            [&](const TransactionCommand& one) { out.bytes(1, encode_transaction_command(one)); }},
+      command);
   return codec::FieldWriter().bytes(static_cast<std::uint32_t>(command.index() + 1), out.take()).take_buffer();
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// The commands of the directory. Each can be repeated without harm. Layout: docs/internals/formats/ranges.md.
+// The commands of the range table. All are idempotent. Layout: docs/internals/formats/ranges.md.
 
 #include <cstdint>
 #include <optional>
@@ -11,47 +11,48 @@
 
 namespace quorate::ranges {
 
-/// A node tells its name, address and labels at each start. NodeEntry::is_draining stays as it is.
+/// A node registers its name, address and labels on every start. NodeEntry::is_draining is preserved.
 struct RegisterNode {
   NodeEntry node{};
-  bool has_joined = false;  ///< ends NodeEntry::is_new
+  bool has_joined = false;  ///< clears NodeEntry::is_new
 };
 struct SetDraining {
   NodeId node{};
   bool is_draining = false;
 };
-/// Makes the first range, which has all keys, unless there is one.
+/// Creates the first range, which covers all keys, unless a range exists.
 struct BootstrapFirstRange {
   std::vector<NodeId> voters{};  ///< ascending
 };
 struct ReportDescriptors {
   std::vector<Descriptor> ranges{};
 };
-/// The result is the first of `count` ids that nobody else gets.
+/// Allocates `count` consecutive range ids. The result is the first one.
 struct AllocateIds {
   std::uint64_t count = 0;
 };
-/// The keys from `start` on go to a further new range, on another node.
+/// Assigns the keys from `start` onward to an additional new range on another node.
 struct Replacement {
   std::string start{};
   NodeId node{};
 };
-/// Gives the keys of `lost` to a new range on one node, unless the directory has a later descriptor. The result is the
-/// id of the new range.
+/// Assigns the keys of `lost` to a new range on one node, unless the range table has a later descriptor. The result is
+/// the id of the new range.
 struct ReplaceRange {
   Descriptor lost{};
   NodeId survivor{};
   std::vector<Replacement> further{};  ///< ascending
 };
-/// Gives the keys between `left` and the next entry to a new range on one node, unless the directory has a later
-/// descriptor than `left`. For a child that was lost before it was reported. The result is the id of the new range.
+/// Assigns the keys between `left` and the next entry to a new range on one node, unless the range table has a later
+/// descriptor than `left`. Used for a child that was lost before it was reported. The result is the id of the new
+/// range.
 struct FillGap {
   Descriptor left{};
   NodeId node{};
   std::vector<Replacement> further{};  ///< ascending
 };
-using RangeTableCommand =
-    std::variant<RegisterNode, SetDraining, BootstrapFirstRange, ReportDescriptors, AllocateIds, ReplaceRange, FillGap, TransactionCommand>;
+using RangeTableCommand = std::variant<RegisterNode, SetDraining, BootstrapFirstRange, ReportDescriptors, AllocateIds,
+                                       ReplaceRange, FillGap, TransactionCommand>;
 
 [[nodiscard]] Buffer encode_range_table_command(const RangeTableCommand& command);
 /// Nothing if the bytes are malformed.

@@ -1,11 +1,13 @@
 #pragma once
-// The table of all ranges and of the nodes that serve them. Every node has all of it.
+// The table of all ranges and of the nodes that serve them. Every node has a full replica.
 //
-// A range's own log is the truth about it. Its replicas report each new descriptor, so the directory may be a little
-// older. Invariants:
+// A range's own log is authoritative. Its replicas report each new descriptor, so the range table may be slightly
+// stale.
+//
+// Invariants:
 //   1. Once the first range exists, each key has an entry: the last one that begins at or before it.
-//   2. An entry leaves only if a later descriptor has its first key. The range is then gone for ever, and noted as
-//   such.
+//   2. An entry is removed only if a later descriptor covers its first key. The range is then permanently recorded as
+//      gone.
 // A value; range_table_state_machine.h replicates it.
 
 #include <cstdint>
@@ -28,16 +30,17 @@ struct NodeEntry {
   std::string zone{};
   std::string host{};
   bool is_draining = false;
-  bool is_new = false;  ///< it came when ranges existed, and has not said yet that it has joined
+  bool is_new = false;  ///< added after ranges existed, and has not yet reported that it has joined
   friend bool operator==(const NodeEntry&, const NodeEntry&) = default;
 };
 
 struct RangeEntry {
   Descriptor descriptor{};
-  /// True for a range that the directory itself has founded, until its descriptor changes: the first range, or one that
-  /// replaces a range without a majority. Its voters give birth to it themselves.
+  /// True for a range that the range table bootstrapped, until its descriptor changes: the first range, or the
+  /// replacement of a range that lost its majority. Its voters create their replicas themselves.
   bool is_bootstrapped = false;
-  RangeId replaced_range{};  ///< if founded: the replaced range. The only voter takes its newest copies of the keys
+  /// For a replacement: the range that it replaces. The sole voter uses its newest copies of the keys.
+  RangeId replaced_range{};
 };
 
 struct RangeTable {
@@ -48,9 +51,9 @@ struct RangeTable {
   std::map<std::string, RangeEntry, std::less<>> ranges;  ///< by their first keys
   std::map<RangeId, const RangeEntry*> by_id;
   std::set<RangeId> gone;      ///< merged into a neighbour, or replaced
-  std::set<RangeId> replaced;  ///< those that had lost their majority
+  std::set<RangeId> replaced;  ///< gone ranges that had lost their majority
   std::map<NodeId, NodeEntry> nodes;
-  RangeId next_id{};              ///< none until the first id is taken
+  RangeId next_id{};              ///< none until the first id is allocated
   TransactionState transactions;  ///< empty in a raw key space
 
   /// Null before the first range exists. For a moment after a split, the entry may end at or before `key`.
@@ -66,7 +69,7 @@ struct RangeTable {
   [[nodiscard]] bool has_gap_after(const Descriptor& range) const {
     return !range.end.empty() && find(range.end) == find(range.id);
   }
-  /// True if it would learn something from `descriptor`.
+  /// True if `descriptor` is later than its entry, or describes a range that the table has never seen.
   [[nodiscard]] bool lacks(const Descriptor& descriptor) const {
     const RangeEntry* entry = find(descriptor.id);
     return entry == nullptr ? !gone.contains(descriptor.id) : descriptor.is_later_than(entry->descriptor);

@@ -20,7 +20,7 @@ constexpr char kNodeRecord = 'n';
 constexpr char kRangeRecord = 'r';
 constexpr char kTransactionsRecord = 't';
 
-/// A range that replaces a lost one gets a version above those of all splits that the lost one has not reported.
+/// Added to a replacement's version, so that it exceeds the version of any unreported split of the lost range.
 constexpr std::uint64_t kVersionsOfLostRange = 1U << 20;
 
 std::string encode_entry(const RangeEntry& entry) {
@@ -66,7 +66,7 @@ bool load_range(RangeId id, ByteView value, RangeTable& range_table) {
 // ---- commands -----------------------------------------------------------------------------------------------
 
 group::WorkStatus RangeTableStateMachine::apply(const EntryId& id, const Buffer& command, group::Work& work,
-                                         Callback<> /*ready*/) {
+                                                Callback<> /*ready*/) {
   live_.applied = id.index;
   const std::size_t before = unsaved_.size();
   if (const Result<group::Command> outer = group::decode_command(command.view())) {
@@ -84,7 +84,7 @@ RangeId RangeTableStateMachine::apply_command(RangeTableCommand& command) {
                      const auto known = range_table.nodes.find(one.node.id);
                      one.node.is_draining = known != range_table.nodes.end() && known->second.is_draining;
                      one.node.is_new = known == range_table.nodes.end() ? !range_table.ranges.empty()
-                                                                      : known->second.is_new && !one.has_joined;
+                                                                        : known->second.is_new && !one.has_joined;
                      set_node(std::move(one.node));
                    },
                    [&](SetDraining& one) {
@@ -108,8 +108,8 @@ RangeId RangeTableStateMachine::apply_command(RangeTableCommand& command) {
                        report(std::move(range));
                      }
                    },
-                   [&](AllocateIds& one) { result = allocate_ids(one.count); }, [&](ReplaceRange& one) { result = replace(one); },
-                   [&](FillGap& one) { result = fill_gap(one); },
+                   [&](AllocateIds& one) { result = allocate_ids(one.count); },
+                   [&](ReplaceRange& one) { result = replace(one); }, [&](FillGap& one) { result = fill_gap(one); },
                    [&](TransactionCommand& one) { apply_command(one, live_.range_table.transactions); }},
              command);
   return result;
@@ -128,7 +128,8 @@ void RangeTableStateMachine::set_node(NodeEntry node) {
   observer_.on_nodes_changed();
 }
 
-/// A range keeps its first key. So it is gone if and only if a later descriptor of another range has that key.
+/// A range's first key never changes, so the range is gone if and only if a later descriptor of another range covers
+/// that key.
 void RangeTableStateMachine::report(Descriptor range) {
   const RangeTable& range_table = live_.range_table;
   if (!range_table.lacks(range) &&
@@ -136,8 +137,8 @@ void RangeTableStateMachine::report(Descriptor range) {
     return;
   }
   if (const RangeEntry* owner = range_table.find(range.start); owner != nullptr && owner->descriptor.id != range.id &&
-                                                             owner->descriptor.contains(range.start) &&
-                                                             owner->descriptor.version >= range.version) {
+                                                               owner->descriptor.contains(range.start) &&
+                                                               owner->descriptor.version >= range.version) {
     set_gone(range.id, /*is_replaced=*/false);
     return;
   }
@@ -157,13 +158,13 @@ RangeId RangeTableStateMachine::replace(const ReplaceRange& command) {
     return {};
   }
   return create_replacement({.start = entry->descriptor.start,
-                     .version = command.lost.version,
-                     .voters = {command.survivor},
-                     .is_manual_split = entry->descriptor.is_manual_split},
-                    command.lost.id, command.further);
+                             .version = command.lost.version,
+                             .voters = {command.survivor},
+                             .is_manual_split = entry->descriptor.is_manual_split},
+                            command.lost.id, command.further);
 }
 
-/// Nobody knows the id of the lost child, so an unused one stands for it.
+/// The id of the lost child is unknown, so an unused id stands in for it.
 RangeId RangeTableStateMachine::fill_gap(const FillGap& command) {
   const Descriptor& left = command.left;
   const RangeEntry* entry = live_.range_table.find(left.id);
@@ -171,11 +172,12 @@ RangeId RangeTableStateMachine::fill_gap(const FillGap& command) {
     return {};
   }
   return create_replacement({.start = left.end, .version = left.version, .voters = {command.node}}, allocate_ids(1),
-                    command.further);
+                            command.further);
 }
 
 /// The new ranges end where the next entry begins. So they also get the keys of children that were never reported.
-RangeId RangeTableStateMachine::create_replacement(Descriptor replacement, RangeId lost, const std::vector<Replacement>& further) {
+RangeId RangeTableStateMachine::create_replacement(Descriptor replacement, RangeId lost,
+                                                   const std::vector<Replacement>& further) {
   const auto& entries = live_.range_table.ranges;
   const auto next = entries.upper_bound(replacement.start);
   const RangeId id = allocate_ids(1);
@@ -276,7 +278,7 @@ Status RangeTableStateMachine::load(ByteView key, ByteView value, State& state) 
     is_valid = false;
   }
   if (!is_valid) {
-    return fail(ErrorCode::newer_format, "the directory of ranges has a record of kind " + std::to_string(int{kind}) +
+    return fail(ErrorCode::newer_format, "the range table has a record of kind " + std::to_string(int{kind}) +
                                              " that is not readable: another version of the program wrote it");
   }
   return {};

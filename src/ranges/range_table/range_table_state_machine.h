@@ -1,8 +1,8 @@
 #pragma once
-// The state machine of the directory. All of it is in memory. Each range and each node has a record, so a command
-// writes only what it changes.
+// The state machine of the range table. The whole table is in memory. Each range and each node has a record, so a
+// command writes only what it changes.
 //
-// Owned by the directory's service, on the loop.
+// Owned by the RangeTableService, on the loop.
 
 #include <cstdint>
 #include <deque>
@@ -22,11 +22,11 @@ class RangeTableObserver {
   virtual ~RangeTableObserver() = default;
   /// `result`: see commands.h; none for the other commands.
   virtual void on_command_applied(const group::RequestOrigin& origin, RangeId result) = 0;
-  /// The range has a new entry, or is gone. Called in the middle of a command: look at the directory later.
+  /// The range has a new entry, or is gone. Called in the middle of a command, so read the table only afterwards.
   virtual void on_entry_changed(RangeId range) = 0;
   virtual void on_nodes_changed() = 0;
   virtual void on_transactions_changed() {}
-  /// A snapshot has replaced the directory.
+  /// A snapshot has replaced the range table.
   virtual void on_replaced() = 0;
 };
 
@@ -44,7 +44,7 @@ class RangeTableStateMachine final : public group::StateMachine {
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
-                                       Callback<> ready) override;
+                                        Callback<> ready) override;
   void skip(LogIndex index) override { live_.applied = index; }
   [[nodiscard]] LogIndex applied() const override { return live_.applied; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
@@ -63,7 +63,7 @@ class RangeTableStateMachine final : public group::StateMachine {
     Generation generation = group::kFirstGeneration;
     LogIndex applied{};
     RangeTable range_table{};
-    std::map<RangeId, LogIndex> newly_gone{};  ///< the entries that made them gone are not durable in the records
+    std::map<RangeId, LogIndex> newly_gone{};  ///< gone ranges, each with a log index that is not durable yet
   };
 
   [[nodiscard]] static Status load(ByteView key, ByteView value, State& state);
@@ -73,7 +73,8 @@ class RangeTableStateMachine final : public group::StateMachine {
   void report(Descriptor range);
   [[nodiscard]] RangeId replace(const ReplaceRange& command);
   [[nodiscard]] RangeId fill_gap(const FillGap& command);
-  [[nodiscard]] RangeId create_replacement(Descriptor replacement, RangeId lost, const std::vector<Replacement>& further);
+  [[nodiscard]] RangeId create_replacement(Descriptor replacement, RangeId lost,
+                                           const std::vector<Replacement>& further);
   [[nodiscard]] RangeId allocate_ids(std::uint64_t count);
   void set_entry(RangeEntry entry);
   void set_gone(RangeId range, bool is_replaced);
@@ -86,7 +87,7 @@ class RangeTableStateMachine final : public group::StateMachine {
   const RangeIds ids_;
   State live_;
   State restored_;
-  std::deque<std::pair<LogIndex, env::RecordBatch::Op>> unsaved_;  ///< with the entries that made them
+  std::deque<std::pair<LogIndex, env::RecordBatch::Op>> unsaved_;  ///< each with the index of its log entry
 };
 
 }  // namespace quorate::ranges

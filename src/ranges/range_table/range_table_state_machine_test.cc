@@ -72,7 +72,8 @@ TEST(RangeTable, ReportsInAnyOrderGiveTheSameTable) {
 TEST(RangeTable, AReplacementTakesTheKeysOfUnreportedChildren) {
   TestRangeTable range_table;
   range_table.apply(ReportDescriptors{{range(1, "", "g", 3), range(2, "t", "", 2)}});
-  EXPECT_EQ(range_table.apply(ReplaceRange{range(1, "", "", 1), NodeId(2)}), RangeId()) << "the operator saw an older range";
+  EXPECT_EQ(range_table.apply(ReplaceRange{range(1, "", "", 1), NodeId(2)}), RangeId())
+      << "the operator saw an older range";
   EXPECT_EQ(range_table.apply(ReplaceRange{range(1, "", "g", 3), NodeId(2)}), RangeId(12));
   range_table.apply(ReportDescriptors{{range(3, "g", "t", 3), range(1, "", "c", 4)}});
   EXPECT_EQ(range_table.text(), "12:-t 2:t-");
@@ -81,7 +82,8 @@ TEST(RangeTable, AReplacementTakesTheKeysOfUnreportedChildren) {
 TEST(RangeTable, ARangeMayHaveSeveralReplacements) {
   TestRangeTable range_table;
   range_table.apply(ReportDescriptors{{range(1, "", "t", 2), range(2, "t", "", 2)}});
-  range_table.apply(ReplaceRange{range(1, "", "t", 2), NodeId(2), {{"g", NodeId(3)}, {"m", NodeId(2)}, {"x", NodeId(3)}}});
+  range_table.apply(
+      ReplaceRange{range(1, "", "t", 2), NodeId(2), {{"g", NodeId(3)}, {"m", NodeId(2)}, {"x", NodeId(3)}}});
   EXPECT_EQ(range_table.text(), "12:-g 13:g-m 14:m-t 2:t-");
   EXPECT_EQ(range_table.state_machine.table().find("h")->descriptor.voters, std::vector{NodeId(3)});
 }

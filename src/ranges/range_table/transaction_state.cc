@@ -13,7 +13,13 @@ namespace quorate::ranges {
 namespace {
 
 /// The position in TransactionCommand, from 1.
-enum TransactionCommandKind : std::uint8_t { kReserveWindow = 1, kSetServiceSafePoint, kRequestSafePoint, kRaiseTxnSafePoint, kRaiseSafePoint };
+enum TransactionCommandKind : std::uint8_t {
+  kReserveWindow = 1,
+  kSetServiceSafePoint,
+  kRequestSafePoint,
+  kRaiseTxnSafePoint,
+  kRaiseSafePoint
+};
 
 void reserve_window(const ReserveWindow& take, Window& window) {
   if (take.time_ms < window.time_ms) {
@@ -31,29 +37,39 @@ void reserve_window(const ReserveWindow& take, Window& window) {
 }
 
 void remove_expired(std::vector<ServiceSafePoint>& service_safe_points, std::uint64_t time_ms) {
-  std::erase_if(service_safe_points, [time_ms](const ServiceSafePoint& service_safe_point) { return service_safe_point.expires_ms <= time_ms; });
+  std::erase_if(service_safe_points, [time_ms](const ServiceSafePoint& service_safe_point) {
+    return service_safe_point.expires_ms <= time_ms;
+  });
 }
 
 void set_service_safe_point(const SetServiceSafePoint& set, TransactionState& state) {
   std::vector<ServiceSafePoint>& service_safe_points = state.service_safe_points;
   remove_expired(service_safe_points, set.time_ms);
   const bool is_release = set.service_safe_point.expires_ms <= set.time_ms;
-  if (!is_release && set.service_safe_point.at < state.txn_safe_point && !QUORATE_INJECTED_BUG(service_safe_point_granted_too_low)) {
+  if (!is_release && set.service_safe_point.at < state.txn_safe_point &&
+      !QUORATE_INJECTED_BUG(service_safe_point_granted_too_low)) {
     return;
   }
-  std::erase_if(service_safe_points, [&set](const ServiceSafePoint& service_safe_point) { return service_safe_point.name == set.service_safe_point.name; });
+  std::erase_if(service_safe_points, [&set](const ServiceSafePoint& service_safe_point) {
+    return service_safe_point.name == set.service_safe_point.name;
+  });
   if (!is_release && service_safe_points.size() < kMaxServiceSafePoints) {
-    service_safe_points.insert(std::ranges::upper_bound(service_safe_points, set.service_safe_point.at, {}, &ServiceSafePoint::at), set.service_safe_point);
+    service_safe_points.insert(
+        std::ranges::upper_bound(service_safe_points, set.service_safe_point.at, {}, &ServiceSafePoint::at),
+        set.service_safe_point);
   }
 }
 
 void raise_txn_safe_point(const RaiseTxnSafePoint& raise, TransactionState& state) {
   remove_expired(state.service_safe_points, raise.time_ms);
   const bool is_held = !state.service_safe_points.empty() && !QUORATE_INJECTED_BUG(gc_ignores_service_safe_point);
-  state.txn_safe_point = std::max(state.txn_safe_point, is_held ? std::min(raise.to, state.service_safe_points.front().at) : raise.to);
+  state.txn_safe_point =
+      std::max(state.txn_safe_point, is_held ? std::min(raise.to, state.service_safe_points.front().at) : raise.to);
 }
 
-constexpr auto kServiceSafePointFields = [](auto& field, auto& service_safe_point) { field.in_order(service_safe_point.name, service_safe_point.at, service_safe_point.expires_ms); };
+constexpr auto kServiceSafePointFields = [](auto& field, auto& service_safe_point) {
+  field.in_order(service_safe_point.name, service_safe_point.at, service_safe_point.expires_ms);
+};
 constexpr auto kTransactionStateFields = [](auto& field, auto& state) {
   field.if_set(1, state.window.holder);
   field.if_set(2, state.window.incarnation);
@@ -71,7 +87,8 @@ constexpr auto kTransactionStateFields = [](auto& field, auto& state) {
 
 void TransactionState::apply(const TransactionCommand& command) {
   std::visit(
-      Match{[&](const ReserveWindow& one) { reserve_window(one, window); }, [&](const SetServiceSafePoint& one) { set_service_safe_point(one, *this); },
+      Match{[&](const ReserveWindow& one) { reserve_window(one, window); },
+            [&](const SetServiceSafePoint& one) { set_service_safe_point(one, *this); },
             [&](const RequestSafePoint& one) {
               if (one.at > wanted) {
                 wanted = one.at;
@@ -84,7 +101,9 @@ void TransactionState::apply(const TransactionCommand& command) {
 }
 
 const ServiceSafePoint* TransactionState::min_service_safe_point(std::uint64_t time_ms) const {
-  const auto found = std::ranges::find_if(service_safe_points, [time_ms](const ServiceSafePoint& service_safe_point) { return service_safe_point.expires_ms > time_ms; });
+  const auto found = std::ranges::find_if(service_safe_points, [time_ms](const ServiceSafePoint& service_safe_point) {
+    return service_safe_point.expires_ms > time_ms;
+  });
   return found == service_safe_points.end() ? nullptr : &*found;
 }
 

@@ -1,12 +1,12 @@
 #pragma once
-// The state of transactions in the directory of a transactional key space: the window of timestamps, the safe point
-// and the holds. Times are physical parts of timestamps, in milliseconds.
+// The transaction state in the range table of a transactional key space: the timestamp window, the safe points and the
+// service safe points. Times are physical parts of timestamps, in milliseconds.
 //
 // Invariants:
 //   1. Windows of different holders do not overlap, and later ones are higher.
-//   2. safe_point <= fence, and both only rise.
-//   3. No hold is below the fence.
-// A value. Its commands can be repeated without harm.
+//   2. safe_point <= txn_safe_point, and neither ever decreases.
+//   3. No service safe point is below txn_safe_point.
+// A value. Its commands are idempotent.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,13 +24,13 @@ namespace quorate::ranges {
 inline constexpr std::size_t kMaxServiceSafePoints = 64;
 inline constexpr std::size_t kMaxServiceIdBytes = 256;
 
-/// Only its holder may hand out the timestamps of this time.
+/// A time interval whose timestamps only the holder may issue.
 struct Window {
   NodeId holder{};
   Incarnation incarnation{};
   std::uint64_t begin_ms = 0;
-  std::uint64_t end_ms = 0;   ///< not included. No timestamp from here on was handed out
-  std::uint64_t time_ms = 0;  ///< the cluster's time when the window was taken or last extended
+  std::uint64_t end_ms = 0;   ///< exclusive; no timestamp at or above it has been issued
+  std::uint64_t time_ms = 0;  ///< the cluster's time when the window was reserved or last extended
   friend bool operator==(const Window&, const Window&) = default;
 };
 
@@ -40,50 +40,52 @@ struct ServiceSafePoint {
   std::uint64_t expires_ms = 0;
 };
 
-/// Extends the node's window, or begins one after the present window. Ignored if `time_ms` is before Window::time_ms.
+/// Extends the node's window, or begins one after the current window. Ignored if `time_ms` is before Window::time_ms.
 struct ReserveWindow {
   NodeId node{};
   Incarnation incarnation{};
   std::uint64_t time_ms = 0;
   std::uint64_t length_ms = 0;
 };
-/// Removes the holds that have expired. Then it sets this one, unless it is below the fence or one too many.
+/// Removes expired service safe points, then sets this one, unless it is below txn_safe_point or kMaxServiceSafePoints
+/// is reached.
 struct SetServiceSafePoint {
   ServiceSafePoint service_safe_point{};  ///< if it has expired, it is only removed
   std::uint64_t time_ms = 0;
 };
-/// A client asks for this safe point.
+/// Records the GC safe point that a client has requested.
 struct RequestSafePoint {
   mvcc::Timestamp at = 0;
   std::uint64_t time_ms = 0;
 };
-/// Removes the holds that have expired. Then it raises the fence, at most to the lowest hold.
+/// Removes expired service safe points, then raises txn_safe_point, at most to the lowest remaining one.
 struct RaiseTxnSafePoint {
   mvcc::Timestamp to = 0;
   std::uint64_t time_ms = 0;
 };
-/// Each range has taken this fence, and has no lock below it.
+/// Raises the GC safe point. Every range has applied a transaction safe point of `to`, and has no lock below it.
 struct RaiseSafePoint {
   mvcc::Timestamp to = 0;
 };
 /// The order is part of the format.
-using TransactionCommand = std::variant<ReserveWindow, SetServiceSafePoint, RequestSafePoint, RaiseTxnSafePoint, RaiseSafePoint>;
+using TransactionCommand =
+    std::variant<ReserveWindow, SetServiceSafePoint, RequestSafePoint, RaiseTxnSafePoint, RaiseSafePoint>;
 
 struct TransactionState {
   Window window{};
   mvcc::Timestamp txn_safe_point = 0;  ///< transactions that began below it get no new locks, once their range knows it
   mvcc::Timestamp safe_point =
       0;                        ///< reads below it may be refused, and the versions that only they need may be removed
-  mvcc::Timestamp wanted = 0;   ///< the highest safe point that a client has asked for
-  std::uint64_t wanted_ms = 0;  ///< when it did
-  std::vector<ServiceSafePoint> service_safe_points{};    ///< ascending by ServiceSafePoint::at
+  mvcc::Timestamp wanted = 0;   ///< the highest safe point that a client has requested
+  std::uint64_t wanted_ms = 0;  ///< time of that request
+  std::vector<ServiceSafePoint> service_safe_points{};  ///< ascending by ServiceSafePoint::at
 
   void apply(const TransactionCommand& command);
-  /// The lowest hold that has not expired; null if there is none.
+  /// The lowest service safe point that has not expired; null if there is none.
   [[nodiscard]] const ServiceSafePoint* min_service_safe_point(std::uint64_t time_ms) const;
 };
 
-/// Layout: docs/internals/formats/ranges.md. The decoders give nothing if the bytes are malformed.
+/// Layout: docs/internals/formats/ranges.md. The decoders return nullopt if the bytes are malformed.
 [[nodiscard]] std::string encode_transaction_command(const TransactionCommand& command);
 [[nodiscard]] std::optional<TransactionCommand> decode_transaction_command(ByteView bytes);
 [[nodiscard]] std::string encode_transaction_state(const TransactionState& state);

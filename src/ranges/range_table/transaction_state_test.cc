@@ -7,7 +7,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// The command and the state go through their formats.
+/// Round-trips the command and the state through their encodings.
 void run(TransactionState& state, const TransactionCommand& command) {
   state.apply(decode_transaction_command(encode_transaction_command(command)).value());
   state = decode_transaction_state(encode_transaction_state(state)).value();
@@ -35,7 +35,8 @@ TEST(TransactionState, TheTxnSafePointAndServiceSafePointsBoundEachOther) {
 
   run(state, SetServiceSafePoint{{"late", 49, 900}, 199});
   run(state, RaiseTxnSafePoint{90, 200});
-  EXPECT_EQ(state.txn_safe_point, 70U) << "one hold has expired, and the other was not moved below the fence";
+  EXPECT_EQ(state.txn_safe_point, 70U)
+      << "one service safe point has expired, and the other was not moved below txn_safe_point";
   run(state, SetServiceSafePoint{{"late", 0, 0}, 200});
   run(state, RaiseTxnSafePoint{90, 200});
   run(state, RaiseTxnSafePoint{80, 200});

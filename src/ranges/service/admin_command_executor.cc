@@ -21,7 +21,8 @@ std::unexpected<Error> no_such_range(RangeId range) {
 
 }  // namespace
 
-AdminCommandExecutor::AdminCommandExecutor(Context& context, RangeTableService& range_table, const ClusterView& cluster, Splitter& splitter)
+AdminCommandExecutor::AdminCommandExecutor(Context& context, RangeTableService& range_table, const ClusterView& cluster,
+                                           Splitter& splitter)
     : context_(context),
       range_table_(range_table),
       cluster_(cluster),
@@ -30,7 +31,7 @@ AdminCommandExecutor::AdminCommandExecutor(Context& context, RangeTableService& 
 
 Ticket AdminCommandExecutor::add(AdminCommand command, Instant deadline, Callback<const Status&> to) {
   if (auto* split = std::get_if<SplitCommand>(&command)) {
-    std::ranges::sort(split->keys, std::greater());  // the next key is the last one
+    std::ranges::sort(split->keys, std::greater());  // keys are consumed from the back
     split->keys.erase(std::ranges::unique(split->keys).begin(), split->keys.end());
   }
   const Ticket ticket = commands_.add({std::move(command)}, deadline, to).ticket;
@@ -40,8 +41,8 @@ Ticket AdminCommandExecutor::add(AdminCommand command, Instant deadline, Callbac
 
 void AdminCommandExecutor::on_sweep(std::uint64_t, Table::Call& running, CallStatus status) {
   if (status != CallStatus::pending) {
-    commands_.finish(running,
-                   fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops" : running.waits_for));
+    commands_.finish(
+        running, fail(ErrorCode::busy, status == CallStatus::stopped ? "this node is stopping" : running.waits_for));
   } else if (End end = std::visit([&](auto& command) { return advance(running, command); }, running.command)) {
     commands_.finish(running, std::move(*end));
   }
@@ -129,7 +130,7 @@ Status AdminCommandExecutor::check(const Step& step) const {
   if (step.kind == Step::Kind::lead) {
     if (!range.has_voter(step.leader)) {
       return fail(ErrorCode::invalid,
-                  context_.node.name_of(step.leader) + " is no voter of " + text_of_range(range.id));
+                  context_.node.name_of(step.leader) + " is not a voter of " + text_of_range(range.id));
     }
     return check_is_up(step.leader);
   }
@@ -171,7 +172,8 @@ AdminCommandExecutor::End AdminCommandExecutor::advance(Table::Call& running, Dr
 
 void AdminCommandExecutor::write(Table::Call& running, const RangeTableCommand& command) {
   if (!std::exchange(running.is_writing, true)) {
-    range_table_.propose(command, service::ResponseCallback::to<&AdminCommandExecutor::on_written>(this, running.ticket));
+    range_table_.propose(command,
+                         service::ResponseCallback::to<&AdminCommandExecutor::on_written>(this, running.ticket));
   }
 }
 

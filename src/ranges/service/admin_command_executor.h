@@ -1,6 +1,5 @@
 #pragma once
-// Carries out operators' orders, on the node that was asked. It repeats each one until this node's view shows its
-// result.
+// Executes admin commands on the node that received them. It retries each one until this node's view shows the result.
 //
 // Owned by the key space, on the loop.
 
@@ -16,22 +15,23 @@ namespace quorate::ranges {
 
 class AdminCommandExecutor {
  public:
-  AdminCommandExecutor(Context& context, RangeTableService& range_table, const ClusterView& cluster, Splitter& splitter);
+  AdminCommandExecutor(Context& context, RangeTableService& range_table, const ClusterView& cluster,
+                       Splitter& splitter);
 
-  /// See KeySpace::run_admin_command(). A RecoverCommand is for recovery/unsafe_recovery.h.
+  /// See KeySpace::run_admin_command(). A RecoverCommand is handled by recovery/unsafe_recovery.h.
   Ticket add(AdminCommand command, Instant deadline, Callback<const Status&> to);
 
  private:
   struct Running {
     AdminCommand command;
     Instant repeat_at{};
-    bool is_writing = false;  ///< a command to the directory has no answer yet
+    bool is_writing = false;  ///< a proposal to the range table is pending
     bool has_written = false;
-    std::vector<NodeId> first_voters{};  ///< of a range that moves
-    std::string waits_for = "the order is not done yet";
+    std::vector<NodeId> first_voters{};  ///< for a move: the voters when it began
+    std::string waits_for = "the command has not completed yet";
   };
   using Table = service::PendingCalls<Running, Status>;
-  /// Nothing: the order goes on.
+  /// Unset while the command is still running.
   using End = std::optional<Status>;
 
   void on_sweep(std::uint64_t, Table::Call& running, CallStatus status);

@@ -31,7 +31,7 @@ void ClusterView::note(const LocalRange& range) {
     uninitialized_.erase(range.id);
   } else if (uninitialized_.insert(range.id).second && uninitialized_.size() == 1) {
     timer_.arm_no_later_than(
-        context_.now());  // before the replica can vote for a leader, whose bulletin says that all is well
+        context_.now());  // before the replica can elect a leader that reports the range as healthy
   }
 }
 
@@ -79,9 +79,9 @@ void ClusterView::send_to(NodeId node, Peer& peer) {
     return;
   }
   NodeHeartbeat heartbeat{.incarnation = context_.incarnation,
-                    .is_resync = !peer.has_all,
-                    .is_serving = is_serving_,
-                    .has_uninitialized_replicas = !uninitialized_.empty()};
+                          .is_resync = !peer.has_all,
+                          .is_serving = is_serving_,
+                          .has_uninitialized_replicas = !uninitialized_.empty()};
   if (range_table_.is_leader() && (are_steps_unsent_ || heartbeat.is_resync || steps_.empty())) {
     heartbeat.steps = steps_;
   }
@@ -127,7 +127,7 @@ void ClusterView::on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat)
     range_table_.send(from, ResyncRequest{});
   }
   if (!is_same_run) {
-    on_resync_request(from);  // it has started, and knows nothing
+    on_resync_request(from);  // the peer has restarted, and needs a resync
   }
   peer.incarnation = heartbeat.incarnation;
   liveness_.on_heartbeat(from, context_.now(), heartbeat.is_serving);
@@ -192,8 +192,9 @@ std::vector<NodeView> ClusterView::nodes() const {
   for (const auto& [id, node] : range_table_.table().nodes) {
     if (members.contains(id)) {
       const auto peer = peers_.find(id);
-      const bool has_uninitialized =
-          id == context_.self ? !uninitialized_.empty() : peer != peers_.end() && peer->second.has_uninitialized_replicas;
+      const bool has_uninitialized = id == context_.self
+                                         ? !uninitialized_.empty()
+                                         : peer != peers_.end() && peer->second.has_uninitialized_replicas;
       nodes.push_back({id, node.name, node.zone, node.host, health_of(id), node.is_draining, has_uninitialized});
     }
   }
@@ -205,7 +206,8 @@ NodeId ClusterView::leader_of(RangeId range) const {
   static const ReportedRange kNothing;
   const ReportedRange& reported = found == reported_.end() ? kNothing : found->second;
   const LocalRange* local = ranges_.find(range);
-  const bool knows_better = local != nullptr && !local->leader.is_none() && local->term >= reported.range_heartbeat.term;
+  const bool knows_better =
+      local != nullptr && !local->leader.is_none() && local->term >= reported.range_heartbeat.term;
   const NodeId leader = knows_better ? local->leader : reported.leader;
   return leader == context_.self || (!leader.is_none() && range_table_.is_linked(leader)) ? leader : NodeId();
 }
@@ -220,14 +222,17 @@ std::size_t ClusterView::count_lacking_here() const {
     const RangeEntry* entry = range_table_.table().find(range);
     return entry != nullptr && entry->descriptor.has_voter(context_.self);
   };
-  const auto is_pending = [&](RangeId id) { return !uninitialized_.contains(id) && votes(id) && !leader_of(id).is_none(); };
+  const auto is_pending = [&](RangeId id) {
+    return !uninitialized_.contains(id) && votes(id) && !leader_of(id).is_none();
+  };
   return static_cast<std::size_t>(std::ranges::count_if(uninitialized_, votes) +
                                   std::ranges::count_if(pending_here_, is_pending));
 }
 
 RangeView ClusterView::view_of(const Descriptor& listed) const {
   const LocalRange* local = ranges_.find(listed.id);
-  const bool is_later = local != nullptr && !local->state().is_uninitialized() && local->descriptor().is_later_than(listed);
+  const bool is_later =
+      local != nullptr && !local->state().is_uninitialized() && local->descriptor().is_later_than(listed);
   const auto reported = reported_.find(listed.id);
   static const RangeHeartbeat kNoHeartbeat;
   const RangeHeartbeat& range_heartbeat = reported == reported_.end() ? kNoHeartbeat : reported->second.range_heartbeat;

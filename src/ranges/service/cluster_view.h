@@ -1,10 +1,11 @@
 #pragma once
-// This node's view of all nodes and all ranges: the directory, its own replicas, and the bulletins of the
-// others.
+// This node's view of all nodes and all ranges: the range table, its own replicas, and the heartbeats of the other
+// nodes.
 //
-// Leaders, sizes and load are hints in memory. Each node sends the changes of the ranges that it leads to all others. A
-// receiver that misses a bulletin asks for everything again. So an idle node sends one empty bulletin per election
-// timeout. Owned by the key space, on the loop.
+// Leaders, sizes and load are in-memory hints. Each node sends the changes of the ranges that it leads to all others. A
+// receiver that misses a heartbeat requests a resync. An idle node therefore sends only one empty heartbeat per
+// election timeout.
+// Owned by the key space, on the loop.
 
 #include <cstdint>
 #include <map>
@@ -12,9 +13,9 @@
 #include <set>
 #include <vector>
 
-#include "ranges/service/range_table_service.h"
 #include "ranges/service/local_ranges.h"
 #include "ranges/service/policy/node_liveness.h"
+#include "ranges/service/range_table_service.h"
 
 namespace quorate::ranges {
 
@@ -22,17 +23,17 @@ class ClusterView {
  public:
   ClusterView(Context& context, RangeTableService& range_table, const LocalRanges& ranges);
 
-  // ---- what this node tells
+  // ---- sending
   void start() { timer_.arm_no_later_than(context_.now()); }
   void set_serving(bool is_serving);
-  /// Call it when a replica is added, has changed, or leaves.
+  /// Call it when a replica is added, changes, or is removed.
   void note(const LocalRange& range);
-  /// Sends `news` to all nodes, unless they have it.
+  /// Sends `range_heartbeat` to all nodes, unless it is unchanged.
   void publish(const RangeHeartbeat& range_heartbeat);
-  /// Only on the directory's leader.
+  /// Only on the range table's leader.
   void publish(std::vector<Step> steps);
 
-  // ---- what it hears
+  // ---- receiving
   void on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat);
   void on_resync_request(NodeId from);
   /// See RangeTableEvents.
@@ -42,7 +43,7 @@ class ClusterView {
   [[nodiscard]] RangeView view_of(const Descriptor& listed) const;
   [[nodiscard]] std::optional<RangeView> locate(ByteView key) const;
   [[nodiscard]] std::vector<NodeView> nodes() const;
-  /// All ranges of the directory, by key.
+  /// All ranges of the range table, by key.
   [[nodiscard]] std::vector<RangeView> ranges() const;
   [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }
   /// None if it is not known.
@@ -50,7 +51,7 @@ class ClusterView {
   [[nodiscard]] NodeView::Health health_of(NodeId node) const;
   /// See RangeEvents.
   [[nodiscard]] bool has_committed(RangeId range) const;
-  /// The number of ranges of which this node is a voter without the data: its replica is blank, or pending.
+  /// The number of ranges in which this node is a voter but lacks the data: its replica is uninitialized or pending.
   [[nodiscard]] std::size_t count_lacking_here() const;
 
  private:
@@ -60,11 +61,11 @@ class ClusterView {
   };
   struct Peer {
     Incarnation incarnation;
-    std::uint64_t received = 0;  ///< sequence number of its last bulletin; 0: this node lacks some
+    std::uint64_t received = 0;  ///< sequence number of its last heartbeat; 0 if a resync is needed
     std::uint64_t sent = 0;
-    bool has_all = false;  ///< it was sent everything that this node leads
+    bool has_all = false;  ///< it was sent all ranges that this node leads
     bool has_uninitialized_replicas = false;
-    NodeView::Health health = NodeView::Health::down;  ///< at the last bulletin of this node
+    NodeView::Health health = NodeView::Health::down;  ///< as of this node's last heartbeat
   };
 
   void take(NodeId from, const RangeHeartbeat& range_heartbeat);
@@ -79,8 +80,8 @@ class ClusterView {
   std::map<NodeId, Peer> peers_;
   std::map<RangeId, RangeHeartbeat> led_;  ///< the ranges that this node leads
   std::set<RangeId> unsent_;
-  std::set<RangeId> uninitialized_;         ///< among the replicas of this node
-  std::set<RangeId> pending_here_;  ///< their last leaders have this node as pending
+  std::set<RangeId> uninitialized_;  ///< this node's uninitialized replicas
+  std::set<RangeId> pending_here_;   ///< ranges whose last leader reported this node as pending
   std::vector<Step> steps_;
   bool are_steps_unsent_ = false;
   bool is_serving_ = false;

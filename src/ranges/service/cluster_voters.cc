@@ -39,7 +39,7 @@ void ClusterVoters::tick(std::span<const NodeView> nodes) {
     return;  // the operator has chosen the sizes for this number of voters
   }
   reason_ = node_.name_of(next->to) + (grows ? " votes" : " votes in place of " + node_.name_of(next->from)) + ": " +
-         next->reason;
+            next->reason;
   const node::NodeContext& node_context = node_.context();
   changing_ = members.change({.kind = grows ? Kind::promote : Kind::demote,
                               .node = grows ? next->to : next->from,

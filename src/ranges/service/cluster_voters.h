@@ -1,6 +1,6 @@
 #pragma once
-// Changes the voters of the group that keeps the cluster's members, as ranges/placement/voter_choice.h says. The directory and
-// other groups follow that group.
+// Changes the voters of the membership group, as ranges/placement/voter_choice.h decides. The range table and other
+// groups follow that group.
 //
 // Invariants:
 //   1. Only the leader of that group acts, and only while every member that has started serves ranges.
@@ -23,7 +23,7 @@ class ClusterVoters {
   ClusterVoters(const ClusterVoters&) = delete;
   ClusterVoters& operator=(const ClusterVoters&) = delete;
 
-  /// Begins at most one change. Call it about once per election timeout, on every node. `nodes` ascend by id.
+  /// Begins at most one change. Call it about once per election timeout, on every node. `nodes` is sorted by id.
   void tick(std::span<const NodeView> nodes);
 
  private:
@@ -31,7 +31,7 @@ class ClusterVoters {
 
   node::Node& node_;
   Ticket changing_ = 0;
-  std::string reason_;  ///< describes `changing_`, for the notice
+  std::string reason_;  ///< describes `changing_`, for the log message
 };
 
 }  // namespace quorate::ranges

@@ -1,5 +1,5 @@
 #pragma once
-// The objects that the parts of a node's key space share. Owned by the key space, on the loop.
+// The objects that the components of a node's key space share. Owned by the key space, on the loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,9 +26,9 @@ struct Context {
         loop(the_node.environment().loop) {}
 
   [[nodiscard]] Instant now() const { return clock.now(); }
-  /// Like a call's ticket, it may be the id of a proposal or read. No number is used twice in an incarnation.
+  /// Returns an id that is unique within this incarnation. Like a call's ticket, it can identify a proposal or a read.
   [[nodiscard]] Ticket new_ticket() { return pending_calls.new_id(); }
-  /// For a table of clients' calls: they are answered by their deadlines, and an orderly stop waits for them.
+  /// Options for a table of client calls. They complete by their deadlines, and a graceful stop waits for them.
   [[nodiscard]] service::CallOptions client_call_options(std::size_t max_bytes,
                                                          service::RequestBudget* budget = nullptr) {
     return {.clock = clock,
@@ -42,7 +42,7 @@ struct Context {
             .registry = &pending_calls,
             .delays_stop = true};
   }
-  /// For a table of operators' orders, which poll for their results.
+  /// Options for a table of admin commands, which poll for their results.
   [[nodiscard]] service::CallOptions admin_command_options() {
     return {.clock = clock,
             .loop = loop,
@@ -64,11 +64,11 @@ struct Context {
   const Duration request_timeout;
   const env::Clock& clock;
   env::Loop& loop;
-  service::CallRegistry pending_calls;  ///< the tables of all parts, also those of the extension
+  service::CallRegistry pending_calls;  ///< the call tables of all components, including the extension
   Extension* extension = nullptr;       ///< may be null
   KeySpaceCounts counts;
   std::uint64_t changes = 0;  ///< see KeySpace::changes()
-  bool is_stopping = false;   ///< the node gives its leaderships away
+  bool is_stopping = false;   ///< the node is transferring its leaderships
   bool is_closed = false;     ///< the replicas are being destroyed, and the key space follows in this loop iteration
 };
 

@@ -10,11 +10,11 @@ namespace {
 
 constexpr int kTicksPerElectionTimeout = 20;
 constexpr int kIdleTicksPerElectionTimeout = 4;
-/// After a plan, a pause of this length for each range. So planning takes a small share of the loop.
+/// The pause after a plan, per range. It limits planning to a small share of the loop's time.
 constexpr Duration kPauseForARange = std::chrono::microseconds(20);
 
 // In election timeouts:
-constexpr int kUntilFirstPlan = 2;  // the bulletins of all nodes have come by then
+constexpr int kUntilFirstPlan = 2;  // all nodes' heartbeats have arrived by then
 constexpr int kUntilBootstrapWithoutAll = 5;
 constexpr int kUntilStepIsRepeated = 1;
 constexpr int kLongestTransfer = 3;
@@ -73,8 +73,8 @@ void Coordinator::tick(std::uint64_t) {
   }
 }
 
-/// A member that has started but is not in the directory may run an older program. It must not get replicas, and could
-/// not follow the changes of voters that ranges make.
+/// A member that has started but is not in the range table may run an older version. It must not get replicas, and
+/// could not follow the changes of voters that ranges make.
 void Coordinator::bootstrap_first_range() {
   const service::ClusterMembers& members = context_.node.member_sync().members();
   const consensus::Membership membership = members.status().membership;

@@ -1,8 +1,8 @@
 #pragma once
-// On the directory's leader: founds the first range, asks placement for steps, and sends them to the ranges' leaders
-// until they are done.
+// Runs on the range table's leader. Bootstraps the first range, gets steps from placement, and sends them to the
+// ranges' leaders until they are done.
 //
-// Steps are not stored. The next leader plans again, and placement finds half-done moves by their learners.
+// Steps are not persisted. The next leader plans again, and placement finds half-done moves by their learners.
 // Invariant: placement runs only after a change, so an idle cluster costs nothing.
 // Owned by the key space, on the loop.
 
@@ -22,7 +22,7 @@ class Coordinator {
   Coordinator(Context& context, RangeTableService& range_table, ClusterView& cluster);
 
   void start() { timer_.arm_no_later_than(context_.now()); }
-  /// Takes an operator's step, in place of a planned one for that range. An earlier order goes first.
+  /// Adopts an operator's step, replacing any planned step for that range. An earlier admin command takes precedence.
   void adopt(Step step);
 
  private:

@@ -1,16 +1,16 @@
 #pragma once
-// Tells the directory the descriptors that it lacks, until it has them.
+// Reports new descriptors to the range table, and retries until the table has them.
 //
-// A leader reports at once. Other replicas report after a while: a child that was born on one node only gets its other
-// replicas through the directory, and has no leader before that. They wait until their records are durable, because the
-// other nodes then rely on those.
+// A leader reports at once. Followers report after a delay. They must, because a child that exists on only one node has
+// no leader until the range table makes the other nodes add their replicas. A follower waits until its records are
+// durable, because the other nodes then rely on them.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
 #include <map>
 
-#include "ranges/service/range_table_service.h"
 #include "ranges/service/local_ranges.h"
+#include "ranges/service/range_table_service.h"
 
 namespace quorate::ranges {
 
@@ -28,7 +28,7 @@ class DescriptorReporter {
   Context& context_;
   RangeTableService& range_table_;
   const LocalRanges& ranges_;
-  std::map<RangeId, Instant> lacking_;  ///< since when the directory lacks the descriptor
+  std::map<RangeId, Instant> lacking_;  ///< when each descriptor became unreported
   bool is_reporting_ = false;
   env::Timer timer_;
 };

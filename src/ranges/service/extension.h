@@ -1,30 +1,30 @@
 #pragma once
-// A layer above a key space that needs more than its requests: the directory's group, and the events of the replicas.
+// A layer above a key space that needs more than requests: access to the range table's group, and replica events.
 //
-// It lives as long as its key space, on the loop. Its tables of calls belong in Context::pending_calls: then the key
-// space abandons their calls, waits for them, and shuts them down.
+// It lives as long as its key space, on the loop. Its call tables must be registered in Context::pending_calls, so that
+// the key space abandons their calls, waits for them, and shuts them down.
 
-#include "ranges/service/range_table_service.h"
 #include "ranges/service/local_ranges.h"
+#include "ranges/service/range_table_service.h"
 
 namespace quorate::ranges {
 
 class Extension {
  public:
   virtual ~Extension() = default;
-  /// Gets the requests that KeySpace::route() has brought to this node, and passes them on to KeySpace::submit().
+  /// Receives the requests that KeySpace::route() has delivered to this node, and passes them on to KeySpace::submit().
   virtual Ticket submit(Request request, Instant deadline, ReplyCallback to) = 0;
   /// See ExtensionMessage.
   virtual void on_message(NodeId from, const Buffer& message) = 0;
-  /// This node is in the directory, and has executed all of the directory's entries from before its start.
+  /// This node is registered in the range table, and has applied all of the table's entries from before its start.
   virtual void on_registered() = 0;
-  /// The directory has a new leader, or a new TransactionState. Called from inside a replica or a machine.
+  /// The range table has a new leader, or a new TransactionState. Called from inside a replica or a state machine.
   virtual void on_range_table_changed() = 0;
-  /// A replica has a new leader or descriptor, or is being removed. Called from inside a replica or a machine.
+  /// A replica has a new leader or descriptor, or is being removed. Called from inside a replica or a state machine.
   virtual void on_range_changed(const LocalRange& range) = 0;
 };
 
-/// The parts of a key space that its extension may use.
+/// The components of a key space that its extension may use.
 struct ExtensionContext {
   Context& context;
   RangeTableService& range_table;

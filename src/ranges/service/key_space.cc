@@ -4,12 +4,12 @@
 
 #include "base/injected_bug.h"
 #include "base/match.h"
+#include "ranges/service/admin_command_executor.h"
 #include "ranges/service/cluster_voters.h"
 #include "ranges/service/coordinator.h"
 #include "ranges/service/descriptor_reporter.h"
 #include "ranges/service/extension.h"
 #include "ranges/service/leader_task_scheduler.h"
-#include "ranges/service/admin_command_executor.h"
 #include "ranges/service/readiness.h"
 #include "ranges/service/recovery/unsafe_recovery.h"
 
@@ -20,7 +20,7 @@ constexpr int kElectionTimeoutsForFirstRange = 8;
 
 }  // namespace
 
-/// Connects the parts (README.md), and registers the node in the directory.
+/// Connects the components (README.md), and registers the node in the range table.
 struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   Parts(node::Node& node, const node::Service& the_owner, KeySpaceOptions options)
       : context(node, std::move(options)), owner(the_owner) {}
@@ -67,7 +67,9 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   bool may_split(LocalRange& parent, const Split& split, Callback<> ready_again) override {
     return ranges.may_split(parent, split, ready_again);
   }
-  bool may_install_snapshot(LocalRange& range, const Descriptor& later) override { return ranges.may_install_snapshot(range, later); }
+  bool may_install_snapshot(LocalRange& range, const Descriptor& later) override {
+    return ranges.may_install_snapshot(range, later);
+  }
   void on_leaving(LocalRange& range) override {
     on_leader_changed(range);
     cluster.note(range);
@@ -86,20 +88,20 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   }
   void on_range_table_changed() override { notify_extension(&Extension::on_range_table_changed); }
   void on_message(NodeId from, Message message) override {
-    std::visit(
-        Match{[&](const NodeHeartbeat& one) { cluster.on_node_heartbeat(from, one); },
-              [&](const ResyncRequest&) { cluster.on_resync_request(from); },
-              [&](const ExecuteStep& one) { leader_tasks.execute_step(one.step); },
-              [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
-              [&](const RoutedRequest& one) { router.on_routed_request(from, one); }, [&](const RoutedReply& one) { router.on_reply(one); },
-              [&](const CopiesRequest& one) {
-                if (std::optional<std::vector<Copy>> copies = ranges.copies().list(one.start, one.end)) {
-                  range_table.send(from, CopiesResponse{one.incarnation, one.number, std::move(*copies)});
-                }
-              },
-              [&](CopiesResponse& one) { unsafe_recovery.on_copies(from, std::move(one)); },
-              [&](const ExtensionMessage& one) { notify_extension(&Extension::on_message, from, one.bytes); }},
-        message);
+    std::visit(Match{[&](const NodeHeartbeat& one) { cluster.on_node_heartbeat(from, one); },
+                     [&](const ResyncRequest&) { cluster.on_resync_request(from); },
+                     [&](const ExecuteStep& one) { leader_tasks.execute_step(one.step); },
+                     [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
+                     [&](const RoutedRequest& one) { router.on_routed_request(from, one); },
+                     [&](const RoutedReply& one) { router.on_reply(one); },
+                     [&](const CopiesRequest& one) {
+                       if (std::optional<std::vector<Copy>> copies = ranges.copies().list(one.start, one.end)) {
+                         range_table.send(from, CopiesResponse{one.incarnation, one.number, std::move(*copies)});
+                       }
+                     },
+                     [&](CopiesResponse& one) { unsafe_recovery.on_copies(from, std::move(one)); },
+                     [&](const ExtensionMessage& one) { notify_extension(&Extension::on_message, from, one.bytes); }},
+               message);
   }
 
   void register_node(bool has_joined = false) {
@@ -113,7 +115,7 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   void on_registered(std::uint64_t, const service::Response& response) {
     is_registering = false;
     if (is_registered) {
-      return;  // it has reported that it has joined
+      return;  // this response is for the report that the node has joined
     }
     is_registered = response.outcome == service::Outcome::ok;
     if (is_registered) {
@@ -147,7 +149,8 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
 
   Context context;
   const node::Service& owner;
-  RangeTableService range_table{context, context.node.group_context_of({.id = range_table_group(context.options.kind)}), *this};
+  RangeTableService range_table{context, context.node.group_context_of({.id = range_table_group(context.options.kind)}),
+                                *this};
   LocalRanges ranges{context, range_table.state(), *this};
   RangeReader reader{context.node.environment().records, context.clock, context.loop, context.options.page_bytes,
                      context.self};
@@ -197,15 +200,15 @@ void KeySpace::start(const std::function<void()>& ready) {
 health::ServiceReport KeySpace::health() const {
   const bool is_known = parts_->is_registered || QUORATE_INJECTED_BUG(ready_while_starting);
   return {.quorum_sizes = parts_->context.node.options().service.quorum_sizes,
-          .not_ready = is_known ? parts_->readiness.missing() : "it has not registered with the directory yet"};
+          .not_ready = is_known ? parts_->readiness.missing() : "it has not registered in the range table yet"};
 }
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {
-  // A power loss can empty this node's copy of the directory, but not its log.
+  // A power loss can empty this node's range table, but not its log.
   const consensus::CoreStatus range_table = parts_->context.node.host().status(range_table_group(options().kind));
   const bool may_have_begun = !range_table.last.is_none() || !range_table.leader.is_none();
   if (may_have_begun && (!parts_->is_registered || range_table.leader.is_none())) {
-    return "the leader does not know the present ranges: it has just started, or their directory has no leader; try "
+    return "the leader does not know the current ranges: it has just started, or the range table has no leader; try "
            "again";
   }
   return ranges::needs(parts_->cluster.nodes(), parts_->cluster.ranges(), member);

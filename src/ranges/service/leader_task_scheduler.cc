@@ -36,8 +36,10 @@ void LeaderTaskScheduler::on_changed(LocalRange& range) {
     if (led == nullptr) {
       ++context_.counts.elections;
       const RangeView before = dependencies_.cluster.view_of(range.descriptor());
-      LedRange fresh{
-          .range = &range, .load = RangeLoad(now, before.load), .pending = PendingVoters(before.pending), .used_at = now};
+      LedRange fresh{.range = &range,
+                     .load = RangeLoad(now, before.load),
+                     .pending = PendingVoters(before.pending),
+                     .used_at = now};
       led = &led_.emplace(range.id, std::move(fresh)).first->second;
       scanner_.add(range);
     }
@@ -76,7 +78,9 @@ void LeaderTaskScheduler::execute_step(const Step& step) {
   }
 }
 
-void LeaderTaskScheduler::on_scanned(std::uint64_t, RangeId range, Instant next_check) { schedule_check(led_.at(range), next_check); }
+void LeaderTaskScheduler::on_scanned(std::uint64_t, RangeId range, Instant next_check) {
+  schedule_check(led_.at(range), next_check);
+}
 
 void LeaderTaskScheduler::begin_graceful_stop() {
   for (auto& [id, led] : led_) {
@@ -92,7 +96,7 @@ bool LeaderTaskScheduler::leads_others() const {
   });
 }
 
-// ---- looking at a range -------------------------------------------------------------------------------------
+// ---- checking a range ---------------------------------------------------------------------------------------
 
 void LeaderTaskScheduler::schedule_check(LedRange& led, Instant time) {
   if (led.due <= time) {
@@ -192,13 +196,13 @@ void LeaderTaskScheduler::send_heartbeat(LedRange& led) {
   }
   dependencies_.cluster.publish(
       RangeHeartbeat{.range = led.range->id,
-                .term = led.range->term,
-                .size_bytes = state.size_bytes,
-                .load = led.load.per_second(),
-                .is_cold = context_.now() >= cold_at && state.changed_bytes <= state.size_bytes / 8,
-                .is_merging = state.merge.has_value(),
-                .has_committed = led.range->replica->committed() > LogIndex(1),
-                .pending = led.pending.voters()});
+                     .term = led.range->term,
+                     .size_bytes = state.size_bytes,
+                     .load = led.load.per_second(),
+                     .is_cold = context_.now() >= cold_at && state.changed_bytes <= state.size_bytes / 8,
+                     .is_merging = state.merge.has_value(),
+                     .has_committed = led.range->replica->committed() > LogIndex(1),
+                     .pending = led.pending.voters()});
 }
 
 }  // namespace quorate::ranges

@@ -3,8 +3,8 @@
 // pending voters, runs the RangeScanner and the StepExecutor for it, and publishes its state to the other nodes.
 //
 // Invariants:
-//   1. Each range has at most one time at which it is looked at. An idle one has none.
-//   2. Nothing here is stored. A new leader finds what is left to do in the range's state, or gets the step again.
+//   1. Each range has at most one scheduled check. An idle range has none.
+//   2. Nothing here is persisted. A new leader finds the remaining work in the range's state, or gets the step again.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace quorate::ranges {
 
 class LeaderTaskScheduler {
  public:
-  /// The other parts of the key space. They outlive this one.
+  /// The other components of the key space. They outlive this one.
   struct Dependencies {
     RangeTableService& range_table;
     ClusterView& cluster;
@@ -40,7 +40,7 @@ class LeaderTaskScheduler {
   /// Counts a client's request.
   void on_request(const Request& request);
   void execute_step(const Step& step);
-  /// Gives all leaderships away, a slice at a time.
+  /// Transfers all leaderships away, in batches.
   void begin_graceful_stop();
   [[nodiscard]] bool leads_others() const;
 
@@ -49,7 +49,7 @@ class LeaderTaskScheduler {
     LocalRange* range = nullptr;
     RangeLoad load;
     PendingVoters pending;
-    Instant used_at;  ///< when it last had more than a little load
+    Instant used_at;  ///< when the range was last not cold
     std::uint64_t version = 0;
     Instant due = Instant::max();
   };
@@ -71,7 +71,7 @@ class LeaderTaskScheduler {
   StepExecutor steps_;
   std::unordered_map<RangeId, LedRange> led_;
   std::set<std::pair<Instant, RangeId>> due_;
-  /// The ranges that a node without a link is behind in. They are looked at when it returns.
+  /// For each disconnected node, the ranges in which it lags. They are checked again when it reconnects.
   std::map<NodeId, std::set<RangeId>> awaiting_node_;
   env::Timer timer_;
   env::Timer node_timer_;

@@ -1,6 +1,6 @@
 #pragma once
-// This node's replica of one range: its machine, and what the key space knows about it. There may be 100,000 of them,
-// so it has no timer and no queue of its own.
+// This node's replica of one range: its state machine, and what the key space knows about it. There may be 100,000 of
+// them, so it has no timer and no queue.
 //
 // Owned by LocalRanges, on the loop. It outlives its replica.
 
@@ -16,7 +16,7 @@ namespace quorate::ranges {
 
 class LocalRange;
 
-/// The events of all replicas of a node. They come from inside a replica or a machine.
+/// The events of all replicas of a node. They come from inside a replica or a state machine.
 class RangeEvents {
  public:
   virtual ~RangeEvents() = default;
@@ -29,11 +29,11 @@ class RangeEvents {
   [[nodiscard]] virtual bool on_split_child(LocalRange& parent, const Descriptor& child, LogIndex index) = 0;
   [[nodiscard]] virtual bool may_split(LocalRange& parent, const Split& split, Callback<> ready) = 0;
   [[nodiscard]] virtual bool may_install_snapshot(LocalRange& range, const Descriptor& later) = 0;
-  /// The replica is removed from now on.
+  /// The replica is being removed.
   virtual void on_leaving(LocalRange& range) = 0;
-  /// True if a linked node says that it leads the range.
+  /// True if a connected node reports that it leads the range.
   [[nodiscard]] virtual bool has_leader(RangeId range) const = 0;
-  /// True if a leader of the range has said that it has committed an entry. Then a majority has all its keys.
+  /// True if a leader of the range has reported that it has committed an entry. Then a majority has all its keys.
   [[nodiscard]] virtual bool has_committed(RangeId range) const = 0;
 };
 
@@ -51,16 +51,16 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   Term term;
   NodeId leader;  ///< none: unknown
   bool is_leader = false;
-  bool may_be_parent = false;  ///< it has given birth, or may have in an earlier incarnation
-  /// A split up to this index may have been executed here before the log was damaged. Nothing: the repair goes on.
+  bool may_be_parent = false;  ///< a split has created a child, possibly in an earlier incarnation
+  /// A split up to this index may have been applied here before the log was damaged. Unset during the repair.
   std::optional<LogIndex> repaired_at = LogIndex();
   bool is_kept_for_recovery = false;  ///< it would have been removed, but its keys have no leader
-  /// It only waits until its children have their copies: then a snapshot replaces it, or it is removed.
+  /// The replica is kept only until its children have their copies. Then a snapshot replaces it, or it is removed.
   bool waits_for_children = false;
-  /// It stands before a split that would erase keys which a recovery has yet to copy.
+  /// Applying is paused at a split that would erase keys that unsafe recovery has yet to copy.
   bool waits_for_replacement = false;
   bool is_counted_without_leader = false;  ///< see KeySpaceCounts
-  std::vector<Ticket> held;                ///< requests that wait for a leader; some may have ended
+  std::vector<Ticket> held;                ///< requests that wait for a leader; some may have completed
 
  private:
   // group::GroupEvents
@@ -93,7 +93,9 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   [[nodiscard]] bool may_split(const Split& split, Callback<> ready) override {
     return events_.may_split(*this, split, ready);
   }
-  [[nodiscard]] bool may_install_snapshot(const Descriptor& later) override { return events_.may_install_snapshot(*this, later); }
+  [[nodiscard]] bool may_install_snapshot(const Descriptor& later) override {
+    return events_.may_install_snapshot(*this, later);
+  }
 
   RangeEvents& events_;
 };

@@ -13,10 +13,11 @@ namespace {
 constexpr std::size_t kReconciliationsPerSlice = 64;
 constexpr int kReconciliationsPerElectionTimeout = 10;
 
-/// The host would delay the removal until the split is saved, and let the replica run. The range could make it a voter
-/// again in that time, but a removal cannot be taken back.
+/// The host would delay the removal until the split is saved, and keep the replica running. The range could make it a
+/// voter again meanwhile, but a removal cannot be cancelled.
 bool has_unsaved_split(const LocalRange& range) {
-  return range.may_be_parent && !range.state_machine.is_descriptor_saved() && !QUORATE_INJECTED_BUG(removal_decided_early);
+  return range.may_be_parent && !range.state_machine.is_descriptor_saved() &&
+         !QUORATE_INJECTED_BUG(removal_decided_early);
 }
 
 }  // namespace
@@ -90,7 +91,7 @@ void LocalRanges::index_start(const LocalRange& range) {
 
 // ---- adding -------------------------------------------------------------------------------------------------
 
-/// The records decide how the replica begins: born, blank, or where it was.
+/// The records determine the replica's initial state: newly created, uninitialized, or resumed.
 Status LocalRanges::add(const NewReplica& new_replica) {
   auto range = std::make_unique<LocalRange>(new_replica.range, context_.node.environment().records, events_);
   group::GroupConfig config{.group = group_of(new_replica.range),
@@ -101,11 +102,12 @@ Status LocalRanges::add(const NewReplica& new_replica) {
   config.core.initial_membership = {};
   config.core.quorum_sizes = {};
   config.core.may_quiesce = true;
-  // A split gives its children the voters of the descriptor. They must be the ones that have committed it.
+  // A split gives its children the voters of the descriptor. These must be the voters that committed the split.
   config.core.always_joint = !QUORATE_INJECTED_BUG(split_committed_by_new_voters);
   config.core.campaigns_at_once = new_replica.campaigns;
   if (const Result<LogIndex> applied = range->state_machine.recover(group::kFirstGeneration); applied == LogIndex(1)) {
-    config.bootstrap_membership = consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
+    config.bootstrap_membership =
+        consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
   }
   if (context_.options.on_replica) {
     context_.options.on_replica(range->state_machine, config);
@@ -134,8 +136,8 @@ void LocalRanges::add_or_stop(const NewReplica& new_replica) {
   }
 }
 
-/// The child's log may become durable before its records. After a crash the parent must then give birth again, without
-/// waiting for a leader who might send a snapshot instead.
+/// The child's log may become durable before its records. After a crash the parent must then create the child again,
+/// without waiting for a leader, which might send a snapshot instead.
 bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogIndex index) {
   if (parent.replica == nullptr && !context_.node.host().has_group(group_of(parent.id))) {
     return false;
@@ -145,7 +147,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
     return QUORATE_INJECTED_BUG(child_created_twice);
   }
   if (range_table_.gone.contains(child.id) && !remains_.contains(child.id)) {
-    return false;  // it may have been here, and has left no tombstone
+    return false;  // it may have existed here, and gone ranges leave no tombstone
   }
   group::Replica& replica = context_.node.host().replica(group_of(parent.id));
   if (!QUORATE_INJECTED_BUG(split_not_secured)) {
@@ -156,8 +158,8 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   if (new_children_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::start_new_children>(this));
   }
-  // Damage may have destroyed the log of an earlier birth. The parent may be repaired before it comes to this split
-  // again.
+  // Corruption may have destroyed the log of an earlier instance of the child. The parent's repair may finish before it
+  // applies this split again.
   const bool is_new =
       replica.status().loss.kind == consensus::Loss::Kind::none &&
       ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_creates_new_child));
@@ -173,7 +175,7 @@ void LocalRanges::start_new_children(std::uint64_t) {
   }
 }
 
-/// No parent could give birth again, so the records are durable before the log begins.
+/// No parent could create this range again, so its records are made durable before its log starts.
 bool LocalRanges::bootstrap(const RangeEntry& entry) {
   env::RecordBatch batch;
   if (entry.replaced_range.is_none()) {
@@ -208,7 +210,7 @@ void LocalRanges::on_bootstrapped(std::uint64_t range, Status flushed) {
                .campaigns = entry != nullptr && entry->descriptor.voters.front() == context_.self});
 }
 
-// ---- following the directory --------------------------------------------------------------------------------
+// ---- following the range table------------------------------------------------------------------------------
 
 void LocalRanges::follow_range_table() {
   follows_range_table_ = true;
@@ -236,7 +238,8 @@ void LocalRanges::reconcile_soon(RangeId range) {
 }
 
 void LocalRanges::reconcile_batch(std::uint64_t) {
-  for (std::size_t done = 0; done < kReconciliationsPerSlice && !to_reconcile_.empty() && new_children_.empty(); ++done) {
+  for (std::size_t done = 0; done < kReconciliationsPerSlice && !to_reconcile_.empty() && new_children_.empty();
+       ++done) {
     const RangeId range = to_reconcile_.extract(to_reconcile_.begin()).value();
     if (!reconcile(range)) {
       to_reconcile_later_.insert(range);
@@ -256,7 +259,7 @@ void LocalRanges::reconcile_again(std::uint64_t) {
 
 bool LocalRanges::reconcile(RangeId range) {
   if (removing_.contains(range) || bootstrapping_.contains(range)) {
-    return true;  // it is compared again when that has ended
+    return true;  // it is reconciled again afterwards
   }
   const LocalRange* local = find(range);
   const auto remains = remains_.find(range);
@@ -264,7 +267,8 @@ bool LocalRanges::reconcile(RangeId range) {
   const RangeEntry* entry = range_table_.find(range);
   if (entry == nullptr) {
     const bool is_stray = range_table_.gone.contains(range) && (local != nullptr || remains != remains_.end());
-    const bool is_durable = table_state_machine_.is_durably_gone(range) || QUORATE_INJECTED_BUG(gone_range_removed_early);
+    const bool is_durable =
+        table_state_machine_.is_durably_gone(range) || QUORATE_INJECTED_BUG(gone_range_removed_early);
     if (is_stray && (!is_durable || keeps_for_recovery(range) || (has_log && is_any_replaying()))) {
       return false;
     }
@@ -301,14 +305,15 @@ bool LocalRanges::reconcile(RangeId range) {
   if (may_come_from_local_split(listed) && !QUORATE_INJECTED_BUG(uninitialized_before_split)) {
     return false;
   }
-  context_.trace(remains == remains_.end() || has_log ? "ranges.added_uninitialized" : "ranges.replica_returned", range);
-  // Even a learner may have been a voter earlier, and damage may have destroyed its tombstone.
+  context_.trace(remains == remains_.end() || has_log ? "ranges.added_uninitialized" : "ranges.replica_returned",
+                 range);
+  // Even a learner may have been a voter earlier, and corruption may have destroyed its tombstone.
   add_or_stop(
       {.range = range, .is_new = QUORATE_INJECTED_BUG(learner_counts_as_new) && !listed.has_voter(context_.self)});
   return true;
 }
 
-/// `listed` lacks this node. But the range may have added the node again since then.
+/// `listed` does not include this node, but the range may have added the node again since.
 bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) const {
   if (QUORATE_INJECTED_BUG(removed_by_older_members)) {
     return true;
@@ -318,22 +323,22 @@ bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) co
          (status.commit < listed.members_index || !status.membership.is_voter(context_.self));
 }
 
-/// The log goes on after the `listed` members, and has this node as a member. Either it is the end of a deposed
-/// leader's log, or the range has added the node again. After a crash of all voters nobody knows which, and a majority
-/// may need this log. So it stays until a leader goes on without it.
+/// True if the log continues past the `listed` membership and includes this node as a member. Either this is the tail
+/// of a deposed leader's log, or the range has added the node again. After a crash of all voters the two cases cannot
+/// be told apart, and a majority may need this log. So the replica stays until a leader proceeds without it.
 bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& listed) const {
   const consensus::CoreStatus status = range.replica->status();
   return status.last > listed.members_index && status.membership.contains(context_.self) &&
          !(range.leader.is_none() && events_.has_leader(range.id)) && !QUORATE_INJECTED_BUG(returned_voter_removed);
 }
 
-/// A blank start discards the range's log. So if there is one, all replicas are searched for an ancestor. Otherwise a
-/// wrong answer only costs a snapshot.
+/// Starting uninitialized discards the range's log, so if a log exists, all replicas are searched for an ancestor.
+/// Without a log, a wrong result only costs a snapshot.
 bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
-    const bool has_ended =
-        other.is_kept_for_recovery && other.replica != nullptr && other.state_machine.applied() >= other.replica->committed();
+    const bool has_ended = other.is_kept_for_recovery && other.replica != nullptr &&
+                           other.state_machine.applied() >= other.replica->committed();
     return other.state_machine.has_pending_child_for(range.start) ||
            (!other.state().is_uninitialized() && older.contains(range.start) && older.version < range.version &&
             !other.waits_for_children && !range_table_.replaced.contains(other.id) && !has_ended);
@@ -351,8 +356,8 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
 }
 
-/// Until this is false, a log without records stays, although its range has left the node. It may be born again, and
-/// then give birth to a child that is still here.
+/// While this is true, a log without records is kept, although its range has left the node. A replayed split may create
+/// that range again, and the range may then create a child that is still on this node.
 bool LocalRanges::is_any_replaying() {
   std::erase_if(replaying_, [this](const auto& one) {
     const auto range = replicas_.find(one.first);
@@ -369,7 +374,9 @@ bool LocalRanges::keeps_for_recovery(RangeId range) {
 
 // ---- keeping enough copies ----------------------------------------------------------------------------------
 
-bool LocalRanges::may_install_snapshot(LocalRange& range, const Descriptor& later) { return may_give_up(range, &later); }
+bool LocalRanges::may_install_snapshot(LocalRange& range, const Descriptor& later) {
+  return may_give_up(range, &later);
+}
 
 /// Invariant 5. `later`: the range's descriptor after the missed entries; null if the range is gone.
 bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
@@ -378,7 +385,7 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
       (range.replica != nullptr && QUORATE_INJECTED_BUG(parent_given_up_early))) {
     return true;
   }
-  // Entries that are not executed may have merged further keys into the range. Their ranges have later versions.
+  // Entries that are not applied yet may have merged further keys into the range. Their ranges have later versions.
   const bool may_have_merged = range.replica != nullptr && range.replica->status().last > range.state_machine.applied();
   range.waits_for_children = true;
   for (ByteView key = later == nullptr ? own.start : later->end;;) {
@@ -388,14 +395,15 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
       break;
     }
     if (entry == nullptr || !entry->descriptor.contains(key)) {
-      return false;  // the directory does not know the child yet
+      return false;  // the range table does not know the child yet
     }
     const Descriptor& replacement = entry->descriptor;
-    const bool is_same_range = replacement.id == range.id;  // either the entry is old, or the range has absorbed the child
+    const bool is_same_range = replacement.id == range.id;  // the entry is stale, or the range absorbed the child
     if (replacement.version <= own.version && !is_own_key) {
       break;
     }
-    if (is_same_range ? replacement.version < later->version : replacement.version <= own.version || needs_parents_copy(replacement)) {
+    if (is_same_range ? replacement.version < later->version
+                      : replacement.version <= own.version || needs_parents_copy(replacement)) {
       return false;
     }
     if (replacement.end.empty()) {
@@ -407,7 +415,7 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   return true;
 }
 
-/// A change of the members is a committed entry too. A child without a leader may have lost its other copies since.
+/// A membership change is a committed entry too. A child without a leader may have lost its other copies since.
 bool LocalRanges::needs_parents_copy(const Descriptor& child) const {
   const LocalRange* local = find(child.id);
   const bool has_committed = child.members_index > LogIndex(1) || events_.has_committed(child.id);
@@ -418,19 +426,20 @@ bool LocalRanges::needs_parents_copy(const Descriptor& child) const {
 bool LocalRanges::blocks_split(RangeId child) const {
   const LocalRange* local = find(child);
   const RangeEntry* entry = range_table_.find(child);
-  return local != nullptr && local->state().is_uninitialized() && entry != nullptr && needs_parents_copy(entry->descriptor);
+  return local != nullptr && local->state().is_uninitialized() && entry != nullptr &&
+         needs_parents_copy(entry->descriptor);
 }
 
-/// True if this node has yet to copy keys of `range` into an heir.
+/// True if this node has yet to copy keys of `range` into a replacement range.
 bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
   auto at = range_table_.ranges.upper_bound(range.start);
   if (at != range_table_.ranges.begin() && std::prev(at)->second.descriptor.contains(range.start)) {
-    --at;  // after merges, an heir may begin before `range`
+    --at;  // after merges, a replacement may begin before `range`
   }
   for (; at != range_table_.ranges.end() && (range.end.empty() || at->first < range.end); ++at) {
     const Descriptor& replacement = at->second.descriptor;
-    if (!at->second.replaced_range.is_none() && replacement.has_voter(context_.self) && !replicas_.contains(replacement.id) &&
-        !bootstrapping_.contains(replacement.id)) {
+    if (!at->second.replaced_range.is_none() && replacement.has_voter(context_.self) &&
+        !replicas_.contains(replacement.id) && !bootstrapping_.contains(replacement.id)) {
       return true;
     }
   }

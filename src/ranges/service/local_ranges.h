@@ -1,19 +1,20 @@
 #pragma once
-// The replicas of ranges on this node. It adds and removes them until they are those that the directory lists for the
-// node. Messages never create a replica.
+// The replicas of ranges on this node. It adds and removes them until they match the range table. Messages never create
+// a replica.
 //
 // Invariants:
-//   1. It acts on the directory only after this incarnation has written to it. So it never acts on an older directory
+//   1. It acts on the range table only after this incarnation has written to it, so it never acts on an older table
 //      than an earlier incarnation did.
-//   2. A replica leaves only for a later membership than its own, or if its range is gone. Unless the range is gone, a
-//      tombstone keeps its promises.
-//   3. A range does not begin blank while a replica here may still give birth to it.
-//   4. A gone range leaves no tombstone. So it is removed only when the directory's records say durably that it is
+//   2. A replica is removed only because of a membership later than its own, or because its range is gone. Unless the
+//      range is gone, a tombstone keeps its promises.
+//   3. A replica is not added uninitialized while a local split may still create it.
+//   4. A gone range leaves no tombstone, so it is removed only when the range table has durably recorded that it is
 //      gone. Otherwise a crash could bring it back without its log: unsealed, and ready to accept writes.
 //   5. A replica that has missed a split has the keys of the children, in its records or its log. It is neither
 //      replaced by a snapshot nor removed until each child has its own copy here, or on a majority of its voters.
-//   6. A blank replica never prevents a birth: it is removed first.
-//   7. A gone child is not born, so the split erases its keys. The split waits while an heir may need them.
+//   6. An uninitialized replica never prevents a split from creating the child: it is removed first.
+//   7. A split does not create a gone child, and erases its keys. The split waits while a replacement range may need
+//      them.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -37,9 +38,9 @@ class LocalRanges {
 
   /// Blocking: starts every range that has records.
   [[nodiscard]] Status open();
-  /// The directory is recent enough from now on (invariant 1).
+  /// Starts reconciling. Call it once the range table is recent enough (invariant 1).
   void follow_range_table();
-  /// The range has changed, here or in the directory. None: any range may have.
+  /// Call it when the range has changed, locally or in the range table. Pass none if any range may have changed.
   void reconcile_soon(RangeId range);
   /// See RangeObserver::on_split_child().
   [[nodiscard]] bool create_child(LocalRange& parent, const Descriptor& child, LogIndex index);
@@ -51,23 +52,23 @@ class LocalRanges {
 
   /// Null if there is no replica, or it is being removed.
   [[nodiscard]] LocalRange* find(RangeId range) const;
-  /// The replica with the last first key at or before `key`; null if there is none. It may end before `key`.
+  /// The replica with the greatest start key at or before `key`; null if there is none. It may end before `key`.
   [[nodiscard]] const LocalRange* find(ByteView key) const;
   /// Ascending.
   [[nodiscard]] std::vector<RangeId> ids() const;
-  /// True if a child has got its records, but find() does not know it yet.
+  /// True if a child's records are written, but find() does not know it yet.
   [[nodiscard]] bool has_new_children() const { return !new_children_.empty(); }
   [[nodiscard]] LocalCopies& copies() { return copies_; }
 
  private:
-  /// The log's data of a range without a replica.
+  /// The data left in the WAL by a range that has no replica here.
   enum class Remains : std::uint8_t { log, tombstone };
   struct NewReplica {
     RangeId range;
     bool is_new = false;  ///< see group::GroupConfig
     bool campaigns = false;
   };
-  /// A split that waits for the removal of its children's blank replicas, or for an heir.
+  /// A split that waits for the removal of its children's uninitialized replicas, or for a replacement range.
   struct WaitingSplit {
     RangeIds children;
     Callback<> ready;
@@ -100,14 +101,14 @@ class LocalRanges {
   const RangeTable& range_table_;
   RangeEvents& events_;
   std::unordered_map<RangeId, std::unique_ptr<LocalRange>> replicas_;
-  std::map<std::string, RangeId, std::less<>> by_start_;  ///< of two replicas with one first key, the younger
+  std::map<std::string, RangeId, std::less<>> by_start_;  ///< if two replicas share a start key, the newer one
   std::map<RangeId, Remains> remains_;
-  std::vector<NewReplica> new_children_;   ///< their records are written; they start at the end of this loop iteration
+  /// Children whose records are written. They start at the end of this loop iteration.
+  std::vector<NewReplica> new_children_;
   std::set<RangeId> bootstrapping_;  ///< their first records are being flushed
   std::set<RangeId> removing_;
   std::map<RangeId, WaitingSplit> waiting_splits_;  ///< by parent
-  std::map<RangeId, LogIndex>
-      replaying_;  ///< replicas that execute their logs again up to a split; some may have ended
+  std::map<RangeId, LogIndex> replaying_;           ///< replicas replaying their logs up to a split; some may be done
   std::set<RangeId> to_reconcile_;
   std::set<RangeId> to_reconcile_later_;
   bool follows_range_table_ = false;

@@ -6,7 +6,8 @@
 
 namespace quorate::ranges {
 
-Merger::Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router, const LocalRange& target)
+Merger::Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router,
+               const LocalRange& target)
     : context_(context),
       range_table_(range_table),
       requests_(requests),
@@ -17,7 +18,7 @@ Merger::Merger(Context& context, const RangeTable& range_table, RequestHandler& 
   timer_.arm_no_later_than(context_.now());
 }
 
-/// If this very merge has made the source gone, the target is not reserved any more and refuses the release.
+/// If the source is gone because this merge completed, the target is no longer reserved, and the release has no effect.
 void Merger::begin(std::uint64_t) {
   if (range_table_.gone.contains(merge_.source)) {
     write(Release{merge_});
@@ -25,8 +26,8 @@ void Merger::begin(std::uint64_t) {
   }
   // The source may have grown a little since placement chose it.
   const Seal seal{merge_, 2 * context_.options.placement.merge_max_bytes};
-  call_ =
-      router_.route({merge_.source, merge_.source_version, seal}, Instant::max(), ReplyCallback::to<&Merger::on_sealed>(this));
+  call_ = router_.route({merge_.source, merge_.source_version, seal}, Instant::max(),
+                        ReplyCallback::to<&Merger::on_sealed>(this));
 }
 
 void Merger::on_sealed(std::uint64_t, const Reply& reply) {
@@ -37,19 +38,19 @@ void Merger::on_sealed(std::uint64_t, const Reply& reply) {
     context_.trace("ranges.seal_refused", merge_.source);
     write(Release{merge_});
   } else {
-    restart_bootstrap();
+    restart_merge();
   }
 }
 
 void Merger::export_from(Buffer from) {
   exporting_from_ = from;
   call_ = router_.route({merge_.source, merge_.source_version, Export{std::move(from)}}, Instant::max(),
-                       ReplyCallback::to<&Merger::on_exported>(this));
+                        ReplyCallback::to<&Merger::on_exported>(this));
 }
 
 void Merger::on_exported(std::uint64_t, const Reply& reply) {
   if (reply.code != ReplyCode::done) {
-    restart_bootstrap();
+    restart_merge();
     return;
   }
   write(Absorb{merge_, exporting_from_, reply.records, reply.next});
@@ -66,11 +67,11 @@ void Merger::write(Operation operation) {
 /// The last write ends the reservation. The owner then destroys this object.
 void Merger::on_written(std::uint64_t, const Reply& reply) {
   if (reply.code != ReplyCode::done) {
-    restart_bootstrap();
+    restart_merge();
   }
 }
 
-void Merger::restart_bootstrap() {
+void Merger::restart_merge() {
   abandon_all();
   timer_.arm_no_later_than(context_.now() + context_.election_timeout / 20);
 }

@@ -2,8 +2,8 @@
 // Drives one merge, on the leader of its reserved target: seals the source, and sends its records through the target's
 // log.
 //
-// Every request can be repeated, and the target's state says what is left. So a new leader begins again with the seal.
-// The target is released only on a proof that the seal can never succeed.
+// Every request is idempotent, and the target's state records the progress, so a new leader restarts from the seal. The
+// target is released only given proof that the seal can never succeed.
 // Owned by the StepExecutor, on the loop.
 
 #include <cstdint>
@@ -16,7 +16,8 @@ namespace quorate::ranges {
 class Merger {
  public:
   /// `target` is reserved, and outlives this object.
-  Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router, const LocalRange& target);
+  Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router,
+         const LocalRange& target);
   ~Merger() { abandon_all(); }
   Merger(const Merger&) = delete;
   Merger& operator=(const Merger&) = delete;
@@ -30,7 +31,7 @@ class Merger {
   void on_exported(std::uint64_t, const Reply& reply);
   void on_written(std::uint64_t, const Reply& reply);
   void write(Operation operation);
-  void restart_bootstrap();
+  void restart_merge();
   void abandon_all();
 
   Context& context_;

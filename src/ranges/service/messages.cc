@@ -12,7 +12,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// The first byte is this plus the position in Message.
+/// A message's first byte is this value plus its index in Message.
 constexpr unsigned char kFirstMessageKind = 0x80;
 enum MessageKind : unsigned char {
   kNodeHeartbeat = kFirstMessageKind,
@@ -48,7 +48,7 @@ std::string encode_step(const Step& step) { return codec::encode_message(step, k
 
 std::optional<Step> decode_step(ByteView bytes) {
   std::optional<Step> step = codec::decode_message<Step>(bytes, kStepFields);
-  std::uint64_t kind = 0;  // all bits of it
+  std::uint64_t kind = 0;  // read at full width, so that the check sees no truncated value
   if (!step || !codec::read_fields<1>(bytes, kind) || kind == 0 || kind > std::to_underlying(Step::Kind::merge) ||
       !std::ranges::is_sorted(step->voters)) {
     return std::nullopt;
@@ -74,15 +74,17 @@ std::optional<Message> decode_node_heartbeat(ByteView bytes) {
   NodeHeartbeat heartbeat;
   std::uint64_t incarnation = 0;
   bool has_steps = false;
-  bool is_valid = codec::read_fields<1, 2, 3, 4, 5, 8>(bytes, incarnation, heartbeat.sequence, heartbeat.is_resync,
-                                                       heartbeat.is_serving, has_steps, heartbeat.has_uninitialized_replicas);
+  bool is_valid =
+      codec::read_fields<1, 2, 3, 4, 5, 8>(bytes, incarnation, heartbeat.sequence, heartbeat.is_resync,
+                                           heartbeat.is_serving, has_steps, heartbeat.has_uninitialized_replicas);
   heartbeat.incarnation = Incarnation(incarnation);
   if (has_steps) {
     heartbeat.steps.emplace();
   }
   for (codec::FieldReader field(bytes); is_valid && field.next();) {
     if (field.is_bytes(6)) {
-      is_valid = codec::ListDecoder::decode(field.bytes(), nullptr, heartbeat.ranges.emplace_back(), kRangeHeartbeatFields);
+      is_valid =
+          codec::ListDecoder::decode(field.bytes(), nullptr, heartbeat.ranges.emplace_back(), kRangeHeartbeatFields);
     } else if (field.is_bytes(7) && has_steps) {
       if (std::optional<Step> step = decode_step(field.bytes())) {
         heartbeat.steps->push_back(std::move(*step));
@@ -129,7 +131,7 @@ std::optional<Message> decode_key_space_message(const Buffer& bytes) {
   std::uint64_t first = 0;
   std::uint64_t second = 0;
   ByteView nested = fields.substr(0, 0);
-  std::uint64_t query_number = 0;  // earlier programs had other messages of the two kinds, without it
+  std::uint64_t query_number = 0;  // absent in older versions, which used these two kinds for other messages
   ByteView end;
   if (!codec::read_fields<1, 2, 3, 4, 5>(fields, first, second, nested, query_number, end)) {
     return std::nullopt;
@@ -137,9 +139,9 @@ std::optional<Message> decode_key_space_message(const Buffer& bytes) {
   switch (kind) {
     case kResyncRequest: return ResyncRequest{};
     case kCopiesRequest:
-      return query_number == 0
-                 ? std::nullopt
-                 : std::optional<Message>(CopiesRequest{Incarnation(first), query_number, std::string(nested), std::string(end)});
+      return query_number == 0 ? std::nullopt
+                               : std::optional<Message>(CopiesRequest{Incarnation(first), query_number,
+                                                                      std::string(nested), std::string(end)});
     case kCopiesResponse:
       if (std::optional<std::vector<Copy>> copies = decode_copies(nested); copies && query_number != 0) {
         return CopiesResponse{Incarnation(first), query_number, std::move(*copies)};

@@ -1,6 +1,6 @@
 #pragma once
-// The messages between the key spaces of two nodes. They use the service channel of the directory's group. Any of them
-// may be lost, late or repeated. Layout: docs/internals/formats/ranges.md.
+// The messages between the key spaces of two nodes. They use the service channel of the range table's group. Any of
+// them may be lost, delayed or duplicated. Layout: docs/internals/formats/ranges.md.
 
 #include <cstdint>
 #include <optional>
@@ -14,7 +14,7 @@
 
 namespace quorate::ranges {
 
-/// The facts that a range's leader knows and the directory does not store.
+/// State that a range's leader knows and the range table does not store.
 struct RangeHeartbeat {
   RangeId range{};
   Term term{};  ///< none: the sender no longer leads the range
@@ -22,28 +22,28 @@ struct RangeHeartbeat {
   std::uint32_t load = 0;
   bool is_cold = false;
   bool is_merging = false;
-  bool has_committed = false;     ///< an entry after the range's birth is committed
+  bool has_committed = false;     ///< an entry after the range's creation is committed
   std::vector<NodeId> pending{};  ///< see RangeView
   friend bool operator==(const RangeHeartbeat&, const RangeHeartbeat&) = default;
 };
 
-/// Each node sends it to all others when it has news, and once per election timeout.
+/// Each node sends it to all others after a change, and once per election timeout.
 struct NodeHeartbeat {
   Incarnation incarnation{};
-  std::uint64_t sequence = 0;  ///< rises by one for each receiver
-  bool is_resync = false;    ///< the sender leads only the ranges of this bulletin and the following ones
+  std::uint64_t sequence = 0;  ///< consecutive for each receiver
+  bool is_resync = false;      ///< this heartbeat and the following ones list all ranges that the sender leads
   bool is_serving = false;     ///< false while the sender starts or stops
   bool has_uninitialized_replicas = false;
   std::vector<RangeHeartbeat> ranges{};
-  std::optional<std::vector<Step>> steps{};  ///< from the directory's leader: all steps under way
+  std::optional<std::vector<Step>> steps{};  ///< from the range table's leader: all steps in progress
 };
-/// The sender has missed a bulletin.
+/// The sender has missed a heartbeat.
 struct ResyncRequest {};
-/// From the directory's leader to the range's leader.
+/// From the range table's leader to the range's leader.
 struct ExecuteStep {
   Step step{};
 };
-/// To the directory's leader: an operator wants this step.
+/// To the range table's leader: an operator wants this step.
 struct AdoptStep {
   Step step{};
 };
@@ -54,11 +54,12 @@ struct RoutedRequest {
   Buffer request{};
 };
 struct RoutedReply {
-  Incarnation incarnation{};  ///< as in the call
+  Incarnation incarnation{};  ///< as in the request
   std::uint64_t number = 0;
   Buffer reply{};
 };
-/// To all nodes, about keys that have lost their majority. A node answers only when it knows all its copies.
+/// Asks a node for its copies of keys that have lost their majority. The node responds only when it knows all its
+/// copies.
 struct CopiesRequest {
   Incarnation incarnation{};  ///< the sender's
   std::uint64_t number = 0;
@@ -66,7 +67,7 @@ struct CopiesRequest {
   std::string end{};
 };
 struct CopiesResponse {
-  Incarnation incarnation{};  ///< as in the question
+  Incarnation incarnation{};  ///< as in the request
   std::uint64_t number = 0;
   std::vector<Copy> copies{};
 };
@@ -74,13 +75,13 @@ struct CopiesResponse {
 struct ExtensionMessage {
   Buffer bytes{};
 };
-using Message =
-    std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, RoutedRequest, RoutedReply, CopiesRequest, CopiesResponse, ExtensionMessage>;
+using Message = std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, RoutedRequest, RoutedReply,
+                             CopiesRequest, CopiesResponse, ExtensionMessage>;
 
 /// False for the messages of the request engine, which use the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);
 [[nodiscard]] Buffer encode_key_space_message(const Message& message);
-/// Nothing if it is malformed, or of an unknown kind.
+/// Nothing if the message is malformed or of an unknown kind.
 [[nodiscard]] std::optional<Message> decode_key_space_message(const Buffer& bytes);
 
 }  // namespace quorate::ranges

@@ -15,7 +15,7 @@
 
 namespace quorate::ranges {
 
-/// The directory's group. It follows the cluster's members.
+/// The range table's group. It follows the cluster's members.
 [[nodiscard]] constexpr GroupId range_table_group(KeySpaceKind kind) {
   return GroupId(kind == KeySpaceKind::raw ? 850'000 : 850'001);
 }
@@ -23,17 +23,18 @@ namespace quorate::ranges {
 struct KeySpaceOptions {
   KeySpaceKind kind = KeySpaceKind::raw;
   bool chooses_voters = true;      ///< see cluster_voters.h; false for a node's second key space
-  consensus::CoreFactory cores{};  ///< the protocol of ranges; its groups must be able to rest
+  consensus::CoreFactory cores{};  ///< the protocol of ranges; its groups must support quiescing
   std::string address{};           ///< HOST:PORT at which clients reach this node
   std::string zone{};
   std::string host{};
   PlacementOptions placement{};
-  std::uint32_t split_load = 3000;                   ///< requests a second at which a range splits; 0: never
-  Duration dead_after = std::chrono::minutes(5);     ///< the replicas of a node that is silent for so long are replaced
-  Duration cold_after = std::chrono::minutes(1);    ///< a range with little load for so long may merge
+  std::uint32_t split_load = 3000;  ///< requests a second at which a range splits; 0: never
+  /// A node's replicas are replaced after it is unreachable for this long.
+  Duration dead_after = std::chrono::minutes(5);
+  Duration cold_after = std::chrono::minutes(1);     ///< a range with little load for this long may merge
   Duration measure_after = std::chrono::seconds(5);  ///< a range that has changed a little is measured after this pause
-  std::size_t page_bytes = RangeReader::kPageBytes;  ///< of a dump, and of the records that a merge sends
-  /// Called before a replica is added, so that the simulator can watch its machine and its core.
+  std::size_t page_bytes = RangeReader::kPageBytes;  ///< page size of dumps and merges
+  /// Called before a replica is added, so that the simulator can watch its state machine and its core.
   std::function<void(RangeStateMachine&, group::GroupConfig&)> on_replica{};
 };
 

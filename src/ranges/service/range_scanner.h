@@ -3,7 +3,7 @@
 // keys. The scanner then splits a range that is too large, and proposes the result, which deletes the expired keys.
 //
 // policy/split_by_size.h and policy/key_expiry.h decide when a range is scanned.
-// Owned by Leaderships, on the loop.
+// Owned by the LeaderTaskScheduler, on the loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -36,7 +36,7 @@ class RangeScanner {
     const LocalRange* range = nullptr;
     SplitBySize split;
     Instant rescan_after{};
-    bool is_scanning = false;  ///< from entering the queue until the result is executed
+    bool is_scanning = false;  ///< from entering the queue until the result is applied
   };
 
   [[nodiscard]] Tracked* find(RangeId range);

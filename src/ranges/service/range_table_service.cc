@@ -12,7 +12,8 @@ constexpr std::uint8_t kRangeTableCommand = 1;
 RangeTableService::RangeTableService(Context& context, const service::GroupContext& group, RangeTableEvents& events)
     : context_(context),
       events_(events),
-      engine_context_(group.config, group.group, group.self, group.incarnation, group.clock, group.loop, group.traces, *this),
+      engine_context_(group.config, group.group, group.self, group.incarnation, group.clock, group.loop, group.traces,
+                      *this),
       state_machine_(group.group, ids_of(context.options.kind), group.records, *this) {}
 
 Ticket RangeTableService::propose(const RangeTableCommand& command, service::ResponseCallback to) {

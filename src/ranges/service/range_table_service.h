@@ -1,5 +1,5 @@
 #pragma once
-// This node's replica of the directory, on the request engine. Every node is a member of its group, so the group also
+// This node's replica of the range table, on the request engine. Every node is a member of its group, so the group also
 // carries the messages between key spaces (messages.h).
 //
 // Owned by the key space, on the loop. It outlives its replica.
@@ -18,7 +18,7 @@ namespace quorate::ranges {
 class RangeTableEvents {
  public:
   virtual ~RangeTableEvents() = default;
-  /// See RangeTableObserver. None: a snapshot may have changed all entries.
+  /// See RangeTableObserver. `range` is none if a snapshot may have changed all entries.
   virtual void on_entry_changed(RangeId range) = 0;
   /// See Extension::on_range_table_changed().
   virtual void on_range_table_changed() = 0;
@@ -26,9 +26,9 @@ class RangeTableEvents {
 };
 
 class RangeTableService final : public service::ReplicatedService,
-                               private service::ServiceState,
-                               private group::GroupEvents,
-                               private RangeTableObserver {
+                                private service::ServiceState,
+                                private group::GroupEvents,
+                                private RangeTableObserver {
  public:
   RangeTableService(Context& context, const service::GroupContext& group, RangeTableEvents& events);
 
@@ -38,10 +38,10 @@ class RangeTableService final : public service::ReplicatedService,
   /// None if it is not known.
   [[nodiscard]] NodeId leader() const { return engine_context_.leadership.leader(); }
   [[nodiscard]] bool is_linked(NodeId node) const { return engine_context_.replica->linked_since(node).has_value(); }
-  /// On any node. After success this node has executed the command; result_of() gives its result.
+  /// Works on any node. On success this node has applied the command; result_of() gives its result.
   Ticket propose(const RangeTableCommand& command, service::ResponseCallback to);
   [[nodiscard]] static RangeId result_of(const service::Response& response);
-  /// False if it was certainly not sent. A message to this node itself is handled inside the call.
+  /// False if the message was certainly not sent. A message to this node itself is handled inside the call.
   bool send(NodeId to, const Message& message);
 
   Ticket propose(Buffer command, Instant deadline, service::ResponseCallback to);

@@ -1,11 +1,11 @@
 #pragma once
-// Decides whether this node is ready, as far as ranges are concerned. Scripts that replace nodes wait for that.
+// Decides whether this node is ready, with respect to ranges. Scripts that replace nodes wait for readiness.
 //
 // Invariants:
 //   1. A node is not ready while it lacks the data of a range of which it is a voter.
 //   2. A new node is not ready while a range has a voter that is down or removed. It is new until it has once seen
 //      all ranges repaired.
-//   3. Nothing else that is wrong on other nodes makes it unready. So a rolling restart cannot deadlock.
+//   3. No other problem on other nodes makes it unready, so a rolling restart cannot deadlock.
 // Owned by the key space, on the loop.
 
 #include <cstddef>
@@ -22,7 +22,7 @@ class Readiness {
 
   /// Why the node is not ready; empty if it is. On a new node this visits all ranges.
   [[nodiscard]] std::string missing() const;
-  /// True if the directory has this node as new, and that is over.
+  /// True if the range table still marks this node as new, but all ranges are repaired.
   [[nodiscard]] bool has_just_joined() const;
 
  private:

@@ -11,12 +11,14 @@ namespace {
 /// A small request can have a reply of megabytes, and replies wait for the end of the loop iteration.
 constexpr std::size_t kMaxUndeliveredBytes = 32U << 20;
 
-Reply too_many_replies() { return {.code = ReplyCode::busy, .reason = "too many large replies wait on this node"}; }
+Reply too_many_replies() {
+  return {.code = ReplyCode::busy, .reason = "too many large replies are pending on this node"};
+}
 
 }  // namespace
 
-RequestHandler::RequestHandler(Context& context, const RangeTable& range_table, const LocalRanges& ranges, const ClusterView& cluster,
-                   RangeReader& reader)
+RequestHandler::RequestHandler(Context& context, const RangeTable& range_table, const LocalRanges& ranges,
+                               const ClusterView& cluster, RangeReader& reader)
     : context_(context),
       range_table_(range_table),
       ranges_(ranges),
@@ -46,7 +48,7 @@ RequestHandler::Waiting* RequestHandler::find(Ticket ticket, Stage stage) {
 
 void RequestHandler::place(Waiting& waiting) {
   const Request& request = waiting.request;
-  // The replicas of a replaced range stay for a while. No heir would get what they accept.
+  // The replicas of a replaced range stay for a while. Writes that they accepted would not reach the replacement.
   LocalRange* range = range_table_.replaced.contains(request.range) ? nullptr : ranges_.find(request.range);
   if (range == nullptr || !range->is_leader) {
     place_without_leading(waiting, range);
@@ -70,7 +72,7 @@ void RequestHandler::place_without_leading(Waiting& waiting, LocalRange* range) 
   const RangeId id = waiting.request.range;
   if (range == nullptr) {
     const bool may_await_split = !range_table_.gone.contains(id) && range_table_.find(id) == nullptr &&
-                               context_.now() - waiting.began < context_.sweep_interval();
+                                 context_.now() - waiting.began < context_.sweep_interval();
     if (may_await_split) {
       hold(awaiting_split_, waiting.ticket);
     } else {
@@ -79,7 +81,7 @@ void RequestHandler::place_without_leading(Waiting& waiting, LocalRange* range) 
     return;
   }
   if (range->replica->status().is_quiesced) {
-    range->replica->read(RequestId(context_.new_ticket()));  // it wakes, and so checks that its leader is one
+    range->replica->read(RequestId(context_.new_ticket()));  // wakes the replica, which then verifies its leader
   }
   if (const NodeId leader = cluster_.leader_of(id); !leader.is_none() && leader != context_.self) {
     finish(waiting, {.code = ReplyCode::not_leader, .leader = leader});
@@ -88,7 +90,7 @@ void RequestHandler::place_without_leading(Waiting& waiting, LocalRange* range) 
   }
 }
 
-/// Removes the requests that have ended before the list grows.
+/// Drops completed requests from the list before it reallocates.
 void RequestHandler::hold(std::vector<Ticket>& list, Ticket ticket) {
   if (list.size() == list.capacity()) {
     std::erase_if(list, [this](Ticket other) { return waiting_.find(other) == nullptr; });
@@ -132,8 +134,8 @@ void RequestHandler::on_command_applied(const group::RequestOrigin& origin, Repl
   }
 }
 
-/// The replica would drop it again at once, for example while it transfers its leadership. So it waits for a new
-/// leader, or for the sweep.
+/// An immediate retry would be dropped again, for example during a leadership transfer. So the request waits for a new
+/// leader or for the next sweep.
 void RequestHandler::on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) {
   const bool is_never =
       outcome == consensus::Dropped::Outcome::never || QUORATE_INJECTED_BUG(range_write_proposed_twice);
@@ -176,7 +178,7 @@ void RequestHandler::on_read(std::uint64_t ticket, Reply&& reply) {
   }
 }
 
-// ---- answers ------------------------------------------------------------------------------------------------
+// ---- responses----------------------------------------------------------------------------------------------
 
 void RequestHandler::finish(Waiting& waiting, Reply reply) {
   if (reply.code == ReplyCode::version_mismatch && reply.ranges.size() == 1 && !reply.ranges.front().end.empty()) {
@@ -200,20 +202,20 @@ void RequestHandler::end_early(Waiting& waiting, std::string_view when) {
   const std::string range = "range " + std::to_string(waiting.request.range.value());
   finish(waiting, {.code = is_unknown ? ReplyCode::unknown : ReplyCode::unavailable,
                    .reason = std::string(when) + (is_unknown ? ": the write to " + range + " may still take effect"
-                                                          : ": " + range + " has not served the request")});
+                                                             : ": " + range + " has not served the request")});
 }
 
 void RequestHandler::on_sweep(std::uint64_t, Waiting& waiting, CallStatus status) {
   if (status == CallStatus::stopped) {
-    end_early(waiting, "this node stops");
+    end_early(waiting, "this node is stopping");
   } else if (status == CallStatus::rejected) {
-    finish(waiting, {.code = ReplyCode::busy, .reason = "too many requests wait on this node"});
+    finish(waiting, {.code = ReplyCode::busy, .reason = "too many requests are pending on this node"});
   } else if (status == CallStatus::timed_out) {
     const LocalRange* range = ranges_.find(waiting.request.range);
     if (range == nullptr || !range->is_leader) {
-      end_early(waiting, "time-out without a leader, a majority of replicas may be down");
+      end_early(waiting, "timed out without a leader; a majority of replicas may be down");
     } else if (waiting.stage != Stage::proposed || waiting.term != range->term) {
-      end_early(waiting, "time-out, the leader is overloaded or has no majority");
+      end_early(waiting, "timed out; the leader is overloaded or has no majority");
     }
   } else if (waiting.stage == Stage::held) {
     place(waiting);

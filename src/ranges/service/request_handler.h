@@ -1,13 +1,13 @@
 #pragma once
-// The requests to the ranges that this node leads: one table and one timer for all ranges.
+// Handles the requests to the ranges that this node leads: one table and one timer for all ranges.
 //
-//   held --> proposed --> answered        held --> reading --> fetching --> answered
-//     ^---------+ certainly not appended    ^---------+ the round was dropped
+//   held --> proposed --> completed       held --> reading --> fetching --> completed
+//     ^---------+ certainly not appended    ^---------+ the ReadIndex was dropped
 //
 // Invariants:
-//   1. A request is answered once, at the end of a loop iteration.
-//   2. A write that may have been appended is never proposed again, and never answered with a refusal.
-//   3. A read is answered from a state that has everything that was committed before it came.
+//   1. A request completes once, at the end of a loop iteration.
+//   2. A write that may have been appended is never proposed again, and never reported as rejected.
+//   3. A read sees everything that was committed before it arrived.
 //   4. The number of requests and their bytes are bounded; further ones are `busy`.
 // Owned by the key space, on the loop.
 
@@ -22,7 +22,7 @@ namespace quorate::ranges {
 class RequestHandler {
  public:
   RequestHandler(Context& context, const RangeTable& range_table, const LocalRanges& ranges, const ClusterView& cluster,
-           RangeReader& reader);
+                 RangeReader& reader);
 
   /// See KeySpace.
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Term term = {});
@@ -55,7 +55,9 @@ class RequestHandler {
   void end_early(Waiting& waiting, std::string_view when);
   void on_sweep(std::uint64_t, Waiting& waiting, CallStatus status);
   /// The keys and values of the replies that wait for the end of the loop iteration.
-  [[nodiscard]] std::size_t undelivered_bytes() const { return waiting_.has_undelivered_responses() ? reply_bytes_ : 0; }
+  [[nodiscard]] std::size_t undelivered_bytes() const {
+    return waiting_.has_undelivered_responses() ? reply_bytes_ : 0;
+  }
 
   Context& context_;
   const RangeTable& range_table_;
@@ -64,7 +66,8 @@ class RequestHandler {
   RangeReader& reader_;
   Table waiting_;
   std::size_t reply_bytes_ = 0;  ///< see undelivered_bytes()
-  std::vector<Ticket> awaiting_split_;   ///< requests for ranges that a split is about to make; some may have ended
+  /// Requests for ranges that a split is about to create; some may have completed.
+  std::vector<Ticket> awaiting_split_;
 };
 
 }  // namespace quorate::ranges

@@ -9,12 +9,13 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr int kCallsPerElectionTimeout = 50;  // at most, for one request
+constexpr int kCallsPerElectionTimeout = 50;  // max rate for one request
 constexpr int kElectionTimeoutsPerCall = 2;
 
 }  // namespace
 
-RequestRouter::RequestRouter(Context& context, RangeTableService& range_table, const ClusterView& cluster, RequestHandler& requests)
+RequestRouter::RequestRouter(Context& context, RangeTableService& range_table, const ClusterView& cluster,
+                             RequestHandler& requests)
     : context_(context),
       range_table_(range_table),
       cluster_(cluster),
@@ -36,7 +37,8 @@ void RequestRouter::on_sweep(std::uint64_t, Table::Call& call, CallStatus status
   const bool is_gone = range_table_.table().gone.contains(call.range);
   if (is_gone || status != CallStatus::pending) {
     const bool is_unknown = call.is_write && (call.may_be_applied || !call.sent_to.is_none());
-    const std::string reason = is_gone ? " no longer exists" : " has not answered; a majority of its replicas may be down";
+    const std::string reason =
+        is_gone ? " no longer exists" : " has not responded; a majority of its replicas may be down";
     const ReplyCode code = is_gone ? ReplyCode::no_replica : ReplyCode::unavailable;
     outgoing_.finish(call, {.code = is_unknown ? ReplyCode::unknown : code,
                             .reason = "range " + std::to_string(call.range.value()) + reason});

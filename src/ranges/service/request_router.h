@@ -1,8 +1,8 @@
 #pragma once
-// Requests to ranges that any node may lead: for merges, splits by hand and backups. Clients do not use this; they find
-// the leader themselves.
+// Routes a request to a range's leader on any node, for merges, manual splits and backups. Clients do not use this;
+// they find the leader themselves.
 //
-// A call is sent again until a leader answers it, so it may be executed twice.
+// A request is resent until a leader responds, so it may be applied twice.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -27,8 +27,8 @@ class RequestRouter {
     RangeId range;
     Buffer request;
     Instant send_at{};
-    NodeId sent_to{};  ///< none: no answer is expected
-    NodeId hint{};   ///< the leader that the last answer named
+    NodeId sent_to{};  ///< none: no response is expected
+    NodeId hint{};     ///< the leader that the last response named
     bool is_write = false;
     bool may_be_applied = false;
   };

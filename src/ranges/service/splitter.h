@@ -1,8 +1,8 @@
 #pragma once
-// Splits ranges: takes ids from the directory, then sends the command to the range's leader.
+// Splits ranges: allocates ids from the range table, then sends the command to the range's leader.
 //
 // policy/split_by_size.h and policy/split_by_load.h decide when a range splits, and at which keys.
-// A split that fails is not tried again here. Its cause, a size or an order, asks again.
+// A split that fails is not retried here. The size check or admin command that caused it requests it again.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -15,13 +15,13 @@ namespace quorate::ranges {
 
 class Splitter {
  public:
-  /// Most keys of one command.
+  /// Maximum number of keys in one Split command.
   static constexpr std::size_t kMaxKeys = 128;
 
   Splitter(Context& context, RangeTableService& range_table, RequestRouter& router)
       : context_(context), range_table_(range_table), router_(router) {}
 
-  /// Does nothing while an earlier split of the range is under way here. `keys`: see Split.
+  /// Does nothing while an earlier split of the range is in progress here. `keys`: see Split.
   void split(const Descriptor& range, std::vector<Buffer> keys, bool is_manual);
   [[nodiscard]] bool is_splitting(RangeId range) const { return in_progress_.contains(range); }
 

@@ -11,7 +11,7 @@ namespace {
 
 constexpr int kMoveChecksPerElectionTimeout = 100;
 constexpr int kElectionTimeoutsOfAStep = 5;
-/// A learner that lacks at most so many committed entries has caught up.
+/// A learner that lacks at most this many committed entries has caught up.
 constexpr std::uint64_t kEntriesOfCaughtUp = 256;
 
 MoveFacts move_facts_of(const LocalRange& range, NodeId self, const RangeTable& range_table) {
@@ -102,9 +102,9 @@ Instant StepExecutor::advance_merge(const LocalRange& range) {
   if (!state.is_sealed()) {
     return Instant::max();
   }
-  if (range_table.replaced.contains(state.merge->target)) {  // nobody will absorb it, and a seal is for ever
+  if (range_table.replaced.contains(state.merge->target)) {  // the target is lost, and a seal is permanent
     range_table_.propose(ReplaceRange{state.descriptor, context_.self},
-                       service::ResponseCallback::to<&StepExecutor::ignore_response>(this));
+                         service::ResponseCallback::to<&StepExecutor::ignore_response>(this));
   }
   return context_.now() + context_.election_timeout;
 }

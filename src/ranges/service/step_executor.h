@@ -1,9 +1,9 @@
 #pragma once
 // Executes placement's steps on the leader of a range: moves, leadership transfers and merges.
 //
-// Nothing here is stored. A new leader resumes a merge from the range's state, and gets the other steps again from the
-// directory's leader.
-// Owned by Leaderships, on the loop.
+// Nothing here is persisted. A new leader resumes a merge from the range's state, and gets the other steps again from
+// the range table's leader.
+// Owned by the LeaderTaskScheduler, on the loop.
 
 #include <cstdint>
 #include <map>
@@ -31,7 +31,7 @@ class StepExecutor {
  private:
   struct Move {
     std::vector<NodeId> voters;
-    Instant expires_at;  ///< the directory's leader repeats a step that it still wants
+    Instant expires_at;  ///< the range table's leader repeats a step that it still wants
   };
 
   void reserve(const LocalRange& target, RangeId source);

@@ -51,7 +51,7 @@ bool is_one_of(const Operation& operation) {
   return (std::holds_alternative<Kinds>(operation) || ...);
 }
 
-bool has_lower_limits(const RangeState& state, const mvcc::GcState& former) {
+bool has_lower_safe_points(const RangeState& state, const mvcc::GcState& former) {
   return state.gc_state.txn_safe_point < former.txn_safe_point || state.gc_state.safe_point < former.safe_point;
 }
 
@@ -116,14 +116,15 @@ std::string Checker::on_reply(Call call, const Reply& reply) {
     return {};
   }
   invocation.is_refused = reply.code != ReplyCode::done && reply.code != ReplyCode::mismatch;
-  const bool is_true = invocation.is_refused ? invocation.applied != ReplyCode::done
-                                        : invocation.applied == reply.code && are_equal(invocation.former, reply.pairs);
+  const bool is_true = invocation.is_refused
+                           ? invocation.applied != ReplyCode::done
+                           : invocation.applied == reply.code && are_equal(invocation.former, reply.pairs);
   if (is_true) {
     return {};
   }
   return "RG-2: " + text_of(invocation.request) + " is answered with " + text_of(reply) + ", but " +
          (invocation.applied ? "its result was " + text_of(Reply{*invocation.applied, invocation.former})
-                         : "no replica has executed it");
+                             : "no replica has executed it");
 }
 
 std::string Checker::check_read(const Invocation& invocation, const Reply& reply) const {
@@ -226,9 +227,9 @@ std::string Checker::take_write(const AppliedCommand& applied, const Range& rang
   Invocation* const invocation = call == writes_.end() ? nullptr : &calls_[call->second];
   if (invocation == nullptr || invocation->applied || (invocation->is_refused && code == ReplyCode::done)) {
     return "RG-2: " + text_of(request) + " takes effect, but " +
-           (invocation == nullptr  ? "no client has sent it"
+           (invocation == nullptr ? "no client has sent it"
             : invocation->applied ? "it was executed before"
-                              : "it was refused");
+                                  : "it was refused");
   }
   invocation->applied = code;
   invocation->former = applied.reply.pairs;
@@ -266,7 +267,7 @@ std::string Checker::take_swap(const AppliedCommand& applied, const CompareAndSw
   return {};
 }
 
-/// A command of the key space itself. It changes no key, but it may give keys to another range.
+/// Handles an internal command. It changes no key, but it may give keys to another range.
 std::string Checker::take_change(const AppliedCommand& applied, Range& range) {
   const Descriptor& before = range.state.descriptor;
   const Descriptor& after = applied.after.descriptor;
@@ -296,7 +297,7 @@ std::string Checker::take_change(const AppliedCommand& applied, Range& range) {
     if (!source.state.is_sealed() || source.is_merged || after.version <= source.state.descriptor.version) {
       return "RG-3: " + text_of(after) + " has absorbed " + text_of(source.state);
     }
-    if (has_lower_limits(applied.after, source.state.gc_state)) {
+    if (has_lower_safe_points(applied.after, source.state.gc_state)) {
       return "TX-5: " + text_of(applied.after) + " has lost the limits of " + text_of(source.state);
     }
     source.is_merged = !range.is_replaced;
@@ -353,7 +354,7 @@ std::string Checker::on_seen(LogIndex index, const RangeState& state, std::optio
   if (point.state != hash_of(state)) {
     return where() + ", unlike the first one";
   }
-  if (has_lower_limits(state, range.inherited)) {
+  if (has_lower_safe_points(state, range.inherited)) {
     return "TX-5: " + text_of(state) + " has lost the limits of its parent";
   }
   if (keys && kind_of(descriptor.id) == KeySpaceKind::transactional) {
@@ -423,7 +424,7 @@ std::vector<const RangeState*> Checker::present() const {
   return states;
 }
 
-/// A lost range may have absorbed its neighbour, unknown to the survivors. Its heir then leaves a gap until that
+/// A lost range may have absorbed its neighbour, unknown to the survivors. Its replacement then leaves a gap until that
 /// neighbour is replaced too.
 std::string Checker::check_cover() const {
   const bool may_have_gaps = std::ranges::any_of(ranges_, [](const auto& one) { return one.second.is_replaced; });

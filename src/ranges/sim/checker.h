@@ -1,15 +1,15 @@
 #pragma once
-// Judges what clients ask and are told, and what replicas execute, in the order in which it happens.
+// Checks the clients' requests and responses and the commands that replicas apply, in the order in which they happen.
 //
-// A command takes effect when the first replica executes it. That is between the request and its answer, so this order
-// is a linearization, and no search is needed. A read must show the keys of one moment between its request and its
-// answer. The rules:
+// A command takes effect when the first replica applies it. That is between the request and its response, so this order
+// is a linearization, and no search is needed. A read must show the keys as of one point in time between its request
+// and its response. The rules:
 //   RG-1 reads and compare-and-swap see the keys as they are. So no acknowledged write is lost.
-//   RG-2 a write takes effect at most once, and its answer is true. A refused write never takes effect.
+//   RG-2 a write takes effect at most once, and its response is truthful. A refused write never takes effect.
 //   RG-3 at most one range serves a key, and only in the version of the request. A sealed range serves nothing.
-//   RG-4 replicas have equal states and keys at equal indexes, from their birth on.
-// In a transactional key space this judges only the ranges (RG-3, RG-4), and that splits and merges keep the
-// fence and the safe point (TX-5). transactions/ has a checker for the keys.
+//   RG-4 replicas have equal states and keys at equal indexes, from their creation on.
+// In a transactional key space this checks only the ranges (RG-3, RG-4), and that splits and merges preserve both safe
+// points (TX-5). transactions/ has a checker for the keys.
 // Each function returns the violation, or an empty text. Owned by the cluster.
 
 #include <cstdint>
@@ -27,7 +27,7 @@
 
 namespace quorate::ranges::simulated {
 
-/// A replica has executed this command.
+/// A command that a replica has applied.
 struct AppliedCommand {
   LogIndex index;
   WallTime time;  ///< from the command
@@ -40,7 +40,7 @@ class Checker {
  public:
   using Call = std::size_t;
 
-  /// The bounds of all nodes' clocks until now. The owner keeps them true.
+  /// The bounds of all nodes' clocks until now. The owner keeps them up to date.
   Clocks clocks;
 
   // ---- clients. No two writes may be equal.
@@ -49,15 +49,15 @@ class Checker {
   [[nodiscard]] std::string on_reply(Call call, const Reply& reply);
 
   // ---- replicas
-  /// True if no replica has executed this entry before.
+  /// True if no replica has applied this entry before.
   [[nodiscard]] bool is_new(RangeId range, LogIndex index) const;
   [[nodiscard]] std::string on_command_applied(const AppliedCommand& applied);
-  /// A replica has executed a change of its members.
+  /// A replica has applied a membership change.
   [[nodiscard]] std::string on_configured(LogIndex index, const RangeState& after);
-  /// A replica has this state and these keys, also those that have expired.
+  /// A replica has this state and these keys, including expired ones.
   [[nodiscard]] std::string on_seen(LogIndex index, const RangeState& state, std::optional<std::span<const Pair>> keys);
-  /// A range begins without a split, with these keys. It is the first one, or it replaces ranges that have lost their
-  /// majority. Then later writes of these keys may be lost.
+  /// A range is bootstrapped without a split, with these keys. It is the first one, or it replaces ranges that have
+  /// lost their majority. Then later writes of these keys may be lost.
   [[nodiscard]] std::string on_bootstrapped(const RangeState& state, std::span<const Pair> keys);
   /// A replica has survived the loss of a majority. `unapplied`: the commands of its log after `applied`.
   void on_survivor(LogIndex applied, const RangeState& state, std::span<const Logged> unapplied);
@@ -74,12 +74,12 @@ class Checker {
     Moment at = 0;
     WallTime earliest{};
     std::optional<ReplyCode> applied{};  ///< only `done` or `mismatch`
-    std::vector<Pair> former{};         ///< what its execution has found
+    std::vector<Pair> former{};          ///< the previous pairs, as returned when it was applied
     bool is_refused = false;
   };
   /// The result of an entry.
   struct Point {
-    std::optional<std::uint64_t> state;  ///< its hash; nothing for a birth that no replica has shown yet
+    std::optional<std::uint64_t> state;  ///< state hash; unset for a new range until a replica reports it
     ReplyCode code = ReplyCode::done;
     Moment keys = 0;  ///< the range has the keys of this moment
     /// In a transactional range: the hashes of the reply, and of the records that the first replica has shown.
@@ -87,17 +87,17 @@ class Checker {
     std::optional<std::uint64_t> records{};
     std::int64_t time_ms = 0;  ///< of the command
   };
-  /// The time in which one version of a range has served.
+  /// The period in which one version of a range has served.
   struct Service {
     Descriptor descriptor;
     Moment from = 0;
-    Moment until = kNever;  ///< not included
+    Moment until = kNever;  ///< exclusive
   };
   struct Range {
     RangeState state;  ///< at the last of `points`
     std::map<LogIndex, Point> points;
     std::map<std::uint64_t, Service> versions;
-    mvcc::GcState inherited{};  ///< its parent's, at the split
+    mvcc::GcState inherited{};  ///< the parent's GC state at the split
     bool is_merged = false;
     bool is_replaced = false;  ///< its commands have no effect on the key space any more
   };
@@ -111,12 +111,13 @@ class Checker {
   void end_service(Range& range);
   [[nodiscard]] std::string check_cover() const;
   [[nodiscard]] std::string check_read(const Invocation& invocation, const Reply& reply) const;
-  [[nodiscard]] bool read_fits(Moment at, const Invocation& invocation, const Descriptor& range, const Reply& reply) const;
+  [[nodiscard]] bool read_fits(Moment at, const Invocation& invocation, const Descriptor& range,
+                               const Reply& reply) const;
 
   KeyHistory keys_;
   RecoveryCheck recovery_check_;
   std::vector<Invocation> calls_;
-  std::unordered_map<std::string, Call> writes_;  ///< by their bytes
+  std::unordered_map<std::string, Call> writes_;  ///< keyed by their encoding
   std::map<RangeId, Range> ranges_;
 };
 

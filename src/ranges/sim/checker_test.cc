@@ -1,4 +1,4 @@
-// Histories made by hand: the checker accepts the legal ones, and names the rule that each other one breaks.
+// Handwritten histories: the checker accepts the legal ones, and names the rule that each other one breaks.
 
 #include "ranges/sim/checker.h"
 

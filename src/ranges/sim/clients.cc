@@ -149,7 +149,8 @@ void Clients::send(Open open, bool is_routed) {
   }
   const std::uint64_t number = ++numbers_;
   if (cluster_.is_verbose()) {
-    cluster_.log_event("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " + text_of(open.request));
+    cluster_.log_event("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " +
+                       text_of(open.request));
   }
   Open& kept = open_[number] = std::move(open);
   const Instant deadline = server.node().environment().clock.now() +

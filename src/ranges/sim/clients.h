@@ -1,8 +1,8 @@
 #pragma once
-// The clients of a raw key space. They send every kind of request, by routes that are often out of date.
+// The clients of a raw key space. They send every kind of request, using routes that are often stale.
 //
-// Their mood changes every few election timeouts: they fill a part of the keys, empty it, make a few keys hot, or
-// pause. So ranges split, merge, move and rest by themselves. One of them takes backups, range by range.
+// Their mode changes every few election timeouts: they fill a part of the keys, empty it, make a few keys hot, or
+// pause. So ranges split, merge, move and quiesce without admin commands. One of them takes backups, range by range.
 // Owned by the run.
 
 #include <cstdint>
@@ -38,7 +38,7 @@ class Clients final : public Workload {
     Checker::Call call = 0;
     Request request;
     NodeId server;
-    std::optional<std::size_t> client{};  ///< nothing: it belongs to the backup
+    std::optional<std::size_t> client{};  ///< unset if it belongs to the backup
     Ticket ticket = 0;
     std::vector<Pair> pages{};
   };
@@ -59,7 +59,7 @@ class Clients final : public Workload {
   sim::Random random_;
   Instant end_;
   Mode mode_ = Mode::filling;
-  std::uint64_t first_key_ = 0;  ///< this and the next: the keys that the mood is about
+  std::uint64_t first_key_ = 0;  ///< with `key_count_`, the keys that the current mode uses
   std::uint64_t key_count_ = kKeys;
   Routes routes_{cluster_, KeySpaceKind::raw, random_};
   std::map<std::string, Buffer> seen_;  ///< the last known values, for compare-and-swap

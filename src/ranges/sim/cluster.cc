@@ -11,7 +11,8 @@ namespace quorate::ranges::simulated {
 
 std::vector<Pair> stored_pairs(const RangeStateMachine& state_machine) {
   const Descriptor& range = state_machine.state().descriptor;
-  const ByteView end = state_machine.state().is_reserved() ? ByteView(range.end) : ByteView();  // it may have absorbed some
+  // Skip partly absorbed keys.
+  const ByteView end = state_machine.state().is_reserved() ? ByteView(range.end) : ByteView();
   std::vector<Pair> pairs;
   for (const auto cursor = state_machine.records().scan({}, end, {}); cursor->valid(); cursor->next()) {
     const records::Value value = *records::decode_value(cursor->value());
@@ -21,15 +22,21 @@ std::vector<Pair> stored_pairs(const RangeStateMachine& state_machine) {
   return pairs;
 }
 
-/// Watches the machines of one server.
+/// Watches the state machines of one server.
 struct Cluster::Watcher final : RangeWatcher {
   Watcher(Cluster& whose, NodeId watched) : cluster(whose), id(watched) {}
 
-  void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request, const Reply& reply) override {
-    cluster.on_command_applied(cluster.server(id), {state_machine.applied(), time, request, reply, state_machine.state()});
+  void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request,
+                          const Reply& reply) override {
+    cluster.on_command_applied(cluster.server(id),
+                               {state_machine.applied(), time, request, reply, state_machine.state()});
   }
-  void on_configured(const RangeStateMachine& state_machine) override { cluster.on_configured(cluster.server(id), state_machine); }
-  void on_recovered(const RangeStateMachine& state_machine) override { cluster.on_recovered(cluster.server(id), state_machine); }
+  void on_configured(const RangeStateMachine& state_machine) override {
+    cluster.on_configured(cluster.server(id), state_machine);
+  }
+  void on_recovered(const RangeStateMachine& state_machine) override {
+    cluster.on_recovered(cluster.server(id), state_machine);
+  }
 
   Cluster& cluster;
   const NodeId id;
@@ -57,8 +64,8 @@ Server& Cluster::add_server(std::span<const NodeId> members, bool is_initial_mem
       config.factory = sim::with_observer(config.factory, {server(watcher.id).number(), config.group}, core_checks_);
     };
   }
-  servers_.push_back(std::make_unique<Server>(next_identity(members, is_initial_member), settings_.nodes, std::move(options),
-                                              *this, random_.split("server")));
+  servers_.push_back(std::make_unique<Server>(next_identity(members, is_initial_member), settings_.nodes,
+                                              std::move(options), *this, random_.split("server")));
   return server(id);
 }
 
@@ -166,7 +173,8 @@ void Cluster::audit(Server& server) {
   for (const RangeStateMachine* state_machine : server.state_machines()) {
     if (!state_machine->state().is_uninitialized()) {
       const std::string wrong =
-          checker(kind_of(state_machine->range())).on_seen(state_machine->applied(), state_machine->state(), stored_pairs(*state_machine));
+          checker(kind_of(state_machine->range()))
+              .on_seen(state_machine->applied(), state_machine->state(), stored_pairs(*state_machine));
       check(wrong.empty() ? "" : wrong + " (" + text_of(server.id()) + ")");
     }
   }
@@ -177,7 +185,7 @@ void Cluster::on_command_applied(Server& server, const AppliedCommand& applied) 
   const bool is_new = judge.is_new(applied.after.descriptor.id, applied.index);
   if (is_verbose()) {
     log_event(text_of(server.id()) + (is_new ? " is the first to execute " : " executes ") +
-         std::to_string(applied.index.value()) + ": " + text_of(applied.request) + ": " + text_of(applied.reply));
+              std::to_string(applied.index.value()) + ": " + text_of(applied.request) + ": " + text_of(applied.reply));
   }
   count(server, applied, is_new);
   copy_check_.on_command_applied(applied);
@@ -240,7 +248,7 @@ void Cluster::on_configured(Server& server, const RangeStateMachine& state_machi
 void Cluster::on_recovered(Server& server, const RangeStateMachine& state_machine) {
   const RangeState& state = state_machine.state();
   log_event(text_of(server.id()) + " " + text_of(state_machine.range()) + " has the records of index " +
-       std::to_string(state_machine.applied().value()) + ": " + text_of(state));
+            std::to_string(state_machine.applied().value()) + ": " + text_of(state));
   check_copies_soon(state_machine.range());
   if (state.is_uninitialized()) {
     return;

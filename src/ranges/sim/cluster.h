@@ -22,7 +22,7 @@
 
 namespace quorate::ranges::simulated {
 
-/// Also those that have expired. Of a transactional range: all records of its keys.
+/// A replica's pairs, including expired ones. For a transactional range, all records of its keys.
 [[nodiscard]] std::vector<Pair> stored_pairs(const RangeStateMachine& state_machine);
 
 class Cluster final : public sim::FleetOf<Server> {
@@ -34,39 +34,39 @@ class Cluster final : public sim::FleetOf<Server> {
   Server& add_server(std::span<const NodeId> members, bool is_initial_member);
 
   [[nodiscard]] const sim::RunSettings& settings() const { return settings_; }
-  /// Of the first key space. A second one has the same number of replicas.
+  /// The options of the first key space. A second one has the same number of replicas.
   [[nodiscard]] const KeySpaceOptions& options() const { return options_.key_spaces.front(); }
   [[nodiscard]] std::span<const KeySpaceOptions> key_space_options() const { return options_.key_spaces; }
   [[nodiscard]] const TransactionOptions& transaction_options() const { return options_.transactions; }
   void set_clock(sim::Server& server, std::int64_t offset_ms) override;
   [[nodiscard]] bool has_spare_replicas() const override;
-  /// Its clocks are those of this instant.
+  /// The checker, with its clock bounds updated to now.
   [[nodiscard]] Checker& checker(KeySpaceKind kind = KeySpaceKind::raw);
   /// Checker::present() of all key spaces.
   [[nodiscard]] std::vector<const RangeState*> present() const;
   /// True if each key space has a range.
   [[nodiscard]] bool has_first_ranges() const;
-  /// Notices the steps in which a node gives up data.
+  /// Detects the events in which a node gives up data.
   void trace(const TraceEvent& event) override;
   /// Fails the run unless `wrong` is empty.
   void check(const std::string& wrong);
   /// Compares the server's replicas with the history, including their keys.
   void audit(Server& server);
-  /// Tells the checker what the running servers have. A recovery must keep it.
+  /// Reports the running servers' data to the checker. A recovery must preserve that data.
   void note_survivors();
-  /// All replicas, a line each.
+  /// Describes all replicas, one per line.
   [[nodiscard]] std::string describe() const;
 
   /// A range has just split, or done a step of a merge or a move, on this server.
   std::function<void(Server&)> on_range_changed;
-  /// The first replica has executed an operation of a transaction.
+  /// The first replica has applied a transactional operation.
   std::function<void(const mvcc::Operation&, const Reply&)> on_transactional_write;
   std::function<void(Server&)> on_process_ended;
 
  private:
   struct Watcher;
 
-  /// After this event. None: all ranges.
+  /// Schedules the check after the current event. If `range` is none, checks all ranges.
   void check_copies_soon(RangeId range);
   void check_copies(std::uint64_t);
   void on_ended(sim::Server& server) override;
@@ -80,8 +80,8 @@ class Cluster final : public sim::FleetOf<Server> {
   std::array<Checker, 2> checkers_;  ///< by KeySpaceKind
   CoreChecks core_checks_;
   CopyCheck copy_check_{*this};
-  std::set<RangeId> unchecked_;       ///< see check_copies_soon()
-  std::int64_t min_offset_ms_ = 0;  ///< of any clock until now; likewise the next
+  std::set<RangeId> unchecked_;     ///< see check_copies_soon()
+  std::int64_t min_offset_ms_ = 0;  ///< with `max_offset_ms_`, the bounds of all clock offsets so far
   std::int64_t max_offset_ms_ = 0;
   std::vector<std::unique_ptr<Watcher>> watchers_;
 };

@@ -44,11 +44,11 @@ std::string wrong_replicas(const Cluster& cluster, const Descriptor& range) {
       continue;
     }
     const auto status = server.status_of(range.id);
-    const char* const wrong = !status                                            ? "is missing"
-                              : server.state_machine_of(range.id)->applied() != last   ? "is behind"
-                              : status->loss.kind != consensus::Loss::Kind::none ? "is not repaired"
-                              : !status->is_quiesced                              ? "does not quiesce"
-                                                                                 : nullptr;
+    const char* const wrong = !status                                                ? "is missing"
+                              : server.state_machine_of(range.id)->applied() != last ? "is behind"
+                              : status->loss.kind != consensus::Loss::Kind::none     ? "is not repaired"
+                              : !status->is_quiesced                                 ? "does not quiesce"
+                                                                                     : nullptr;
     if (wrong != nullptr) {
       return std::string("a replica ") + wrong + ": " + text_of(voter) + " " + text_of(range.id);
     }

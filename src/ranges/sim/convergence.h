@@ -1,6 +1,6 @@
 #pragma once
-// The state that a cluster must reach by itself after the last fault. Each function returns what is still missing, or
-// an empty text. They only look: no replica wakes.
+// The state that a cluster must converge to after the last fault. Each function returns what is still missing, or an
+// empty text. They only observe, and wake no replica.
 
 #include <string>
 
@@ -11,9 +11,9 @@ namespace quorate::ranges::simulated {
 /// Each range has a leader.
 [[nodiscard]] std::string missing_leader(Cluster& cluster);
 
-/// - Each range has all its voters, on servers that run and are not drained. No merge or move is under way.
-/// - Its replicas are equal, repaired, and rest.
-/// - Each directory has exactly the ranges' own descriptors, and placement has no steps.
+/// - Each range has all its voters, on servers that run and are not drained. No merge or move is in progress.
+/// - Its replicas are equal, repaired and quiesced.
+/// - Each range table has exactly the ranges' own descriptors, and placement has no steps.
 /// - No server has a replica, a log or records that it does not need.
 [[nodiscard]] std::string missing_convergence(Cluster& cluster);
 

@@ -34,14 +34,15 @@ bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
   }
   const auto origin = origins_.find(range);
   if (origin == origins_.end()) {
-    return index <= LogIndex(1);  // the voters found it themselves
+    return index <= LogIndex(1);  // the voters bootstrap it themselves
   }
   if (!status && std::ranges::binary_search(server.node().groups_with_records(), group_of(range))) {
-    return true;  // it is born, and starts at the end of the loop iteration
+    return true;  // it was just created, and starts at the end of the loop iteration
   }
   const auto [parent, split] = origin->second;
   const RangeStateMachine* state_machine = server.state_machine_of(parent);
-  const bool has_passed_split = state_machine != nullptr && state_machine->applied() >= split && state_machine->is_collected();
+  const bool has_passed_split =
+      state_machine != nullptr && state_machine->applied() >= split && state_machine->is_collected();
   return has(server, parent, split) && (!has_passed_split || damaged_.contains({server.id(), parent}));
 }
 

@@ -1,8 +1,9 @@
 #pragma once
-// RG-6: a majority of a range's committed voters have its keys. A disk has them if its replica has the range's executed
+// RG-6: a majority of a range's committed voters have its keys. A disk has them if its replica has the range's applied
 // entries. Before a child has committed an entry, a replica of its parent that has the split in its log counts too.
 //
-// A server that is down counts, and so does one that a fault has damaged: only what a node gives up can break the rule.
+// A server that is down counts, and so does one that a fault has damaged: only data that a node discards voluntarily
+// can break the rule.
 // Owned by the cluster.
 
 #include <map>

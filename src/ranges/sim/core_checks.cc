@@ -51,7 +51,7 @@ void CoreChecks::on_core_start(const sim::ReplicaId& replica, const consensus::P
   replicas_[replica].written.clear();
   replicas_[replica].is_starting = true;
   for (const auto& invariant : invariants_) {
-    invariant->on_durable(replica, WriteSeq());  // a replica that returns counts its writes anew
+    invariant->on_durable(replica, WriteSeq());  // a replica that returns restarts its write sequence numbers
   }
 }
 
@@ -135,7 +135,7 @@ void CoreChecks::check(const sim::Invariant& invariant, const std::string& wrong
 void CoreChecks::log_event(const sim::ReplicaId& replica, const consensus::Effect& effect) const {
   if (const auto* role = std::get_if<consensus::RoleChanged>(&effect)) {
     center_.log_event(name_of(replica) + " is " + std::string(consensus::name_of(role->to)) + " in term " +
-                 std::to_string(role->term.value()) + ": " + std::string(role->reason));
+                      std::to_string(role->term.value()) + ": " + std::string(role->reason));
   } else if (const auto* send = std::get_if<consensus::Send>(&effect)) {
     if (const std::string text = settings_.scenario->describe_message(send->message.view()); !text.empty()) {
       center_.log_event(name_of(replica) + " -> " + text_of(send->to) + ": " + text);

@@ -1,7 +1,8 @@
 #pragma once
 // Watches the consensus cores of all ranges: the invariants of testing/sim that hold while replicas come and go, and
-//   RG-5 a replica's term never goes back, and it forgets no committed entry without saying so. Both hold over
-//        restarts, over its removal, and if its birth is replayed. I-16 checks the same for its vote.
+//   RG-5 a replica's term never goes back, and it forgets no committed entry without reporting the loss. Both
+//        hold across restarts, its removal, and a replay of the split that created it. I-16 checks the same for its
+//        vote.
 // Owned by the cluster.
 
 #include <cstdint>
@@ -37,7 +38,7 @@ class CoreChecks final : public sim::CoreObserver {
   void on_core_durable(const sim::ReplicaId& replica, WriteSeq write_seq) override;
 
  private:
-  /// A replica must remember this once this write is durable.
+  /// The state that a replica must remember once this write is durable.
   struct Memory {
     WriteSeq write_seq;
     Term term;

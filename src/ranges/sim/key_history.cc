@@ -7,7 +7,7 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-/// CRC-64/XZ, bit by bit. The range has another implementation.
+/// CRC-64/XZ, bit by bit. Independent of the range's implementation.
 std::uint64_t plain_crc(ByteView key, ByteView value) {
   std::uint64_t crc = ~0ULL;
   for (const ByteView part : {key, value}) {

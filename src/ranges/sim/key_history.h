@@ -1,8 +1,8 @@
 #pragma once
 // The values of all keys of a run, over time. Time counts in steps: each write that takes effect is one step.
 //
-// A key that expires is judged by two clocks, because the nodes' clocks differ and jump. Between them the key may be
-// there or not. Owned by the checker.
+// Expiry is checked against a lower and an upper clock bound, because the nodes' clocks differ and jump. Between the
+// bounds, the key may or may not exist. Owned by the checker.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,10 +17,10 @@
 
 namespace quorate::ranges::simulated {
 
-/// The state after so many steps.
+/// The state after this many steps.
 using Moment = std::size_t;
 
-/// Bounds for the clocks that may have judged whether a key has expired.
+/// Bounds for the clocks that may have decided whether a key has expired.
 struct Clocks {
   WallTime earliest{};
   WallTime latest{};
@@ -31,12 +31,12 @@ class KeyHistory {
   [[nodiscard]] Moment now() const { return now_; }
   /// Begins a step. The next changes belong to it.
   Moment advance() { return ++now_; }
-  /// `time` is that of the leader.
+  /// `time` is the leader's time.
   void put(const Pair& pair, WallTime time);
-  /// Gives the key a former value again, with its expiry. False if it never had this value.
+  /// Restores an earlier value of the key, with its expiry. False if it never had this value.
   [[nodiscard]] bool restore(const Pair& pair);
   void erase(ByteView key);
-  /// An empty `to` means: to the last key. Likewise below.
+  /// An empty `to` means no end, here and below.
   void erase(ByteView from, ByteView to);
 
   /// True if a lookup of `keys` at that moment may find exactly `pairs`.
@@ -44,7 +44,7 @@ class KeyHistory {
   [[nodiscard]] bool fits(Moment at, Clocks clocks, const Scan& scan, std::span<const Pair> pairs) const;
   /// Also true if it is uncertain which keys have expired.
   [[nodiscard]] bool fits(Moment at, Clocks clocks, const Checksum& interval, const Digest& digest) const;
-  /// The keys and values of the interval, for a violation.
+  /// The keys and values of the interval, for a violation message.
   [[nodiscard]] std::string describe(Moment at, ByteView from, ByteView to) const;
 
  private:

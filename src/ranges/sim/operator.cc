@@ -38,7 +38,7 @@ std::string command_text(const AdminCommand& command) {
                                          : "move " + text_of(step.range) + " to " + text_of(step.voters);
 }
 
-/// Of the two neighbours on this server whose right one is the smallest. `voters` are those of the left one.
+/// The merge of the two adjacent ranges on this server with the smallest source. `voters` are the target's voters.
 std::optional<Step> merge_on(const Server& server) {
   std::optional<Step> merge;
   std::uint64_t min = UINT64_MAX;
@@ -57,7 +57,7 @@ std::optional<Step> merge_on(const Server& server) {
 
 }  // namespace
 
-// ---- orders ---------------------------------------------------------------------------------------------
+// ---- admin commands-------------------------------------------------------------------------------------
 
 void Operator::start(Duration time) {
   end_ = cluster_.now() + time;
@@ -114,7 +114,7 @@ std::optional<AdminCommand> Operator::draw_command(const KeySpace& known) {
   return DrainCommand{node.id, !node.is_draining};
 }
 
-/// Any nodes, also those that are down, or that have just lost their replica.
+/// Picks any nodes, including ones that are down, or that have just lost their replica.
 Step Operator::draw_move(const Descriptor& range, const std::vector<NodeView>& nodes) {
   Step step{.kind = Step::Kind::move, .range = range.id};
   for (const NodeView& node : nodes) {
@@ -127,10 +127,11 @@ Step Operator::draw_move(const Descriptor& range, const std::vector<NodeView>& n
 }
 
 void Operator::send(const Server& server, AdminCommand command, KeySpaceKind kind) {
-  cluster_.log_event("order " + std::to_string(++commands_) + " to " + text_of(server.id()) + ": " + command_text(command));
+  cluster_.log_event("order " + std::to_string(++commands_) + " to " + text_of(server.id()) + ": " +
+                     command_text(command));
   const Instant deadline = server.node().environment().clock.now() + 4 * cluster_.election_timeout();
   server.key_space(kind).run_admin_command(std::move(command), deadline,
-                               Callback<const Status&>::to<&Operator::on_command_ended>(this, commands_));
+                                           Callback<const Status&>::to<&Operator::on_command_ended>(this, commands_));
 }
 
 void Operator::on_command_ended(std::uint64_t number, const Status& status) {
@@ -251,7 +252,7 @@ void Operator::add_server() {
   }
 }
 
-/// The operator asks from the start. The cluster must refuse while a range needs the server.
+/// The operator requests the removal right away. The cluster must refuse while a range needs the server.
 void Operator::remove_server(Server& leaving) {
   cluster_.log_event("the operator drains and removes " + text_of(leaving.id()));
   leaving.is_leaving = true;
@@ -272,8 +273,8 @@ void Operator::remove_server(Server& leaving) {
     }
     return is_removed;
   });
-  // Another group may keep its vote a little longer. Then it learns of its removal, and ends. But it waits for ever for
-  // a successor that is lost, so the operator switches it off after some time.
+  // Another group may keep its vote a little longer. Then it learns of its removal, and exits. But it would wait
+  // forever for a lost successor, so the operator stops it after some time.
   const Instant switch_off_at = cluster_.now() + kElectionTimeoutsForAChange / 2 * cluster_.election_timeout();
   for (const KeySpaceOptions& options : cluster_.key_space_options()) {
     retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {
@@ -321,7 +322,7 @@ void Operator::lose(Server& server) {
 }
 
 void Operator::lose_two_servers() {
-  // A survivor that was away has missed splits and merges. One that has crashed has its last writes only in its log.
+  // A survivor that was down has missed splits and merges. One that has crashed has its last writes only in its log.
   Server* const away = random_.chance(2, 3) ? cluster_.any_server(random_) : nullptr;
   std::vector<NodeId> victims;
   if (away != nullptr) {
@@ -360,7 +361,7 @@ void Operator::lose_two_servers() {
                 })
                 .empty();
   };
-  // The operator lets the faults end first, and takes the time that the others need to repair what they can.
+  // The operator lets the faults end first, and gives the other servers time to repair what they can.
   cluster_.run_for(end_ - cluster_.now() + 10 * cluster_.election_timeout());
   cluster_.note_survivors();
   retry("recover the ranges", [&](Server& server) {
@@ -383,7 +384,8 @@ std::vector<NodeId> Operator::members_at(const Server& server) {
 
 void Operator::request_change(const Server& server, const MemberChange& change) {
   const Instant deadline = server.node().environment().clock.now() + cluster_.election_timeout();
-  server.node().member_sync().members().change(change, deadline, service::ResponseCallback::to<&Operator::on_response>(this));
+  server.node().member_sync().members().change(change, deadline,
+                                               service::ResponseCallback::to<&Operator::on_response>(this));
 }
 
 void Operator::on_response(std::uint64_t, const service::Response& response) {

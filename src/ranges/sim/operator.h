@@ -1,6 +1,6 @@
 #pragma once
-// The operator of a run of ranges. It gives orders at random moments, and does not wait for them: split, merge, move,
-// lead, drain. In some runs it also changes the servers, one after the other.
+// The operator of a run of ranges. It issues admin commands at random moments, and does not wait for them: split,
+// merge, move, lead, drain. In some runs it also changes the servers, one at a time.
 //
 // Its functions let virtual time pass until they are done. A change that does not end is a violation.
 // Owned by the run.
@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "ranges/sim/cluster.h"
-#include "service/response.h"
 #include "service/members/change.h"
+#include "service/response.h"
 
 namespace quorate::ranges::simulated {
 
@@ -21,14 +21,14 @@ class Operator {
  public:
   Operator(Cluster& cluster, sim::Random random) : cluster_(cluster), random_(random) {}
 
-  /// Gives orders for `time` from now.
+  /// Issues admin commands for `time` from now.
   void start(Duration time);
-  /// Adds a server, or drains and removes one. Or replaces one. Or one is lost for good, once in a run.
+  /// Adds a server, drains and removes one, or replaces one. Once per run, a server may be lost permanently.
   void change_servers();
-  /// A range splits while one voter is down. A second one crashes with the split in its log. They return one after
-  /// the other, and the first does not reach the directory's leader for a while.
+  /// A range splits while one voter is down. A second one crashes with the split in its log. They return one after the
+  /// other, and the first does not reach the range table's leader for a while.
   void let_voters_miss_split();
-  /// Two servers are lost for good. The operator replaces the ranges that have no majority without them.
+  /// Two servers are lost permanently. The operator replaces the ranges that have no majority without them.
   void lose_two_servers();
 
  private:
@@ -49,7 +49,7 @@ class Operator {
   [[nodiscard]] static std::vector<NodeId> members_at(const Server& server);
   void request_change(const Server& server, const service::MemberChange& change);
   void on_response(std::uint64_t, const service::Response& response);
-  /// Calls `attempt` with a random server every election timeout, until it is true.
+  /// Calls `attempt` with a random server every election timeout, until it returns true.
   void retry(const std::string& what, const std::function<bool(Server&)>& attempt);
 
   Cluster& cluster_;

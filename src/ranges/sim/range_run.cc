@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "ranges/sim/clients.h"
-#include "ranges/sim/operator.h"
 #include "ranges/sim/convergence.h"
+#include "ranges/sim/operator.h"
 #include "ranges/sim/transactions/clients.h"
 #include "testing/world/fleet_faults.h"
 
@@ -22,7 +22,7 @@ constexpr int kTimeForLeaders = 40;
 constexpr int kTimeToConverge = 150;
 struct PhaseTimes {
   int with_faults;
-  int without_clients;  ///< the last faults hit ranges that rest
+  int without_clients;  ///< the last faults hit quiesced ranges
   int to_stay_converged;
 };
 
@@ -31,7 +31,7 @@ PhaseTimes times_of(const sim::RunSettings& settings) {
   return settings.services == sim::Services::ranges ? PhaseTimes{25, 4, 4} : PhaseTimes{16, 1, 1};
 }
 
-/// Some faults do not go together. For example, a log whose end is uncertain needs the answers of all voters.
+/// Some faults cannot be combined. For example, a log whose end is uncertain needs responses from all voters.
 enum class Kind : std::uint8_t {
   fixed_servers,     ///< disks write their sectors in any order
   changing_servers,  ///< servers are added, removed and lost
@@ -129,7 +129,8 @@ class RangeRun {
       await("an answer", kTimeForLeaders, 0, [&] { return workload->any_open_request(); });
       await("the cleaning", kTimeToConverge, 0, [&] { return workload->clean_up(); });
     }
-    await("quiescence", kTimeToConverge, times_of(cluster_.settings()).to_stay_converged, [this] { return missing_convergence(cluster_); });
+    await("quiescence", kTimeToConverge, times_of(cluster_.settings()).to_stay_converged,
+          [this] { return missing_convergence(cluster_); });
     for (Server* server : cluster_.servers(&Server::is_running)) {
       cluster_.audit(*server);
     }
@@ -164,7 +165,8 @@ class RangeRun {
       initial_members.emplace_back(initial_members.size() + 1);
     }
     for (std::size_t i = 0; i < initial_members.size(); ++i) {
-      cluster_.add_server(initial_members, true).directory().disk->behaviour.writes_in_order = kind_ != Kind::fixed_servers;
+      cluster_.add_server(initial_members, true).directory().disk->behaviour.writes_in_order =
+          kind_ != Kind::fixed_servers;
     }
     // A clock's rate must not change while its timers are armed, so the faults begin before the servers.
     faults_.start(kind_ == Kind::missed_split ? Duration() : cluster_.settings().safety_phase);

@@ -1,6 +1,6 @@
 #pragma once
-// A run of key spaces in ranges, from one seed: three to six servers, clients, an operator and faults. Then the
-// cluster must settle by itself, and a backup must show every acknowledged write. README.md has the phases.
+// A simulation run of ranges, determined by one seed: three to six servers, clients, an operator and faults. Then the
+// cluster must converge, and a backup must show every acknowledged write. README.md has the phases.
 
 #include <cstdint>
 
@@ -8,7 +8,7 @@
 
 namespace quorate::ranges::simulated {
 
-/// sim::run() carries it out. The protocol must be one whose groups can rest.
+/// The settings for sim::run(). The protocol must support quiescing.
 [[nodiscard]] sim::RunSettings range_settings(std::uint64_t seed, consensus::CoreFactory factory);
 /// Likewise, with a transactional key space. Some runs have a raw one too.
 [[nodiscard]] sim::RunSettings transaction_settings(std::uint64_t seed, consensus::CoreFactory factory);

@@ -30,7 +30,7 @@ bool may_change(const Operation& operation, const Buffer& key) {
 }  // namespace
 
 std::string RecoveryCheck::check(const Descriptor& replacement, std::span<const Pair> pairs, const KeyHistory& keys,
-                             Clocks clocks) const {
+                                 Clocks clocks) const {
   for (std::uint64_t number = 0; number < kKeys; ++number) {
     const Buffer key = Buffer::adopt(key_of(number));
     if (!replacement.contains(key.view()) ||

@@ -22,13 +22,13 @@ class RecoveryCheck {
  public:
   /// A survivor has the keys of `range` as they were at that moment.
   void add(const Descriptor& range, Moment at) { copies_.push_back({range, at}); }
-  /// A survivor's log has this command, which no replica has executed. A recovery may execute it.
+  /// A survivor's log has this command, which no replica has applied. A recovery may apply it.
   void add(const Logged& uncertain) { uncertain_.push_back(uncertain); }
 
   /// The violation, or an empty text.
   [[nodiscard]] std::string check(const Descriptor& replacement, std::span<const Pair> pairs, const KeyHistory& keys,
                                   Clocks clocks) const;
-  /// Makes the values of the uncertain commands known, so that the heir may have them.
+  /// Makes the values of the uncertain commands known, so that the replacement may have them.
   void put_uncertain(const Descriptor& replacement, KeyHistory& keys) const;
 
  private:

@@ -1,5 +1,5 @@
 // Recoveries that random runs do not reach. Seven servers without faults or balancing; the first is down at the start.
-// The checker judges RG-7.
+// The checker checks RG-7.
 
 #include <algorithm>
 #include <functional>
@@ -31,7 +31,8 @@ class Recovery : public ::testing::TestWithParam<std::uint64_t> {
     return {{raw}};
   }
 
-  /// Founds one range on the first three servers, and fills it. The last two servers do not vote in the directory.
+  /// Bootstraps one range on the first three servers, and fills it. The last two servers do not vote in the range
+  /// table.
   void SetUp() override {
     const std::vector<NodeId> all = ids({1, 2, 3, 4, 5, 6, 7});
     for (std::size_t i = 0; i < all.size(); ++i) {
@@ -56,7 +57,7 @@ class Recovery : public ::testing::TestWithParam<std::uint64_t> {
     return std::vector<NodeId>(numbers.begin(), numbers.end());
   }
   Server& server(std::uint64_t number) { return cluster.server(NodeId(number)); }
-  /// The directory's entry for `key`, as the first server knows it.
+  /// The range table's entry for `key`, as the first server knows it.
   const Descriptor& listed(const std::string& key) { return server(1).key_space().range_table().find(key)->descriptor; }
   void wait(int election_timeouts) { cluster.run_for(election_timeouts * cluster.election_timeout()); }
   bool await(const std::function<bool()>& done) { return cluster.run_until(60 * cluster.election_timeout(), done); }
@@ -64,7 +65,8 @@ class Recovery : public ::testing::TestWithParam<std::uint64_t> {
   void send(AdminCommand command) {
     const Instant deadline = server(5).node().environment().clock.now() + 50 * cluster.election_timeout();
     is_done = false;
-    server(5).key_space().run_admin_command(std::move(command), deadline, Callback<const Status&>::to<&Recovery::on_ended>(this));
+    server(5).key_space().run_admin_command(std::move(command), deadline,
+                                            Callback<const Status&>::to<&Recovery::on_ended>(this));
   }
   void on_ended(std::uint64_t, const Status& status) { is_done = status.has_value(); }
   bool carry_out(AdminCommand command) {
@@ -123,7 +125,7 @@ TEST_P(Recovery, ALateSplitDoesNotEraseTheKeysThatAReplacementNeeds) {
   const auto has_replacement = [&] { return server(1).key_space().range_table().replaced.contains(child); };
   ASSERT_TRUE(await(has_replacement));
 
-  // It restarts, and gets the split before it may found the heir.
+  // It restarts, and gets the split before it may bootstrap the replacement.
   cluster.end(server(1), false);
   cluster.start(server(1));
   ASSERT_TRUE(await(has_replacement));

@@ -1,5 +1,5 @@
 #pragma once
-// The ranges and leaders that each client of a key space knows. They are often out of date.
+// The ranges and leaders that each client of a key space knows. They are often stale.
 //
 // Owned by the clients.
 
@@ -20,11 +20,12 @@ struct Route {
 
 class Routes {
  public:
-  /// `random` outlives this.
+  /// `random` must outlive this object.
   Routes(Cluster& cluster, KeySpaceKind kind, sim::Random& random);
 
   [[nodiscard]] std::size_t any_client() { return random_.between(0, caches_.size() - 1); }
-  /// From the client's cache, or else from any server. Sometimes it is an old one, which need not even have the key.
+  /// From the client's cache, or else from any server. Sometimes returns a stale route, which may not even contain the
+  /// key.
   [[nodiscard]] std::optional<Route> find(std::size_t client, const std::string& key);
   /// `server` has not served the client's request to `range`.
   void on_refused(std::size_t client, RangeId range, NodeId server, const Reply& reply);

@@ -30,13 +30,13 @@ class PlainService final : public node::Service {
 
 }  // namespace
 
-/// Everything that ends with the process. Members are destroyed from the last to the first.
+/// The state that is lost when the process ends. Members are destroyed in reverse order.
 struct Server::Process {
   Process(env::MemoryRecords& stored, sim::NodeEnv& env) : records(stored, env, env, env) {}
 
   env::MemoryRecordStore records;
   std::unique_ptr<node::Node> node;
-  std::vector<KeySpace*> key_spaces;  ///< these and the next belong to `node`
+  std::vector<KeySpace*> key_spaces;  ///< `key_spaces` and `transactions` are owned by `node`
   Transactions* transactions = nullptr;
 };
 
@@ -110,7 +110,9 @@ std::vector<const RangeStateMachine*> Server::state_machines() const {
   return state_machines;
 }
 
-const RangeStateMachine* Server::state_machine_of(RangeId range) const { return key_space(kind_of(range)).state_machine_of(range); }
+const RangeStateMachine* Server::state_machine_of(RangeId range) const {
+  return key_space(kind_of(range)).state_machine_of(range);
+}
 
 std::optional<consensus::CoreStatus> Server::status_of(RangeId range) const {
   return state_machine_of(range) == nullptr ? std::nullopt : std::optional(node().host().status(group_of(range)));

@@ -1,5 +1,5 @@
 #pragma once
-// The clients of one key space, as the phases of a run need them. Owned by the run.
+// The clients of one key space, as seen by the phases of a run. Owned by the run.
 
 #include <string>
 
@@ -11,17 +11,17 @@ class Workload {
  public:
   virtual ~Workload() = default;
 
-  /// They work for `time` from now.
+  /// Runs the clients for `time` from now.
   virtual void start(Duration time) = 0;
   virtual void on_process_ended(const Server& server) = 0;
-  /// A request that is not answered; empty if there is none.
+  /// Describes a pending request; empty if there is none.
   [[nodiscard]] virtual std::string any_open_request() const = 0;
-  /// Called again and again after the last fault. Returns what the clients have left behind, and the cluster must still
-  /// remove; empty if there is nothing.
+  /// Called repeatedly after the last fault. Describes leftovers of the clients that the cluster must still remove;
+  /// empty if there is nothing.
   [[nodiscard]] virtual std::string clean_up() { return {}; }
   /// Forgets an unfinished backup. Call it while no request is open.
   virtual void begin_backup() = 0;
-  /// Goes on with the backup, unless a request for it is under way.
+  /// Continues the backup, unless a request for it is in progress.
   virtual void continue_backup() = 0;
   [[nodiscard]] virtual bool has_backup() const = 0;
 };

@@ -1,10 +1,10 @@
 #pragma once
-// A range is an interval of keys with a consensus group of its own. Its descriptor has its interval and its members.
+// A range is an interval of keys with its own consensus group. Its descriptor holds its interval and its members.
 //
 // Invariants:
-//   1. A range keeps its first key for ever: the left part of a split keeps the id, and a merge grows the left range.
-//   2. The version of the range that has a key rises with each split and each merge. So of two descriptors that
-//      overlap, the one with the greater version is the later one.
+//   1. A range never changes its first key: the left part of a split keeps the id, and a merge grows the left range.
+//   2. The version of the range that contains a given key increases with each split and each merge. So of two
+//      descriptors that overlap, the one with the greater version is the later one.
 // Values.
 
 #include <cstdint>
@@ -17,21 +17,21 @@
 
 namespace quorate::ranges {
 
-/// Counts up, and is never used again. TiKV's clients know it as the id of a region.
+/// Increasing, and never reused. TiKV's clients see it as the region id.
 using RangeId = StrongId<struct RangeIdKind>;
 
-/// The groups of ranges have the ids above this one.
+/// The group ids of ranges are above this value.
 inline constexpr std::uint64_t kRangeGroups = 1ULL << 32;
 [[nodiscard]] constexpr GroupId group_of(RangeId range) { return GroupId(kRangeGroups + range.value()); }
-/// None if `group` is not that of a range.
+/// None if `group` is not a range's group.
 [[nodiscard]] constexpr RangeId range_of(GroupId group) {
   return group.value() / kRangeGroups == 1 ? RangeId(group.value() - kRangeGroups) : RangeId();
 }
 
-/// A node may serve two key spaces. Each has its own directory and ranges, and the id of a range tells which it is in.
+/// A node may serve two key spaces. Each has its own range table and ranges. A range's id identifies its key space.
 enum class KeySpaceKind : std::uint8_t { raw, transactional };
 
-/// The first id of a key space's ranges, and the first one that it may not use.
+/// The range ids of a key space: [first, end).
 struct RangeIds {
   RangeId first;
   RangeId end;
@@ -48,20 +48,20 @@ struct RangeIds {
 struct Descriptor {
   RangeId id{};
   std::string start{};  ///< the first key
-  std::string end{};    ///< the first key after the range; empty: there is none
+  std::string end{};    ///< the first key after the range; empty means unbounded
   std::uint64_t version = 0;
   std::vector<NodeId> voters{};    ///< ascending; during a joint change, the old and the new voters
   std::vector<NodeId> learners{};  ///< ascending
   bool is_joint = false;
-  LogIndex members_index{};       ///< the entry that set the members; 1 for those of the range's birth
+  LogIndex members_index{};      ///< log index that set the members; 1 for the initial members
   bool is_manual_split = false;  ///< only an operator merges this range into its left neighbour
 
   [[nodiscard]] bool contains(ByteView key) const { return key >= start && (end.empty() || key < end); }
   [[nodiscard]] bool has_voter(NodeId node) const;
   [[nodiscard]] bool has_member(NodeId node) const;
-  /// True if no change of the members is under way.
+  /// True if no membership change is in progress.
   [[nodiscard]] bool is_steady() const { return learners.empty() && !is_joint; }
-  /// `other` describes the same range.
+  /// `other` must describe the same range.
   [[nodiscard]] bool is_later_than(const Descriptor& other) const {
     return version > other.version || members_index > other.members_index;
   }

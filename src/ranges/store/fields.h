@@ -4,7 +4,7 @@
 //   void describe(auto& field, Is<Erase> auto& erase) { field(1, erase.keys); }      in this namespace
 //
 // Invariants:
-//   1. Zero and empty values are left out, except in lists and optionals. Unknown fields are skipped.
+//   1. Zero and empty values are omitted, except in lists and optionals. Unknown fields are skipped.
 //   2. Encoding allocates one block and copies each byte once. Decoded buffers share the block of the message.
 // Pure functions.
 
@@ -34,7 +34,7 @@ concept Number = std::is_integral_v<Value> || std::is_enum_v<Value>;
 
 class Encoder {
  public:
-  /// With null, it only counts the bytes.
+  /// If `out` is null, the encoder only counts the bytes.
   explicit Encoder(char* out = nullptr) : out_(out) {}
   [[nodiscard]] std::size_t size() const { return size_; }
 
@@ -113,7 +113,7 @@ class Encoder {
 
 class Decoder {
  public:
-  /// `bytes` lie in `block`. False if they are malformed.
+  /// `bytes` must point into `block`. False if they are malformed.
   template <class Message>
   [[nodiscard]] static bool decode(const Buffer& block, ByteView bytes, Message& message) {
     Decoder decoder(block, bytes);
@@ -196,13 +196,13 @@ template <class Message>
   return Decoder::decode(bytes, bytes.view(), message);
 }
 
-/// Describes fields whose numbers count up from 1.
+/// Describes fields that are numbered consecutively from 1.
 void in_order(auto& field, auto&... values) {
   std::uint32_t number = 0;
   (field(++number, values), ...);
 }
 
-/// Describes a variant as one field, whose number is `first` plus the place of its alternative.
+/// Describes a variant as one field, whose number is `first` plus the index of its alternative.
 template <class... Kinds>
 void describe(Encoder& field, const std::variant<Kinds...>& one, std::uint32_t first = 1) {
   std::visit([&](const auto& kind) { field(first + static_cast<std::uint32_t>(one.index()), kind); }, one);
@@ -223,7 +223,7 @@ bool describe(Decoder& field, std::variant<Kinds...>& one, std::uint32_t first =
 
 // ---- messages that both requests and records contain
 
-/// Fields of the surrounding message, from the number `first` on. So a raw range writes no byte for them.
+/// Adds fields to the enclosing message, numbered from `first`. They take no space in a raw range.
 void describe_gc_state(auto& field, Is<mvcc::GcState> auto& gc_state, std::uint32_t first) {
   field(first, gc_state.txn_safe_point);
   field(first + 1, gc_state.safe_point);

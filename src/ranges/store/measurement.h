@@ -1,7 +1,7 @@
 #pragma once
-// Turns one scan of a whole range into its size, its expired keys, and the keys for a split.
+// Computes a range's size, expired keys and split keys from one full scan.
 //
-// Its memory is bounded, however large the range is. Owned by the RangeReader, on the loop.
+// Memory use is bounded regardless of the range's size. Owned by the RangeReader, on the loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,16 +16,16 @@
 namespace quorate::ranges {
 
 struct Measurement {
-  std::uint64_t version = 0;  ///< of the range when the scan began
-  /// If more keys are expired than one command may erase, its `next_expiry_s` has passed already.
+  std::uint64_t version = 0;  ///< the range's version when the scan began
+  /// If more keys have expired than one command may erase, `next_expiry_s` is in the past.
   Measured measured{};
-  /// Keys that cut the range into even parts, none much larger than `part_bytes`. Empty if it is that small.
+  /// Keys that divide the range evenly into parts of at most about `part_bytes`. Empty if no split is needed.
   std::vector<Buffer> split_keys{};
 };
 
 class Measurer {
  public:
-  /// `state` and `now`: when the scan begins.
+  /// `state` and `now` are as of the start of the scan.
   Measurer(const RangeState& state, WallTime now, std::uint64_t part_bytes);
 
   /// Call it for each pair, in ascending order.

@@ -1,8 +1,8 @@
 #pragma once
-// One forward cursor over several kinds of a range's records, in the order of their keys without the prefix.
+// One forward cursor over several kinds of a range's records, ordered by key without the prefix.
 //
-// A transactional range keeps its kinds of records apart. Through this cursor, all records of a user key are adjacent.
-// No two parts have the same key. A reader thread may use it.
+// A transactional range stores each kind of record separately. Through this cursor, all records of a user key are
+// adjacent. No two parts have the same key. A reader thread may use it.
 
 #include <memory>
 #include <utility>

@@ -1,4 +1,5 @@
-// Machines and reader against a plain map: random commands and reads, with splits, merges, crashes and snapshots.
+// Tests the state machines and the reader against a plain map: random commands and reads, with splits, merges, crashes
+// and snapshots.
 
 #include <algorithm>
 #include <iterator>
@@ -155,7 +156,8 @@ class RangeModelRun {
       operation = scan;
     }
     waiting_[++reads_] = state_of(range).is_sealed() ? "sealed" : text_of_pairs(wanted);
-    world_.reader->read(world_.state_machine(range), decode_request(encode_request(world_.request(range, operation))).value(),
+    world_.reader->read(world_.state_machine(range),
+                        decode_request(encode_request(world_.request(range, operation))).value(),
                         Callback<Reply&&>::to<&RangeModelRun::on_read>(this, reads_));
   }
   void on_read(std::uint64_t number, Reply&& reply) {
@@ -192,14 +194,14 @@ class RangeModelRun {
     const bool is_at_start = split.keys[0].view() == before.descriptor.start || split.keys[0].view() == "10";
     if (!is_at_start) {
       EXPECT_EQ(world_.apply(range, split).code, before.is_sealed()     ? ReplyCode::sealed
-                                                      : before.is_reserved() ? ReplyCode::busy
-                                                                             : ReplyCode::done);
+                                                 : before.is_reserved() ? ReplyCode::busy
+                                                                        : ReplyCode::done);
     }
   }
 
   RangeWorld world_;
   std::map<std::string, Stored> model_;
-  std::map<std::uint64_t, std::string> waiting_;  ///< the right replies to the reads in progress
+  std::map<std::uint64_t, std::string> waiting_;  ///< the expected replies to the reads in progress
   std::uint64_t reads_ = 0;
   std::uint64_t next_id_ = 2;
 };

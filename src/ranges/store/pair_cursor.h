@@ -1,7 +1,8 @@
 #pragma once
-// A cursor over a range's pairs at one moment: the records of the store, with the unwritten changes on top.
+// A point-in-time cursor over a range's pairs: the stored records, overlaid with the unwritten changes.
 //
-// It needs neither the machine nor the loop, so a reader thread may use it. Keys and values are those of the records.
+// It does not access the state machine or the loop, so a reader thread may use it. It yields raw record keys and
+// values.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,10 +17,10 @@
 namespace quorate::ranges {
 
 struct PairFilter {
-  std::optional<WallTime> now{};  ///< pairs that are expired at this time are left out
+  std::optional<WallTime> now{};  ///< skip pairs that have expired at this time
   std::uint64_t limit = UINT64_MAX;
   bool is_backward = false;
-  bool keys_only = false;  ///< each value keeps only its time of expiry
+  bool keys_only = false;  ///< truncate each value to its expiry time
   bool fills_cache = true;
   bool may_jump = false;
 };
@@ -28,7 +29,7 @@ class PairCursor final : public env::RecordCursor {
  public:
   struct Change {
     Buffer key;
-    Buffer value;  ///< empty: the pair is erased. The record of a pair is never empty
+    Buffer value;  ///< empty if the pair is erased; a pair's record is never empty
   };
 
   /// `changes` and `stored` have the same order. `selected`: the intervals of `stored`, if the cursor may jump.
@@ -45,14 +46,14 @@ class PairCursor final : public env::RecordCursor {
   [[nodiscard]] ByteView value() const override { return at_.value; }
   void next() override;
   [[nodiscard]] Status status() const override;
-  /// False for good after a few hundred records, so that a long scan leaves the loop.
+  /// Always false after a few hundred records, so that a long scan moves off the loop.
   [[nodiscard]] bool is_cached() override { return settle(false); }
   void jump_to(const env::Selection::Interval& interval) override;
 
  private:
   struct Current {
     bool is_settled = false;
-    ByteView key{};  ///< empty: the end
+    ByteView key{};  ///< empty at the end
     ByteView value{};
     bool uses_stored = false;  ///< the current stored record has `key`
     bool uses_change = false;  ///< the current change has `key`
@@ -61,7 +62,7 @@ class PairCursor final : public env::RecordCursor {
     bool is_malformed = false;
   };
 
-  /// Finds the next pair to show, or the end. False if that would take a wait, and `may_wait` is false.
+  /// Advances to the next visible pair or the end. False if that would block and `may_wait` is false.
   [[nodiscard]] bool settle(bool may_wait) const;
   void peek_next_key() const;
   void pass_key() const;

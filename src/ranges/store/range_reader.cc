@@ -17,19 +17,19 @@ namespace {
 
 constexpr std::size_t kClientPageBytes = 64U << 10;
 constexpr std::size_t kMaxInlineBytes = 4U << 20;
-/// The garbage of one page is removed without a pause.
+/// Small, because the garbage of one page is removed without yielding.
 constexpr std::size_t kGarbagePageBytes = 256U << 10;
-/// Between the numbers of nodes that start at the same time. It is odd, so that no bit of a node's id is lost.
+/// Separates the view ids of nodes that start at the same time. Odd, so that no bit of the node id is lost.
 constexpr std::uint64_t kDistanceOfNodes = (1ULL << 32) + 1;
 constexpr std::size_t kMaxHeldBytes = 128U << 20;
-/// A page has at least one pair, which may have megabytes. Its size counts only when the loop has got it.
+/// A page holds at least one pair, which may be megabytes. Its size is accounted only when it reaches the loop.
 constexpr std::size_t kMaxClientPagesAtOnce = 32;
 constexpr std::size_t kMaxDumpViews = 64;
 constexpr Duration kDumpViewLifetime = std::chrono::seconds(30);
 
 using PageCallback = Callback<Result<env::RecordPage>>;
 
-/// CRC-64/XZ of the parts, one after the other.
+/// CRC-64/XZ of the concatenated parts.
 std::uint64_t crc64_of(ByteView first, ByteView second) {
   static constexpr std::array<std::uint64_t, 256> kTable = [] {
     std::array<std::uint64_t, 256> table{};
@@ -50,8 +50,8 @@ std::uint64_t crc64_of(ByteView first, ByteView second) {
   return ~crc;
 }
 
-/// Like env::read_page(), but only as far as the cursor need not wait.
-Result<env::RecordPage> read_page_at_hand(env::RecordCursor& cursor) {
+/// Like env::read_page(), but stops where the cursor would block.
+Result<env::RecordPage> read_cached_page(env::RecordCursor& cursor) {
   env::RecordPage page;
   for (; cursor.is_cached(); cursor.next()) {
     page.is_last = !cursor.valid();
@@ -70,12 +70,13 @@ bool ascend_strictly(const std::vector<Buffer>& keys) {
   return std::ranges::adjacent_find(keys, std::ranges::greater_equal(), &Buffer::view) == keys.end();
 }
 
-std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const RangeStateMachine& state_machine, WallTime now) {
+std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const RangeStateMachine& state_machine,
+                                              WallTime now) {
   const Descriptor& range = state_machine.state().descriptor;
   const auto interval = [&](const Buffer& from, const Buffer& to, const PairFilter& filter) {
-    return state_machine.records().scan(std::max<ByteView>(from.view(), range.start),
-                                  !to.empty() && (range.end.empty() || to.view() < range.end) ? to.view() : range.end,
-                                  filter);
+    return state_machine.records().scan(
+        std::max<ByteView>(from.view(), range.start),
+        !to.empty() && (range.end.empty() || to.view() < range.end) ? to.view() : range.end, filter);
   };
   const auto of_get = [&](const Get& get) {
     if (ascend_strictly(get.keys)) {
@@ -100,7 +101,7 @@ std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const 
                     operation);
 }
 
-/// `found` ascends. Returns the pair of each key that has one, and adds up their bytes.
+/// `found` is sorted. Returns the pairs in the order of `keys`, skipping missing keys, and sums their bytes.
 std::vector<Pair> in_order_of(const std::vector<Buffer>& keys, const std::vector<Pair>& found, std::uint64_t& bytes) {
   std::vector<Pair> pairs;
   bytes = 0;
@@ -123,7 +124,7 @@ void add_to_digest(const env::RecordPage& page, Digest& digest) {
   });
 }
 
-/// `reply` has come with the history of the range.
+/// On entry, `reply` holds the range's GC state.
 void export_page(env::RecordPage page, Reply& reply) {
   const Buffer block = Buffer::adopt(std::move(page.bytes));
   records::Exported exported{.gc_state = reply.transactional().gc_state};
@@ -138,8 +139,8 @@ void export_page(env::RecordPage page, Reply& reply) {
 }
 
 bool is_short_read(const Request& request) {
-  if (const auto* txn_reply = std::get_if<mvcc::Operation>(&request.operation)) {
-    return is_for_client(*txn_reply);
+  if (const auto* txn_op = std::get_if<mvcc::Operation>(&request.operation)) {
+    return is_for_client(*txn_op);
   }
   return std::holds_alternative<Get>(request.operation) || std::holds_alternative<Scan>(request.operation);
 }
@@ -154,10 +155,12 @@ std::uint64_t hash_of_time(const env::Clock& clock) {
 Reply too_large_reply() {
   return {.code = ReplyCode::invalid,
           .reason = "the reply has more than " + std::to_string(kMaxReplyBytes) +
-                 " bytes of keys and values, which is the limit; ask for fewer keys"};
+                    " bytes of keys and values, which is the limit; ask for fewer keys"};
 }
 
-Reply too_many_reads() { return {.code = ReplyCode::busy, .reason = "too many reads wait for this node's disk"}; }
+Reply too_many_reads() {
+  return {.code = ReplyCode::busy, .reason = "too many reads are waiting for this node's disk"};
+}
 
 }  // namespace
 
@@ -188,7 +191,7 @@ bool RangeReader::read_inline(Read& read) {
   if (inline_timer_.is_armed()) {
     return false;
   }
-  Result<env::RecordPage> page = read_page_at_hand(*read.cursor);
+  Result<env::RecordPage> page = read_cached_page(*read.cursor);
   if (page) {
     inline_bytes_ += page->bytes.size() + kBytesOfARecord * page->sizes.size() + (page->is_last ? 0 : kBytesOfAMiss);
   }
@@ -278,8 +281,8 @@ bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
     read.reply = {.code = ReplyCode::unavailable, .reason = page.error().text};
     return true;
   }
-  if (const auto* txn_reply = std::get_if<mvcc::Operation>(&operation)) {
-    return take_for_transaction(read, *txn_reply, std::move(*page));
+  if (const auto* txn_op = std::get_if<mvcc::Operation>(&operation)) {
+    return take_for_transaction(read, *txn_op, std::move(*page));
   }
   if (std::holds_alternative<Checksum>(operation)) {
     add_to_digest(*page, read.reply.checksum);
@@ -322,7 +325,7 @@ bool RangeReader::take_for_transaction(Read& read, const mvcc::Operation& operat
 
 // ---- the views of dumps -------------------------------------------------------------------------------------
 
-/// Each page has a new number. So a request that is repeated gets an error, and not the page after its own.
+/// Each page gets a new view id, so a retried request fails instead of returning the next page.
 void RangeReader::keep_view(Read& read) {
   read.reply.view = ++last_number_;
   auto expiry = std::make_unique<env::Timer>(loop_, Callback<>::to<&RangeReader::end_view>(this, read.reply.view));
@@ -349,10 +352,12 @@ void RangeReader::forget(const RangeStateMachine& state_machine) {
 
 // ---- measurements -------------------------------------------------------------------------------------------
 
-void RangeReader::measure(const RangeStateMachine& state_machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done) {
+void RangeReader::measure(const RangeStateMachine& state_machine, std::uint64_t part_bytes,
+                          Callback<Result<Measurement>> done) {
   const Descriptor& range = state_machine.state().descriptor;
-  measurings_.emplace(++last_number_, Measuring{state_machine.records().scan(range.start, range.end, {.fills_cache = false}),
-                                                Measurer(state_machine.state(), clock_.wall(), part_bytes), done});
+  measurings_.emplace(++last_number_,
+                      Measuring{state_machine.records().scan(range.start, range.end, {.fills_cache = false}),
+                                Measurer(state_machine.state(), clock_.wall(), part_bytes), done});
   measure_next_page(last_number_);
 }
 

@@ -1,12 +1,12 @@
 #pragma once
-// Answers the reads of all ranges of a node, from the record store and the changes that it does not have yet.
+// Serves the reads of all ranges on a node, from the record store and the unwritten changes.
 //
 // Invariants:
-//   1. A read checks the range's version on the same state from which it answers. It fixes that state when it begins,
-//      and does not need the machine afterwards.
+//   1. A read checks the range's version against the same state that it reads. It captures that state when it begins,
+//      and does not access the state machine afterwards.
 //   2. The loop never waits for a disk. The memory of all replies in progress is bounded; further reads are `busy`.
 //   3. The loop itself reads a bounded amount in one iteration. Further reads go to the store's threads.
-// Owned by the node's key space, on the loop. The record store must call nothing back after the reader is destroyed.
+// Owned by the node's key space, on the loop. The record store must not run callbacks after the reader is destroyed.
 
 #include <cstddef>
 #include <cstdint>
@@ -30,12 +30,12 @@ class RangeReader {
   RangeReader(env::RecordStore& records, const env::Clock& clock, env::Loop& loop, std::size_t page_bytes = kPageBytes,
               NodeId self = {});
 
-  /// Answers from what `machine` has executed now. The caller has confirmed that this is recent enough. Calls
-  /// `done` exactly once, possibly before it returns. The view of a Dump ends when it is not used for 30 s.
+  /// Reads the currently applied state. The caller has confirmed that it is recent enough. Calls `done` exactly once,
+  /// possibly before returning. The view of a Dump expires after 30 s without use.
   void read(const RangeStateMachine& state_machine, Request request, Callback<Reply&&> done);
   /// Scans the whole range, off the loop. Calls `done` exactly once, in a later loop iteration.
   void measure(const RangeStateMachine& state_machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done);
-  /// `machine` is about to be destroyed. This ends the views of its dumps. Reads in progress go on.
+  /// Call before `state_machine` is destroyed. Drops the views of its dumps. Reads in progress continue.
   void forget(const RangeStateMachine& state_machine);
 
  private:
@@ -47,15 +47,15 @@ class RangeReader {
     WallTime now;
     Cursor cursor{};
     Reply reply{};
-    std::shared_ptr<mvcc::Reply> txn_reply{};  ///< that of `reply`, while it grows
-    std::uint64_t reply_bytes = 0;                  ///< keys and values
-    std::size_t held_bytes = 0;                     ///< its part of `held_bytes_`
+    std::shared_ptr<mvcc::Reply> txn_reply{};  ///< mutable alias of `reply.txn_reply`
+    std::uint64_t reply_bytes = 0;             ///< keys and values
+    std::size_t held_bytes = 0;                ///< its share of `held_bytes_`
   };
   /// A dump between two pages.
   struct View {
     Cursor cursor;
     Descriptor range;
-    WallTime now;  ///< of the first page; the TTLs of all pages count from it
+    WallTime now;  ///< time of the first page; all TTLs are relative to it
     std::unique_ptr<env::Timer> expiry;
   };
   struct Measuring {
@@ -64,13 +64,13 @@ class RangeReader {
     Callback<Result<Measurement>> done;
   };
 
-  /// Gives the read its cursor. False if its reply is a refusal instead.
+  /// Opens the read's cursor. False if the read is rejected; its reply is then set.
   [[nodiscard]] bool begin(const RangeStateMachine& state_machine, Read& read);
   [[nodiscard]] bool resume_dump(std::uint64_t view, Read& read);
-  /// Reads what is in memory, if this loop iteration has time left. True if the reply is complete.
+  /// Reads cached records, within this loop iteration's budget. True if the reply is complete.
   [[nodiscard]] bool read_inline(Read& read);
   void renew_inline_budget(std::uint64_t) { inline_bytes_ = 0; }
-  /// Adds the page to the reply. True if that is complete.
+  /// Adds the page to the reply. True if the reply is complete.
   [[nodiscard]] bool take(Read& read, Result<env::RecordPage> page);
   [[nodiscard]] bool take_for_transaction(Read& read, const mvcc::Operation& operation, env::RecordPage page);
   void keep_view(Read& read);
@@ -85,15 +85,16 @@ class RangeReader {
   const env::Clock& clock_;
   env::Loop& loop_;
   const std::size_t page_bytes_;
-  /// Numbers reads and views. It begins by the time and the node, so the views of other nodes and incarnations differ.
+  /// The last id given to a read or view. Seeded from the time and the node id, so that view ids differ between nodes
+  /// and incarnations.
   std::uint64_t last_number_;
-  std::map<std::uint64_t, Read> reads_;  ///< those that wait for a page
-  std::deque<std::uint64_t> queued_;     ///< gets and scans whose next page the store was not asked for yet
+  std::map<std::uint64_t, Read> reads_;  ///< reads waiting for a page
+  std::deque<std::uint64_t> queued_;     ///< gets and scans whose next page has not been requested yet
   std::size_t client_pages_ = 0;         ///< pages of gets and scans that the store is reading
   std::map<std::uint64_t, View> views_;
   std::map<std::uint64_t, Measuring> measurings_;
-  std::size_t held_bytes_ = 0;    ///< the memory of `reads_`
-  std::size_t inline_bytes_ = 0;  ///< the work of read_inline() since the last renewal
+  std::size_t held_bytes_ = 0;    ///< memory used by `reads_`
+  std::size_t inline_bytes_ = 0;  ///< cost of read_inline() since the budget was renewed
   /// Armed while the budget is used up.
   env::Timer inline_timer_{loop_, Callback<>::to<&RangeReader::renew_inline_budget>(this)};
 };

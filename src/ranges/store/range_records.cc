@@ -180,7 +180,7 @@ std::unique_ptr<env::RecordCursor> RangeRecords::scan(records::Kind kind, ByteVi
   env::Selection::Interval whole = records::interval_of(space_, kind, from, to);
   std::vector<PairCursor::Change> changed;
   const auto copy_changes = [&](auto at, auto end) {
-    // The scan ends at its limit, so later changes do not matter. Only a pair that never expires surely counts.
+    // The scan ends at its limit, so later changes do not matter. Only pairs without a TTL are certain to count.
     for (std::uint64_t counted = 0; at != end && counted < filter.limit; ++at) {
       const Op& op = change(at->second);
       changed.push_back({op.key, op.value});

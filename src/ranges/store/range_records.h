@@ -1,11 +1,11 @@
 #pragma once
-// The records of one replica: those in the record store, and the changes that the store does not have yet.
+// The records of one replica: the contents of the record store, plus the changes not yet written to it.
 //
 // Invariants:
 //   1. Changes reach the store in the order in which they were made.
-//   2. A change has a block of its own, so it keeps no block of the network or the log alive.
-//   3. Only a read builds the index of the changes. Followers, and ranges that nobody reads, do without.
-// Owned by a RangeStateMachine, on the loop. All keys in parameters are without the prefix of records.
+//   2. A change owns a copy of its bytes, so it does not pin a network or log buffer.
+//   3. The index of the changes is built lazily by reads, so followers and unread ranges do not pay for it.
+// Owned by a RangeStateMachine, on the loop. Key parameters do not include the record prefix.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,7 +26,7 @@ class RangeRecords {
  public:
   explicit RangeRecords(env::RecordStore& store) : store_(store) {}
 
-  /// From now on the records are those of `space`. Unwritten changes are dropped.
+  /// Switches to the records of `space`. Unwritten changes are dropped.
   void reset(const group::RecordSpace& space);
   /// The prefix of all keys.
   [[nodiscard]] const Buffer& space() const { return space_; }
@@ -37,22 +37,23 @@ class RangeRecords {
   void erase_range(ByteView from, ByteView to);
   void put_descriptor(const RangeState& state);
 
-  /// How many changes were made. A mark for collect().
+  /// The number of changes so far. Serves as the `mark` of collect().
   [[nodiscard]] std::uint64_t changes() const { return collected_ + unwritten_.size(); }
-  /// Moves the changes before `mark` to `batch`, which the store must get before the next read. Returns their bytes.
+  /// Moves the changes before `mark` to `batch`, which must be submitted to the store before the next read. Returns
+  /// their bytes.
   std::size_t collect(std::uint64_t mark, env::RecordBatch& batch);
 
   /// The value of a pair's record, expired or not. See env::RecordStore::get().
   [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) const;
   /// See env::RecordStore::prefetch().
   void prefetch(std::span<const ByteView> keys) const;
-  /// The pairs with from <= key < to, as they are now. An empty `to` means no end. In a transactional range these are
-  /// all its records, and only forward.
+  /// A point-in-time cursor over the pairs in [from, to). An empty `to` means no end. In a transactional range it
+  /// covers all kinds of records, and can only move forward.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to, const PairFilter& filter) const;
   /// Like scan(), for one kind of a transactional range's records.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(records::Kind kind, ByteView from, ByteView to,
                                                         const PairFilter& filter) const;
-  /// The pairs with these keys, which ascend, as they are now.
+  /// A point-in-time cursor over the pairs with these keys, which must be sorted.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> select(std::span<const Buffer> keys, WallTime now) const;
 
  private:
@@ -63,7 +64,7 @@ class RangeRecords {
   }
   [[nodiscard]] records::Kind kind_for(ByteView key) const;
   void update_index() const;
-  /// The last change of the record, or any erasure if it is erased; null if the store has the record's state.
+  /// The last change of the record, or any erasure if it is erased; null if the store is up to date for this record.
   [[nodiscard]] const Op* last_change(ByteView record_key) const;
   /// The parts of `whole` that no unwritten erase_range() covers, ascending.
   [[nodiscard]] std::vector<env::Selection::Interval> without_erased(env::Selection::Interval whole) const;
@@ -74,8 +75,9 @@ class RangeRecords {
   Fifo<Op> unwritten_;
   std::uint64_t collected_ = 0;  ///< the number of the first change in `unwritten_`
 
-  mutable std::uint64_t indexed_ = 0;  ///< the index has the changes before this number
-  /// For each record its last put or erasure, unless a later erase_range() covers it. The key is that change's.
+  mutable std::uint64_t indexed_ = 0;  ///< the index covers the changes before this number
+  /// For each record its last put or erasure, unless a later erase_range() covers it. The map key points into that
+  /// change.
   mutable std::map<ByteView, std::uint64_t> last_changes_;
   mutable Fifo<std::uint64_t> erased_ranges_;
   mutable env::IntervalSet erased_;  ///< their union; it points into these changes

@@ -78,7 +78,7 @@ std::optional<Reply> refusal_of_transaction(const mvcc::Operation& operation, co
       if (one.snapshot.ts < safe_point && !QUORATE_INJECTED_BUG(read_below_safe_point)) {
         return reply_of({.errors = {mvcc::BelowSafePoint{one.snapshot.ts, safe_point}}});
       }
-    } else if constexpr (requires { one.oldest_kept; }) {  // a step of a pass
+    } else if constexpr (requires { one.oldest_kept; }) {  // a step of a GC pass
       if (one.safe_point != safe_point) {
         return state.reply_with(ReplyCode::mismatch);
       }
@@ -110,7 +110,7 @@ std::optional<Reply> RangeState::refusal_of(const Request& request) const {
     return Reply{.code = ReplyCode::no_replica};
   }
   if (std::holds_alternative<Seal>(request.operation)) {
-    return std::nullopt;  // its sender must learn whether it can ever succeed
+    return std::nullopt;  // the sender must learn whether the seal can ever succeed
   }
   const bool is_export = std::holds_alternative<Export>(request.operation);
   if (is_export && !is_sealed()) {
@@ -132,8 +132,8 @@ std::optional<Reply> RangeState::refusal_of(const Request& request) const {
   if (request.version != descriptor.version) {
     return reply_with(ReplyCode::version_mismatch);
   }
-  if (const auto* txn_reply = std::get_if<mvcc::Operation>(&request.operation)) {
-    return refusal_of_transaction(*txn_reply, *this);
+  if (const auto* txn_op = std::get_if<mvcc::Operation>(&request.operation)) {
+    return refusal_of_transaction(*txn_op, *this);
   }
   if (const Buffer* key = std::visit(FindKeyOutside{descriptor}, request.operation)) {
     return Reply{.code = ReplyCode::key_not_in_range, .ranges = {descriptor}, .next = *key};

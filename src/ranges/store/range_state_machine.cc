@@ -16,12 +16,12 @@
 namespace quorate::ranges {
 namespace {
 
-/// One call of collect() ends with the entry that passes one of these.
+/// A call of collect() stops after the entry that exceeds one of these limits.
 constexpr std::size_t kCollectedBytes = 4U << 20;
 constexpr std::size_t kCollectedRecords = 8192;
-/// So many records are prefetched at once for one command.
+/// Maximum number of records prefetched at once for one command.
 constexpr std::size_t kPrefetchedRecords = 256;
-/// Loading so many bytes counts like one key. So a loop iteration makes only a few replies with large values.
+/// Loading this many bytes costs one unit of work, so a loop iteration builds only a few replies with large values.
 constexpr std::size_t kLoadedBytesOfAUnit = 4096;
 
 Buffer first_space_of(RangeId range) { return group::RecordSpace{group_of(range), group::kFirstGeneration}.first(); }
@@ -54,12 +54,12 @@ std::unexpected<Error> bad_records(ErrorCode code, RangeId range, const std::str
 struct RangeStateMachine::Reading {
   group::CommandHeader header;
   Request request;
-  std::vector<Buffer> values{};                ///< of the first records that the request depends on
+  std::vector<Buffer> values{};                ///< the record values read so far
   std::optional<mvcc::Workspace> workspace{};  ///< instead of `values`, for a transaction. It points into `request`
-  std::size_t prefetched = 0;                  ///< about so many of its next records were prefetched
+  std::size_t prefetched = 0;                  ///< approximate number of records prefetched ahead
 };
 
-/// A state as its records have it.
+/// The state as loaded from the records.
 struct RangeStateMachine::Loaded {
   Generation generation;
   RangeState state{};
@@ -95,7 +95,8 @@ bool RangeStateMachine::has_pending_child_for(ByteView key) const {
 
 // ---- entries ------------------------------------------------------------------------------------------------
 
-group::WorkStatus RangeStateMachine::apply(const EntryId& id, const Buffer& command, group::Work& work, Callback<> ready) {
+group::WorkStatus RangeStateMachine::apply(const EntryId& id, const Buffer& command, group::Work& work,
+                                           Callback<> ready) {
   if (reading_ != nullptr) {
     return reading_->workspace ? continue_loading(id.index, work, ready) : continue_reading(id.index, work, ready);
   }
@@ -177,7 +178,7 @@ group::WorkStatus RangeStateMachine::continue_loading(LogIndex index, group::Wor
   return group::WorkStatus::done;
 }
 
-/// A follower serves no reads, so its cache lacks the heads that its leader's has.
+/// A follower serves no reads, so its cache is cold: prefetch the heads that the command needs.
 void RangeStateMachine::look_ahead(const Buffer& command) {
   if (kind_of(range_) == KeySpaceKind::raw) {
     return;
@@ -195,14 +196,13 @@ void RangeStateMachine::look_ahead(const Buffer& command) {
   }
 }
 
-void RangeStateMachine::apply_request(LogIndex index, const group::CommandHeader& header, const Request& request, Reading* read,
-                           group::Work& work) {
+void RangeStateMachine::apply_request(LogIndex index, const group::CommandHeader& header, const Request& request,
+                                      Reading* read, group::Work& work) {
   skip(index);
   const std::uint64_t before = records_.changes();
   WriteApplier applier(state_, records_, header.time, read != nullptr ? read->values : std::span<const Buffer>());
-  const auto* txn_reply = std::get_if<mvcc::Operation>(&request.operation);
-  Reply reply =
-      txn_reply != nullptr ? applier.run(*txn_reply, *read->workspace) : applier.run(request.operation);
+  const auto* txn_op = std::get_if<mvcc::Operation>(&request.operation);
+  Reply reply = txn_op != nullptr ? applier.run(*txn_op, *read->workspace) : applier.run(request.operation);
   const std::uint64_t additional = std::max<std::uint64_t>(records_.changes() - before, 1) - 1;
   additional_writes_ += additional;
   work.spend(additional);
@@ -318,13 +318,15 @@ Result<LogIndex> RangeStateMachine::recover(Generation generation) {
     return bad_records(ErrorCode::corrupt, range_, "only a part of its state");
   }
   adopt(std::move(loaded));
-  saved_ = LogIndex();  // a birth may be in the store's memory only
+  saved_ = LogIndex();  // a new range's records may not be durable yet
   return applied_;
 }
 
 // ---- snapshots ----------------------------------------------------------------------------------------------
 
-void RangeStateMachine::begin_restore(Generation generation) { restored_ = std::make_unique<Loaded>(Loaded{generation}); }
+void RangeStateMachine::begin_restore(Generation generation) {
+  restored_ = std::make_unique<Loaded>(Loaded{generation});
+}
 
 Status RangeStateMachine::restore(ByteView key, ByteView value) {
   const auto kind = static_cast<records::Kind>(key.empty() ? '\0' : key.front());

@@ -1,11 +1,12 @@
 #pragma once
-// The state machine of one range. Its keys are in the record store; memory has only the changes that the store does not
-// have yet. So recover() reads two records.
+// The state machine of one range. Its keys are in the record store; memory holds only the unwritten changes, so
+// recover() reads just two records.
 //
 // Invariants:
 //   1. A command has an effect only on the version for which it was made, and none on a sealed range.
 //   2. A split copies nothing. One batch moves the records to the child, and writes the child's state at index 1.
-//   3. Generation 1 of a range comes only from its birth. A replica without records is blank, and waits for a snapshot.
+//   3. Generation 1 of a range is written only by a split or by bootstrap. A replica without records is uninitialized,
+//      and waits for a snapshot.
 // Owned by the node's key space, on the loop.
 
 #include <cstdint>
@@ -27,33 +28,35 @@ namespace quorate::ranges {
 /// The kind of each command; its bytes are an encoded Request.
 inline constexpr std::uint8_t kRequestCommand = 1;
 
-/// Called inside the functions of a machine, so it must not call that machine's mutating functions.
+/// Called from inside the state machine, so it must not call the state machine's mutating functions.
 class RangeObserver {
  public:
   virtual ~RangeObserver() = default;
-  /// A command was executed, whatever its verdict.
+  /// A command was applied, successfully or not.
   virtual void on_command_applied(const group::RequestOrigin& origin, Reply reply) = 0;
   /// The descriptor or the merge has changed, or a snapshot has replaced the state.
   virtual void on_changed() = 0;
-  /// Called by collect() for each child of the split at `index`. True: the batch gives birth to it. False: this node
-  /// has a replica of it already, so the batch erases its keys.
+  /// Called by collect() for each child of the split at `index`. If it returns true, the batch creates the child. If
+  /// false, this node already has a replica of the child, and the batch erases the child's keys.
   [[nodiscard]] virtual bool on_split_child(const Descriptor& child, LogIndex index) = 0;
-  /// Called before a split is executed. False: the node cannot take the children yet, and calls `ready` later.
+  /// Called before a split is applied. Returns false if the node cannot create the children yet; it calls `ready`
+  /// later.
   [[nodiscard]] virtual bool may_split(const Split& /*split*/, Callback<> /*ready*/) { return true; }
-  /// Called before a snapshot of `later` replaces the state and the log. False: they are still needed.
+  /// Called before a snapshot of `later` replaces the state and the log. Returns false if they are still needed.
   [[nodiscard]] virtual bool may_install_snapshot(const Descriptor& /*later*/) { return true; }
 };
 
 class RangeStateMachine;
 
-/// Sees each state of a machine, for the simulator's checks. Called before the observer.
+/// Observes every state of a state machine, for the simulator's checks. Called before the observer.
 class RangeWatcher {
  public:
   virtual ~RangeWatcher() = default;
-  /// `time` is that of the command.
-  virtual void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request, const Reply& reply) = 0;
+  /// `time` is the command's timestamp.
+  virtual void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request,
+                                  const Reply& reply) = 0;
   virtual void on_configured(const RangeStateMachine& state_machine) = 0;
-  /// The state has come from records: at a start, a birth or a snapshot. It may be blank.
+  /// The state was loaded from records, after a restart, a split or a snapshot. It may be uninitialized.
   virtual void on_recovered(const RangeStateMachine& state_machine) = 0;
 };
 
@@ -62,33 +65,33 @@ class RangeStateMachine final : public group::StateMachine {
   RangeStateMachine(RangeId range, env::RecordStore& records, RangeObserver& observer);
   ~RangeStateMachine() override;
 
-  /// `watcher` outlives the machine.
+  /// `watcher` outlives the state machine.
   void watch(RangeWatcher& watcher) { watcher_ = &watcher; }
 
   [[nodiscard]] RangeId range() const { return range_; }
   [[nodiscard]] const RangeState& state() const { return state_; }
-  /// The pairs as they are after the last executed command.
+  /// The pairs as of the last applied command.
   [[nodiscard]] const RangeRecords& records() const { return records_; }
-  /// True if the record store has got everything that is executed.
+  /// True if the record store has received all applied changes.
   [[nodiscard]] bool is_collected() const { return collected_.index == applied_; }
-  /// True if the record store durably has the range's birth or a snapshot, and the present descriptor.
+  /// True if the range's initial state or a snapshot, and the current descriptor, are durable in the record store.
   [[nodiscard]] bool is_descriptor_saved() const { return !state_.is_uninitialized() && saved_ >= descriptor_index_; }
-  /// True if an executed split that collect() has not reached yet has a child with this key.
+  /// True if a split that is applied but not yet collected has a child that contains `key`.
   [[nodiscard]] bool has_pending_child_for(ByteView key) const;
 
-  /// The pairs with which a recovered range begins.
+  /// The initial pairs of a range that unsafe recovery creates.
   struct Inheritance {
     Buffer space;  ///< the prefix of their records
     RangeEstimates estimates;
   };
-  /// Adds the birth of `range` to `batch`, without a split. It takes those of `pairs` that are in its interval; null
-  /// for the first range.
+  /// Adds to `batch` the records that create `range` without a split. The range takes over the `pairs` in its interval.
+  /// `pairs` is null for the first range.
   static void bootstrap(const Descriptor& range, const Inheritance* pairs, env::RecordBatch& batch);
 
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
-                                       Callback<> ready) override;
+                                        Callback<> ready) override;
   void look_ahead(const Buffer& command) override;
   [[nodiscard]] bool is_applying() const override { return reading_ != nullptr; }
   [[nodiscard]] std::uint64_t additional_writes() const override { return additional_writes_; }
@@ -107,7 +110,7 @@ class RangeStateMachine final : public group::StateMachine {
   void hash_into(Hasher& hasher) const override;
 
  private:
-  /// An executed entry that has changed something, and is not collected yet.
+  /// An applied entry whose changes are not collected yet.
   struct Uncollected {
     records::Applied after{};
     std::uint64_t mark = 0;  ///< RangeRecords::changes() after it
@@ -120,8 +123,8 @@ class RangeStateMachine final : public group::StateMachine {
   [[nodiscard]] group::WorkStatus continue_loading(LogIndex index, group::Work& work, Callback<> ready);
   /// `read` is null if the request depends on no record.
   void apply_request(LogIndex index, const group::CommandHeader& header, const Request& request, Reading* read,
-               group::Work& work);
-  /// Notes the entry at `applied_` for collect().
+                     group::Work& work);
+  /// Records the entry at `applied_` for collect().
   void note_entry(bool has_changed_descriptor, std::vector<RangeState> children);
   [[nodiscard]] Status load(Loaded& into, records::Kind kind, ByteView value) const;
   void adopt(Loaded loaded);
@@ -134,12 +137,12 @@ class RangeStateMachine final : public group::StateMachine {
   RangeRecords records_;
   Fifo<Uncollected> uncollected_;
   LogIndex applied_;
-  records::Applied collected_;  ///< what the record store has got
-  LogIndex saved_;              ///< the record store has this index durably
+  records::Applied collected_;  ///< the state last passed to the record store
+  LogIndex saved_;              ///< durable in the record store up to this index
   LogIndex descriptor_index_;   ///< the descriptor and the merge have not changed after this index
   std::uint64_t additional_writes_ = 0;
   std::unique_ptr<Reading> reading_;  ///< the command that waits for records; it has changed nothing yet
-  std::unique_ptr<Loaded> restored_;  ///< the snapshot that is arriving
+  std::unique_ptr<Loaded> restored_;  ///< the snapshot being received
 };
 
 }  // namespace quorate::ranges

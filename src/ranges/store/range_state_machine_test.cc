@@ -117,7 +117,8 @@ TEST(RangeStateMachine, AReplacementGetsThePairsOfItsIntervalButNoSeal) {
   world.apply(kRight, Seal{split_in_two(world), 100});
   world.collect(kRight);
   env::RecordBatch batch;
-  const RangeStateMachine::Inheritance pairs{world.state_machine(kRight).records().space(), world.state_machine(kRight).state()};
+  const RangeStateMachine::Inheritance pairs{world.state_machine(kRight).records().space(),
+                                             world.state_machine(kRight).state()};
   RangeStateMachine::bootstrap({.id = RangeId(3), .start = "y", .version = 9}, &pairs, batch);
   world.write(std::move(batch));
   world.open(RangeId(3));
@@ -140,9 +141,11 @@ TEST(RangeReader, RefusesKeysThatTheRangeHasGivenAway) {
   RangeWorld world(1);
   split_in_two(world);
   EXPECT_EQ(world.read(kLeft, Get{{bytes_of("x")}}).code, ReplyCode::key_not_in_range);
-  EXPECT_EQ(world.read(kLeft, Scan{.to = bytes_of("x"), .limit = 1, .is_backward = true}).code, ReplyCode::key_not_in_range);
+  EXPECT_EQ(world.read(kLeft, Scan{.to = bytes_of("x"), .limit = 1, .is_backward = true}).code,
+            ReplyCode::key_not_in_range);
   EXPECT_EQ(world.read(kLeft, Scan{.to = bytes_of("m"), .limit = 1, .is_backward = true}).code, ReplyCode::done);
-  EXPECT_EQ(world.state_machine(kLeft).state().refusal_of({kLeft, 1, Scan{}}).value().code, ReplyCode::version_mismatch);
+  EXPECT_EQ(world.state_machine(kLeft).state().refusal_of({kLeft, 1, Scan{}}).value().code,
+            ReplyCode::version_mismatch);
 }
 
 TEST(RangeReader, ADumpShowsOneMomentAndGivesNoPageTwice) {

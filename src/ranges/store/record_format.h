@@ -2,8 +2,8 @@
 // The keys and values of a range's records. Layout: docs/internals/formats/ranges.md.
 //
 // The records of pairs are ordered by the user's key, so each interval of keys is one interval of records.
-// A transactional range has the records of mvcc/records.h as pairs that never expire. It keeps them in three such
-// intervals, so that a scan of heads or locks meets no old versions.
+// A transactional range stores the records of mvcc/records.h as pairs that never expire. It keeps them in three such
+// intervals, so that a scan of heads or locks does not step over old versions.
 // Pure functions.
 
 #include <algorithm>
@@ -28,13 +28,13 @@ namespace quorate::ranges::records {
 /// The byte after the space's prefix.
 enum class Kind : std::uint8_t { descriptor = 1, applied = 2, pair = 3, history = 4, lock = 5, first_optional = 0x80 };
 
-/// The kinds of records that belong to the keys of users.
+/// The kinds of records that belong to user keys.
 [[nodiscard]] std::span<const Kind> kinds_of_pairs(KeySpaceKind key_space);
 [[nodiscard]] constexpr Kind kind_of(mvcc::RecordKind kind) {
   return kind == mvcc::RecordKind::head ? Kind::pair : kind == mvcc::RecordKind::lock ? Kind::lock : Kind::history;
 }
 
-/// The user's key follows after so many bytes.
+/// Size of the prefix that precedes the user key.
 inline constexpr std::size_t kPrefixBytes = group::kSpaceBytes + 1;
 
 [[nodiscard]] std::string key_of(const Buffer& space, Kind kind, ByteView user_key = {});
@@ -57,7 +57,7 @@ struct Value {
   [[nodiscard]] bool is_expired(WallTime now) const { return expiry_ms != 0 && expiry_ms <= now.unix_ms; }
   /// Rounded up.
   [[nodiscard]] std::int64_t expiry_s() const { return (expiry_ms + 999) / 1000; }
-  /// As Pair::ttl_s in a reply. A dump may show a value that has expired since its moment: then 1.
+  /// As Pair::ttl_s in a reply. Returns 1 for a value that has expired since a dump's view was taken.
   [[nodiscard]] std::uint64_t seconds_left(WallTime now) const {
     return expiry_ms == 0 ? 0
                           : static_cast<std::uint64_t>(std::max<std::int64_t>(expiry_ms - now.unix_ms, 1) + 999) / 1000;
@@ -76,7 +76,7 @@ struct Value {
   return Value{static_cast<std::int64_t>(expiry_ms), record.substr(size)};
 }
 
-/// The record of Kind::descriptor: all of the state but its estimates.
+/// The record of Kind::descriptor: the whole state except the estimates.
 [[nodiscard]] Buffer encode_descriptor_record(const RangeState& state);
 [[nodiscard]] bool decode_descriptor_record(const Buffer& record, RangeState& state);
 
@@ -88,10 +88,10 @@ struct Applied {
 [[nodiscard]] Buffer encode_applied(const Applied& applied);
 [[nodiscard]] bool decode_applied(const Buffer& record, Applied& applied);
 
-/// An Export sends this to an Absorb. Each pair has the user's key and the whole value of its record.
+/// A page that an Export returns and an Absorb applies. Each pair holds the user key and the record's whole value.
 struct Exported {
   std::vector<Pair> pairs{};
-  mvcc::GcState gc_state{};  ///< the source's
+  mvcc::GcState gc_state{};  ///< the source range's GC state
 };
 [[nodiscard]] Buffer encode_exported(const Exported& page);
 [[nodiscard]] bool decode_exported(const Buffer& bytes, Exported& page);

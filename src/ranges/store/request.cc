@@ -30,7 +30,7 @@ Status check_at_most(std::string_view field, std::size_t value, std::string_view
                                       "; the limit is " + std::to_string(limit));
 }
 
-/// A key may be empty. TiKV's Java client writes that one at each start.
+/// A key may be empty. TiKV's Java client writes the empty key on startup.
 Status validate_key(const Buffer& key) { return check_at_most("a key", key.size(), "bytes", kMaxKeyBytes); }
 
 Status validate_keys(const std::vector<Buffer>& keys) {
@@ -55,7 +55,7 @@ Status validate_put(const Put& put) {
 Status validate_split(const Split& split) {
   if (split.keys.empty() ||
       std::ranges::adjacent_find(split.keys, std::ranges::greater_equal(), &Buffer::view) != split.keys.end()) {
-    return fail(ErrorCode::invalid, "a split needs at least one key, and its keys must ascend");
+    return fail(ErrorCode::invalid, "a split needs at least one key, and its keys must be in ascending order");
   }
   if (split.first_id.is_none() || split.first_id.value() > kRangeGroups - split.keys.size()) {
     return fail(ErrorCode::invalid, "the ids of new ranges must be from 1 to " + std::to_string(kRangeGroups - 1));
@@ -83,7 +83,7 @@ Status validate_for_key_space(const Request& request) {
                                                     : Status();
   }
   if (holds_one_of<Get, Scan, Checksum, Dump, Put, Erase, EraseRange, CompareAndSwap>(operation)) {
-    return fail(ErrorCode::invalid, "a transactional range takes no raw requests");
+    return fail(ErrorCode::invalid, "a transactional range does not accept raw requests");
   }
   const auto is_bound = [](const Buffer& key) { return mvcc::can_begin_range(key.view()); };
   if (const auto* split = std::get_if<Split>(&operation);
@@ -116,9 +116,8 @@ Reply reply_of(mvcc::Reply reply) {
 }
 
 bool Request::is_read() const {
-  const auto* txn_reply = std::get_if<mvcc::Operation>(&operation);
-  return txn_reply != nullptr ? mvcc::is_read(*txn_reply)
-                                   : holds_one_of<Get, Scan, Checksum, Dump, Export>(operation);
+  const auto* txn_op = std::get_if<mvcc::Operation>(&operation);
+  return txn_op != nullptr ? mvcc::is_read(*txn_op) : holds_one_of<Get, Scan, Checksum, Dump, Export>(operation);
 }
 
 std::size_t Request::size_bytes() const {

@@ -23,7 +23,7 @@ namespace quorate::ranges {
 inline constexpr std::size_t kMaxKeyBytes = 8U << 10;
 inline constexpr std::size_t kMaxWriteBytes = 8U << 20;   ///< keys and values of one request together
 inline constexpr std::size_t kMaxReplyBytes = 64U << 20;  ///< keys and values of one reply together
-inline constexpr std::size_t kMaxKeys = 65'536;           ///< in one request, which is executed without a pause
+inline constexpr std::size_t kMaxKeys = 65'536;           ///< per request, which is applied without yielding
 
 struct Pair {
   Buffer key{};
@@ -33,29 +33,30 @@ struct Pair {
   std::uint64_t ttl_s = 0;
 };
 
-// ---- reads. In an interval, `to` is not included; empty: the end of the range. `from` must be in the range.
+// ---- reads. In an interval, `to` is exclusive, and empty means the end of the range. `from` must be in the range.
 
 /// Reply::pairs: the keys that exist, in the order of the request.
 struct Get {
   std::vector<Buffer> keys{};
 };
-/// Reply::pairs. The interval is cut to the range. Fewer pairs than `limit` mean that it has no more.
+/// Reply::pairs. The interval is clamped to the range. Fewer than `limit` pairs means that the interval is exhausted.
 struct Scan {
   Buffer from{};
   Buffer to{};
   std::uint32_t limit = 0;
-  bool is_backward = false;  ///< from the last key down; then `to` must be in the range or its end, and `from` is cut
+  /// Scans in reverse. Then `to` must be in the range or equal its end, and `from` is clamped.
+  bool is_backward = false;
   bool keys_only = false;
 };
-/// Reply::checksum of the interval, cut to the range.
+/// Reply::checksum of the interval, clamped to the range.
 struct Checksum {
   Buffer from{};
   Buffer to{};
 };
-/// Reply::pairs: the next page of the range as it was at one moment, about 1 MiB. Reply::view continues it.
+/// Reply::pairs: the next page (about 1 MiB) of a point-in-time view of the range. Reply::view continues it.
 struct Dump {
   Buffer from{};           ///< the first key; only for the first page
-  std::uint64_t view = 0;  ///< 0: the first page, which fixes the moment. Each number serves once; else mismatch
+  std::uint64_t view = 0;  ///< 0 opens a new view. Each id is valid once; reuse gives ReplyCode::mismatch
 };
 
 // ---- writes of clients. Each is atomic.
@@ -71,23 +72,23 @@ struct EraseRange {
   Buffer from{};
   Buffer to{};
 };
-/// ReplyCode::done or mismatch. Reply::pairs has the former pair, if there was one.
+/// ReplyCode::done or mismatch. Reply::pairs has the previous pair, if there was one.
 struct CompareAndSwap {
   Pair pair{};
-  std::optional<Buffer> expected{};  ///< nothing: the key must not exist
+  std::optional<Buffer> expected{};  ///< if unset, the key must not exist
 };
 
-// ---- writes of the key space itself
+// ---- internal writes
 
-/// Each key begins a new range; their ids count up from `first_id`. Reply::ranges has all parts. ReplyCode::busy during a
-/// merge or a change of the members.
+/// Each key begins a new range; the new ids are consecutive from `first_id`. Reply::ranges has all parts.
+/// ReplyCode::busy during a merge or a membership change.
 struct Split {
   std::vector<Buffer> keys{};  ///< ascending; inside the range, and not its first key. See also mvcc/keys.h
   RangeId first_id{};
   bool is_manual = false;
 };
 /// The result of a scan of the whole range. Erases the `expired` keys, unless they were written again.
-/// ReplyCode::mismatch if another measurement was executed since the scan began. ReplyCode::busy between two Absorbs.
+/// ReplyCode::mismatch if another measurement was applied since the scan began. ReplyCode::busy between two Absorbs.
 struct Measured {
   std::uint64_t size_bytes = 0;
   std::uint64_t changed_bytes = 0;  ///< RangeState::changed_bytes when the scan began
@@ -98,8 +99,8 @@ struct Measured {
 };
 
 /// One attempt to merge a source range into the target, its left neighbour (docs/internals/decisions/ranges.md).
-/// A refused seal may raise the version of a reserved range. So Seal goes by `source_version` alone, and a range that
-/// is reserved for this merge takes Reserve, Absorb and Release with any Request::version.
+/// A refused seal may raise the version of a reserved range. So Seal checks only `source_version`, and a range that is
+/// reserved for this merge accepts Reserve, Absorb and Release with any Request::version.
 struct Merge {
   RangeId target{};
   std::uint64_t target_version = 0;
@@ -109,13 +110,13 @@ struct Merge {
   std::string source_end{};
   friend bool operator==(const Merge&, const Merge&) = default;
 };
-/// To the target: until this merge ends, it refuses splits and other merges (ReplyCode::busy).
+/// Sent to the target, which until this merge ends refuses splits and other merges (ReplyCode::busy).
 struct Reserve {
   Merge merge{};
 };
-/// To the source. ReplyCode::done, also if repeated: it never changes again, and serves only Export. ReplyCode::mismatch:
-/// this seal can never succeed. A source that has the right version, but is reserved or may have more than `max_bytes`,
-/// raises its version for that.
+/// Sent to the source. After ReplyCode::done (also returned on a retry), the source never changes again and serves only
+/// Export. ReplyCode::mismatch means that this seal can never succeed. To guarantee that, a source that has the right
+/// version, but is reserved or may exceed `max_bytes`, increments its version.
 struct Seal {
   Merge merge{};
   std::uint64_t max_bytes = 0;
@@ -124,15 +125,15 @@ struct Seal {
 struct Export {
   Buffer from{};
 };
-/// To the reserved target: one page of an Export. ReplyCode::mismatch unless `from` is RangeState::absorbed_to. With the
-/// last page the target gets the source's keys, and the greater of both versions plus one.
+/// Sent to the reserved target: one page of an Export. ReplyCode::mismatch unless `from` is RangeState::absorbed_to.
+/// With the last page the target gets the source's keys, and the greater of both versions plus one.
 struct Absorb {
   Merge merge{};
   Buffer from{};
   Buffer records{};
   Buffer next{};  ///< empty: this is the last page
 };
-/// To the reserved target, after the seal was refused.
+/// Sent to the reserved target after the seal was refused.
 struct Release {
   Merge merge{};
 };
@@ -147,31 +148,31 @@ struct Request {
   std::uint64_t version = 0;
   Operation operation{};
 
-  /// False if it goes through the log.
+  /// False if the request goes through the log.
   [[nodiscard]] bool is_read() const;
   /// The bytes of its keys and values.
   [[nodiscard]] std::size_t size_bytes() const;
-  /// Null unless it is this operation of a transaction.
+  /// The transactional operation of type `Kind`, or null if the request is anything else.
   template <class Kind>
   [[nodiscard]] const Kind* transactional() const {
     return std::get_if<Kind>(std::get_if<mvcc::Operation>(&operation));
   }
 };
 
-/// Nodes send the numbers to each other, so they never change. Except after `done` and `unknown`, the request has
-/// changed no key and never will.
+/// The values are sent between nodes and must not change. Except after `done` and `unknown`, the request has changed no
+/// key and never will.
 enum class ReplyCode : std::uint8_t {
   done = 0,
-  mismatch = 1,       ///< the operation's own condition does not hold
-  version_mismatch = 2,  ///< Reply::ranges has the range as it is, and the neighbours that this node knows
-  key_not_in_range = 3,        ///< a key is not in the range; Reply::ranges has the range, Reply::next the key
-  sealed = 4,         ///< the range is being merged into its neighbour
-  busy = 5,           ///< try again later
-  invalid = 6,        ///< Reply::reason names the field and the limit
-  not_leader = 7,     ///< Reply::leader is the leader, as far as this node knows
-  no_replica = 8,     ///< this node has no replica of the range
-  unavailable = 9,    ///< no leader or no majority until the deadline, or the node stops; see Reply::reason
-  unknown = 10,       ///< a write was proposed, but not executed here until the deadline: it may still take effect
+  mismatch = 1,          ///< the operation's own condition does not hold
+  version_mismatch = 2,  ///< Reply::ranges has the current descriptor and those of known neighbours
+  key_not_in_range = 3,  ///< a key is not in the range; Reply::ranges has the range, Reply::next the key
+  sealed = 4,            ///< the range is being merged into its neighbour
+  busy = 5,              ///< try again later
+  invalid = 6,           ///< Reply::reason names the field and the limit
+  not_leader = 7,        ///< Reply::leader is the leader, as far as this node knows
+  no_replica = 8,        ///< this node has no replica of the range
+  unavailable = 9,       ///< no leader or quorum before the deadline, or the node is stopping; see Reply::reason
+  unknown = 10,          ///< a write was proposed, but not applied here before the deadline; it may still take effect
 };
 
 /// As TiKV's RawChecksum: the XOR of the CRC-64/XZ of each key followed by its value.
@@ -187,13 +188,13 @@ struct Reply {
   std::vector<Descriptor> ranges{};
   NodeId leader{};
   Digest checksum{};
-  std::uint64_t view = 0;  ///< Dump: 0 if this page is the last one. `ranges` has the range at the dump's moment
+  std::uint64_t view = 0;  ///< Dump: 0 if this page is the last one. `ranges` has the range as of the dump's view
   Buffer records{};
   Buffer next{};  ///< Export: empty if this page is the last one
   std::string reason{};
   std::shared_ptr<const mvcc::Reply> txn_reply{};  ///< may be null; read it with transactional()
 
-  /// The reply to an mvcc::Operation. It is empty if the range had nothing to say but its verdict.
+  /// The reply to an mvcc::Operation. Empty if the reply consists only of its code.
   [[nodiscard]] const mvcc::Reply& transactional() const;
   /// The bytes of its keys and values.
   [[nodiscard]] std::size_t size_bytes() const;
@@ -202,7 +203,7 @@ struct Reply {
 /// ReplyCode::mismatch if the operation has failed, else done.
 [[nodiscard]] Reply reply_of(mvcc::Reply reply);
 
-/// Fails if something is above its limit. The text names the field and the limit.
+/// Fails if a field exceeds its limit. The text names the field and the limit.
 [[nodiscard]] Status validate(const Request& request);
 
 [[nodiscard]] Buffer encode_request(const Request& request);

@@ -65,7 +65,7 @@ void describe(auto& field, Is<Absorb> auto& absorb) {
 }
 void describe(auto& field, Is<Release> auto& release) { field(1, release.merge); }
 
-/// The operation is the field with this number plus its place in the variant.
+/// An operation's field number is this value plus its index in the variant.
 constexpr std::uint32_t kFirstOperation = 8;
 
 void describe(Encoder& field, const Request& request) {

@@ -1,7 +1,7 @@
 #pragma once
-// Chooses the keys at which a large range splits. They cut it into parts of about equal size.
+// Chooses the keys at which a large range splits into parts of about equal size.
 //
-// It keeps a bounded sample of the keys of one scan, however large the range is. Owned by the Measurer.
+// It keeps a bounded sample of the keys of one scan, regardless of the range's size. Owned by the Measurer.
 
 #include <cstdint>
 #include <vector>

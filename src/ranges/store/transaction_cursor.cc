@@ -13,7 +13,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// The base of both cursors: the walk, the limit, and lookups that may have to wait.
+/// The base of both cursors: iteration, the limit, and lookups that may block.
 class RowCursor : public env::RecordCursor {
  public:
   RowCursor(CursorPair cursors, std::uint64_t limit) : cursors_(std::move(cursors)), left_(limit) {}
@@ -32,11 +32,11 @@ class RowCursor : public env::RecordCursor {
  protected:
   enum class Step : std::uint8_t { walk, lookup, pass, row, end };
 
-  /// Each returns the next step. They get the value of a record, without its time of expiry.
+  /// Each returns the next step. `record` is the record's value without its expiry time.
   [[nodiscard]] virtual Step on_walked(const mvcc::RecordKey& key, ByteView record) = 0;
   [[nodiscard]] virtual Step on_looked_up(ByteView record) = 0;
 
-  /// Looks up a record of the current user key, which must exist. For a version: the first one from `ts` on.
+  /// Looks up a record of the current user key, which must exist. For a version: the first one at or after `ts`.
   [[nodiscard]] Step look_up(mvcc::RecordKind kind, mvcc::Timestamp ts) {
     const auto whole_key = [&](mvcc::Timestamp at) {
       std::string whole = mvcc::encode_record_key({key_, kind, at});
@@ -58,7 +58,7 @@ class RowCursor : public env::RecordCursor {
   }
 
  private:
-  /// Finds the next row, or the end. False if that would take a wait, and `may_wait` is false.
+  /// Finds the next row, or the end. False if that would block and `may_wait` is false.
   [[nodiscard]] bool settle(bool may_wait) {
     while (left_ != 0 && step_ < Step::row) {
       if (step_ == Step::pass) {

@@ -1,5 +1,5 @@
 #pragma once
-// The fields of the operations of transactions and of their replies. See fields.h.
+// The encoding of transactional operations and their replies. See fields.h.
 
 #include <cstdint>
 
@@ -9,7 +9,7 @@
 
 namespace quorate::ranges::fields {
 
-// ---- operations. The fields of each message count up from 1, so new ones go at the end.
+// ---- operations. The fields of each message are numbered from 1, so new ones go at the end.
 
 void describe(auto& field, Is<mvcc::Snapshot> auto& one) { in_order(field, one.ts, one.resolved, one.committed); }
 void describe(auto& field, Is<mvcc::Get> auto& one) { in_order(field, one.keys, one.snapshot); }
@@ -46,7 +46,9 @@ void describe(auto& field, Is<mvcc::PessimisticLock> auto& one) {
   in_order(field, one.keys, one.primary, one.start_ts, one.for_update_ts, one.ttl_ms, one.min_commit_ts,
            one.returns_values, one.checks_existence, one.only_if_exists);
 }
-void describe(auto& field, Is<mvcc::PessimisticRollback> auto& one) { in_order(field, one.keys, one.start_ts, one.for_update_ts); }
+void describe(auto& field, Is<mvcc::PessimisticRollback> auto& one) {
+  in_order(field, one.keys, one.start_ts, one.for_update_ts);
+}
 void describe(auto& field, Is<mvcc::EraseRange> auto& one) { in_order(field, one.from, one.to); }
 void describe(auto& field, Is<mvcc::RaiseSafePoints> auto& one) { in_order(field, one.txn_safe_point, one.safe_point); }
 void describe(auto& field, Is<mvcc::RemoveGarbage> auto& one) {
@@ -81,7 +83,7 @@ void describe(auto& field, Is<mvcc::BelowSafePoint> auto& one) { in_order(field,
 void describe(auto& field, Is<mvcc::Wait> auto& one) { in_order(field, one.start_ts, one.holder_ts, one.key); }
 void describe(auto& field, Is<mvcc::Deadlock> auto& one) { in_order(field, one.lock, one.held_key, one.cycle); }
 
-/// A field that is left out must mean the default.
+/// A field that is omitted must mean the default.
 inline void describe(Encoder& field, const mvcc::Row& row) {
   const bool is_absent = !row.exists;
   in_order(field, row.key, row.value, row.commit_ts, row.is_locked, is_absent);

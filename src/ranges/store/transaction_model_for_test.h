@@ -1,7 +1,7 @@
 #pragma once
-// Percolator as plainly as possible: each key has a lock and a list of all its writes. Nothing is ever removed.
+// A minimal model of Percolator: each key has a lock and a list of all its writes. Nothing is ever removed.
 //
-// Its replies are texts. An error is only its name.
+// Replies are strings. An error is represented by its name.
 
 #include <algorithm>
 #include <map>
@@ -112,7 +112,7 @@ class TransactionModel {
     return done(commit_ts);
   }
 
-  /// Of one key, like the next two.
+  /// Handles a single key, like the next two.
   std::string run(const Commit& commit) {
     Key& key = at(commit.keys.front());
     if (key.is_prewritten_by(commit.start_ts)) {

@@ -1,4 +1,4 @@
-// Transactional ranges against a plain model: random requests in any order, while old versions are removed, with
+// Tests transactional ranges against a plain model: random requests in any order, while old versions are removed, with
 // splits, merges, crashes and snapshots.
 
 #include <algorithm>
@@ -25,7 +25,7 @@ using mvcc::TransactionModel;
 
 constexpr RangeId kFirstOfModel = ids_of(KeySpaceKind::transactional).first;
 
-/// As the model would say it.
+/// Formats the reply as the model does.
 std::string text_of_reply(const Reply& whole) {
   constexpr std::array kErrors = {"locked",  "conflict", "exists",    "", "expired", "not found",
                                   "no lock", "lost",     "committed", "", "too old"};
@@ -83,7 +83,7 @@ class TransactionModelRun {
     }
   }
 
-  /// After a last safe point only the present versions are left. Ranges are skipped by their bounds.
+  /// After a final safe point, only the current versions remain. The bounds in GcState decide which ranges are skipped.
   void finish() {
     while (!state_of(kFirstOfModel).descriptor.end.empty() && !::testing::Test::HasFailure()) {
       world_.collect(world_.some_range());
@@ -127,7 +127,7 @@ class TransactionModelRun {
   bool one_in(std::uint64_t count) { return between(1, count) == 1; }
   const RangeState& state_of(RangeId range) { return world_.state_machine(range).state(); }
 
-  /// Some keys begin with others, also at the end of a group of the encoding.
+  /// Some keys are prefixes of others, including at a group boundary of the encoding.
   std::vector<std::string> keys_of(RangeId range, ByteView from = {}, ByteView to = {}) {
     std::vector<std::string> keys = {"", "a", std::string("a\0", 2), "b", "bbbbbbbb", "bbbbbbbbb", "c", "d", "\xFF"};
     std::erase_if(keys, [&](const std::string& key) {
@@ -139,12 +139,12 @@ class TransactionModelRun {
     const std::vector<std::string> keys = keys_of(range);
     return bytes_of(keys[between(0, keys.size() - 1)]);
   }
-  /// Often that of the key's lock. Any timestamp may also be that of a commit.
+  /// Often the start timestamp of the key's lock. It may coincide with a commit timestamp.
   Timestamp some_start(const Buffer& key) {
     const auto& lock = model_.keys[std::string(key.view())].lock;
     return lock && !one_in(4) ? lock->start_ts : one_in(2) ? ++now_ : between(std::max(safe_point_, now_ - 8), now_);
   }
-  /// A merge may raise the limits of a key, but nothing lowers them. The bounds hide no lock.
+  /// A merge may raise the safe points of a key, but nothing lowers them. The bounds hide no lock.
   const mvcc::GcState& gc_state_of(RangeId range) {
     const mvcc::GcState& gc_state = state_of(range).gc_state;
     for (const std::string& key : keys_of(range)) {
@@ -178,10 +178,10 @@ class TransactionModelRun {
       check(range, mvcc::ResolveLock{{key, some_key(range)}, {{now_ + 1, 0}, {start_ts, one_in(3) ? 0 : commit_ts}}});
     } else if (choice < 94) {
       check(range, mvcc::PessimisticLock{.keys = {{key}},
-                                  .start_ts = start_ts,
-                                  .for_update_ts = between(start_ts, now_),
-                                  .returns_values = true,
-                                  .only_if_exists = one_in(4)});
+                                         .start_ts = start_ts,
+                                         .for_update_ts = between(start_ts, now_),
+                                         .returns_values = true,
+                                         .only_if_exists = one_in(4)});
     } else if (const Buffer other = some_key(range); choice < 98 || other.empty()) {
       check(range, mvcc::PessimisticRollback{{key, other}, start_ts, now_});
     } else {
@@ -238,7 +238,8 @@ class TransactionModelRun {
       wanted += row;
     }
     waiting_[++reads_] = snapshot.ts < safe_point ? "too old" : wanted;
-    world_.reader->read(world_.state_machine(range), decode_request(encode_request(world_.request(range, operation))).value(),
+    world_.reader->read(world_.state_machine(range),
+                        decode_request(encode_request(world_.request(range, operation))).value(),
                         Callback<Reply&&>::to<&TransactionModelRun::on_read>(this, reads_));
   }
   void on_read(std::uint64_t number, Reply&& reply) {
@@ -259,10 +260,12 @@ class TransactionModelRun {
     EXPECT_EQ(world_.apply(range, mvcc::RaiseSafePoints{txn_safe_point_, safe_point_}).code, ReplyCode::done);
   }
 
-  /// Gives all ranges the fence, and resolves their older locks. False if a range cannot take it now.
+  /// Sets the transaction safe point on all ranges, and resolves their older locks. False if a range cannot accept it
+  /// now.
   bool raise_safe_point() {
     for (const auto& [range, replica] : world_.replicas) {
-      if (replica.state_machine == nullptr || world_.apply(range, mvcc::RaiseSafePoints{txn_safe_point_}).code != ReplyCode::done) {
+      if (replica.state_machine == nullptr ||
+          world_.apply(range, mvcc::RaiseSafePoints{txn_safe_point_}).code != ReplyCode::done) {
         return false;
       }
       if (world_.state_machine(range).has_pending_child_for(state_of(range).descriptor.end)) {
@@ -309,7 +312,7 @@ class TransactionModelRun {
   Timestamp safe_point_ = 1;
   std::map<std::string, Limits> limits_;
   std::map<RangeId, Pass> passes_;
-  std::map<std::uint64_t, std::string> waiting_;  ///< the right replies to the reads in progress
+  std::map<std::uint64_t, std::string> waiting_;  ///< the expected replies to the reads in progress
   std::uint64_t reads_ = 0;
   std::uint64_t last_id_ = kFirstOfModel.value();
 };

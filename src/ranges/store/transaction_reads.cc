@@ -15,7 +15,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// An interval of the user's keys, encoded and cut to the range.
+/// An interval of the user's keys, encoded and clamped to the range.
 env::Selection::Interval cut_to(const Descriptor& range, const Buffer& from, const Buffer& to) {
   std::string end = mvcc::encode_bound(to.view());
   return {std::max(mvcc::encode_bound(from.view()), range.start),

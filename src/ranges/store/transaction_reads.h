@@ -14,13 +14,13 @@
 
 namespace quorate::ranges {
 
-/// `read` is one that `state` does not refuse.
+/// `read` must have passed RangeState::refusal_of().
 [[nodiscard]] std::unique_ptr<env::RecordCursor> open_transaction_read(const mvcc::Operation& read,
                                                                        const RangeState& state,
                                                                        const RangeRecords& records);
-/// True if a client waits for it. The others get one large page, from the thread for long scans.
+/// True if a client is waiting for the read. Other reads fetch one large page, on the thread for long scans.
 [[nodiscard]] bool is_for_client(const mvcc::Operation& read);
-/// Adds a page of that cursor to the reply. Returns about the bytes that this adds.
+/// Adds a page of that cursor to the reply. Returns the approximate number of bytes added.
 [[nodiscard]] Result<std::size_t> add_page(const mvcc::Operation& read, env::RecordPage page, mvcc::Reply& reply);
 
 }  // namespace quorate::ranges

@@ -1,4 +1,4 @@
-// The rules of transactions that the model does not have, and the limits.
+// Tests the transaction rules that the model does not cover, and the limits.
 
 #include <string>
 #include <utility>
@@ -87,7 +87,8 @@ TEST_F(TransactionalRange, ALockLivesForItsTtlAndItsHeartbeats) {
   EXPECT_EQ(write(mvcc::TxnHeartbeat{a_, start_ts, 80}).ttl_ms, 80U);
   EXPECT_EQ(write(mvcc::TxnHeartbeat{a_, start_ts, 60}).ttl_ms, 80U);
   EXPECT_TRUE(fails_with<mvcc::Locked>(mvcc::Cleanup{a_, start_ts, timestamp_at(1080)}));
-  EXPECT_TRUE(fails_with<mvcc::PrimaryMismatch>(mvcc::CheckTxnStatus{b_, start_ts, 0, mvcc::kLatest, false, false, true}));
+  EXPECT_TRUE(
+      fails_with<mvcc::PrimaryMismatch>(mvcc::CheckTxnStatus{b_, start_ts, 0, mvcc::kLatest, false, false, true}));
 
   const mvcc::Reply latest = read(mvcc::Get{{a_, b_}, {mvcc::kLatest}});
   ASSERT_EQ(latest.rows.size(), 1U) << "only the secondary may be committed already";
@@ -148,7 +149,8 @@ TEST_F(TransactionalRange, ChecksWhetherKeysExist) {
   mvcc::Prewrite prewrite = put(b_, 7, 8);
   prewrite.mutations.push_back({.kind = Mutation::Kind::check_absent, .key = a_});
   EXPECT_TRUE(fails_with<mvcc::AlreadyExists>(prewrite));
-  EXPECT_TRUE(fails_with<mvcc::AlreadyExists>(mvcc::PessimisticLock{.keys = {{a_, true}}, .start_ts = 7, .for_update_ts = 7}));
+  EXPECT_TRUE(
+      fails_with<mvcc::AlreadyExists>(mvcc::PessimisticLock{.keys = {{a_, true}}, .start_ts = 7, .for_update_ts = 7}));
   prewrite.mutations[1].key = bytes_of("c");
   prewrite.mutations[0].assertion = mvcc::Assertion::exists;
   EXPECT_TRUE(fails_with<mvcc::AssertionFailed>(prewrite));

@@ -1,5 +1,6 @@
 #pragma once
-// One node's replicas of some ranges on one record store, without consensus: each range's log is a list that survives.
+// One node's replicas of some ranges on one record store, without consensus: each range's log is a list that survives
+// crashes.
 //
 // It checks that a replica has the same state and gives the same reply each time it reaches an index, also after a
 // crash or a snapshot.
@@ -40,8 +41,8 @@ class RangeWorld final : public env::Clock, private RangeObserver {
       : random(seed), page_bytes_(page_bytes) {
     crash();
     env::RecordBatch batch;
-    RangeStateMachine::bootstrap({.id = first, .version = 1, .voters = {NodeId(1)}, .members_index = LogIndex(1)}, nullptr,
-                        batch);
+    RangeStateMachine::bootstrap({.id = first, .version = 1, .voters = {NodeId(1)}, .members_index = LogIndex(1)},
+                                 nullptr, batch);
     write(std::move(batch));
     flush();
     open(first);
@@ -50,7 +51,7 @@ class RangeWorld final : public env::Clock, private RangeObserver {
   [[nodiscard]] Instant now() const override { return loop.now(); }
   [[nodiscard]] WallTime wall() const override { return {unix_ms}; }
   [[nodiscard]] RangeStateMachine& state_machine(RangeId range) { return *replicas.at(range).state_machine; }
-  /// One that has a machine.
+  /// A random range that has a state machine.
   [[nodiscard]] RangeId some_range() {
     const auto at = std::next(replicas.begin(), static_cast<std::ptrdiff_t>(random.between(0, replicas.size() - 1)));
     return (at->second.state_machine != nullptr ? at : replicas.begin())->first;
@@ -91,7 +92,7 @@ class RangeWorld final : public env::Clock, private RangeObserver {
     }
   }
 
-  /// The replica gets its own records as a snapshot, and executes the rest of its log again.
+  /// The replica gets its own records as a snapshot, and applies the rest of its log again.
   void send_snapshot(RangeId range) {
     Replica& replica = replicas.at(range);
     const group::RecordSpace old{group_of(range), replica.generation};
@@ -143,7 +144,7 @@ class RangeWorld final : public env::Clock, private RangeObserver {
       EXPECT_NE(apply(absorb).code, ReplyCode::done);
       if (page.next.empty()) {
         EXPECT_GT(state_of(range).descriptor.version, std::max(source.version, target.descriptor.version));
-        collect(source.id);  // it may have children that are not born yet
+        collect(source.id);  // it may have children that are not created yet
         remove(source.id);
         return true;
       }
@@ -238,7 +239,7 @@ class RangeWorld final : public env::Clock, private RangeObserver {
       const LogIndex index = state_machine.applied().next();
       group::Work work{random.between(1, 3)};
       if (state_machine.apply({index, Term(1)}, replica.log[index.value() - 2], work,
-                        Callback<>::to<&RangeWorld::on_ready>(this)) != group::WorkStatus::done) {
+                              Callback<>::to<&RangeWorld::on_ready>(this)) != group::WorkStatus::done) {
         loop.pass(std::chrono::milliseconds(3));
         continue;
       }

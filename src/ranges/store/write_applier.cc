@@ -13,7 +13,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// True if the records are well-formed, ascend, and lie where the page says.
+/// True if the records are well-formed, sorted, and within the page's bounds.
 bool is_valid_page(const Absorb& absorb, const records::Exported& page) {
   const Descriptor rest{.start = std::string(absorb.from.view()), .end = absorb.merge.source_end};
   if (!absorb.next.empty() && (absorb.next == absorb.from || !rest.contains(absorb.next.view()))) {
@@ -132,14 +132,14 @@ Reply WriteApplier::run(const mvcc::Operation& operation, mvcc::Workspace& works
   }
   if (const auto* erase = std::get_if<mvcc::EraseRange>(&operation)) {
     return apply(EraseRange{Buffer::adopt(mvcc::encode_key(erase->from.view())),
-                              Buffer::adopt(mvcc::encode_bound(erase->to.view()))});
+                            Buffer::adopt(mvcc::encode_bound(erase->to.view()))});
   }
   mvcc::GcState gc_state = state_.gc_state;
   mvcc::Decision decision = workspace.is_too_large() ? mvcc::Decision() : mvcc::decide(operation, workspace, gc_state);
   if (workspace.is_too_large() || decision.reply.size_bytes() > kMaxReplyBytes) {
     return {.code = ReplyCode::invalid,
             .reason = "the keys of the request have more than " + std::to_string(kMaxReplyBytes) +
-                   " bytes of locks and values, which is the limit; send fewer keys"};
+                      " bytes of locks and values, which is the limit; send fewer keys"};
   }
   state_.gc_state = gc_state;
   for (const mvcc::Change& change : decision.changes) {
@@ -180,9 +180,11 @@ Reply WriteApplier::apply(const Split& split) {
     child.descriptor.end = i + 1 < split.keys.size() ? split.keys[i + 1].view() : ByteView(range.end);
     child.descriptor.members_index = LogIndex(1);
     child.descriptor.is_manual_split = split.is_manual;
-    child.gc_state.txn_safe_point = QUORATE_INJECTED_BUG(child_forgets_txn_safe_point) ? 0 : child.gc_state.txn_safe_point;
+    child.gc_state.txn_safe_point =
+        QUORATE_INJECTED_BUG(child_forgets_txn_safe_point) ? 0 : child.gc_state.txn_safe_point;
   }
-  // The machine moves the records away before this erasure. It leaves only those of children that are not born here.
+  // The state machine moves the children's records before this erasure, which therefore affects only children that the
+  // split does not create on this node.
   records_.erase_range(split.keys.front().view(), range.end);
   range.end = split.keys.front().view();
   has_changed_descriptor_ = true;

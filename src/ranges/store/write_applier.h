@@ -1,11 +1,10 @@
 #pragma once
-// Executes one write of a range: puts and erasures, those of transactions, measurements, splits, and the steps of a
-// merge.
+// Applies one write to a range: a put, an erasure, a transactional write, a measurement, a split or a merge step.
 //
 // Invariants:
 //   1. The result depends only on the state, the request and the command's time.
 //   2. It never waits: the caller has read the records that the request depends on.
-// Lives for one command, which RangeState::refusal_of() has let pass.
+// An instance handles one command, which has passed RangeState::refusal_of().
 
 #include <cstdint>
 #include <span>
@@ -33,7 +32,7 @@ class WriteApplier {
   [[nodiscard]] Reply run(const mvcc::Operation& operation, mvcc::Workspace& workspace);
   /// True if run() has changed more of the state than its estimates.
   [[nodiscard]] bool has_changed_descriptor() const { return has_changed_descriptor_; }
-  /// The first states of the ranges that run() has split off.
+  /// The initial states of the ranges that run() has split off.
   [[nodiscard]] std::vector<RangeState>& children() { return children_; }
 
  private:

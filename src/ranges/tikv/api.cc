@@ -16,7 +16,7 @@ struct MethodRow {
   bool is_stream = false;
 };
 
-/// Beside kCommands.
+/// The methods in addition to kCommands.
 constexpr MethodRow kMethodRows[] = {
     {"/tikvpb.Tikv/BatchCommands", BatchCall{}, true},
     {"/tikvpb.Tikv/SplitRegion", PdCall::store_split},
@@ -33,7 +33,7 @@ constexpr MethodRow kMethodRows[] = {
     {"/keyspacepb.Keyspace/LoadKeyspace", MissingCall{kNoApiV2}},
 };
 
-/// A raw port names the other port instead.
+/// On a raw port, these fail with an error that points to the transactional port.
 constexpr MethodRow kTransactionalRows[] = {
     {"/pdpb.PD/Tso", TimestampCall{}, true},
     {"/pdpb.PD/GetGCSafePoint", PdCall::safe_point},
@@ -53,7 +53,7 @@ constexpr MethodRow kTransactionalRows[] = {
 rpc::ServerLimits port_limits(rpc::ServerLimits general) {
   general.max_message_bytes = 4 * kMaxWriteBytes;  // one message of a stream has many commands
   general.max_partial_bytes = 2 * general.max_message_bytes;
-  general.max_concurrent_streams = 1024;  // as TiKV
+  general.max_concurrent_streams = 1024;  // as in TiKV
   general.max_http_body_bytes = 4U << 10;
   general.idle_keepalive_min_time = general.keepalive_min_time;  // the Java client always pings, every 10 s
   return general;
@@ -132,7 +132,8 @@ void Api::on_message(rpc::Call& call, Buffer message) {
     call.finish(rpc::Code::unimplemented, missing->text);
   } else {
     constexpr std::uint64_t kServing = 1, kNotServing = 2;
-    context_.responses.finish(call, codec::FieldWriter().number(1, context_.is_stopping ? kNotServing : kServing).take());
+    context_.responses.finish(call,
+                              codec::FieldWriter().number(1, context_.is_stopping ? kNotServing : kServing).take());
   }
 }
 
@@ -150,7 +151,7 @@ void Api::on_call_gone(rpc::Call& call) {
   }
 }
 
-/// Tools read the version of the API from a store's status address. The Rust client's tests count the regions.
+/// Tools read the API version from a store's status address. The Rust client's tests count the regions.
 void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
   const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   rpc::HttpResponse response;
@@ -162,7 +163,7 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
     response.body = R"({"count":)" + std::to_string(context_.ranges.range_table().ranges.size()) + "}";
   } else if (request.method != "GET" || path != "/status") {
     response.status = 404;
-    response.body = "This port is for TiKV's clients. Metrics and the cluster's page are at the client URLs.\n";
+    response.body = "This port is for TiKV's clients. Metrics and the web UI are at the client URLs.\n";
   }
   responder->respond(std::move(response));
 }

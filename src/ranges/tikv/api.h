@@ -1,8 +1,9 @@
 #pragma once
-// The handler of a port for TiKV's clients: PD's calls, the commands of one key space, gRPC's health check and pages.
+// The handler of a port for TiKV's clients: PD's calls, the commands of one key space, gRPC's health check and HTTP
+// endpoints.
 //
-// Calls that it lacks end with UNIMPLEMENTED and a text. A raw port has no timestamps, so a transactional client fails
-// there before it writes. Owned by the hosted service, on the loop. It outlives the port's connections.
+// Unsupported calls fail with UNIMPLEMENTED and an explanation. A raw port has no timestamps, so a transactional client
+// fails there before it writes. Owned by the hosted service, on the loop. It outlives the port's connections.
 
 #include <cstddef>
 #include <functional>
@@ -31,7 +32,7 @@ struct BatchCall {};
 struct TimestampCall {};
 struct DestroyCall {};
 struct HealthCall {};
-/// The call is refused at its first message. Raw clients open the stream of timestamps, but never ask for one.
+/// The call is refused at its first message. Raw clients open the timestamp stream, but never request a timestamp.
 struct MissingCall {
   std::string_view text;
 };
@@ -43,7 +44,7 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
 
   Api(Context context, PdMember self);
 
-  /// The health check fails from now on, and streams end after their last answers.
+  /// The health check fails from now on, and streams end after their last responses.
   void begin_graceful_stop();
   [[nodiscard]] const CommandDispatcher& commands() const { return commands_; }
   [[nodiscard]] const Methods& methods() const { return methods_; }

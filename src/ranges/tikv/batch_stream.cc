@@ -23,7 +23,7 @@ constexpr std::uint32_t kHealthFeedback = 39;
 constexpr std::uint32_t kBroadcastTxnStatus = 40;
 constexpr std::uint32_t kEmpty = 255;
 
-/// A response message ends when it has this size.
+/// A response message is sent once it reaches this size.
 constexpr std::size_t kFullResponse = 1U << 20;
 
 constexpr std::uint32_t bytes_tag(std::uint32_t field) { return field << 3 | 2U; }
@@ -65,8 +65,9 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
 
   void on_message(rpc::Call& /*call*/, Buffer message) override {
     if (!read_ids(message.view())) {
-      end_after_responses(rpc::Code::invalid_argument, "quorate: a batch must be well-formed, with one id for each of " +
-                                                         std::to_string(kMaxCommandsInMessage) + " commands at most");
+      end_after_responses(rpc::Code::invalid_argument,
+                          "quorate: a batch must be well-formed, with one id for each of " +
+                              std::to_string(kMaxCommandsInMessage) + " commands at most");
       return;
     }
     auto id = streams_.ids_.begin();
@@ -194,7 +195,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
   const std::uint64_t number_;
   rpc::Call& call_;
 
-  // The next response: `parts_`, then `small_`, then the ids. A large answer is a part of its own, and is not copied.
+  // The next response: `parts_`, then `small_`, then the ids. A large response is a separate part, and is not copied.
   std::vector<Buffer> parts_;
   std::size_t parts_bytes_ = 0;
   std::string small_;
@@ -202,8 +203,8 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
 
   bool is_flush_requested_ = false;
   bool is_paused_ = false;
-  bool is_broken_ = false;  ///< it ends without waiting for answers
-  bool is_ending_ = false;  ///< the stream ends with the next two fields, when all is answered
+  bool is_broken_ = false;  ///< the stream ends without waiting for responses
+  bool is_ending_ = false;  ///< the stream ends with `code_` and `text_` once all commands complete
   rpc::Code code_ = rpc::Code::ok;
   std::string text_;
 };

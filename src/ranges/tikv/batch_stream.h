@@ -1,11 +1,11 @@
 #pragma once
-// Tikv.BatchCommands: a stream whose messages each have many commands. An id pairs a command with its answer.
+// Tikv.BatchCommands: a stream whose messages each carry many commands. An id pairs a command with its response.
 //
 // Invariants:
-//   1. Answers leave in the order in which they are ready. One message has those of a loop iteration.
-//   2. A command that fails does not end the stream. The client would repeat all other commands in progress. The
-//      exception is a commit with an unknown outcome.
-//   3. A stream takes no message while it has kMaxPending commands in progress.
+//   1. Responses are sent as they become ready, batched into one message per loop iteration.
+//   2. A command that fails does not end the stream, because the client would then retry all other commands in
+//      progress. The exception is a commit with an unknown outcome.
+//   3. A stream reads no message while it has kMaxPending commands in progress.
 // Owned by the Api, on the loop.
 
 #include <cstddef>
@@ -30,7 +30,7 @@ class BatchStreams {
   BatchStreams& operator=(const BatchStreams&) = delete;
 
   void open(rpc::Call& call);
-  /// The node stops. Each stream takes no more messages, and ends after its last answer.
+  /// For a graceful stop. Each stream stops reading messages, and ends after its last response.
   void drain();
 
  private:
@@ -44,7 +44,7 @@ class BatchStreams {
   std::map<std::uint64_t, std::unique_ptr<BatchStream>> streams_;
   std::uint64_t last_stream_ = 0;
   std::vector<std::uint64_t> to_flush_;  ///< not empty while flush() is deferred
-  std::vector<std::uint64_t> ids_;       ///< those of the message that is being read; kept for its memory
+  std::vector<std::uint64_t> ids_;       ///< ids of the message being read; a member to reuse its allocation
 };
 
 }  // namespace quorate::ranges::tikv

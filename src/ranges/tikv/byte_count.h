@@ -1,7 +1,7 @@
 #pragma once
-// Counts the bytes of buffers for as long as any slice of them exists, whoever holds it.
+// Counts the bytes of buffers for as long as any slice of them exists, regardless of its owner.
 //
-// Used on the loop. A counted buffer may be released on any thread, and may outlive its count.
+// Used on the loop. A counted buffer may be released on any thread, and may outlive the ByteCount.
 
 #include <atomic>
 #include <cstddef>
@@ -17,7 +17,7 @@ namespace quorate::ranges::tikv {
 
 class ByteCount {
  public:
-  /// The same bytes, without a copy.
+  /// Returns a counted buffer that shares the same bytes.
   [[nodiscard]] Buffer counted(Buffer buffer);
   [[nodiscard]] std::size_t bytes() const { return bytes_->load(std::memory_order_relaxed); }
 
@@ -25,18 +25,18 @@ class ByteCount {
   std::shared_ptr<std::atomic<std::size_t>> bytes_ = std::make_shared<std::atomic<std::size_t>>(0);
 };
 
-/// The large answers that each connection has not sent yet. A connection only stops new calls when it is full. But each
-/// call that has begun may still bring an answer of many megabytes.
+/// Counts the large responses that each connection has not sent yet. Backpressure on a connection only blocks new
+/// calls, and each call in progress may still produce a response of many megabytes.
 class UnreadResponses {
  public:
-  /// Smaller answers are not counted: the number of commands in progress limits them.
+  /// Smaller responses are not counted: the number of commands in progress limits them.
   static constexpr std::size_t kLargeBytes = 4U << 10;
   static constexpr std::size_t kMaxBytes = 64U << 20;
 
   [[nodiscard]] Buffer counted(const rpc::Call& call, std::string response);
-  /// True if the call's connection must not get another large answer now.
+  /// True if the call's connection must not get another large response now.
   [[nodiscard]] bool is_full(const rpc::Call& call) const;
-  /// Sends the answer of a unary call, and ends the call.
+  /// Sends the response of a unary call, and ends the call.
   void finish(rpc::Call& call, std::string response);
 
  private:

@@ -1,5 +1,6 @@
 #pragma once
-// The commands that a client sends to one range: their names, their places in BatchCommands, and their decoded form.
+// The commands that a client sends to one range: their names, their field numbers in BatchCommands, and their decoded
+// form.
 //
 // Values.
 
@@ -48,7 +49,7 @@ enum class TxnCommand : std::uint8_t {
 /// A row of kCommands.
 struct Command {
   std::variant<RawCommand, TxnCommand> kind;
-  std::string_view name;          ///< of its unary call
+  std::string_view name;          ///< the name of its unary call
   std::uint32_t batch_field = 0;  ///< in BatchCommands; 0: it is only a unary call
 
   [[nodiscard]] constexpr KeySpaceKind key_space() const {
@@ -90,14 +91,14 @@ inline constexpr std::size_t kCommandCount = std::size(kCommands);
 
 struct DecodedCommand {
   Request request{};
-  NodeId store{};             ///< the node that the client believes to ask; none: it does not say
-  std::size_t keys = 0;       ///< the entries of its lists
+  NodeId store{};             ///< the node that the client addressed; none if unspecified
+  std::size_t keys = 0;       ///< total number of entries in its lists
   Duration lock_wait{};       ///< see Transactions::submit()
   bool can_commit = false;    ///< it may be the commit point of its transaction
-  bool does_nothing = false;  ///< it succeeds without a range
+  bool does_nothing = false;  ///< it succeeds without being sent to a range
 };
 
-/// For a client that has the port of the other key space.
+/// The error text for a client that connected to the port of the other key space.
 [[nodiscard]] constexpr std::string_view wrong_port_text(KeySpaceKind of_port) {
   return of_port == KeySpaceKind::raw
              ? "quorate: this port is for RawKV clients; transactions have the port of --tikv-txn-listen"

@@ -16,7 +16,6 @@
 namespace quorate::ranges::tikv {
 namespace {
 
-
 // The pauses double from the first to the longest.
 constexpr Duration kFirstPause = std::chrono::milliseconds(2);
 constexpr Duration kLongestPause = std::chrono::milliseconds(128);
@@ -24,13 +23,14 @@ constexpr int kMaxPauses = 20;
 
 constexpr std::size_t kMaxFreeSlots = 4096;
 
-// A busy node reads the clock only for one of so many commands. A prime, because clients repeat short patterns.
+// A busy node reads the clock only for one in this many commands. A prime, because clients repeat short patterns.
 constexpr std::uint32_t kCommandsOfSample = 31;
 constexpr std::size_t kFewCommands = 4;
 
 }  // namespace
 
-void CommandDispatcher::start(const Command& command, Buffer message, rpc::Call& call, Stream* stream, std::uint64_t id) {
+void CommandDispatcher::start(const Command& command, Buffer message, rpc::Call& call, Stream* stream,
+                              std::uint64_t id) {
   ++counts_.commands[index_of(command)];
   if (free_.empty()) {
     free_.emplace_front(*this);
@@ -121,7 +121,7 @@ void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
   }
 }
 
-/// A result that has changed nothing can be dropped, and made again later. So can the values of pessimistic locks. A
+/// A result without side effects can be dropped and recomputed later. So can the values of pessimistic locks. A
 /// successful compare-and-swap returns only a value that the client has sent.
 void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   const TxnCommand* const txn = std::get_if<TxnCommand>(&slot.command->kind);
@@ -136,8 +136,8 @@ void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   }
 }
 
-/// Each write of a transaction can be repeated. But if the repetitions of a commit fail too, the client must know that
-/// the first one may have succeeded. client-go remembers that only after a gRPC error; so the whole stream has to end.
+/// Every transactional write can be retried. But if the retries of a commit fail too, the client must know that the
+/// first attempt may have succeeded. client-go remembers that only after a gRPC error, so the whole stream has to end.
 void CommandDispatcher::handle_unknown(Slot& slot) {
   unavailable_.insert(slot.range);
   const std::string text = "quorate: range " + std::to_string(slot.range.value()) +
@@ -169,8 +169,8 @@ void CommandDispatcher::resume(Slot& slot) {
   }
 }
 
-/// A node that reaches most others knows that the range is down, and tells the caller. A node that does not may itself
-/// be cut off. It sends the client to the other replicas; after any other error the client would come back here.
+/// A node that reaches most other nodes knows that the range is down, and reports that. A node that does not may itself
+/// be partitioned, so it redirects the client to the other replicas. After any other error the client would retry here.
 bool CommandDispatcher::refuse_without_majority(Slot& slot) {
   const RangeEntry* const entry = context_.ranges.range_table().find(slot.range);
   if (entry == nullptr) {
@@ -227,7 +227,8 @@ void CommandDispatcher::fail(Slot& slot, rpc::Code code, std::string_view text) 
   std::optional<std::string> response;
   if (const RawCommand* const raw = std::get_if<RawCommand>(&slot.command->kind)) {
     response = encode_failure(*raw, text);
-  } else if (!slot.can_commit || code == rpc::Code::invalid_argument) {  // else an earlier copy may have committed
+    // Otherwise an earlier attempt may have committed.
+  } else if (!slot.can_commit || code == rpc::Code::invalid_argument) {
     response = encode_failure(std::get<TxnCommand>(slot.command->kind), text);
   }
   if (response) {

@@ -2,11 +2,11 @@
 // The commands in progress on a node, whether unary or from a stream.
 //
 // Invariants:
-//   1. A region error means that the command had no effect, because clients send it again. A raw write with an unknown
-//      outcome gets an error in its own response. A gRPC error would not do: client-go repeats the write after it.
+//   1. A region error means that the command had no effect, because clients retry after it. A raw write with an unknown
+//      outcome gets an error in its own response. A gRPC error is not an option: client-go retries the write after it.
 //      For a command that can commit a transaction it is the reverse: see handle_unknown().
-//   2. A command that meets a merge or a full queue is tried again here, for about two seconds.
-//   3. The memory of requests is bounded for the node, and that of unread answers for each connection.
+//   2. A command that hits a merge or a full queue is retried here, for about two seconds.
+//   3. The memory of requests is bounded per node, and the memory of unread responses per connection.
 //   4. Waiting allocates nothing, because the slots are reused.
 // Owned by the Api, on the loop.
 
@@ -39,18 +39,18 @@ class CommandDispatcher {
   struct Slot;
 
  public:
-  /// Further commands get a region error at once. A command counts once more for each kKeysLikeCommand keys.
+  /// Commands beyond this limit get a region error immediately. Every kKeysLikeCommand keys count as one more command.
   static constexpr std::size_t kMaxCommands = 65'536;
   static constexpr std::size_t kKeysLikeCommand = 32;
   static constexpr std::size_t kMaxRequestBytes = 256U << 20;
 
-  /// Gets the answers to the commands of one stream.
+  /// Receives the responses to the commands of one stream.
   class Stream {
    public:
     virtual ~Stream() = default;
     /// May be called inside start().
     virtual void on_response(std::uint64_t id, const Command& command, std::string response) = 0;
-    /// A command gets no answer. The stream must end with this error in this loop iteration.
+    /// A command cannot be given a response. The stream must end with this error in this loop iteration.
     virtual void on_broken(rpc::Code code, std::string_view text) = 0;
     [[nodiscard]] std::size_t pending() const { return slots_.size(); }
 
@@ -64,9 +64,9 @@ class CommandDispatcher {
   CommandDispatcher(const CommandDispatcher&) = delete;
   CommandDispatcher& operator=(const CommandDispatcher&) = delete;
 
-  /// `stream` is null for a unary call, which is then ended with the answer.
+  /// `stream` is null for a unary call, which is then ended with the response.
   void start(const Command& command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0);
-  /// The stream gets no more answers.
+  /// The stream gets no more responses.
   void abandon(Stream& stream) { abandon(stream.slots_); }
 
   [[nodiscard]] std::size_t pending() const { return pending_; }
@@ -92,7 +92,7 @@ class CommandDispatcher {
     bool can_commit = false;
     std::size_t weight = 0;
     int pauses = 0;
-    std::uint32_t timed_for = 0;  ///< the number of commands for which its time counts; 0: `began` is not set
+    std::uint32_t timed_for = 0;  ///< sample weight of this command's latency; 0: `began` is not set
     Instant began;
     Ticket ticket = 0;  ///< 0 while the timer is armed
     env::Timer timer;
@@ -103,10 +103,10 @@ class CommandDispatcher {
   void handle_reply(Slot& slot, const Reply& reply);
   void handle_result(Slot& slot, const Reply& reply);
   void handle_unknown(Slot& slot);
-  /// Tries again after a pause. After the last pause the client gets `otherwise`.
+  /// Retries after a pause. After the last pause the client gets `otherwise`.
   void pause(Slot& slot, const RegionError& otherwise);
   void resume(Slot& slot);
-  /// Answers the command, if this node cannot reach a majority of its range.
+  /// Fails the command if this node cannot reach a majority of its range.
   [[nodiscard]] bool refuse_without_majority(Slot& slot);
 
   // Each of these ends the command.
@@ -123,8 +123,8 @@ class CommandDispatcher {
   std::list<Slot> unary_;
   std::list<Slot> free_;
   std::size_t pending_ = 0;
-  std::size_t weight_ = 0;  ///< of the pending commands
-  /// Ranges for which a command has waited in vain. While they lack a majority, further commands do not wait.
+  std::size_t weight_ = 0;  ///< total weight of the pending commands
+  /// Ranges for which a command has timed out. While they lack a majority, further commands do not wait.
   std::set<RangeId> unavailable_;
   std::uint32_t since_sample_ = 0;
   CommandCounts counts_;

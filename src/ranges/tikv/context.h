@@ -1,5 +1,5 @@
 #pragma once
-// What TiKV's calls need from their node, and what they share.
+// The interface that the TiKV API needs from its node, and the state that its handlers share.
 
 #include <cstdint>
 #include <optional>
@@ -15,7 +15,7 @@
 
 namespace quorate::ranges::tikv {
 
-/// The functions are those of KeySpace and Transactions. Tests have ranges of their own.
+/// Mirrors the functions of KeySpace and Transactions, so that tests can substitute a fake.
 class Ranges {
  public:
   virtual ~Ranges() = default;
@@ -34,12 +34,12 @@ class Ranges {
   virtual Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to) = 0;
   virtual Ticket raise_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) = 0;
   virtual Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
-                              TimestampTo to) = 0;
+                                        TimestampTo to) = 0;
   [[nodiscard]] virtual const TransactionState& transaction_state() const = 0;
   [[nodiscard]] virtual NodeId timestamp_leader() const = 0;
 };
 
-/// Owned by the Api. It outlives the Api's other parts.
+/// Owned by the Api. It outlives the Api's other components.
 struct Context {
   Ranges& ranges;
   env::Loop& loop;
@@ -52,7 +52,7 @@ struct Context {
   bool is_stopping = false;
 };
 
-inline constexpr std::string_view kStopping = "quorate: this node stops";
-inline constexpr std::string_view kNotRead = "quorate: the client has not read its earlier answers";
+inline constexpr std::string_view kStopping = "quorate: this node is stopping";
+inline constexpr std::string_view kNotRead = "quorate: the client has not read its earlier responses";
 
 }  // namespace quorate::ranges::tikv

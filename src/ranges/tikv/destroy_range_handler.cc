@@ -38,7 +38,7 @@ void DestroyRangeHandler::serve(rpc::Call& call, ByteView message) {
   } else if (from.size() > kMaxKeyBytes || to.size() > kMaxKeyBytes) {
     error = "quorate: a bound may have " + std::to_string(kMaxKeyBytes) + " bytes at most";
   } else if (walks_.size() >= kMaxCalls) {
-    error = "quorate: a node takes " + std::to_string(kMaxCalls) + " calls of UnsafeDestroyRange at a time";
+    error = "quorate: a node accepts " + std::to_string(kMaxCalls) + " calls of UnsafeDestroyRange at a time";
   }
   if (!error.empty() || (!to.empty() && from >= to)) {
     context_.responses.finish(call, destroy_response(error));
@@ -89,7 +89,7 @@ void DestroyRangeHandler::Walk::on_reply(std::uint64_t, const Reply& reply) {
 void DestroyRangeHandler::Walk::try_again() {
   Context& context = handler->context_;
   if (context.is_stopping || context.clock.now() >= until) {
-    finish("quorate: a range is unavailable, or this node stops; a part of the interval may be erased");
+    finish("quorate: a range is unavailable, or this node is stopping; a part of the interval may be erased");
   } else {
     timer.arm(context.clock.now() + kPauseOfWalk);
   }

@@ -1,5 +1,5 @@
 #pragma once
-// Tikv.UnsafeDestroyRange: erases all versions and locks of an interval, one range after the other.
+// Tikv.UnsafeDestroyRange: erases all versions and locks of an interval, one range at a time.
 //
 // The call names no range, and a client sends it to each node. Each node erases the whole interval through the ranges'
 // leaders, because leaders may change meanwhile. The caller promises not to use these keys during the call.
@@ -31,7 +31,8 @@ class DestroyRangeHandler {
 
  private:
   struct Walk final : rpc::CallOwner {
-    explicit Walk(DestroyRangeHandler& all) : handler(&all), timer(all.context_.loop, Callback<>::to<&Walk::step>(this)) {}
+    explicit Walk(DestroyRangeHandler& all)
+        : handler(&all), timer(all.context_.loop, Callback<>::to<&Walk::step>(this)) {}
     void step(std::uint64_t);
     void on_reply(std::uint64_t, const Reply& reply);
     void on_call_gone(rpc::Call& call) override;
@@ -43,10 +44,10 @@ class DestroyRangeHandler {
     DestroyRangeHandler* const handler;
     std::list<Walk>::iterator self;
     rpc::Call* call = nullptr;
-    std::string from;  ///< the plain keys that are left
+    std::string from;  ///< start of the remaining interval, as a plain key
     std::string to;
-    std::string step_to;  ///< the end of the step under way
-    Instant until;        ///< for the present range
+    std::string step_to;  ///< the end of the step in progress
+    Instant until;        ///< deadline for the current range
     env::Timer timer;
     Ticket ticket = 0;
   };

@@ -1,5 +1,5 @@
 #pragma once
-// The API over ranges that answer only when the test says so, and calls that keep what they get.
+// The API on top of fake ranges, which respond only when the test says so, and fake calls, which record their output.
 //
 // Nodes 1 to 3 are up; this one is 1. Range 1 has the keys below "g", range 2 those below "p", range 3 the rest.
 
@@ -42,9 +42,9 @@ struct FakeRanges final : Ranges {
                         .members_index = LogIndex(9)};
     table.by_id[RangeId(id)] = &entry;
   }
-  /// Answers the oldest request.
+  /// Completes the oldest request.
   void reply(const Reply& with) { requested.extract(requested.begin()).mapped().second(with); }
-  /// Answers the oldest call for a timestamp, and returns its count or its timestamp.
+  /// Completes the oldest call for a timestamp, and returns its count or its timestamp.
   std::uint64_t give(const Result<mvcc::Timestamp>& with) {
     const auto [number, to] = numbers.extract(numbers.begin()).mapped();
     to(with);
@@ -68,7 +68,7 @@ struct FakeRanges final : Ranges {
     return last_ticket;
   }
   Ticket set_service_safe_point(std::string /*name*/, mvcc::Timestamp at, Duration /*ttl*/, Instant deadline,
-                      TimestampTo to) override {
+                                TimestampTo to) override {
     return raise_safe_point(at, deadline, to);
   }
   Ticket split(SplitCommand command, Instant /*deadline*/, Callback<const Status&> to) override {
@@ -130,7 +130,7 @@ struct FakeCall final : rpc::Call {
 
   const rpc::Method& own_method;
   std::vector<std::string> messages;
-  std::vector<Buffer> unread;  ///< what a connection holds until the client reads it
+  std::vector<Buffer> unread;  ///< responses that the client has not read yet
   bool is_paused = false;
   std::optional<rpc::Code> code;
   std::string text;

@@ -12,7 +12,7 @@
 
 namespace quorate::ranges::tikv {
 
-/// At most so many bytes of a pair are neither its key, nor its value, nor its other fields.
+/// Maximum encoding overhead of a pair, beyond its key, its value and its other fields.
 inline constexpr std::size_t kPairOverhead = 15;
 
 /// Appends a kvrpcpb.KvPair as field 2. `others`: its further fields, encoded.

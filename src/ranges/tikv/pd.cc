@@ -14,7 +14,7 @@
 namespace quorate::ranges::tikv {
 namespace {
 
-/// Clients give PD two or three seconds.
+/// Clients time out calls to PD after two or three seconds.
 constexpr Duration kWaitForRangeTable = std::chrono::seconds(1);
 constexpr Duration kRetryAfter = std::chrono::milliseconds(5);
 constexpr Duration kSplitTimeout = std::chrono::seconds(60);
@@ -44,7 +44,8 @@ void Pd::serve(PdCall kind, rpc::Call& call, Buffer message) {
     split(kind, call, std::move(message));
   } else if (kind == PdCall::update_safe_point || kind == PdCall::update_service_safe_point) {
     update(kind, call, std::move(message));
-  } else if (!try_respond(kind, call, message.view(), waiting_.size() >= kMaxWaiting || message.size() > kMaxRequestBytes)) {
+  } else if (!try_respond(kind, call, message.view(),
+                          waiting_.size() >= kMaxWaiting || message.size() > kMaxRequestBytes)) {
     retry_later(keep(kind, call, std::move(message)));
   }
 }
@@ -88,7 +89,7 @@ bool Pd::try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_las
 
 void Pd::split(PdCall kind, rpc::Call& call, Buffer message) {
   if (message.size() > kMaxSplitBytes || splits_ >= kMaxSplits) {
-    call.finish(rpc::Code::resource_exhausted, "quorate: a node takes " + std::to_string(kMaxSplits) +
+    call.finish(rpc::Code::resource_exhausted, "quorate: a node accepts " + std::to_string(kMaxSplits) +
                                                    " calls of SplitRegions at a time, each of at most " +
                                                    std::to_string(kMaxSplitBytes) + " bytes");
     return;

@@ -1,7 +1,7 @@
 #pragma once
-// The calls of PD, TiKV's placement driver: which region has a key, where a store is, splits, and the safe point.
+// The calls of PD, TiKV's placement driver: region and store lookups, splits, and the safe point.
 //
-// A call waits for a moment if the directory has no answer yet, as after a split.
+// A call waits briefly if the range table is not up to date yet, for example after a split.
 // Owned by the Api, on the loop.
 
 #include <cstddef>
@@ -18,7 +18,7 @@ namespace quorate::ranges::tikv {
 
 class Pd {
  public:
-  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< of a call that waits, except a split
+  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< for a call that waits, except a split
   static constexpr std::size_t kMaxSplitBytes = 1U << 20;
   static constexpr std::size_t kMaxWaiting = 1024;
   static constexpr std::size_t kMaxSplits = 16;
@@ -53,7 +53,7 @@ class Pd {
   };
 
   [[nodiscard]] std::optional<Refusal> check(PdCall kind, ByteView message) const;
-  /// True if it has ended the call. It always does so if `is_last`.
+  /// True if the call was completed, which is always the case if `is_last` is set.
   bool try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_last);
   Waiting& keep(PdCall kind, rpc::Call& call, Buffer message);
   void retry_later(Waiting& waiting);
@@ -63,7 +63,7 @@ class Pd {
   Context& context_;
   const PdResponses responses_;
   std::list<Waiting> waiting_;
-  std::size_t splits_ = 0;  ///< among `waiting_`
+  std::size_t splits_ = 0;  ///< number of splits in `waiting_`
 };
 
 }  // namespace quorate::ranges::tikv

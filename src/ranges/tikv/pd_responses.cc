@@ -15,7 +15,7 @@ namespace {
 
 using codec::FieldWriter;
 
-/// Clients choose features by it.
+/// Clients enable features based on this version.
 constexpr std::string_view kTikvVersion = "8.5.0";
 
 bool is_up(const std::vector<NodeView>& nodes, NodeId id) {
@@ -23,7 +23,7 @@ bool is_up(const std::vector<NodeView>& nodes, NodeId id) {
   return node != nodes.end() && node->id == id && node->health == NodeView::Health::up;
 }
 
-/// Without a leader that is up, any voter that is up will do: it keeps the request until the election has ended.
+/// Without a leader that is up, any voter that is up will do: it holds the request until the election has ended.
 std::string encode_leader(const RangeView& view, const std::vector<NodeView>& nodes) {
   const std::vector<NodeId>& voters = view.descriptor->voters;
   if (view.descriptor->has_voter(view.leader) && is_up(nodes, view.leader)) {
@@ -53,7 +53,7 @@ std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster) {
   if (!codec::read_fields<1>(message, header) || !codec::read_fields<1>(header, requested)) {
     return Refusal{rpc::Code::invalid_argument, std::string(kMalformed)};
   }
-  if (requested != 0 && requested != cluster.value()) {  // clients look for PD's text
+  if (requested != 0 && requested != cluster.value()) {  // clients match on PD's error text
     return Refusal{rpc::Code::failed_precondition, "mismatch cluster id, need " + std::to_string(cluster.value()) +
                                                        " but got " + std::to_string(requested)};
   }
@@ -82,7 +82,7 @@ PdResponses::PdResponses(const Context& context, PdMember self)
     : context_(context), self_(std::move(self)), header_(pd_header(context.cluster)) {}
 
 std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, bool is_last) const {
-  constexpr std::uint64_t kPdServesTimestamps = 1;  // and no separate service
+  constexpr std::uint64_t kPdServesTimestamps = 1;  // PD itself, not a separate TSO service
   ByteView key;
   std::uint64_t id = 0;
   static_cast<void>(codec::read_fields<2, 2>(message, key, id));
@@ -108,7 +108,7 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
   return header_;
 }
 
-/// A service compares its hold with the lowest one. If that is higher, its own was refused.
+/// The response carries the lowest service safe point. If that is above the requested one, the request was refused.
 std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const {
   if (kind == PdCall::update_safe_point) {
     return header_ + FieldWriter().number(2, response).take();
@@ -131,9 +131,10 @@ std::string PdResponses::saved_safe_point() const {
   return header_ + FieldWriter().bytes(2, pair).number(4, 1).take();
 }
 
-/// Clients turn to the other members when this node fails.
-/// For raw keys, each node names itself as PD's leader. For transactions, all must name the same one: client-go cancels
-/// its requests for timestamps when it hears of another, and cannot start then. Without a leader it asks the next node.
+/// Lists all members, so that clients can fail over to another node.
+/// For raw keys, each node names itself as PD's leader. For transactions, all nodes must name the same leader:
+/// client-go cancels its timestamp requests when it learns of a different one, and then cannot start. If no leader is
+/// named, it asks the next node.
 std::optional<std::string> PdResponses::members(bool is_last) const {
   const bool is_raw = context_.kind == KeySpaceKind::raw;
   const NodeId leader = is_raw ? context_.self : context_.ranges.timestamp_leader();
@@ -160,7 +161,7 @@ std::optional<std::string> PdResponses::members(bool is_last) const {
   return header_ + response.bytes_if_set(3, named).bytes_if_set(4, named).take();
 }
 
-/// A response without a region makes the client ask again.
+/// A response without a region makes the client retry.
 std::optional<std::string> PdResponses::region(const std::optional<RangeView>& view, bool is_last) const {
   if (!view) {
     return is_last ? std::optional(header_) : std::nullopt;
@@ -170,7 +171,7 @@ std::optional<std::string> PdResponses::region(const std::optional<RangeView>& v
   return header_ + response.take();
 }
 
-/// The region before the one that has `key`.
+/// The region before the one that contains `key`.
 std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_last) const {
   std::optional<RangeView> view = context_.ranges.locate(key);
   if (!view) {
@@ -182,7 +183,7 @@ std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_la
   if (after == entries.begin()) {
     return header_;
   }
-  // This node's replicas may know parts of that entry which the directory does not have yet.
+  // This node's replicas may know of splits of that entry that are not in the range table yet.
   view = context_.ranges.locate(std::prev(after)->first);
   while (view && !view->descriptor->end.empty() && view->descriptor->end < start) {
     view = context_.ranges.locate(view->descriptor->end);
@@ -197,7 +198,7 @@ std::optional<std::string> PdResponses::region_by_id(RangeId id, bool is_last) c
                 is_last || range_table.gone.contains(id));
 }
 
-/// The regions have no gaps. If the list is short, the client continues at its end.
+/// The regions have no gaps. If the list is truncated, the client continues from its end.
 std::optional<std::string> PdResponses::scan_regions(ByteView message, bool is_last) const {
   ByteView key, end;
   std::int32_t limit = 0;
@@ -229,7 +230,7 @@ std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
   if (!is_last) {
     return std::nullopt;
   }
-  // By PD's text, clients know that the store is gone for good.
+  // Clients recognize a permanently removed store by PD's error text.
   constexpr std::uint64_t kUnknownError = 1;
   const std::string text = "invalid store ID " + std::to_string(id.value()) + ", not found";
   const std::string error = FieldWriter().number(1, kUnknownError).bytes(2, text).take();
@@ -244,7 +245,7 @@ std::string PdResponses::all_stores() const {
   return header_ + response.take();
 }
 
-/// The directory also has former members. After --force-new-cluster, their addresses lead to the original cluster.
+/// The range table also has former members. After --force-new-cluster, their addresses lead to the original cluster.
 std::vector<const NodeEntry*> PdResponses::member_entries() const {
   std::vector<const NodeEntry*> entries;
   for (const NodeView& member : context_.ranges.nodes()) {
@@ -254,7 +255,7 @@ std::vector<const NodeEntry*> PdResponses::member_entries() const {
 }
 
 std::string PdResponses::split_result(ByteView message) const {
-  constexpr std::uint64_t kAllDone = 100;  // per cent
+  constexpr std::uint64_t kAllDone = 100;  // percent
   FieldWriter response;
   response.number(2, kAllDone);
   for (const std::string& key : split_keys_of(PdCall::split_regions, message, context_.kind)) {

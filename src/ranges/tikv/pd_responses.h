@@ -1,9 +1,10 @@
 #pragma once
-// PD's responses (pdpb.proto), from this node's copy of the directory.
+// PD's responses (pdpb.proto), from this node's range table.
 //
-// A region's leader may be wrong, because the store corrects it.
-// Invariants: 1. a region always has a leader among its voters. The Rust client fails otherwise.
-//             2. no response has the address of a node that is not a member.
+// A region's leader may be stale; the store then redirects the client.
+// Invariants:
+//   1. A region always has a leader among its voters. The Rust client fails otherwise.
+//   2. No response contains the address of a node that is not a member.
 // Owned by Pd, on the loop.
 
 #include <cstddef>
@@ -32,12 +33,12 @@ enum class PdCall : std::uint8_t {
   safe_point,
   update_safe_point,
   update_service_safe_point,
-  saved_safe_point,  ///< etcd's KV.Range. PD has an etcd inside
+  saved_safe_point,  ///< etcd's KV.Range. PD embeds an etcd
 };
 
 inline constexpr std::string_view kSavedSafePointKey = "/tidb/store/gcworker/saved_safe_point";
 
-/// This node, for the time before the directory has it.
+/// Describes this node until it is registered in the range table.
 struct PdMember {
   std::string name;
   std::string address;  ///< HOST:PORT
@@ -54,19 +55,19 @@ struct Refusal {
 /// The first field of each response.
 [[nodiscard]] std::string pd_header(ClusterId cluster);
 
-/// The keys of a request for a split, as bounds of ranges: ascending, and not empty. In a transactional key space, PD's
-/// keys come encoded, and those of a store plain.
+/// The keys of a split request, as range bounds: sorted, and without the empty key. In a transactional key space, PD's
+/// keys arrive encoded, and a store's keys arrive plain.
 [[nodiscard]] std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKind key_space);
 
 class PdResponses {
  public:
-  static constexpr std::size_t kMaxScanBytes = 3U << 20;  ///< most clients take messages up to 4 MiB
+  static constexpr std::size_t kMaxScanBytes = 3U << 20;  ///< most clients accept messages up to 4 MiB
 
   PdResponses(const Context& context, PdMember self);
 
-  /// `message` is well-formed. Nothing if a later response may be better, unless `is_last`.
+  /// `message` is well-formed. Returns nothing if a later attempt may give a better response, unless `is_last` is set.
   [[nodiscard]] std::optional<std::string> respond(PdCall kind, ByteView message, bool is_last) const;
-  /// The response to a change of the safe point or of a hold, from the key space's answer.
+  /// Builds the response to an update of the GC safe point or a service safe point from the key space's result.
   [[nodiscard]] std::string respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const;
 
  private:

@@ -72,7 +72,7 @@ class RawReader : RequestReader {
     return all;
   }
 
-  /// A reverse scan begins at its upper bound, which is not included.
+  /// A reverse scan begins at its upper bound, which is exclusive.
   Scan scan() {
     ByteView start, end;
     Scan wanted;

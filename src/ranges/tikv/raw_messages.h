@@ -1,5 +1,5 @@
 #pragma once
-// The requests and responses of RawKV (kvrpcpb.proto), from and to those of a range. Pure functions.
+// Converts between RawKV messages (kvrpcpb.proto) and a range's requests and replies. Pure functions.
 
 #include <optional>
 #include <string>
@@ -13,9 +13,9 @@ namespace quorate::ranges::tikv {
 /// The keys and values share the block of `message`. The text of an error is for the client.
 [[nodiscard]] Result<DecodedCommand> decode_command(RawCommand command, const Buffer& message);
 
-/// The response to a command whose verdict is `done` or `mismatch`.
+/// The response to a command whose reply code is `done` or `mismatch`.
 [[nodiscard]] std::string encode_result(RawCommand command, const Reply& reply);
-/// An error that the client passes to its caller, without another attempt. Nothing if the response has no such field.
+/// An error that the client passes to its caller without retrying. Nothing if the response has no such field.
 [[nodiscard]] std::optional<std::string> encode_failure(RawCommand command, std::string_view text);
 
 }  // namespace quorate::ranges::tikv

@@ -21,7 +21,7 @@ struct RegionError {
   std::string bytes;
 };
 
-// After these errors all clients try again. That is not so after server_is_busy: the Rust client gives up.
+// All clients retry after these errors. server_is_busy is not used, because the Rust client gives up on it.
 
 /// `leader` may be none: the client then asks the other replicas, or PD.
 [[nodiscard]] RegionError not_leader(RangeId range, NodeId leader, std::string_view reason);
@@ -32,14 +32,14 @@ struct RegionError {
 [[nodiscard]] RegionError store_not_match(NodeId requested, NodeId self);
 [[nodiscard]] RegionError merging(RangeId range);
 [[nodiscard]] RegionError not_ready(RangeId range, std::string_view reason);
-/// The exception: the request may have had an effect. Only for one that can be repeated, and commits nothing.
+/// The exception: the request may have had an effect. Only for an idempotent request that commits nothing.
 [[nodiscard]] RegionError stale_command(std::string_view reason);
 
-/// For answers that have no field for an error. It is raft_entry_too_large: the only region error that all clients pass
-/// to their caller at once, with its text.
+/// For responses that have no field for an error. It is raft_entry_too_large: the only region error that all clients
+/// pass to their caller at once, with its text.
 [[nodiscard]] RegionError fatal_error(std::string_view text);
 
-/// Any response with a region error.
+/// Encodes a response, to any command, that holds only a region error.
 [[nodiscard]] std::string encode_region_error(const RegionError& error);
 
 }  // namespace quorate::ranges::tikv

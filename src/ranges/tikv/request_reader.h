@@ -1,9 +1,9 @@
 #pragma once
-// The base of the readers of raw and of transactional requests. Each request has its kvrpcpb.Context in field 1.
+// Base class of the decoders of raw and transactional requests. Each request has its kvrpcpb.Context in field 1.
 //
-// Invariant: a list is refused at ranges::kMaxKeys, while it is read. A key takes two bytes on the wire, and many more
-// in memory.
-// Owned by one function.
+// Invariant: a list is rejected as soon as it exceeds ranges::kMaxKeys. A key takes two bytes on the wire, and many
+// more in memory.
+// An instance decodes one request.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,8 +18,8 @@
 
 namespace quorate::ranges::tikv {
 
-/// Calls `take` for each number of a repeated field, packed or not, while it returns true. False if it did not, or if
-/// the message is malformed.
+/// Calls `take` for each number of a repeated field, packed or not, while it returns true. False if `take` returned
+/// false, or if the message is malformed.
 template <class Take>
 [[nodiscard]] bool for_each_number(ByteView message, std::uint32_t number, Take take) {
   codec::FieldReader field(message);
@@ -57,7 +57,7 @@ class RequestReader {
     refuse_if(!codec::read_fields<kNumbers...>(part, out...), kMalformed);
   }
 
-  /// Calls `take` for each occurrence of a repeated field, and returns their number.
+  /// Calls `take` for each occurrence of a repeated field, and returns their count.
   template <class Take>
   std::size_t for_each(std::uint32_t number, Take take) {
     std::size_t count = 0;
@@ -78,7 +78,7 @@ class RequestReader {
   [[nodiscard]] std::vector<std::uint64_t> all_numbers(ByteView part, std::uint32_t number);
 
   [[nodiscard]] Buffer shared(ByteView bytes) const { return bytes.empty() ? Buffer() : message_.slice_of(bytes); }
-  /// The first objection counts.
+  /// Only the first error is kept.
   void refuse_if(bool is_refused, std::string_view text) {
     if (is_refused && error_text_.empty()) {
       error_text_ = text;

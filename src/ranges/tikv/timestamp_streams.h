@@ -2,9 +2,9 @@
 // PD.Tso: streams on which a client asks for batches of timestamps.
 //
 // Invariants:
-//   1. A stream answers in the order of its requests, and its timestamps rise. So it has one call to the key space at a
-//      time. The requests that come meanwhile share the next one.
-//   2. A stream takes no message while kMaxWaiting requests wait.
+//   1. A stream responds in request order, with increasing timestamps. It therefore has one call to the key space at a
+//      time; requests that arrive meanwhile are batched into the next call.
+//   2. A stream reads no message while kMaxWaiting requests wait.
 //   3. Each failure ends the stream, as with PD. Clients open another one, perhaps at another node.
 // Owned by the Api, on the loop.
 
@@ -30,7 +30,7 @@ class TimestampStreams {
   TimestampStreams& operator=(const TimestampStreams&) = delete;
 
   void open(rpc::Call& call);
-  /// The node stops.
+  /// Ends all streams, for a graceful stop.
   void end_all();
 
  private:
@@ -47,9 +47,9 @@ class TimestampStreams {
     TimestampStreams* streams = nullptr;
     std::list<Stream>::iterator self;
     rpc::Call* call = nullptr;
-    std::vector<std::uint32_t> counts;  ///< of the requests that wait
-    std::uint32_t requested = 0;            ///< the timestamps of `ticket`
-    Ticket ticket = 0;          ///< set while requests wait
+    std::vector<std::uint32_t> counts;  ///< timestamp counts of the waiting requests
+    std::uint32_t requested = 0;        ///< number of timestamps requested by `ticket`
+    Ticket ticket = 0;                  ///< set while requests wait
     bool is_paused = false;
     bool is_closing = false;
   };

@@ -165,7 +165,7 @@ TEST_F(TikvTxnApiTest, AMissingPrimaryIsRolledBackForTheRustClientAfterThreeSeco
 TEST_F(TikvTxnApiTest, TheErrorsOfAScanAreInItsPairs) {
   const Buffer key = Buffer::copy_of("k");
   Reply rows = reply_of({.errors = {mvcc::Locked{{.key = key, .start_ts = 7}}},
-                                         .rows = {{.key = Buffer::copy_of("j")}, {.key = key, .is_locked = true}}});
+                         .rows = {{.key = Buffer::copy_of("j")}, {.key = key, .is_locked = true}}});
   const std::string response = unary("KvScan", to_range().take(), rows);
   EXPECT_EQ(at(response, {2, 2}), (Texts{"j", "k"}));
   EXPECT_EQ(at(response, {2, 1, 1, 2}), Texts{"7"});
@@ -198,7 +198,8 @@ TEST_F(TikvTxnApiTest, WaitingRequestsShareTheNextBatchOfTimestamps) {
 TEST_F(TikvTxnApiTest, ClientsLearnTheSafePointAndWhetherTheirServiceSafePointCounts) {
   ranges.state = {.txn_safe_point = 30, .safe_point = 20, .service_safe_points = {{.name = "backup", .at = 40}}};
   const auto lowest_after = [&](mvcc::Timestamp at_ts, mvcc::Timestamp response) {
-    const FakeCall& service_safe_point = call("/pdpb.PD/UpdateServiceGCSafePoint", FieldWriter().number(4, at_ts).take());
+    const FakeCall& service_safe_point =
+        call("/pdpb.PD/UpdateServiceGCSafePoint", FieldWriter().number(4, at_ts).take());
     ranges.give(response);
     return at(service_safe_point.messages.at(0), {4});
   };
@@ -218,7 +219,8 @@ TEST_F(TikvTxnApiTest, RangesBeginOnlyAtEncodedKeys) {
 TEST_F(TikvTxnApiTest, AnIntervalIsDestroyedRangeByRangeAlsoAfterASplit) {
   const FakeCall& destroy = store("UnsafeDestroyRange", FieldWriter().bytes(2, "a").bytes(3, "x").take());
   std::string steps;
-  for (const ReplyCode code : {ReplyCode::done, ReplyCode::version_mismatch, ReplyCode::done, ReplyCode::done, ReplyCode::done}) {
+  for (const ReplyCode code :
+       {ReplyCode::done, ReplyCode::version_mismatch, ReplyCode::done, ReplyCode::done, ReplyCode::done}) {
     const mvcc::EraseRange step = newest<mvcc::EraseRange>();
     steps += std::string(step.from.view()) + std::string(step.to.view()) + " ";
     if (code == ReplyCode::version_mismatch) {

@@ -16,7 +16,6 @@
 namespace quorate::ranges::tikv {
 namespace {
 
-
 /// kvrpcpb.Op.
 enum class WireOp : std::uint64_t { put = 0, erase = 1, lock = 2, insert = 4, pessimistic_lock = 5, check_absent = 6 };
 
@@ -70,7 +69,7 @@ class TxnReader : RequestReader {
 
   // ---- reads
 
-  /// A snapshot is also right for "read committed". Only leaders answer, so it is right for a stale read too.
+  /// A snapshot read also satisfies "read committed". Only leaders serve reads, so it satisfies a stale read too.
   mvcc::Snapshot snapshot(mvcc::Timestamp ts) {
     constexpr std::uint64_t kReadCommitted = 1;
     std::uint64_t isolation = 0;
@@ -84,13 +83,13 @@ class TxnReader : RequestReader {
     bool needs_commit_ts = false;
     read<3, 4>(ts, needs_commit_ts);
     mvcc::Get wanted{.keys = std::move(keys), .snapshot = snapshot(ts)};
-    if (needs_commit_ts) {  // a lock does not know it
+    if (needs_commit_ts) {  // a lock does not have the commit timestamp
       wanted.snapshot.committed.clear();
     }
     return wanted;
   }
 
-  /// A reverse scan begins at its upper bound, which is not included.
+  /// A reverse scan begins at its upper bound, which is exclusive.
   mvcc::Scan scan() {
     ByteView start, end;
     mvcc::Timestamp ts = 0;
@@ -115,7 +114,7 @@ class TxnReader : RequestReader {
 
   // ---- the two phases
 
-  /// A response without min_commit_ts refuses async commit. client-go then commits in two phases. But the Rust client
+  /// A response without min_commit_ts declines async commit. client-go then commits in two phases. But the Rust client
   /// would report success, and commit nothing.
   mvcc::Prewrite prewrite() {
     ByteView primary;
@@ -192,7 +191,7 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  // ---- the locks of others
+  // ---- other transactions' locks
 
   mvcc::Cleanup cleanup() {
     ByteView key;
@@ -202,9 +201,10 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  /// For a pessimistic lock the answer may be "no outcome yet". The Rust client takes that for a rollback, and rolls
+  /// For a pessimistic lock the reply may be "no outcome yet". The Rust client takes that for a rollback, and rolls
   /// back the transaction's other keys. So for that client the primary must really be rolled back.
-  /// It also fails at TxnNotFound, and never asks for the rollback of a missing primary. So we do that after its TTL.
+  /// That client also fails on TxnNotFound, and never requests the rollback of a missing primary, so the server rolls
+  /// it back after the usual TTL.
   mvcc::CheckTxnStatus check_status() {
     constexpr std::uint64_t kUsualTtlMs = 3000;
     ByteView primary;
@@ -243,7 +243,7 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  /// With notify_only, TiKV only tells its analytical replicas.
+  /// With notify_only, TiKV only notifies its analytical replicas.
   mvcc::EraseRange erase_range() {
     ByteView from, to;
     read<2, 3, 4>(from, to, decoded_.does_nothing);

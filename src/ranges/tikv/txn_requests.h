@@ -1,5 +1,5 @@
 #pragma once
-// The requests of TxnKV (kvrpcpb.proto), as operations of a range. Their keys are plain. Pure functions.
+// Decodes TxnKV requests (kvrpcpb.proto) into range operations. Their keys are plain. Pure functions.
 //
 // Invariant: a field that changes the meaning of a request is honoured, or the request is refused. Hints are ignored.
 
@@ -8,7 +8,7 @@
 
 namespace quorate::ranges::tikv {
 
-/// The clients draw different conclusions from the same response.
+/// Identifies the client, because clients interpret the same response differently.
 struct Caller {
   bool is_unary = false;
   bool is_client_go = true;

@@ -28,7 +28,7 @@ std::string key_error(std::uint32_t field, ByteView content) { return FieldWrite
 std::string key_error(std::uint32_t field, FieldWriter& details) { return key_error(field, details.take()); }
 std::string abort_error(std::string_view text) { return key_error(3, text); }
 
-/// Makes a kvrpcpb.KeyError. Applications search the texts for TiKV's names: JuiceFS repeats a transaction after
+/// Makes a kvrpcpb.KeyError. Applications search the texts for TiKV's names: JuiceFS retries a transaction after
 /// "TxnLockNotFound".
 struct KeyErrorWriter {
   std::string operator()(const mvcc::Locked& error) const { return key_error(1, encode_lock(error.lock)); }
@@ -107,7 +107,7 @@ std::string encode_errors(TxnCommand command, const mvcc::Reply& reply, bool can
   return out.take();
 }
 
-/// A locked key is a pair with an error. It counts for the limit of a scan.
+/// A locked key is a pair with an error. It counts toward the limit of a scan.
 std::string encode_rows(const mvcc::Reply& reply, bool with_commit_ts) {
   constexpr std::size_t kTimestampField = 11;
   std::string out;
@@ -160,7 +160,8 @@ std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can
       reply.rows.empty() ? out.flag(4, true)
                          : out.number_if_set(7, reply.rows.front().commit_ts).bytes(3, reply.rows.front().value.view());
       break;
-    // The keys may be committed by an earlier request. client-go ends its process if it did not ask for this field.
+    // An earlier request may have committed the keys. client-go aborts its process if it gets this field without having
+    // requested a one-phase commit.
     case TxnCommand::prewrite: out.number_if_set(4, can_commit ? reply.commit_ts : 0); break;
     case TxnCommand::commit:
     case TxnCommand::cleanup: out.number_if_set(3, reply.commit_ts); break;

@@ -1,9 +1,9 @@
 #pragma once
-// The responses of TxnKV (kvrpcpb.proto), from the replies of a range. Pure functions.
+// Encodes a range's replies as TxnKV responses (kvrpcpb.proto). Pure functions.
 //
 // Invariants:
-//   1. A request that can commit gets a KeyError only if no copy of it has committed. After a KeyError, client-go
-//      forgets that an earlier copy had an unknown outcome.
+//   1. A request that can commit gets a KeyError only if no attempt of it has committed. After a KeyError, client-go
+//      forgets that an earlier attempt had an unknown outcome.
 //   2. The error of a Scan or a BatchGet is also in a pair. The Rust client looks only there.
 
 #include <string>
@@ -14,9 +14,9 @@
 
 namespace quorate::ranges::tikv {
 
-/// The response to a command whose verdict is `done` or `mismatch`. See DecodedCommand::can_commit.
+/// The response to a command whose reply code is `done` or `mismatch`. See DecodedCommand::can_commit.
 [[nodiscard]] std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can_commit);
-/// An error that the client passes to its caller, without another attempt.
+/// An error that the client passes to its caller without retrying.
 [[nodiscard]] std::string encode_failure(TxnCommand command, std::string_view text);
 
 }  // namespace quorate::ranges::tikv

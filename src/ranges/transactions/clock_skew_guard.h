@@ -1,9 +1,10 @@
 #pragma once
-// This node's wall clock, unless it is far ahead of most others. Timestamps never go back, so one wrong clock must not
-// carry them forward.
+// Provides this node's wall clock, or the cluster's median if this clock is far ahead. Timestamps never go back, so one
+// wrong clock must not push them into the future.
 //
-// The links measure the offsets of the other clocks. After a jump of this node's clock those are wrong for a moment. So
-// the last comparison goes on by the monotonic clock, until every link has measured again. A value.
+// The peer links measure the offsets of the other clocks. After this node's clock jumps, the offsets are briefly wrong.
+// The last comparison is therefore extrapolated with the monotonic clock until every link has measured again.
+// A value.
 
 #include <algorithm>
 #include <chrono>
@@ -41,7 +42,7 @@ class ClockSkewGuard {
   }
 
   [[nodiscard]] bool is_compared() const { return medians_.has_value(); }
-  /// Never after `wall`. Of two clocks the earlier one counts.
+  /// Never after `wall`. With an even number of clocks, the lower median is used.
   [[nodiscard]] WallTime time(Instant now, WallTime wall) const {
     return medians_ && own_ms_ > medians_->lower_ms + kToleranceMs ? WallTime{ms_of(now) + medians_->lower_ms} : wall;
   }

@@ -1,10 +1,10 @@
 #pragma once
-// The cluster's time, which is the physical part of timestamps. The TTLs of locks and holds are judged by it, so it
-// must run like real time, also if a wall clock jumps or the next leader's clock is wrong.
+// The cluster's time, which is the physical part of timestamps. The TTLs of locks and service safe points are measured
+// by it, so it must advance like real time, even if a wall clock jumps or the next leader's clock is wrong.
 //
-// It goes on from its last known value by the monotonic clock, and approaches the wall clock by 1/32 of the elapsed
-// time. It jumps forward to the wall clock only if no value is trusted: after a start, or when the cluster was idle.
-// Safety does not depend on it. A value.
+// It is extrapolated from its last known value with the monotonic clock, and slews toward the wall clock by up to 1/32
+// of the elapsed time. It jumps forward to the wall clock only if no value is trusted: after a start, or when the
+// cluster was idle. Safety does not depend on it. A value.
 
 #include <algorithm>
 #include <chrono>
@@ -20,10 +20,10 @@ namespace quorate::ranges {
   return time <= Duration() ? 0 : static_cast<std::uint64_t>((time - Duration(1)) / one) + 1;
 }
 
-/// In the year 2200. A wall clock beyond it is not believed.
+/// In the year 2200. A wall clock beyond it is ignored.
 inline constexpr std::uint64_t kLastTimeMs = 7'258'118'400'000;
 
-/// At most kLastTimeMs, so that it fits.
+/// Clamps to kLastTimeMs, so that the result cannot overflow.
 [[nodiscard]] constexpr Duration duration_of_ms(std::uint64_t ms) {
   return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(ms, kLastTimeMs)));
 }
@@ -42,7 +42,7 @@ class ClusterClock {
     return elapsed < trusted_for_ ? std::min(time, time_ + elapsed + elapsed / kSlew) : time;
   }
 
-  /// The cluster's time is `time` now.
+  /// Sets the cluster's time at `now`.
   void set(Duration time, Instant now, Duration trusted_for) {
     time_ = time;
     set_at_ = now;

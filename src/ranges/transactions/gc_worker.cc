@@ -49,10 +49,11 @@ void GcWorker::begin_passes() {
       continue;
     }
     const mvcc::GcState& gc_state = range->state().gc_state;
-    const mvcc::Timestamp point =
-        QUORATE_INJECTED_BUG(removal_up_to_txn_safe_point) ? shared_.state().txn_safe_point : std::max(safe_point_, gc_state.safe_point);
+    const mvcc::Timestamp point = QUORATE_INJECTED_BUG(removal_up_to_txn_safe_point)
+                                      ? shared_.state().txn_safe_point
+                                      : std::max(safe_point_, gc_state.safe_point);
     const bool has_garbage = gc_state.may_have_garbage_at(point);
-    // After a split, History may show locks that are not there. The safe point corrects that, and spares later scans.
+    // After a split, GcState may overstate the locks. Raising the safe point corrects that, and avoids later scans.
     if (has_garbage || (gc_state.may_have_locks_below(point) && gc_state.safe_point < point)) {
       const std::uint64_t version = range->descriptor().version;
       passes_[last_] = {.version = version, .next = {.safe_point = point}, .is_last_step = !has_garbage};

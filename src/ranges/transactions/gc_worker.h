@@ -1,9 +1,10 @@
 #pragma once
-// Removes old versions from the ranges that this node leads, once the directory's safe point has passed them.
+// Removes old versions from the ranges that this node leads, once the range table's safe point has passed them.
 //
-// A pass raises the range's safe point, and then finds and removes garbage in slices. A range whose History shows
-// nothing below the safe point is neither read nor woken. Invariant: nothing here is stored. A new leader, or a part of
-// a split, begins its pass anew. Owned by Transactions, on the loop.
+// A pass raises the range's safe point, and then finds and removes garbage in slices. A range whose GcState shows
+// nothing below the safe point is neither read nor woken.
+// Invariant: nothing here is persisted. A new leader, or a child of a split, starts its pass from the beginning.
+// Owned by Transactions, on the loop.
 
 #include <cstdint>
 #include <map>
@@ -36,10 +37,10 @@ class GcWorker {
   void end_pass(RangeId range, bool is_done);
 
   TransactionContext& shared_;
-  mvcc::Timestamp safe_point_ = 0;  ///< all ranges were listed for it
+  mvcc::Timestamp safe_point_ = 0;  ///< the safe point for which all ranges were last queued
   std::set<RangeId> to_check_;
-  RangeId last_;              ///< ranges take turns, so that none starves
-  std::set<RangeId> failed_;  ///< they wait for `retry_at_`
+  RangeId last_;              ///< round-robin position, so that no range starves
+  std::set<RangeId> failed_;  ///< retried at `retry_at_`
   Instant retry_at_;
   std::map<RangeId, Pass> passes_;
   env::Timer timer_{shared_.context.loop, Callback<>::to<&GcWorker::on_timer>(this)};

@@ -1,10 +1,12 @@
 #pragma once
-// Orders reads and one-phase commits of the same keys. It has the highest timestamp at which a key was read,
-// and the commits that are under way. The log orders a commit only against reads that come after it is committed.
+// Orders reads and one-phase commits of the same keys. It tracks the highest timestamp at which each key was read, and
+// the commits that are in progress. The log orders a commit only against reads that arrive after it is committed.
 //
 // Invariants:
-//   1. read_ts() is at least that of every noted read of the key. Keys share entries, so it may be higher.
-//   2. A read is blocked by each commit of its keys that began before it was noted, and may be at or before it.
+//   1. read_ts() is at least the timestamp of every recorded read of the key. Keys share hash slots, so it may be
+//      higher.
+//   2. A read is blocked by each commit of its keys that began before the read was recorded, and whose timestamp may be
+//      at or below the read's.
 // A value.
 
 #include <cstdint>
@@ -20,10 +22,10 @@ namespace quorate::ranges {
 
 class Latches {
  public:
-  /// Latches count from 1, in the order in which they are taken.
+  /// Latches are numbered from 1, in the order in which they are taken.
   using Id = std::uint64_t;
 
-  /// Notes a read of single keys.
+  /// Records a point read.
   void note(const ReadSet& read);
   [[nodiscard]] mvcc::Timestamp read_ts(ByteView key) const { return read_ts_[slot_of(key)]; }
 

@@ -12,7 +12,7 @@ namespace {
 
 bool is_pessimistic(const mvcc::Lock& lock) { return lock.kind == mvcc::Lock::Kind::pessimistic; }
 
-/// Locks with the same fate end in the same way.
+/// Locks for which this is equal are resolved in the same way.
 auto fate_of(const mvcc::Lock& lock) { return std::tuple(lock.start_ts, is_pessimistic(lock), lock.primary.view()); }
 
 bool has_expired(const mvcc::Lock& lock, mvcc::Timestamp now) {
@@ -51,7 +51,7 @@ void LockResolver::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timesta
   }
 }
 
-/// A pessimistic lock has no value, so its primary is asked only to spare a live transaction. That primary may be
+/// A pessimistic lock has no value, so its primary is checked only to spare a live transaction. That primary may be
 /// outdated, and then have a secondary lock, which must not be rolled back.
 void LockResolver::proceed(Calls::Call& call) {
   if (call.locks.empty()) {
@@ -65,18 +65,18 @@ void LockResolver::proceed(Calls::Call& call) {
       shared_.key_space.locate(mvcc::encode_key((asks ? lock.primary : lock.key).view()));
   call.is_paused = !view;
   if (!view) {
-    call.reason = "the range of a key is not in the directory";
+    call.reason = "the range of a key is not in the range table";
     return;
   }
   const Descriptor& range = *view->descriptor;
-  call.reason = "range " + std::to_string(range.id.value()) + " does not answer";
+  call.reason = "range " + std::to_string(range.id.value()) + " does not respond";
   if (asks) {
     const mvcc::CheckTxnStatus check{.primary = lock.primary,
-                                  .start_ts = lock.start_ts,
-                                  .current_ts = call.now,
-                                  .rolls_back_if_missing = call.now == mvcc::kLatest || has_expired(lock, call.now),
-                                  .is_for_pessimistic_lock = is_pessimistic(lock),
-                                  .verifies_primary = is_pessimistic(lock)};
+                                     .start_ts = lock.start_ts,
+                                     .current_ts = call.now,
+                                     .rolls_back_if_missing = call.now == mvcc::kLatest || has_expired(lock, call.now),
+                                     .is_for_pessimistic_lock = is_pessimistic(lock),
+                                     .verifies_primary = is_pessimistic(lock)};
     shared_.key_space.route({range.id, range.version, mvcc::Operation(check)}, call.deadline,
                             ReplyCallback::to<&LockResolver::on_status>(this, call.ticket));
   } else {
@@ -146,7 +146,7 @@ void LockResolver::on_written(std::uint64_t ticket, const Reply& reply) {
 
 void LockResolver::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
   if (status != CallStatus::pending) {
-    calls_.finish(call, fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops" : call.reason));
+    calls_.finish(call, fail(ErrorCode::busy, status == CallStatus::stopped ? "this node is stopping" : call.reason));
   } else if (call.is_paused) {
     proceed(call);
   }

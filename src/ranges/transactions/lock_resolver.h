@@ -1,8 +1,8 @@
 #pragma once
-// Ends other transactions' locks for the server itself: it asks each lock's primary, and commits or rolls back the lock
-// (Peng and Dabek, "Large-scale Incremental Processing", 2.2). It runs on any node.
+// Resolves locks on behalf of the server: it checks each lock's primary, and commits or rolls back the lock (Peng and
+// Dabek, "Large-scale Incremental Processing", 2.2). It runs on any node.
 //
-// Invariant: a prewritten lock ends only as its primary has ended.
+// Invariant: a prewritten lock is always resolved with the outcome of its primary.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -19,7 +19,7 @@ class LockResolver {
   using To = Callback<const Result<bool>&>;
   enum class Ends : std::uint8_t {
     expired,  ///< a live transaction keeps its locks
-    all,      ///< for locks below the fence
+    all,      ///< for locks below the transaction safe point
   };
 
   LockResolver(TransactionContext& shared, TimestampOracle& oracle) : shared_(shared), oracle_(oracle) {}
@@ -29,13 +29,13 @@ class LockResolver {
 
  private:
   struct Resolving {
-    std::vector<mvcc::Lock> locks{};             ///< those that are left; the last one is next
-    mvcc::Timestamp now = 0;                     ///< by which TTLs are judged; 0: not known yet
-    std::optional<mvcc::Timestamp> commit_ts{};  ///< of the last lock's transaction; 0: it is rolled back
-    std::size_t sent = 0;                        ///< so many of the last locks are in the write under way
+    std::vector<mvcc::Lock> locks{};             ///< the remaining locks, processed from the back
+    mvcc::Timestamp now = 0;                     ///< the time against which TTLs are checked; 0: not known yet
+    std::optional<mvcc::Timestamp> commit_ts{};  ///< outcome of the last lock's transaction; 0: rolled back
+    std::size_t sent = 0;                        ///< number of locks, from the back, in the pending write
     bool is_paused = false;
     bool has_left_some = false;
-    std::string reason = "no timestamp came, or too many calls wait";
+    std::string reason = "no timestamp was received, or too many calls are pending";
   };
   using Calls = service::PendingCalls<Resolving, Result<bool>>;
 

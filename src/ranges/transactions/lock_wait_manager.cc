@@ -5,7 +5,8 @@
 namespace quorate::ranges {
 namespace {
 
-/// Only the primary's TTL is renewed. So a request waits this part of its time even for a lock that looks expired.
+/// Only the primary's TTL is renewed, so a request waits for this fraction of its timeout even for a lock that looks
+/// expired.
 constexpr int kPartOfWaitForExpiredLock = 10;
 
 const mvcc::Lock* lock_in_the_way(const Reply& reply) {
@@ -45,7 +46,7 @@ void LockWaitManager::on_reply(std::uint64_t ticket, const Reply& reply) {
     enqueue(*call, *lock);
     return;
   }
-  const bool is_alive = reply.transactional().ttl_ms != 0;  // the answer to a CheckTxnStatus
+  const bool is_alive = reply.transactional().ttl_ms != 0;  // the reply to a CheckTxnStatus
   if (reply.code == ReplyCode::done && !is_alive && !queues_.empty()) {
     for (const Buffer& key : call->released) {
       on_released(call->request.range, key.view());
@@ -63,7 +64,7 @@ void LockWaitManager::on_sweep(std::uint64_t, Calls::Call& call, CallStatus stat
   }
 }
 
-/// A submitted release stays without its client, so that it still wakes the others.
+/// A submitted release is kept after its client disconnects, so that it still wakes the waiters.
 void LockWaitManager::on_abandon(std::uint64_t, Calls::Call& call) {
   if (!call.released.empty()) {
     return;
@@ -110,10 +111,10 @@ void LockWaitManager::enqueue(Calls::Call& call, const mvcc::Lock& lock) {
   const Duration wait =
       std::min(*call.until - context_.now(), std::max(lives, shared_.options.lock_wait / kPartOfWaitForExpiredLock));
   set_due(call, context_.now() + wait);
-  // Last, because the answer may come inside the call.
+  // Last, because the response may arrive inside the call.
   shared_.send(shared_.range_table.leader(), BeginWait{{context_.incarnation, call.ticket},
-                                                     {std::get<2>(place), lock.start_ts, call.lock.key},
-                                                     whole_ms(wait)});
+                                                       {std::get<2>(place), lock.start_ts, call.lock.key},
+                                                       whole_ms(wait)});
 }
 
 void LockWaitManager::end_wait(Calls::Call& call) {
@@ -184,7 +185,7 @@ void LockWaitManager::on_range_changed(const LocalRange& range) {
 
 // ---- deadlocks ----------------------------------------------------------------------------------------------
 
-/// The ends of waits go to the next leader.
+/// Drops the graph when leadership is lost, because EndWait messages then go to the next leader.
 void LockWaitManager::on_range_table_changed() {
   if (!shared_.range_table.is_leader()) {
     graph_ = {};

@@ -1,15 +1,15 @@
 #pragma once
-// Lets requests for pessimistic locks wait at the range's leader, and tells the directory's leader who waits for whom.
-// The writes that end locks pass through it, and wake them.
+// Lets requests for pessimistic locks wait at the range's leader, and reports the waits to the range table's leader for
+// deadlock detection. Writes that release locks pass through it, and wake the waiters.
 //
 //   submitted --> waiting --> delayed      A release wakes the oldest transaction that waits for the key. The others
 //       ^------------+-----------+         are delayed: they stay in the queue until the next release, or a short time.
 //
 // A woken request is submitted again. After a commit it ends with a WriteConflict, as in TiKV: the client takes a new
-// `for_update_ts` and comes back.
+// `for_update_ts` and retries.
 // Invariants:
-//   1. Nothing here is needed for safety. A missed release only makes a request wait for its time.
-//   2. The end of a wait is sent before any client hears of it. So an edge that is over hardly ever closes a cycle.
+//   1. Nothing here is needed for safety. A missed release only makes a request wait until its timeout.
+//   2. The end of a wait is sent before any client gets a response, so a stale edge rarely causes a false deadlock.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -46,7 +46,7 @@ class LockWaitManager {
     std::vector<Buffer> released{};  ///< see released_keys_of()
     std::optional<Instant> until{};  ///< it may wait until then
     Stage stage = Stage::fresh;
-    mvcc::Lock lock{};  ///< this and the next only in a queue
+    mvcc::Lock lock{};  ///< `lock` and `due` are set only while queued
     Instant due{};
     [[nodiscard]] bool is_queued() const { return stage == Stage::waiting || stage == Stage::delayed; }
   };
@@ -77,7 +77,7 @@ class LockWaitManager {
                Calls::OnAbandon::to<&LockWaitManager::on_abandon>(this)};
   std::set<Place> queues_;
   std::set<std::pair<Instant, Ticket>> due_;
-  WaitForGraph graph_;  ///< empty unless this node leads the directory
+  WaitForGraph graph_;  ///< empty unless this node leads the range table
   env::Timer timer_{context_.loop, Callback<>::to<&LockWaitManager::on_timer>(this)};
 };
 

@@ -10,7 +10,13 @@ namespace quorate::ranges {
 namespace {
 
 /// The position in TransactionMessage, from 1.
-enum TransactionMessageKind : std::uint8_t { kTimestampRequest = 1, kTimestampResponse, kBeginWait, kEndWait, kDeadlockDetected };
+enum TransactionMessageKind : std::uint8_t {
+  kTimestampRequest = 1,
+  kTimestampResponse,
+  kBeginWait,
+  kEndWait,
+  kDeadlockDetected
+};
 
 void write_wait(const mvcc::Wait& wait, codec::FieldWriter& out) {
   out.bytes(6,

@@ -1,6 +1,6 @@
 #pragma once
-// The messages between the transactions of two nodes. The receiver of a question is the directory's leader. Any of them
-// may be lost, late or repeated. Layout: docs/internals/formats/ranges.md.
+// The messages between the Transactions objects of two nodes. Requests go to the range table's leader. Any message may
+// be lost, delayed or duplicated. Layout: docs/internals/formats/ranges.md.
 
 #include <compare>
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace quorate::ranges {
 
-/// A call on the node that asks.
+/// Identifies a call on the requesting node.
 struct CallId {
   Incarnation incarnation{};
   std::uint64_t ticket = 0;
@@ -38,7 +38,7 @@ struct BeginWait {
 struct EndWait {
   CallId call{};
 };
-/// The answer to a BeginWait that would close a cycle.
+/// The response to a BeginWait that would close a cycle.
 struct DeadlockDetected {
   CallId call{};
   std::vector<mvcc::Wait> cycle{};  ///< see WaitForGraph::add()
@@ -47,7 +47,7 @@ struct DeadlockDetected {
 using TransactionMessage = std::variant<TimestampRequest, TimestampResponse, BeginWait, EndWait, DeadlockDetected>;
 
 [[nodiscard]] Buffer encode_transaction_message(const TransactionMessage& message);
-/// Nothing if it is malformed, or of an unknown kind.
+/// Nothing if the message is malformed or of an unknown kind.
 [[nodiscard]] std::optional<TransactionMessage> decode_transaction_message(ByteView bytes);
 
 }  // namespace quorate::ranges

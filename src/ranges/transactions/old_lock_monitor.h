@@ -1,8 +1,8 @@
 #pragma once
-// Finds old locks in the ranges that this node leads, for operators. A range's History only says that there may be one,
-// so a scan must confirm it.
+// Finds old locks in the ranges that this node leads, for operators. A range's GcState only shows that there may be
+// one, so a scan must confirm it.
 //
-// Invariant: it scans one range at a time, and wakes none whose locks it knows already.
+// Invariant: it scans one range at a time, and does not wake a range whose locks it already knows.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -18,17 +18,17 @@ class OldLockMonitor {
  public:
   OldLockMonitor(TransactionContext& shared, const TimestampOracle& oracle) : shared_(shared), oracle_(oracle) {}
 
-  /// The range may have locks from now on.
+  /// Starts watching a range that may have locks.
   void watch(RangeId range);
   /// See Transactions.
   [[nodiscard]] std::vector<OldLock> old_locks() const;
 
  private:
   struct Watched {
-    mvcc::GcState scanned{};     ///< when the last scan began
+    mvcc::GcState scanned{};     ///< the GC state when the last scan began
     mvcc::Timestamp max_ts = 0;  ///< of that scan
     std::optional<mvcc::Lock> lock{};
-    bool is_lock_requested = false;  ///< since the last look; that lock may not be there yet
+    bool is_lock_requested = false;  ///< since the last tick; that lock may not be applied yet
   };
 
   void tick(std::uint64_t);

@@ -11,7 +11,7 @@ namespace {
 
 mvcc::Operation& operation_of(Request& request) { return std::get<mvcc::Operation>(request.operation); }
 
-/// One without mutations is invalid, and the key space says so.
+/// False for a prewrite without mutations, which the key space rejects as invalid.
 bool commits_in_one_phase(const Request& request) {
   const auto* prewrite = request.transactional<mvcc::Prewrite>();
   return prewrite != nullptr && prewrite->commit_ts != 0 && !prewrite->mutations.empty();
@@ -37,7 +37,7 @@ Ticket OnePhaseCommitter::submit(Request request, Instant deadline, ReplyCallbac
   return ticket;
 }
 
-/// A scan of a range without an entry needs no note: the next commit there takes a new timestamp.
+/// A scan of a range that is not in `led_` need not be recorded: the next commit there fetches a new timestamp.
 void OnePhaseCommitter::note(RangeId range, const ReadSet& read) {
   if (!read.interval) {
     latches_.note(read);
@@ -56,7 +56,8 @@ void OnePhaseCommitter::proceed(Calls::Call& call) {
   } else {
     call.is_submitted = true;
     Request request{call.request.range, call.request.version, std::move(call.request.operation)};
-    shared_.key_space.submit(std::move(request), call.deadline, ReplyCallback::to<&OnePhaseCommitter::on_reply>(this, call.ticket));
+    shared_.key_space.submit(std::move(request), call.deadline,
+                             ReplyCallback::to<&OnePhaseCommitter::on_reply>(this, call.ticket));
   }
 }
 
@@ -68,9 +69,9 @@ void OnePhaseCommitter::on_sweep(std::uint64_t, Calls::Call& call, CallStatus st
   const std::string range = "range " + std::to_string(call.request.range.value());
   blocked_.erase({call.blocker, call.ticket});
   calls_.finish(call, {.code = is_unknown ? ReplyCode::unknown : ReplyCode::unavailable,
-                       .reason = is_unknown ? "time-out: the write to " + range + " may still take effect"
-                                         : range + " has not served the request: it or the directory has no "
-                                                   "majority, or too many requests wait"});
+                       .reason = is_unknown ? "timed out: the write to " + range + " may still take effect"
+                                            : range + " has not served the request: it or the range table has no "
+                                                      "majority, or too many requests are pending"});
 }
 
 void OnePhaseCommitter::on_abandon(std::uint64_t, Calls::Call& call) {
@@ -91,7 +92,7 @@ void OnePhaseCommitter::begin_commit(Calls::Call& call) {
   const mvcc::Prewrite& prewrite = *request.transactional<mvcc::Prewrite>();
   const LocalRange* range = shared_.led(request.range);
   if (range == nullptr || range->descriptor().version != request.version) {
-    // A read waits for a leader and for its state, or brings the right refusal.
+    // Probe with a read. It waits until the leader is up to date, or returns the appropriate error.
     const mvcc::Get probe{.keys = {prewrite.mutations.front().key}, .snapshot = {.ts = mvcc::kLatest}};
     shared_.key_space.submit({request.range, request.version, mvcc::Operation(probe)}, call.deadline,
                              ReplyCallback::to<&OnePhaseCommitter::on_probed>(this, call.ticket));
@@ -152,7 +153,8 @@ void OnePhaseCommitter::propose(Latches::Id latch, Calls::Call& call) {
   latches_.set_commit_ts(latch, commit_ts);
   call.is_submitted = true;
   shared_.key_space.submit({call.request.range, call.request.version, std::move(call.request.operation)}, call.deadline,
-                           ReplyCallback::to<&OnePhaseCommitter::on_committed>(this, latch), committing_.at(latch).term);
+                           ReplyCallback::to<&OnePhaseCommitter::on_committed>(this, latch),
+                           committing_.at(latch).term);
 }
 
 void OnePhaseCommitter::on_committed(std::uint64_t latch, const Reply& reply) {

@@ -2,13 +2,12 @@
 // Chooses the timestamps of one-phase commits, and keeps reads from overtaking them. All requests pass through it.
 //
 // Invariants:
-//   1. A commit's timestamp is above every read of its keys that any leader has begun. For reads of earlier leaders,
-//   and
-//      of a merged range, the first commit in each term and version of a range takes a new timestamp.
-//   2. It is at most one above a timestamp that was handed out, or that the committing client has named. A read's
-//      timestamp is never used, so a reader cannot push a commit into the future.
+//   1. A commit's timestamp is above every read of its keys that any leader has begun. To cover the reads of earlier
+//      leaders and of a merged range, the first commit in each term and version of a range fetches a new timestamp.
+//   2. It is at most one above a timestamp that was issued, or that the committing client supplied. A read's timestamp
+//      is never used, so a reader cannot push a commit into the future.
 //   3. A commit is proposed only in the term for which its timestamp was chosen.
-//   4. A later read at or above it waits until it is executed, or that term is over.
+//   4. A later read at or above the commit timestamp waits until the commit is applied, or that term is over.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -23,7 +22,8 @@ namespace quorate::ranges {
 
 class OnePhaseCommitter {
  public:
-  OnePhaseCommitter(TransactionContext& shared, TimestampOracle& oracle) : shared_(shared), context_(shared.context), oracle_(oracle) {}
+  OnePhaseCommitter(TransactionContext& shared, TimestampOracle& oracle)
+      : shared_(shared), context_(shared.context), oracle_(oracle) {}
 
   /// Like KeySpace::submit(). The request has an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyCallback to);
@@ -33,7 +33,7 @@ class OnePhaseCommitter {
  private:
   struct Held {
     Request request{};
-    Latches::Id last = 0;     ///< the last latch when its read was noted
+    Latches::Id last = 0;     ///< the last latch when its read was recorded
     Latches::Id blocker = 0;  ///< the latch that it waits for
     bool is_submitted = false;
   };
@@ -42,10 +42,10 @@ class OnePhaseCommitter {
   struct LedRange {
     Term term{};
     std::uint64_t version = 0;
-    bool knows_all_reads = false;  ///< it has got a timestamp in this term and version
-    mvcc::Timestamp scan_ts = 0;   ///< the highest of its scans
+    bool knows_all_reads = false;  ///< it has fetched a timestamp in this term and version
+    mvcc::Timestamp scan_ts = 0;   ///< the highest timestamp of its scans
   };
-  /// The commit that has a latch. It outlasts its call.
+  /// The commit that holds a latch. It may outlive its call.
   struct Committing {
     Ticket ticket = 0;
     RangeId range{};

@@ -1,5 +1,5 @@
 #pragma once
-// The settings of a node's transactions. Shorter pauses follow the node's election timeout.
+// The settings of a node's transactions. Shorter delays are derived from the node's election timeout.
 
 #include <chrono>
 #include <cstddef>
@@ -10,20 +10,20 @@
 namespace quorate::ranges {
 
 struct TransactionOptions {
-  /// Old versions stay for so long, unless a client sets the safe point. 0: only clients move the safe point.
+  /// Old versions are kept for this long, unless a client sets the safe point. 0: only clients move the safe point.
   Duration retention = std::chrono::minutes(10);
-  /// After a client has raised the safe point, the retention does not apply for so long. JuiceFS does it every 3 hours.
+  /// After a client has raised the safe point, the retention is suspended for this long. JuiceFS raises it every 3
+  /// hours.
   Duration client_safe_point_lasts = std::chrono::hours(7);
   /// The retention moves the safe point in steps of this size. 0: half of the retention, and at most 10 minutes.
   Duration safe_point_step{};
-  /// One write to the directory reserves the timestamps of so much time. A new leader skips what is left of them.
+  /// One write to the range table reserves this much time for timestamps. A new leader skips the unused rest.
   Duration window = std::chrono::seconds(1);
-  /// The usual and the longest wait of one request for a pessimistic lock. Clients then look at the lock, and ask
-  /// again.
+  /// The default and maximum wait of one request for a pessimistic lock. Clients then check the lock, and retry.
   Duration lock_wait = std::chrono::seconds(1);
-  /// When a lock is released, the oldest waiting transaction has so much time to take it before the others try.
+  /// When a lock is released, the oldest waiting transaction has this much time to take it before the others try.
   Duration wake_delay = std::chrono::milliseconds(20);
-  Duration old_lock_after = std::chrono::minutes(1);  ///< operators are told about locks of this age
+  Duration old_lock_after = std::chrono::minutes(1);  ///< locks older than this are reported to operators
   std::uint32_t locks_per_page = 256;                 ///< old locks that are read and resolved together
 };
 

@@ -20,7 +20,7 @@ ReadSet read_set_of(const mvcc::Operation& operation) {
                      read.ts = QUORATE_INJECTED_BUG(one_phase_ignores_scans) ? 0 : unless_latest(one.snapshot.ts);
                      read.interval = ReadSet::Interval{one.from.view(), one.to.view()};
                    },
-                   // Its locks are no protection: if one is lost, the prewrite looks only for later commits.
+                   // The locks are not enough: if one is lost, the prewrite checks only for later commits.
                    [&](const mvcc::PessimisticLock& one) { read = {one.for_update_ts, mvcc::keys_of(operation)}; },
                    [&](const mvcc::Prewrite& one) {
                      for (const mvcc::Mutation& mutation : one.mutations) {
@@ -61,7 +61,8 @@ std::vector<Buffer> released_keys_of(const mvcc::Operation& operation) {
   std::vector<Buffer> keys;
   std::visit(
       Match{[&](const mvcc::Commit& one) { keys = one.keys; }, [&](const mvcc::Rollback& one) { keys = one.keys; },
-            [&](const mvcc::ResolveLock& one) { keys = one.keys; }, [&](const mvcc::PessimisticRollback& one) { keys = one.keys; },
+            [&](const mvcc::ResolveLock& one) { keys = one.keys; },
+            [&](const mvcc::PessimisticRollback& one) { keys = one.keys; },
             [&](const mvcc::Cleanup& one) { keys.push_back(one.key); },
             [&](const mvcc::CheckTxnStatus& one) { keys.push_back(one.primary); },
             [&](const mvcc::Prewrite& one) {

@@ -1,5 +1,6 @@
 #pragma once
-// An operation's effect on other transactions: the keys that it reads at a timestamp, and the locks that it may end.
+// An operation's effect on other transactions: the keys that it reads at a timestamp, and the locks that it may
+// release.
 //
 // Pure functions. Views point into the operation.
 
@@ -15,18 +16,18 @@ namespace quorate::ranges {
 struct ReadSet {
   struct Interval {
     ByteView from{};
-    ByteView to{};  ///< not included; empty: the end of the range
+    ByteView to{};  ///< exclusive; empty means the end of the range
   };
-  mvcc::Timestamp ts = 0;  ///< 0: it reads nothing that must stay as it is
+  mvcc::Timestamp ts = 0;  ///< 0: the operation has no read to protect
   std::vector<ByteView> keys{};
   std::optional<Interval> interval{};
 };
 [[nodiscard]] ReadSet read_set_of(const mvcc::Operation& operation);
 
-/// The highest timestamp that it reads at or may store. A `min_commit_ts` counts as the timestamp before it.
+/// The highest timestamp that the operation reads at or may store. A `min_commit_ts` counts as the timestamp before it.
 [[nodiscard]] mvcc::Timestamp highest_timestamp_of(const mvcc::Operation& operation);
 
-/// The keys whose locks it may end. None for an EraseRange: waiting requests then wait for their time.
+/// The keys whose locks the operation may release. Empty for an EraseRange, so waiters then wait until their timeout.
 [[nodiscard]] std::vector<Buffer> released_keys_of(const mvcc::Operation& operation);
 
 }  // namespace quorate::ranges

@@ -10,11 +10,12 @@ namespace quorate::ranges {
 namespace {
 
 constexpr std::size_t kMaxVisits = 16;
-constexpr int kVisitsPerElectionTimeout = 5;  // at most, of keys that fail
+constexpr int kVisitsPerElectionTimeout = 5;  // max retry rate for failed intervals
 
 }  // namespace
 
-ResolveLocksRound::ResolveLocksRound(TransactionContext& shared, LockResolver& resolver, mvcc::Timestamp txn_safe_point, Callback<> done)
+ResolveLocksRound::ResolveLocksRound(TransactionContext& shared, LockResolver& resolver, mvcc::Timestamp txn_safe_point,
+                                     Callback<> done)
     : shared_(shared), resolver_(resolver), txn_safe_point_(txn_safe_point), done_(done) {
   timer_.arm_no_later_than(shared_.context.now());
 }
@@ -50,7 +51,8 @@ void ResolveLocksRound::begin_visits() {
              .range = range.id,
              .version = range.version,
              .next = Buffer::adopt(mvcc::decode_bound(keys.from))};
-    const mvcc::RaiseSafePoints raise{.txn_safe_point = QUORATE_INJECTED_BUG(locks_resolved_without_txn_safe_point) ? 1 : txn_safe_point_};
+    const mvcc::RaiseSafePoints raise{
+        .txn_safe_point = QUORATE_INJECTED_BUG(locks_resolved_without_txn_safe_point) ? 1 : txn_safe_point_};
     visit.inner = shared_.key_space.route({range.id, range.version, mvcc::Operation(raise)}, Instant::max(),
                                           ReplyCallback::to<&ResolveLocksRound::on_txn_safe_point_raised>(this, id));
   }

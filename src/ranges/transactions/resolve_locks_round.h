@@ -1,10 +1,10 @@
 #pragma once
-// Brings one fence to all ranges, and resolves their locks below it. It works on some ranges at a time.
+// Raises the transaction safe point on all ranges, and resolves their locks below it, a few ranges at a time.
 //
-// It counts keys and not ranges, because ranges split and merge meanwhile.
-// Invariant: an interval is done when a range that had it has taken the fence, and had no lock below it afterwards.
-// Such a lock never comes back: splits and merges keep the fence.
-// Owned by SafePointManager on the directory's leader, on the loop. It may be destroyed at any time.
+// It tracks key intervals rather than ranges, because ranges split and merge meanwhile.
+// Invariant: an interval is done when a range that contained it has applied the transaction safe point, and had no lock
+// below it afterwards. Such a lock never comes back: splits and merges preserve the transaction safe point.
+// Owned by SafePointManager on the range table's leader, on the loop. It may be destroyed at any time.
 
 #include <cstdint>
 #include <deque>
@@ -19,14 +19,15 @@ namespace quorate::ranges {
 class ResolveLocksRound {
  public:
   /// `done` is called when all keys are done. It must not destroy the round inside the call.
-  ResolveLocksRound(TransactionContext& shared, LockResolver& resolver, mvcc::Timestamp txn_safe_point, Callback<> done);
+  ResolveLocksRound(TransactionContext& shared, LockResolver& resolver, mvcc::Timestamp txn_safe_point,
+                    Callback<> done);
   ~ResolveLocksRound();
   ResolveLocksRound(const ResolveLocksRound&) = delete;
   ResolveLocksRound& operator=(const ResolveLocksRound&) = delete;
 
   [[nodiscard]] mvcc::Timestamp txn_safe_point() const { return txn_safe_point_; }
   [[nodiscard]] bool is_done() const { return to_do_.empty() && failed_.empty() && visits_.empty(); }
-  /// The last failure that another try will hardly mend; empty if there was none.
+  /// The last failure that a retry is unlikely to fix; empty if there was none.
   [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
 
  private:
@@ -50,7 +51,7 @@ class ResolveLocksRound {
   void scan_page(std::uint64_t id);
   void on_page(std::uint64_t id, const Reply& reply);
   void on_resolved(std::uint64_t id, const Result<bool>& are_gone);
-  /// False if the visit has ended for that.
+  /// False if the reply is an error, which ends the visit.
   [[nodiscard]] bool accept(std::uint64_t id, const Reply& reply);
   void end_visit(std::uint64_t id, bool is_done);
   void try_later(Interval keys);
@@ -60,7 +61,7 @@ class ResolveLocksRound {
   const mvcc::Timestamp txn_safe_point_;
   const Callback<> done_;
   std::deque<Interval> to_do_{Interval()};
-  std::vector<Interval> failed_;  ///< they wait for the timer
+  std::vector<Interval> failed_;  ///< retried when the timer fires
   std::map<std::uint64_t, Visit> visits_;
   std::string obstacle_;
   env::Timer timer_{shared_.context.loop, Callback<>::to<&ResolveLocksRound::on_timer>(this)};

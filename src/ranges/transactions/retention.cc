@@ -23,7 +23,8 @@ SafePointPlan plan_safe_point(const TransactionState& state, const TransactionOp
     const std::uint64_t kept_from_ms = time_ms - std::min(time_ms, whole_ms(options.retention));
     plan.target = std::max(plan.target, mvcc::timestamp_at(std::min(kept_from_ms, state.window.end_ms)));
   }
-  if (const ServiceSafePoint* lowest = state.min_service_safe_point(time_ms); lowest != nullptr && lowest->at < plan.target) {
+  if (const ServiceSafePoint* lowest = state.min_service_safe_point(time_ms);
+      lowest != nullptr && lowest->at < plan.target) {
     plan.service_safe_point = lowest;
   }
   const mvcc::Timestamp to = plan.service_safe_point != nullptr ? plan.service_safe_point->at : plan.target;

@@ -1,8 +1,8 @@
 #pragma once
-// Where the safe point should go: by a client's wish, by the retention, and by the holds.
+// Computes the next safe point from the clients' requests, the retention and the service safe points.
 //
-// The retention applies unless a client has raised the safe point lately. It stops at the end of the last window of
-// timestamps, so an idle cluster writes nothing.
+// The retention applies unless a client has raised the safe point recently. It stops at the end of the last timestamp
+// window, so an idle cluster writes nothing.
 // A pure function.
 
 #include <cstdint>
@@ -13,9 +13,9 @@
 namespace quorate::ranges {
 
 struct SafePointPlan {
-  mvcc::Timestamp target = 0;    ///< where it would go without holds
-  const ServiceSafePoint* service_safe_point = nullptr;  ///< the hold that is below `wish`, if any
-  mvcc::Timestamp txn_safe_point = 0;   ///< the fence should be raised to this now; 0: it stays
+  mvcc::Timestamp target = 0;                            ///< the target, ignoring service safe points
+  const ServiceSafePoint* service_safe_point = nullptr;  ///< the lowest one, if below `target`
+  mvcc::Timestamp txn_safe_point = 0;                    ///< the value to raise it to now; 0: no change
   bool is_left_to_client = false;
 };
 

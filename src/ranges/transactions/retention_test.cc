@@ -9,7 +9,7 @@ namespace quorate::ranges {
 namespace {
 
 struct TestRetention {
-  /// The time to which the fence goes at `time_ms`; 0: it stays.
+  /// The planned transaction safe point at `time_ms`, as a time; 0: no change.
   std::uint64_t txn_safe_point_at(std::uint64_t time_ms) {
     const mvcc::Timestamp to = plan_safe_point(state, options, time_ms).txn_safe_point;
     if (to != 0) {

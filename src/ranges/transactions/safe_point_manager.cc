@@ -10,19 +10,20 @@ namespace {
 
 Duration time_of(mvcc::Timestamp ts) { return duration_of_ms(mvcc::physical_ms_of(ts)); }
 
-/// Only the directory's leader sees the round. Other nodes see which ranges have a leader.
+/// Only the range table's leader sees the round. Other nodes see which ranges have a leader.
 std::string likely_obstacle(const KeySpace& key_space) {
   for (const auto& [start, entry] : key_space.range_table().ranges) {
     if (key_space.view_of(entry).leader.is_none()) {
-      return "range " + std::to_string(entry.descriptor.id.value()) + " has no leader, so it cannot take the fence";
+      return "range " + std::to_string(entry.descriptor.id.value()) +
+             " has no leader, so its transaction safe point cannot be raised";
     }
   }
-  return "a range has not taken the fence, or its old locks are not resolved";
+  return "a range has not raised its transaction safe point, or its old locks are not resolved";
 }
 
 }  // namespace
 
-// ---- clients' wishes ----------------------------------------------------------------------------------------
+// ---- client requests ----------------------------------------------------------------------------------------
 
 Ticket SafePointManager::raise(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to) {
   const auto [ticket, call] = calls_.add({.at = safe_point}, deadline, to);
@@ -32,10 +33,11 @@ Ticket SafePointManager::raise(mvcc::Timestamp safe_point, Instant deadline, Tim
   return ticket;
 }
 
-Ticket SafePointManager::set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to) {
+Ticket SafePointManager::set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
+                                                TimestampTo to) {
   if (name.empty() || name.size() > kMaxServiceIdBytes) {
     return calls_.refuse(
-        to, fail(ErrorCode::invalid, "the name of a hold has " + std::to_string(name.size()) +
+        to, fail(ErrorCode::invalid, "the name of a service safe point has " + std::to_string(name.size()) +
                                          " bytes; it must have 1 to " + std::to_string(kMaxServiceIdBytes)));
   }
   const auto [ticket, call] = calls_.add({.at = at, .service_safe_point = std::move(name), .ttl = ttl}, deadline, to);
@@ -63,9 +65,12 @@ void SafePointManager::on_timestamp(std::uint64_t ticket, const Result<mvcc::Tim
   }
   const std::uint64_t time_ms = mvcc::physical_ms_of(*now);
   const TransactionCommand command =
-      update->service_safe_point ? TransactionCommand(SetServiceSafePoint{{*update->service_safe_point, update->at, time_ms + whole_ms(update->ttl)}, time_ms})
-                 : TransactionCommand(RequestSafePoint{update->at, time_ms});
-  shared_.range_table.propose(command, service::ResponseCallback::to<&SafePointManager::on_update_written>(this, ticket));
+      update->service_safe_point
+          ? TransactionCommand(SetServiceSafePoint{
+                {*update->service_safe_point, update->at, time_ms + whole_ms(update->ttl)}, time_ms})
+          : TransactionCommand(RequestSafePoint{update->at, time_ms});
+  shared_.range_table.propose(command,
+                              service::ResponseCallback::to<&SafePointManager::on_update_written>(this, ticket));
 }
 
 void SafePointManager::on_update_written(std::uint64_t ticket, const service::Response& response) {
@@ -81,29 +86,31 @@ Result<mvcc::Timestamp> SafePointManager::result_of(const Update& update) const 
   if (!update.service_safe_point) {
     return std::max(state.wanted, state.safe_point);
   }
-  const auto is_it = [&update](const ServiceSafePoint& service_safe_point) { return service_safe_point.name == *update.service_safe_point && service_safe_point.at == update.at; };
+  const auto is_it = [&update](const ServiceSafePoint& service_safe_point) {
+    return service_safe_point.name == *update.service_safe_point && service_safe_point.at == update.at;
+  };
   if (update.ttl <= Duration() || std::ranges::any_of(state.service_safe_points, is_it)) {
     return update.at;
   }
   if (state.txn_safe_point > update.at) {
     return state.txn_safe_point;
   }
-  return fail(ErrorCode::busy, "the hold was not kept: at most " + std::to_string(kMaxServiceSafePoints) +
+  return fail(ErrorCode::busy, "the service safe point was not set: at most " + std::to_string(kMaxServiceSafePoints) +
                                    " may exist, or it has expired or was replaced at once");
 }
 
 void SafePointManager::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
   if (status != CallStatus::pending) {
-    calls_.finish(call,
-                  fail(ErrorCode::busy, status == CallStatus::stopped
-                                            ? "this node stops"
-                                            : "the directory has no leader or no majority, or too many calls wait"));
+    calls_.finish(call, fail(ErrorCode::busy,
+                             status == CallStatus::stopped
+                                 ? "this node is stopping"
+                                 : "the range table has no leader or no majority, or too many calls are pending"));
   } else if (call.is_paused) {
     begin(call);
   }
 }
 
-// ---- the directory's leader ---------------------------------------------------------------------------------
+// ---- the range table's leader-------------------------------------------------------------------------------
 
 void SafePointManager::on_range_table_changed() {
   if (std::exchange(seen_txn_safe_point_, shared_.state().txn_safe_point) != shared_.state().txn_safe_point) {
@@ -133,8 +140,10 @@ void SafePointManager::tick(std::uint64_t) {
       write(RaiseSafePoint{round_->txn_safe_point()});
     }
   } else if (state.txn_safe_point > state.safe_point) {
-    round_ = std::make_unique<ResolveLocksRound>(shared_, resolver_, state.txn_safe_point, Callback<>::to<&SafePointManager::tick_soon>(this));
-  } else if (const mvcc::Timestamp to = plan_safe_point(state, shared_.options, oracle_.time_ms()).txn_safe_point; to != 0) {
+    round_ = std::make_unique<ResolveLocksRound>(shared_, resolver_, state.txn_safe_point,
+                                                 Callback<>::to<&SafePointManager::tick_soon>(this));
+  } else if (const mvcc::Timestamp to = plan_safe_point(state, shared_.options, oracle_.time_ms()).txn_safe_point;
+             to != 0) {
     write(RaiseTxnSafePoint{to, oracle_.time_ms()});
   }
 }
@@ -168,7 +177,7 @@ SafePointStatus SafePointManager::status() const {
   } else if (plan.service_safe_point != nullptr) {
     status.gc_blocker = GcBlocker::service_safe_point;
     status.overdue = time_of(plan.target) - time_of(plan.service_safe_point->at) - step;
-    status.reason = "the hold \"" + plan.service_safe_point->name + "\" keeps it";
+    status.reason = "the service safe point \"" + plan.service_safe_point->name + "\" blocks it";
   } else if (plan.is_left_to_client) {
     status.gc_blocker = GcBlocker::client;
     const Duration age =

@@ -1,8 +1,9 @@
 #pragma once
-// Moves the safe point. Any node takes the wishes and holds of clients to the directory. The directory's leader raises
-// the fence, brings it to all ranges, and then raises the safe point to it.
+// Advances the safe point. Any node proposes its clients' requested safe points and service safe points to the range
+// table. The table's leader raises the transaction safe point, applies it to all ranges, and then raises the GC safe
+// point to match.
 //
-// Invariant: nothing here is stored. A new leader sees a fence above the safe point, and begins that round again.
+// Invariant: nothing here is persisted. A new leader that finds txn_safe_point above safe_point restarts the round.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -30,7 +31,7 @@ class SafePointManager {
  private:
   struct Update {
     mvcc::Timestamp at = 0;
-    std::optional<std::string> service_safe_point{};  ///< its name; nothing: a safe point
+    std::optional<std::string> service_safe_point{};  ///< the service id; unset for a GC safe point
     Duration ttl{};
     bool is_paused = false;
   };

@@ -10,7 +10,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// The keys of a Resolve or an Unlock; null for other operations.
+/// The keys of a ResolveLock or a PessimisticRollback; null for other operations.
 std::vector<Buffer>* keys_to_resolve(Request& request) {
   auto* operation = std::get_if<mvcc::Operation>(&request.operation);
   auto* resolve = std::get_if<mvcc::ResolveLock>(operation);
@@ -23,14 +23,14 @@ bool is_for_whole_range(Request& request) {
   return keys != nullptr && keys->empty();
 }
 
-/// 0 unless it is a read of a snapshot.
+/// The timestamp of a snapshot read; 0 for other requests.
 mvcc::Timestamp snapshot_of(const Request& request) {
   const auto* get = request.transactional<mvcc::Get>();
   const auto* scan = request.transactional<mvcc::Scan>();
   return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
 }
 
-/// The start of the transaction; 0 unless it takes locks.
+/// The start timestamp of a request that takes locks; 0 for other requests.
 mvcc::Timestamp locker_of(const Request& request) {
   const auto* prewrite = request.transactional<mvcc::Prewrite>();
   const auto* lock = request.transactional<mvcc::PessimisticLock>();
@@ -53,7 +53,8 @@ Ticket TimestampCheck::submit(Request request, Instant deadline, ReplyCallback t
   if (call != nullptr && is_reached) {
     admit(*call);
   } else if (call != nullptr) {
-    call->inner = oracle_.request_timestamps(1, 0, deadline, TimestampTo::to<&TimestampCheck::on_timestamp>(this, ticket));
+    call->inner =
+        oracle_.request_timestamps(1, 0, deadline, TimestampTo::to<&TimestampCheck::on_timestamp>(this, ticket));
   }
   return ticket;
 }
@@ -65,9 +66,9 @@ bool TimestampCheck::is_surely_reached(const mvcc::Operation& operation) const {
                                      !std::holds_alternative<mvcc::CheckTxnStatus>(operation));
 }
 
-/// A range without garbage would still answer a read, and clients should not depend on that. New locks are left to the
-/// range's fence, because the range knows whether an earlier copy has committed. But a recovered range has an old
-/// fence.
+/// Reads are checked here, because a range without garbage would still serve them, and clients should not depend on
+/// that. New locks are left to the range's own check, because the range knows whether an earlier attempt has committed.
+/// The exception is a range whose transaction safe point is stale, as after unsafe recovery.
 mvcc::Timestamp TimestampCheck::too_old_timestamp_of(const Request& request) const {
   const mvcc::Timestamp safe_point = shared_.state().safe_point;
   if (const mvcc::Timestamp ts = snapshot_of(request); ts != 0) {
@@ -93,7 +94,7 @@ void TimestampCheck::on_timestamp(std::uint64_t ticket, const Result<mvcc::Times
     shared_.context.trace("transactions.timestamp_in_future", call->request.range, ts);
     calls_.pass(ticket, {.code = ReplyCode::invalid,
                          .reason = "timestamp " + std::to_string(ts) + " is in the future; the cluster is at " +
-                                std::to_string(*now)});
+                                   std::to_string(*now)});
   } else {
     admit(*call);
   }
@@ -117,7 +118,7 @@ void TimestampCheck::admit(Calls::Call& call) {
   }
 }
 
-/// Each call of another part ends by the same deadline.
+/// A call to another component has the same deadline, and reports its own timeout.
 void TimestampCheck::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
   if (status != CallStatus::pending && call.inner == 0) {
     calls_.finish(call, rejection_of(status));
@@ -162,7 +163,8 @@ void TimestampCheck::on_page(std::uint64_t ticket, const Reply& reply) {
   }
   call->from = locks.back().key;
   call->is_last_page = locks.size() < shared_.locks_per_page();
-  call->inner = next_.submit(std::move(page), call->deadline, ReplyCallback::to<&TimestampCheck::on_page_written>(this, ticket));
+  call->inner =
+      next_.submit(std::move(page), call->deadline, ReplyCallback::to<&TimestampCheck::on_page_written>(this, ticket));
 }
 
 void TimestampCheck::on_page_written(std::uint64_t ticket, const Reply& reply) {
@@ -170,7 +172,7 @@ void TimestampCheck::on_page_written(std::uint64_t ticket, const Reply& reply) {
   if (call == nullptr || reply.code != ReplyCode::done || call->is_last_page) {
     calls_.pass(ticket, reply);
   } else if (shared_.context.now() >= call->deadline) {
-    calls_.pass(ticket, {.code = ReplyCode::unavailable, .reason = "time-out: only some of the locks are resolved"});
+    calls_.pass(ticket, {.code = ReplyCode::unavailable, .reason = "timed out: only some of the locks are resolved"});
   } else {
     scan_page(*call);
   }

@@ -1,9 +1,9 @@
 #pragma once
-// The first stop of each request. It refuses timestamps in the future and below the safe point. It turns a
-// Resolve or an Unlock without keys into pages of ScanLocks and of writes with keys.
+// The first stage of each request. It rejects timestamps in the future and below the safe point. It turns a ResolveLock
+// or a PessimisticRollback without keys into pages of ScanLocks and of writes with keys.
 //
-// A timestamp within the directory's window passes without a message, although it may not be handed out yet. So a wrong
-// one is at most a window ahead. Any other is compared with a new timestamp.
+// A timestamp within the range table's window passes without a message, although it may not have been issued yet. A
+// wrong timestamp is therefore at most one window ahead. Any other timestamp is compared with a newly fetched one.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -14,7 +14,8 @@ namespace quorate::ranges {
 
 class TimestampCheck {
  public:
-  TimestampCheck(TransactionContext& shared, TimestampOracle& oracle, LockWaitManager& next) : shared_(shared), oracle_(oracle), next_(next) {}
+  TimestampCheck(TransactionContext& shared, TimestampOracle& oracle, LockWaitManager& next)
+      : shared_(shared), oracle_(oracle), next_(next) {}
 
   /// See Transactions::submit().
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait);
@@ -23,14 +24,14 @@ class TimestampCheck {
   struct Held {
     Request request{};
     Duration lock_wait{};
-    Ticket inner = 0;  ///< the call of another part that it waits for; 0: none yet
+    Ticket inner = 0;  ///< the call to another component that it waits for; 0: none yet
     Buffer from{};     ///< where the next page of locks begins
     bool is_last_page = false;
   };
   using Calls = service::PendingCalls<Held, Reply>;
 
   [[nodiscard]] bool is_surely_reached(const mvcc::Operation& operation) const;
-  /// The timestamp for which the safe point refuses the request; 0: it does not.
+  /// The request's timestamp if the safe point rejects it; otherwise 0.
   [[nodiscard]] mvcc::Timestamp too_old_timestamp_of(const Request& request) const;
   void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
   void admit(Calls::Call& call);

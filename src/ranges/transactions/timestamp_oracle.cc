@@ -10,9 +10,10 @@
 namespace quorate::ranges {
 namespace {
 
-/// After the last call, the window is extended for so many of its lengths. client-go asks every 2 s.
+/// After the last call, the window is kept extended for this many window lengths. client-go requests a timestamp every
+/// 2 s.
 constexpr int kWindowsKeptReady = 5;
-/// If no window was taken for so many lengths, no client is in a transaction. Then the time may jump.
+/// If no window was reserved for this many window lengths, no client is in a transaction, and the time may jump.
 constexpr int kWindowsUntilIdle = 60;
 constexpr int kOracleRequestsPerElectionTimeout = 4;
 
@@ -20,7 +21,8 @@ constexpr int kOracleRequestsPerElectionTimeout = 4;
 
 // ---- calls --------------------------------------------------------------------------------------------------
 
-Ticket TimestampOracle::request_timestamps(std::uint32_t count, mvcc::Timestamp floor, Instant deadline, TimestampTo to) {
+Ticket TimestampOracle::request_timestamps(std::uint32_t count, mvcc::Timestamp floor, Instant deadline,
+                                           TimestampTo to) {
   if (count == 0 || count > kMaxTimestamps) {
     return calls_.refuse(to, fail(ErrorCode::invalid, "count is " + std::to_string(count) + "; it must be 1 to " +
                                                           std::to_string(kMaxTimestamps)));
@@ -64,7 +66,7 @@ void TimestampOracle::place(Calls::Call& requested) {
     }
     next_round_.push_back(requested.ticket);
   } else if (!requested.from.is_none()) {
-    calls_.erase(requested.ticket);  // its node asks the next leader
+    calls_.erase(requested.ticket);  // the requester retries with the next leader
   } else if (leader != requested.sent_to ||
              context_.now() >= requested.sent_at + context_.election_timeout / kOracleRequestsPerElectionTimeout) {
     const TimestampRequest message{{context_.incarnation, requested.ticket}, requested.count, requested.floor};
@@ -76,9 +78,9 @@ void TimestampOracle::place(Calls::Call& requested) {
 void TimestampOracle::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
   if (status != CallStatus::pending) {
     calls_.finish(
-        call, fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops"
-                                                                  : "no timestamp: the directory has no leader or no "
-                                                                    "majority, or too many calls wait"));
+        call, fail(ErrorCode::busy, status == CallStatus::stopped ? "this node is stopping"
+                                                                  : "no timestamp: the range table has no leader or no "
+                                                                    "majority, or too many calls are pending"));
   } else if (!call.is_served_here) {
     place(call);
   }
@@ -108,7 +110,7 @@ void TimestampOracle::on_round(std::uint64_t round, const service::Response& res
   serve(/*has_waited_for_window=*/false);
 }
 
-/// The next sweep places it again.
+/// The next sweep dispatches the call again.
 void TimestampOracle::give_back(Ticket ticket) {
   if (PendingRequest* requested = calls_.find(ticket); requested != nullptr) {
     requested->is_served_here = false;
@@ -147,10 +149,11 @@ std::optional<mvcc::Timestamp> TimestampOracle::take(const PendingRequest& reque
   if (!holds_window() || !knows_other_clocks()) {
     return std::nullopt;
   }
-  // If a write takes longer than a window, each window is over when it comes. It still serves those that have waited.
+  // If a write takes longer than a window, each window has expired on arrival. It still serves the calls that waited
+  // for it.
   const std::uint64_t now_ms = has_waited_for_window ? std::min(time_ms(), window.end_ms - 1) : time_ms();
-  mvcc::Timestamp first = std::max(
-      {highest_ + 1, requested.floor + 1, shared_.state().txn_safe_point, mvcc::timestamp_at(std::max(now_ms, window.begin_ms))});
+  mvcc::Timestamp first = std::max({highest_ + 1, requested.floor + 1, shared_.state().txn_safe_point,
+                                    mvcc::timestamp_at(std::max(now_ms, window.begin_ms))});
   if (mvcc::physical_ms_of(first + requested.count - 1) != mvcc::physical_ms_of(first)) {
     first = mvcc::timestamp_at(mvcc::physical_ms_of(first) + 1);
   }
@@ -194,8 +197,9 @@ void TimestampOracle::keep_window() {
   ++shared_.counts.windows;
   set_time(now);
   const ReserveWindow take{context_.self, context_.incarnation, std::max(time_ms(), shared_.state().window.time_ms),
-                        std::max<std::uint64_t>(whole_ms(shared_.options.window), 2)};
-  shared_.range_table.propose(TransactionCommand(take), service::ResponseCallback::to<&TimestampOracle::on_window>(this));
+                           std::max<std::uint64_t>(whole_ms(shared_.options.window), 2)};
+  shared_.range_table.propose(TransactionCommand(take),
+                              service::ResponseCallback::to<&TimestampOracle::on_window>(this));
 }
 
 void TimestampOracle::on_window(std::uint64_t, const service::Response& response) {
@@ -209,7 +213,9 @@ void TimestampOracle::on_window(std::uint64_t, const service::Response& response
 
 // ---- the time -----------------------------------------------------------------------------------------------
 
-std::uint64_t TimestampOracle::time_ms() const { return static_cast<std::uint64_t>(time() / std::chrono::milliseconds(1)); }
+std::uint64_t TimestampOracle::time_ms() const {
+  return static_cast<std::uint64_t>(time() / std::chrono::milliseconds(1));
+}
 
 WallTime TimestampOracle::wall() const {
   const Instant now = context_.now();

@@ -1,11 +1,12 @@
 #pragma once
-// Hands out timestamps (Peng and Dabek, "Large-scale Incremental Processing", 2.3). Other nodes ask the directory's
-// leader. It takes a window by a command, and extends it ahead of time while it is in use.
+// The timestamp oracle (Peng and Dabek, "Large-scale Incremental Processing", 2.3). Other nodes request timestamps from
+// the range table's leader. The leader reserves a timestamp window through the log, and extends it ahead of time while
+// it is in use.
 //
 // Invariants:
-//   1. A call is served only after a read round of the directory that began after the call came.
+//   1. A call is served only after a ReadIndex round of the range table that began after the call arrived.
 //   2. It is then served only from a window that this incarnation holds in that state, or in a later one.
-// So no other node has handed out a higher timestamp before the call came, whatever the clocks say.
+// So no other node has issued a higher timestamp before the call arrived, regardless of clock skew.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -29,7 +30,7 @@ class TimestampOracle {
 
   /// The cluster's time, estimated without a message.
   [[nodiscard]] std::uint64_t time_ms() const;
-  /// How far timestamps have been carried ahead of most nodes' wall clocks.
+  /// How far timestamps are ahead of most nodes' wall clocks.
   [[nodiscard]] Duration lead() const;
   /// The highest timestamp that has passed through this node. All later ones are above it.
   [[nodiscard]] mvcc::Timestamp highest() const { return highest_; }
@@ -73,11 +74,11 @@ class TimestampOracle {
   Calls calls_{shared_.call_options(), Calls::OnSweep::to<&TimestampOracle::on_sweep>(this)};
   std::vector<Ticket> next_round_;
   std::map<std::uint64_t, std::vector<Ticket>> rounds_;
-  std::deque<Ticket> confirmed_;  ///< their round is done; some may have ended
+  std::deque<Ticket> confirmed_;  ///< calls whose round is done; some may have completed
   ClusterClock clock_;
   mutable ClockSkewGuard skew_guard_{context_.now(), context_.clock.wall(), 2 * context_.election_timeout};
-  Window seen_;    ///< the directory's window, when the clock last followed it
-  NodeId leader_;  ///< the directory's, when the calls were last placed
+  Window seen_;    ///< the range table's window, when the clock last followed it
+  NodeId leader_;  ///< the range table's leader when the calls were last dispatched
   mvcc::Timestamp highest_ = 0;
   Instant needed_until_;  ///< the window is extended until then
   bool is_reserving_window_ = false;

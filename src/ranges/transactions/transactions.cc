@@ -4,14 +4,14 @@
 
 #include "base/assert.h"
 #include "base/match.h"
-#include "ranges/transactions/timestamp_check.h"
 #include "ranges/transactions/gc_worker.h"
 #include "ranges/transactions/old_lock_monitor.h"
 #include "ranges/transactions/safe_point_manager.h"
+#include "ranges/transactions/timestamp_check.h"
 
 namespace quorate::ranges {
 
-/// Connects the parts (README.md).
+/// Connects the components (README.md).
 struct Transactions::Parts final : Extension {
   Parts(KeySpace& key_space, const TransactionOptions& options) : shared{key_space.extend(*this), key_space, options} {}
   ~Parts() override { shared.context.extension = nullptr; }
@@ -20,7 +20,8 @@ struct Transactions::Parts final : Extension {
 
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait) {
     const auto* prewrite = request.transactional<mvcc::Prewrite>();
-    if ((prewrite != nullptr && prewrite->commit_ts == 0) || request.transactional<mvcc::PessimisticLock>() != nullptr) {
+    if ((prewrite != nullptr && prewrite->commit_ts == 0) ||
+        request.transactional<mvcc::PessimisticLock>() != nullptr) {
       old_lock_monitor.watch(request.range);
     }
     return timestamp_check.submit(std::move(request), deadline, to, lock_wait);
@@ -41,7 +42,7 @@ struct Transactions::Parts final : Extension {
     }
   }
   void on_registered() override {
-    on_range_table_changed();  // for a state that has come from the records
+    on_range_table_changed();  // pick up the state that was loaded from the records
     oracle.on_registered();
   }
   void on_range_table_changed() override {
@@ -95,7 +96,8 @@ Ticket Transactions::raise_safe_point(mvcc::Timestamp safe_point, Instant deadli
   return parts_->safe_point.raise(safe_point, deadline, to);
 }
 
-Ticket Transactions::set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to) {
+Ticket Transactions::set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
+                                            TimestampTo to) {
   return parts_->safe_point.set_service_safe_point(std::move(name), at, ttl, deadline, to);
 }
 

@@ -1,12 +1,12 @@
 #pragma once
 // One node's part of the transactions of a transactional key space: everything that a single range cannot decide in its
-// log. The clients' port, the operators' calls and the simulator use only this class and the key space.
+// log. The TiKV port, the admin API and the simulator use only this class and the key space.
 //
 // Invariants:
-//   1. Every call is answered exactly once, by its deadline at the latest, and never inside the call.
-//   2. A timestamp is greater than each one that any node had handed out before it was asked for.
+//   1. Every call completes exactly once, by its deadline at the latest, and never inside the call.
+//   2. A timestamp is greater than every timestamp that any node issued before it was requested.
 //   3. A one-phase commit never changes what a read of any timestamp has returned.
-//   4. No lock below the safe point is left, and the safe point never passes a hold.
+//   4. No lock remains below the safe point, and the safe point never passes a service safe point.
 // Pure: the server and the simulator run the same object. Owned by the node::Service that owns the key space.
 
 #include <cstdint>
@@ -21,27 +21,27 @@
 
 namespace quorate::ranges {
 
-/// The most timestamps of one call. They all have the same physical part.
+/// Maximum number of timestamps per call. They all have the same physical part.
 inline constexpr std::uint32_t kMaxTimestamps = 1U << 17;
 
-/// ErrorCode::invalid: the text says what is wrong with the call. ErrorCode::busy: no leader or no majority until the
-/// deadline, too many calls, or the node stops; a change may still take effect.
+/// ErrorCode::invalid: the text says what is wrong with the call. ErrorCode::busy: no leader or quorum before the
+/// deadline, too many calls, or the node is stopping; a change may still take effect.
 using TimestampTo = Callback<const Result<mvcc::Timestamp>&>;
 
-/// Why the safe point does not move now.
+/// Why the safe point is not advancing.
 enum class GcBlocker : std::uint8_t {
   none,    ///< it follows the retention, or there was no transaction since
   client,  ///< a client sets it, or must do so because there is no retention
   service_safe_point,
-  range,  ///< a range does not take the fence, or its old locks cannot be resolved
+  range,  ///< a range has not applied the transaction safe point, or its old locks cannot be resolved
 };
 
 struct SafePointStatus {
-  /// The cluster's time, estimated without a message. Not a timestamp for a transaction. 0: none was handed out yet.
+  /// The cluster's time, estimated without a message. Not a timestamp for a transaction. 0: none was issued yet.
   mvcc::Timestamp now = 0;
   GcBlocker gc_blocker = GcBlocker::none;
-  Duration overdue{};  ///< by so much the safe point is older than the retention and its step allow; else 0
-  std::string reason{};   ///< for operators; it names the hold or the range. Empty with GcBlocker::none
+  Duration overdue{};    ///< how far the safe point lags beyond the retention and its step; 0 if it does not
+  std::string reason{};  ///< For operators: names the service safe point or the range. Empty for GcBlocker::none.
 };
 
 /// One of the locks of a range that are older than TransactionOptions::old_lock_after.
@@ -50,21 +50,21 @@ struct OldLock {
   mvcc::Lock lock{};
 };
 
-/// Since this node's start, or at present.
+/// Counters since this node started, and gauges.
 struct TransactionCounts {
-  std::uint64_t timestamps = 0;        ///< handed out while this node had the window
-  std::uint64_t timestamp_rounds = 0;  ///< read rounds for them
-  std::uint64_t windows = 0;           ///< writes to the directory for them
+  std::uint64_t timestamps = 0;        ///< issued while this node held the window
+  std::uint64_t timestamp_rounds = 0;  ///< ReadIndex rounds for timestamps
+  std::uint64_t windows = 0;           ///< timestamp windows reserved
   std::uint64_t one_phase_commits = 0;
   std::uint64_t one_phase_rounds = 0;     ///< one-phase commits that needed a new timestamp
-  std::uint64_t one_phase_fallbacks = 0;  ///< those that became an ordinary prewrite
-  std::uint64_t lock_waiters = 0;         ///< at present
+  std::uint64_t one_phase_fallbacks = 0;  ///< one-phase commits that fell back to an ordinary prewrite
+  std::uint64_t lock_waiters = 0;         ///< gauge
   std::uint64_t lock_waits = 0;
   std::uint64_t lock_wait_timeouts = 0;
-  std::uint64_t deadlocks = 0;       ///< told to clients of this node
+  std::uint64_t deadlocks = 0;       ///< reported to clients of this node
   std::uint64_t resolved_locks = 0;  ///< by this node itself, for the safe point or for resolve()
-  std::uint64_t safe_points = 0;     ///< committed while this node led the directory
-  std::uint64_t removals = 0;        ///< slices of old versions, while this node led their range
+  std::uint64_t safe_points = 0;     ///< committed while this node led the range table
+  std::uint64_t removals = 0;        ///< GC batches that this node proposed
 };
 
 class Transactions {
@@ -74,42 +74,44 @@ class Transactions {
   ~Transactions();
   Transactions(const Transactions&) = delete;
   Transactions& operator=(const Transactions&) = delete;
-  // It starts, shuts down and closes with the key space. KeySpace::has_pending_requests() and abandon() cover its calls too.
+  // It starts, shuts down and closes with the key space. KeySpace::has_pending_requests() and abandon() cover its calls
+  // too.
 
-  // ---- calls. They end at `deadline`, or after the node's request timeout.
-  /// On any node. The answer is the last of `count` consecutive timestamps, 1 to kMaxTimestamps.
+  // ---- calls. They time out at `deadline`, or after the node's request timeout.
+  /// Works on any node. The result is the last of `count` consecutive timestamps, 1 to kMaxTimestamps.
   Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to);
-  /// On any node: one timestamp above `floor`. The cluster's time jumps there if it must. For a restore.
+  /// Works on any node. Returns one timestamp above `floor`, advancing the cluster's time if necessary. For restores.
   Ticket timestamp_above(mvcc::Timestamp floor, Instant deadline, TimestampTo to);
-  /// KeySpace::submit(), which must not be called directly; KeySpace::route() may be. In addition:
+  /// Use this instead of KeySpace::submit(); KeySpace::route() may be called directly. It adds these rules:
   ///   - A request with a timestamp that the cluster has not reached yet is ReplyCode::invalid.
-  ///   - A Prewrite with any `commit_ts` but 0 commits in one phase. This call chooses the timestamp.
-  ///   - A Resolve or an Unlock without keys is for the whole range. It is not atomic.
-  ///   - PessimisticLock waits for another transaction's lock, for `lock_wait` and at most for TransactionOptions::lock_wait.
-  ///     Then it ends with Locked. It may also end with Deadlock.
+  ///   - A Prewrite with a nonzero `commit_ts` commits in one phase. This call chooses the timestamp.
+  ///   - A ResolveLock or PessimisticRollback without keys covers the whole range. It is not atomic.
+  ///   - PessimisticLock waits for another transaction's lock, for at most the lesser of `lock_wait` and
+  ///     TransactionOptions::lock_wait. Then it fails with Locked. It may also fail with Deadlock.
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait = {});
-  /// On any node. Commits or rolls back `locks`, as their primaries say. A transaction whose lock has expired is rolled
-  /// back. The answer is true if all are gone; false if some transaction still lives: read again after a pause.
+  /// Works on any node. Commits or rolls back `locks` according to their primaries. A transaction whose lock has
+  /// expired is rolled back. The result is true if all locks are resolved. If false, some transaction is still alive;
+  /// retry the read after a pause.
   Ticket resolve(std::vector<mvcc::Lock> locks, Instant deadline, Callback<const Result<bool>&> to);
-  /// On any node: PD's UpdateGCSafePoint. The safe point follows soon, as far as the holds allow. The answer is the
-  /// highest one that was asked for or reached. ErrorCode::invalid if `safe_point` is in the future.
+  /// PD's UpdateGCSafePoint; works on any node. The safe point follows soon, as far as the service safe points allow.
+  /// The result is the highest safe point requested or reached. ErrorCode::invalid if `safe_point` is in the future.
   Ticket raise_safe_point(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to);
-  /// On any node: PD's UpdateServiceGCSafePoint. For `ttl` the safe point does not pass `at`; so reads at `at` succeed.
-  /// It replaces a hold of the same name. A `ttl` of 0 releases it. The answer is `at`; or the fence if that is
-  /// greater, and then nothing has changed. Afterwards state() has the result.
+  /// PD's UpdateServiceGCSafePoint; works on any node. For `ttl`, the safe point does not pass `at`, so reads at `at`
+  /// succeed. Replaces the service safe point with the same name; a `ttl` of 0 removes it. The result is `at`, or the
+  /// transaction safe point if that is greater, in which case nothing has changed. state() then reflects the result.
   Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
 
-  // ---- what this node knows
+  // ---- this node's view
   [[nodiscard]] KeySpace& key_space() const;
   [[nodiscard]] const TransactionOptions& options() const;
-  /// The fence, the safe point and the holds in this node's directory. Expired holds may still be listed.
+  /// The safe points in this node's range table. Expired service safe points may still be listed.
   [[nodiscard]] const TransactionState& state() const;
   [[nodiscard]] SafePointStatus status() const;
-  /// The node that serves timestamps: the directory's leader. Zero if this node knows none.
+  /// The node that serves timestamps: the range table's leader. Zero if this node knows none.
   [[nodiscard]] NodeId timestamp_leader() const;
-  /// How far timestamps have been carried ahead of most nodes' wall clocks.
+  /// How far timestamps are ahead of most nodes' wall clocks.
   [[nodiscard]] Duration timestamp_lead() const;
-  /// In the ranges that this node leads, ascending by range. They are looked for four times in `old_lock_after`.
+  /// The old locks in the ranges that this node leads, sorted by range. Refreshed four times per `old_lock_after`.
   [[nodiscard]] std::vector<OldLock> old_locks() const;
   [[nodiscard]] TransactionCounts counts() const;
 

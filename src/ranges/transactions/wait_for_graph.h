@@ -1,10 +1,10 @@
 #pragma once
-// Which transaction waits for which, in the whole cluster. The directory's leader keeps it, to find deadlocks.
+// The cluster-wide wait-for graph. The range table's leader maintains it to detect deadlocks.
 //
 // Invariants:
-//   1. The waits have no cycle, as far as a bounded search finds one: the wait that would close it is not added.
-//   2. A wait counts only until its time is over, so a lost message leaves nothing behind.
-//   3. Its bytes are bounded. A deadlock that it misses ends by the clients' time-outs.
+//   1. The graph has no cycle that a bounded search can find: a wait that would close one is not added.
+//   2. A wait expires at its deadline, so a lost message leaves nothing behind.
+//   3. Its memory is bounded. A missed deadlock is broken by the clients' timeouts.
 // A value.
 
 #include <cstddef>
@@ -23,7 +23,7 @@ class WaitForGraph {
   using Id = std::pair<NodeId, CallId>;
 
   /// Replaces the wait with this id. If the new one would close a cycle, the result has that cycle. It begins with the
-  /// holder's wait, and ends with `wait`. Of a very long cycle it has only the end.
+  /// holder's wait, and ends with `wait`. A very long cycle is truncated to its last waits.
   [[nodiscard]] std::vector<mvcc::Wait> add(const Id& id, mvcc::Wait wait, Instant now, Instant until);
   void remove(const Id& id);
 

@@ -11,7 +11,7 @@ namespace quorate::ranges {
 namespace {
 
 struct TestGraph {
-  /// The cycle as it comes through a message: "1>2 2>1 ". Each wait lasts a second.
+  /// The cycle after a round trip through a message: "1>2 2>1 ". Each wait lasts a second.
   std::string add(std::uint64_t ticket, mvcc::Timestamp waiter, mvcc::Timestamp holder) {
     const mvcc::Wait wait{waiter, holder, Buffer::adopt(">" + std::to_string(holder))};
     const DeadlockDetected deadlock{.cycle = graph.add(id_of(ticket), wait, now, now + std::chrono::seconds(1))};

@@ -20,9 +20,8 @@ constexpr std::string_view kNotEtcd =
     "quorate: this cluster runs a protocol without a log, which serves a register of keys that are written once, not "
     "etcd's API; use `quorate paxos propose` and `quorate paxos learn`";
 constexpr std::string_view kNoMajority =
-    "quorate: no majority answered in time, or other clients proposed at the same time; the value may still be chosen, "
-    "and "
-    "asking again is harmless";
+    "quorate: no majority responded in time, or other clients proposed at the same time; the value may still be "
+    "chosen, and it is safe to retry";
 
 enum MethodId : std::uint32_t { kPropose, kLearn, kDescribe, kForeign };
 
@@ -66,7 +65,7 @@ void finish(rpc::Call& call, codec::Writer& writer) {
   call.finish(rpc::Code::ok);
 }
 
-/// Finishes a call whose answer has no value.
+/// Fails a call with the error for `reason`.
 void refuse(rpc::Call& call, Outcome reason) {
   switch (reason) {
     case Outcome::timed_out: call.finish(rpc::Code::unavailable, kNoMajority); return;
@@ -75,7 +74,7 @@ void refuse(rpc::Call& call, Outcome reason) {
       return;
     default:
       call.finish(rpc::Code::invalid_argument,
-                  "quorate: a key has 1 to 4,096 bytes, the first of them not zero, and a value at most 1.5 MiB");
+                  "quorate: a key has 1 to 4,096 bytes and no leading zero byte; a value has at most 1.5 MiB");
   }
 }
 
@@ -178,7 +177,7 @@ void Api::on_learnt(std::uint64_t token, const RegisterResponse& response) {
   finish(*waiting.call, writer);
 }
 
-// ---- pages ----------------------------------------------------------------------------------------------
+// ---- HTTP endpoints -------------------------------------------------------------------------------------
 
 void Api::query_majority(Duration timeout, RegisterCallback to) {
   keys_.learn(Buffer::copy_of(kHealthKey), clock_.now() + timeout, to);
@@ -192,8 +191,8 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
     responder->respond(
         {.content_type = "application/json", .body = "{\"quorate\":\"" + std::to_string(version_()) + "\"}"});
   } else if (path == "/metrics") {
-    responder->respond(
-        rpc::gzip_if_accepted(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
+    responder->respond(rpc::gzip_if_accepted(
+        request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
   } else if (path == "/livez") {
     responder->respond({.body = "ok\n"});
   } else if ((path == "/health" || path == "/readyz") && health_.size() < kMaxHealthChecks) {
@@ -201,19 +200,19 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
     health_[token] = std::move(responder);
     query_majority(kTimeout, RegisterCallback::to<&Api::on_health>(this, token));
   } else if (path == "/health" || path == "/readyz") {
-    responder->respond({.status = 503, .body = "too many health checks wait\n"});
+    responder->respond({.status = 503, .body = "too many pending health checks\n"});
   } else {
     responder->respond({.status = 404, .body = "404 page not found\n"});
   }
 }
 
 void Api::on_health(std::uint64_t token, const RegisterResponse& response) {
-  const bool is_well = response.outcome == Outcome::not_decided || response.outcome == Outcome::decided;
+  const bool is_healthy = response.outcome == Outcome::not_decided || response.outcome == Outcome::decided;
   const auto found = health_.find(token);
-  found->second->respond({.status = is_well ? 200 : 503,
+  found->second->respond({.status = is_healthy ? 200 : 503,
                           .content_type = "application/json",
-                          .body = is_well ? R"({"health":"true","reason":""})"
-                                          : R"({"health":"false","reason":"no majority answered in time"})"});
+                          .body = is_healthy ? R"({"health":"true","reason":""})"
+                                             : R"({"health":"false","reason":"no majority responded in time"})"});
   health_.erase(found);
 }
 

@@ -1,8 +1,8 @@
 #pragma once
-// The register's gRPC service (proto/quorate/register.proto) and its HTTP pages. This class only translates.
+// The register's gRPC service (proto/quorate/register.proto) and its HTTP endpoints. This class only translates.
 //
 // Invariants:
-//   1. Every call is answered exactly once, unless its client is gone.
+//   1. Every call is completed exactly once, unless its client disconnects.
 //   2. A call of etcd's API gets UNIMPLEMENTED, with a text that says what is served here instead.
 //   3. Keys that begin with a zero byte are reserved for the server.
 // Owned by `server`, on the node's loop; outlives its connections.
@@ -23,14 +23,16 @@ namespace quorate::write_once {
 
 class Api final : public rpc::Handler, public rpc::HttpHandler {
  public:
-  /// `metrics` returns the text of /metrics, and `version` the cluster's version for /version.
+  /// `metrics` returns the text of /metrics, and `version` the cluster version for /version.
   Api(RegisterService& keys, const env::Clock& clock, std::function<std::string()> metrics,
       std::function<Version()> version);
 
-  /// Turns on quorate.v1.Membership/Describe, for `quorate status` and `quorate doctor`: `describe` returns its answer.
+  /// Enables quorate.v1.Membership/Describe, for `quorate status` and `quorate doctor`. `describe` returns its
+  /// response.
   void serve_description(std::function<std::string()> describe) { description_ = std::move(describe); }
 
-  /// Reads a key that is reserved for the server, which needs a majority. Health checks use it. `to` gets the outcome.
+  /// Reads a key that is reserved for the server, to check that a majority is reachable. Health checks use it. `to`
+  /// gets the outcome.
   void query_majority(Duration timeout, RegisterCallback to);
 
   // rpc::Handler
@@ -48,8 +50,8 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   struct Waiting final : rpc::CallOwner {
     void on_call_gone(rpc::Call& /*call*/) override { call = nullptr; }
 
-    rpc::Call* call = nullptr;  ///< null: its client is gone
-    Buffer proposal;                ///< the proposed value
+    rpc::Call* call = nullptr;  ///< null once the client has disconnected
+    Buffer proposal;            ///< the proposed value
   };
 
   void on_proposed(std::uint64_t token, const RegisterResponse& response);
@@ -65,7 +67,7 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   rpc::Method propose_;
   rpc::Method learn_;
   rpc::Method describe_;
-  rpc::Method foreign_;  ///< stands for all methods of etcd
+  rpc::Method foreign_;  ///< matches all of etcd's methods
   std::uint64_t last_token_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;
   std::map<std::uint64_t, std::shared_ptr<rpc::HttpResponder>> health_;

@@ -6,10 +6,10 @@
 //   if (colour && !colour->is_yours) { ... colour->value is the value that another client proposed ... }
 //
 // Invariants:
-//   1. A decided key has its value for ever, for every client.
-//   2. The endpoints are tried one after the other until one answers, beginning with the last that answered. Repeating
-//      a request is harmless.
-// Blocking; must not be used by two threads at once. Wire: proto/quorate/register.proto.
+//   1. A decided key keeps its value forever, for every client.
+//   2. The endpoints are tried in order until one responds, starting with the last one that did. Retrying a request is
+//      safe.
+// Blocking; not thread-safe. Wire format: proto/quorate/register.proto.
 
 #include <optional>
 #include <string>
@@ -31,17 +31,18 @@ class RegisterClient {
  public:
   static constexpr Duration kTimeout = std::chrono::seconds(10);
 
-  /// `endpoints`: the nodes' client addresses, "host:port". `timeout`: the time-out of each call to one node.
+  /// `endpoints`: the nodes' client addresses, "host:port". `timeout`: the timeout of each call to one node.
   explicit RegisterClient(std::vector<std::string> endpoints, Duration timeout = kTimeout)
       : endpoints_(std::move(endpoints)), timeout_(timeout) {}
 
-  /// Proposes `value` for `key` and returns the decided value, which may be another. Key: 1 to 4,096 bytes, the first
-  /// not zero. Value: at most the nodes' --max-request-bytes (1.5 MiB). ErrorCode::invalid: no endpoint, or an invalid
-  /// address. ErrorCode::io: no node answered, or all refused; the text says why. The value may still be chosen later.
+  /// Proposes `value` for `key` and returns the decided value, which may differ. A key has 1 to 4,096 bytes and must
+  /// not begin with a zero byte. A value is limited by the nodes' --max-request-bytes (1.5 MiB).
+  /// Fails with ErrorCode::invalid if there is no endpoint or an address is invalid, and with ErrorCode::io if no node
+  /// responded or all rejected the request. The value may still be chosen later.
   [[nodiscard]] Result<Decision> propose(std::string_view key, std::string_view value);
 
-  /// The value of `key`. Nothing if it was not decided when a majority was asked. If a proposal was begun but not
-  /// finished, it is finished first. Errors as for propose().
+  /// Returns the value of `key`, or nullopt if it was undecided when a majority was queried. An unfinished proposal is
+  /// completed first. Errors are the same as for propose().
   [[nodiscard]] Result<std::optional<std::string>> learn(std::string_view key);
 
  private:

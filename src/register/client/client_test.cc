@@ -1,5 +1,5 @@
-// The register client without a server. tests/system/test_register.py tests it with real nodes, through `quorate
-// paxos`.
+// The register client without a server. tests/system/test_register.py tests it with real nodes, through the `quorate
+// paxos` command.
 
 #include "register/client/client.h"
 

@@ -67,7 +67,7 @@ class HostedRegister final : public server::HostedService {
   void add_metrics(server::Metrics& metrics) const override {
     metrics.gauge("quorate_cluster_version", server::kClusterVersionHelp, cluster_version());
     metrics.gauge("quorate_register_keys", "Keys whose value this member knows.", static_cast<double>(keys_.size()));
-    metrics.gauge("quorate_register_pending_requests", "Requests that wait for an answer.",
+    metrics.gauge("quorate_register_pending_requests", "Requests that are waiting for a response.",
                   static_cast<double>(service_.pending()));
     server::add_client_metrics(metrics, port_->clients());
   }
@@ -108,7 +108,8 @@ class HostedRegister final : public server::HostedService {
 
 class RegisterProduct final : public server::Product {
  public:
-  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(const server::ServiceContext& context) override {
+  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(
+      const server::ServiceContext& context) override {
     return context.protocol.keeps_log() ? nullptr : std::make_unique<HostedRegister>(context);
   }
 };

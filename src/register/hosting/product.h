@@ -1,6 +1,6 @@
 #pragma once
-// The register of write-once keys as a product of the server. It runs on clusters without a log, with a gRPC service of
-// its own, and is ready when a majority has answered once.
+// The register of write-once keys as a product of the server. It runs on clusters without a log, has its own gRPC
+// service, and is ready once a majority has responded.
 
 #include <memory>
 

@@ -47,7 +47,7 @@ void RegisterService::learn(Buffer key, Instant deadline, RegisterCallback to) {
 
 RegisterService::Table::Call* RegisterService::add(State request, std::size_t value_bytes, Instant deadline,
                                                    RegisterCallback to) {
-  QUORATE_ASSERT(replica_ != nullptr, "a service is attached before it is asked", request.key.size());
+  QUORATE_ASSERT(replica_ != nullptr, "a service is attached before its first request", request.key.size());
   if (request.key.empty() || request.key.size() > config_.max_key_bytes || value_bytes > config_.max_value_bytes) {
     requests_.refuse(to, {RegisterOutcome::refused, {}});
     return nullptr;
@@ -87,7 +87,7 @@ void RegisterService::on_read_ready(RequestId request_id) {
   if (const State* request = requests_.find(request_id.value()); request != nullptr) {
     const std::optional<Buffer> value = keys_->find(request->key.view());
     respond(request_id.value(),
-           {value ? RegisterOutcome::decided : RegisterOutcome::not_decided, value.value_or(Buffer())});
+            {value ? RegisterOutcome::decided : RegisterOutcome::not_decided, value.value_or(Buffer())});
   }
 }
 

@@ -1,13 +1,13 @@
 #pragma once
-// The interface for front ends: the write-once register of one group, on any node. There is no leader: the node that is
-// asked proposes.
+// The frontends' interface to the write-once register of one group. It works on any node. There is no leader: the node
+// that receives a request proposes it.
 //
 // Invariants:
-//   1. Every accepted request is answered exactly once, at most 10 ms after its deadline, never inside the call.
-//   2. `decided` is answered only with the value that a quorum has chosen and that this node has learned.
-//   3. Waiting requests are bounded; when there are too many, requests get `busy`.
-// A proposal that timed out may still be chosen, so `timed_out` means unknown. Proposing again is harmless, because a
-// key is decided once.
+//   1. Every accepted request completes exactly once, at most 10 ms after its deadline, and never inside the call.
+//   2. `decided` is returned only with a value that a quorum has chosen and that this node has learned.
+//   3. The number of pending requests is bounded. Beyond the limit, requests get `busy`.
+// A proposal that timed out may still be chosen, so `timed_out` means unknown. Retrying is safe, because a key is
+// decided only once.
 // Owned by `server` or `sim`, on the node's loop.
 
 #include <cstddef>
@@ -30,10 +30,10 @@ namespace quorate::write_once {
 
 struct RegisterResponse {
   enum class Outcome : std::uint8_t {
-    decided,      ///< the key has `value` for ever; it may be the value of another proposer
+    decided,      ///< the key has `value` forever; it may be another proposer's value
     not_decided,  ///< only for learn(): nothing was chosen when it was called
-    timed_out,    ///< a proposal's outcome is unknown: no quorum answered in time, or other proposers kept competing
-    busy,         ///< nothing was done: too many requests wait
+    timed_out,    ///< outcome unknown: no quorum responded in time, or other proposers kept competing
+    busy,         ///< nothing was done: too many requests are pending
     refused,      ///< nothing was done: key or value is too large, or the key is empty
   };
   Outcome outcome = Outcome::decided;
@@ -54,7 +54,7 @@ class RegisterService final : public group::CellEvents, public RegisterObserver 
   /// Connects the service to its replica and state machine. Call before Host::start().
   void attach(group::CellReplica& replica, const Register& keys);
 
-  /// Proposes `value` for `key`. The answer has the chosen value, which may be another.
+  /// Proposes `value` for `key`. The response has the chosen value, which may differ.
   void propose(Buffer key, Buffer value, Instant deadline, RegisterCallback to);
   /// Reads `key` from a state that includes everything that was decided when learn() was called.
   void learn(Buffer key, Instant deadline, RegisterCallback to);
@@ -75,7 +75,7 @@ class RegisterService final : public group::CellEvents, public RegisterObserver 
   /// A request's ticket is also its RequestId.
   using Table = service::PendingCalls<State, RegisterResponse>;
 
-  /// Null if the request is refused.
+  /// Returns null if the request is rejected.
   [[nodiscard]] Table::Call* add(State request, std::size_t value_bytes, Instant deadline, RegisterCallback to);
   void respond(Ticket ticket, const RegisterResponse& response);
   void on_sweep(std::uint64_t, Table::Call& request, service::CallStatus status);
@@ -84,7 +84,7 @@ class RegisterService final : public group::CellEvents, public RegisterObserver 
   group::CellReplica* replica_ = nullptr;
   const Register* keys_ = nullptr;
   Table requests_;
-  std::set<std::pair<std::string, Ticket>> proposals_;  ///< waiting proposals by key
+  std::set<std::pair<std::string, Ticket>> proposals_;  ///< pending proposals by key
 };
 
 }  // namespace quorate::write_once

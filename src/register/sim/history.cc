@@ -10,7 +10,7 @@ using Outcome = CellOperation::Outcome;
 
 struct Key {
   std::vector<const CellOperation*> all;
-  const CellOperation* first_reported = nullptr;  ///< the first answer with a value
+  const CellOperation* first_reported = nullptr;  ///< the first response with a value
 };
 
 std::string check_key(const std::string& name, const Key& key) {
@@ -21,7 +21,8 @@ std::string check_key(const std::string& name, const Key& key) {
       }
     } else if (one->outcome == Outcome::not_decided && key.first_reported != nullptr &&
                key.first_reported->returned < one->invoked) {
-      return name + " was answered as not decided to a request sent after an answer had said " + key.first_reported->value;
+      return name + " was answered as not decided to a request sent after an answer had said " +
+             key.first_reported->value;
     }
   }
   if (key.first_reported == nullptr) {
@@ -42,7 +43,8 @@ std::string check_cells(const std::vector<CellOperation>& history) {
   for (const CellOperation& one : history) {
     Key& key = keys[one.key];
     key.all.push_back(&one);
-    if (one.outcome == Outcome::decided && (key.first_reported == nullptr || one.returned < key.first_reported->returned)) {
+    if (one.outcome == Outcome::decided &&
+        (key.first_reported == nullptr || one.returned < key.first_reported->returned)) {
       key.first_reported = &one;
     }
   }

@@ -1,10 +1,11 @@
 #pragma once
-// The requests of a register's clients with their answers, and the check that they are legal.
+// The history of a register's clients, and its checker.
 //
-// Rules: 1. all answers for a key give the same value.
-// 2. a client proposed that value for the key before the answer came.
-// 3. "not decided" is a legal answer only if no client had read a value before the request was sent.
-// A register that is written once is linearizable if these hold: first it is empty, then it has one value. Pure.
+// Rules:
+//   1. All responses for a key return the same value.
+//   2. A client proposed that value for the key before the response arrived.
+//   3. "Not decided" is legal only if no client had read a value before the request was sent.
+// These rules imply linearizability, because a write-once register is first empty and then has one value. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -17,8 +18,8 @@ namespace quorate::sim {
 
 struct CellOperation {
   std::uint32_t client = 0;
-  std::uint32_t node = 0;             ///< the node that got the request
-  std::optional<std::string> proposal{};  ///< the proposed value; none: a read
+  std::uint32_t node = 0;                 ///< the node that got the request
+  std::optional<std::string> proposal{};  ///< the proposed value; nullopt for a read
   std::string key;
   Instant invoked{};
   Instant returned{};

@@ -5,9 +5,9 @@
 // Invariants:
 //   1. A key's value never changes. A second, different value means that an acceptor broke its promise, and stops the
 //      node.
-//   2. It contains exactly what its core has decided.
-// Disk and memory: a decided key stays for ever. In the log, the cells of old segments are copied to the newest one. In
-// memory, this class holds one more reference to each value. Only the number of keys limits both. Owned by the service,
+//   2. The register contains exactly the values that its core has decided.
+// Disk and memory: a decided key stays forever. In the log, the cells of old segments are copied to the newest one. In
+// memory, this class holds one more reference to each value. Both grow with the number of keys. Owned by the service,
 // on the loop.
 
 #include <cstddef>
@@ -33,7 +33,7 @@ class Register final : public group::CellStateMachine {
   /// The value that this node knows. If it knows none, the key may still be decided on other nodes.
   [[nodiscard]] std::optional<Buffer> find(ByteView key) const;
   [[nodiscard]] std::size_t size() const { return values_.size(); }
-  /// Calls `visit(key, value)` in the order of keys.
+  /// Calls `visit(key, value)` in key order.
   template <class Visit>
   void for_each(Visit visit) const {
     for (const auto& [key, value] : values_) {

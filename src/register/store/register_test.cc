@@ -26,7 +26,8 @@ TEST(register_of_keys, stores_decisions_and_reports_them) {
   EXPECT_EQ(keys.find("empty"), Buffer()) << "a value may be empty";
   EXPECT_EQ(keys.find("other"), std::nullopt);
   EXPECT_EQ(keys.size(), 2U);
-  EXPECT_EQ(reported.reported, (std::vector<std::string>{"k=v", "empty=", "k=v"})) << "a late proposer wants to hear it, too";
+  EXPECT_EQ(reported.reported, (std::vector<std::string>{"k=v", "empty=", "k=v"}))
+      << "a late proposer wants to hear it, too";
 }
 
 TEST(register_of_keys, never_accepts_another_value) {

@@ -39,7 +39,7 @@ std::vector<std::string> names_of_flags(const CLI::App* app) {
 }
 
 std::string known_commands(const std::vector<std::string>& names) {
-  return names.size() == 1 ? "there is only " + names.front() : "there are " + list_of_names(names);
+  return names.size() == 1 ? "the only command is " + names.front() : "available commands: " + list_of_names(names);
 }
 
 std::string unexpected_word(const CLI::App& command, const std::string& word) {
@@ -79,7 +79,7 @@ std::string wrong_value(const std::string& text) {
   return text.substr(0, colon) + " " + value + ": must be " + expected;
 }
 
-/// Replaces the text of CLI11 by a clearer one where that is possible.
+/// Replaces CLI11's error message with a clearer one where possible.
 std::string describe_mistake(const CLI::App& command, const CLI::ParseError& error, const std::string& unexpected) {
   if (!unexpected.empty()) {
     return unexpected_word(command, unexpected);
@@ -87,7 +87,7 @@ std::string describe_mistake(const CLI::App& command, const CLI::ParseError& err
   const std::string text = error.what();
   if (error.get_name() == "RequiredError") {
     const std::string what = text.substr(0, text.find(" is required"));
-    return what == "A subcommand" ? "the command is missing; " + known_commands(names_of_subcommands(command))
+    return what == "A subcommand" ? "missing command; " + known_commands(names_of_subcommands(command))
                                   : what + " is missing";
   }
   if (error.get_name() == "ArgumentMismatch") {
@@ -104,21 +104,21 @@ std::string describe_mistake(const CLI::App& command, const CLI::ParseError& err
   return wrong_value(text);
 }
 
-/// Asks for a password if somebody is there to type it.
+/// Prompts for a password. Fails if stdin is not a terminal.
 std::string prompt_for_password(const std::string& user) {
-  const char* const typed = ::isatty(STDIN_FILENO) == 0 ? nullptr : ::getpass(("Password of " + user + ": ").c_str());
+  const char* const typed = ::isatty(STDIN_FILENO) == 0 ? nullptr : ::getpass(("Password for " + user + ": ").c_str());
   if (typed == nullptr) {
-    throw CLI::ValidationError("--user " + user, "the password is missing; give --user " + user +
-                                                     ":PASSWORD, --password, or ETCDCTL_PASSWORD");
+    throw CLI::ValidationError("--user " + user,
+                               "missing password; use --user " + user + ":PASSWORD, --password, or ETCDCTL_PASSWORD");
   }
   return typed;
 }
 
-/// `user` is NAME:PASSWORD unless there is a --password, as in etcdctl.
+/// As in etcdctl, `user` is NAME:PASSWORD unless --password is given.
 std::shared_ptr<client::Login> make_login(const std::string& user, const std::string& password) {
   if (user.empty()) {
     if (!password.empty()) {
-      throw CLI::ValidationError("--password", "needs --user NAME too");
+      throw CLI::ValidationError("--password", "requires --user NAME");
     }
     return nullptr;
   }
@@ -127,11 +127,11 @@ std::shared_ptr<client::Login> make_login(const std::string& user, const std::st
   }
   const std::size_t colon = user.find(':');
   const std::string name = user.substr(0, colon);
-  return std::make_shared<client::Login>(name,
-                                         colon == std::string::npos ? prompt_for_password(name) : user.substr(colon + 1));
+  return std::make_shared<client::Login>(
+      name, colon == std::string::npos ? prompt_for_password(name) : user.substr(colon + 1));
 }
 
-/// CLI11 has types such as "INT:INT in [1 - 3600]" and "TEXT:{simple,json}". Any other one is from type_name().
+/// Translates CLI11 types such as "INT:INT in [1 - 3600]" and "TEXT:{simple,json}". Types set by type_name() are kept.
 std::string value_of_option(const CLI::Option& option, const std::string& name) {
   const std::string type = option.get_type_name();
   if (const std::size_t list = type.find('{'); list != std::string::npos) {
@@ -183,7 +183,7 @@ Usage usage_of_app(const CLI::App& app, const Usage* parent = nullptr) {
   return usage;
 }
 
-/// The usage of the subcommand that was typed.
+/// The usage of the subcommand that the user typed.
 Usage usage_of_typed(const CLI::App& app, const Usage* parent = nullptr) {
   const Usage usage = usage_of_app(app, parent);
   return app.get_subcommands().empty() ? usage : usage_of_typed(*app.get_subcommands().front(), &usage);
@@ -200,7 +200,7 @@ CLI::Validator whole_number() {
       return "`" + value + "` is too large";
     }
     return error == std::errc() && parsed == end ? std::string()
-                                                 : "`" + value + "` must be a whole number, not below 0";
+                                                 : "`" + value + "` must be a whole number, 0 or greater";
   };
   return CLI::Validator(check, "");
 }
@@ -211,13 +211,13 @@ CLI::Validator above_zero() {
     const char* const end = value.data() + value.size();
     const auto [parsed, error] = std::from_chars(value.data(), end, number);
     return error == std::errc() && parsed == end && number > 0 ? std::string()
-                                                               : "`" + value + "` must be a number above 0";
+                                                               : "`" + value + "` must be a number greater than 0";
   };
   return CLI::Validator(check, "");
 }
 
 void add_format_flag(CLI::App& command, std::string& format) {
-  command.add_option("-w,--write-out", format, "the output format; table is the same as simple")
+  command.add_option("-w,--write-out", format, "set the output format; table is an alias for simple")
       ->default_str("simple")
       ->check(CLI::IsMember({"simple", "table", "json"}));
   command.add_flag_callback("--json", [&format] { format = "json"; })->group("");
@@ -233,26 +233,27 @@ std::string with_loopback_host(const std::string& address) {
 
 void add_security_flags(CLI::App& command, client::Security& security) {
   command.option_defaults()->group("Connection flags");
-  command.add_option("--cacert", security.ca_file, "certificate authorities of the nodes (PEM)")
+  command.add_option("--cacert", security.ca_file, "verify server certificates using this CA bundle (PEM)")
       ->type_name("FILE")
       ->envname("ETCDCTL_CACERT");
-  command.add_option("--cert", security.cert_file, "certificate that says who you are (PEM)")
+  command.add_option("--cert", security.cert_file, "identify the client using this TLS certificate (PEM)")
       ->type_name("FILE")
       ->envname("ETCDCTL_CERT");
-  command.add_option("--key", security.key_file, "key of --cert")->type_name("FILE")->envname("ETCDCTL_KEY");
+  command.add_option("--key", security.key_file, "private key for --cert")->type_name("FILE")->envname("ETCDCTL_KEY");
   command
       .add_flag("--insecure-transport", security.insecure_transport,
-                "use plaintext for endpoints without https://, if there is no --cacert and no --cert")
+                "use plaintext for endpoints without https://, unless --cacert or --cert is set")
       ->envname("ETCDCTL_INSECURE_TRANSPORT")
       ->default_str("true");
-  command.add_flag("--insecure-skip-tls-verify", security.skip_verify, "accept any certificate of a node")
+  command.add_flag("--insecure-skip-tls-verify", security.skip_verify, "skip server certificate verification")
       ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
   const auto user = std::make_shared<std::string>();
   const auto password = std::make_shared<std::string>();
-  command.add_option("--user", *user, "while authentication is on: NAME, or NAME:PASSWORD")
+  command.add_option("--user", *user, "user for authentication: NAME or NAME:PASSWORD")
       ->type_name("NAME")
       ->envname("ETCDCTL_USER");
-  command.add_option("--password", *password, "of --user; others on this machine can see it, unlike ETCDCTL_PASSWORD")
+  command
+      .add_option("--password", *password, "password for --user; visible to other local users, unlike ETCDCTL_PASSWORD")
       ->type_name("PASSWORD")
       ->envname("ETCDCTL_PASSWORD");
   command.option_defaults()->group("Options");
@@ -293,7 +294,7 @@ std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string
     }
     const std::vector<std::string> unexpected = app.remaining(true);
     const std::string mistake = describe_mistake(*command, error, unexpected.empty() ? "" : unexpected.front());
-    std::fprintf(stderr, "%s: %s (`%s --help` tells more)\n", name.c_str(), mistake.c_str(), name.c_str());
+    std::fprintf(stderr, "%s: %s (see `%s --help`)\n", name.c_str(), mistake.c_str(), name.c_str());
     return 2;
   }
 }

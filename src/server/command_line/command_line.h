@@ -13,18 +13,18 @@
 
 namespace quorate {
 
-/// The help of subcommands does not show the flags of this group.
+/// Flags in this group are omitted from the help of subcommands.
 inline constexpr const char* kFlagsWithoutCommand = "Flags without a command";
 
-/// Returns nothing if the command shall run, else the exit code: 0 after --help, 2 after a mistake. A mistake is
-/// reported in one line on stderr: the wrong word, the nearest valid one, and the --help to read. `app` has the whole
-/// name of the command, as in "quorate member". Of a flag's long names only the first is shown; all are accepted.
+/// Returns nullopt if the command should run, otherwise the exit code: 0 after --help, 2 after a usage error. A usage
+/// error is one line on stderr with the bad argument, the closest valid one, and a pointer to --help. `app` is named
+/// after the full command, as in "quorate member". The help shows only a flag's first long name; all are accepted.
 [[nodiscard]] std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> args);
 
-/// For options of unsigned types, because CLI11 reads -1 as a very large number.
+/// Validates unsigned options, because CLI11 parses -1 as a very large number.
 [[nodiscard]] CLI::Validator whole_number();
 
-/// For options of floating-point types: the number must be above 0.
+/// Validates that a floating-point option is positive.
 [[nodiscard]] CLI::Validator above_zero();
 
 /// -w simple|table|json, as in etcdctl. --json is accepted too.
@@ -33,13 +33,13 @@ void add_format_flag(CLI::App& command, std::string& format);
 /// --consensus. --protocol is accepted too.
 CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& description);
 
-/// "127.0.0.1:7000" for "7000". Any other text stays as it is.
+/// Turns "7000" into "127.0.0.1:7000". Returns any other text unchanged.
 [[nodiscard]] std::string with_loopback_host(const std::string& address);
 
-/// The flags of etcdctl for TLS and for the user, with their ETCDCTL_* variables. It uses the command's final callback.
+/// Adds etcdctl's TLS and authentication flags and their ETCDCTL_* variables. Sets the command's final callback.
 void add_security_flags(CLI::App& command, client::Security& security);
 
-/// The name that `word` probably means; empty if none is near.
+/// The name that `word` is probably a typo of, or empty if none is close.
 [[nodiscard]] std::string nearest_name(std::string_view word, const std::vector<std::string>& names);
 
 }  // namespace quorate

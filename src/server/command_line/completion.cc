@@ -10,7 +10,7 @@ namespace {
 constexpr std::string_view kBashScript = R"sh(# Completion of quorate for bash.
 _quorate() {
   local line=${COMP_LINE:0:COMP_POINT} words word meaning
-  # COMP_WORDS would cut words at = and :. The x keeps an empty last word.
+  # COMP_WORDS would split words at = and :. The x preserves an empty last word.
   IFS=$' \t' read -a words <<<"${line}x"
   words[-1]=${words[-1]%x}
   COMPREPLY=()
@@ -65,13 +65,14 @@ const Parameter* flag_called(const Usage& usage, std::string_view word) {
   return found == usage.flags.end() ? nullptr : &*found;
 }
 
-/// A line for `word`, if it begins with the typed text.
+/// Returns a completion line for `word` if it starts with `typed`.
 std::string offer_word(std::string_view typed, const std::string& word, const std::string& description = "") {
-  return word.starts_with(typed) ? word + (description.empty() ? "" : "\t" + description.substr(0, description.find(';'))) + "\n"
-                                 : "";
+  return word.starts_with(typed)
+             ? word + (description.empty() ? "" : "\t" + description.substr(0, description.find(';'))) + "\n"
+             : "";
 }
 
-/// `before`: the part of the typed word before the value, such as "--write-out=".
+/// `before`: the part of the typed argument that precedes the value, such as "--write-out=".
 std::string offer_values(std::string_view typed, const Parameter& parameter, const std::string& before = "") {
   if (parameter.value == "FILE" || parameter.value == "DIR") {
     return ":" + parameter.value + "\n";
@@ -94,13 +95,13 @@ std::string offer_flags(const std::string& typed, const Usage& usage) {
   for (const Parameter& flag : usage.flags) {
     lines += offer_word(typed, flag.name, flag.description);
   }
-  return lines + offer_word(typed, "--help", "tell more");
+  return lines + offer_word(typed, "--help", "show help");
 }
 
 }  // namespace
 
 std::string complete_args(const Usage& usage, std::span<const std::string> args) {
-  const Parameter* flag = nullptr;  // the next word is its value
+  const Parameter* flag = nullptr;  // the flag whose value is the next argument
   std::size_t arguments = 0;
   for (; args.size() > 1; args = args.subspan(1)) {
     const std::string& word = args.front();

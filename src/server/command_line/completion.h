@@ -1,6 +1,6 @@
 #pragma once
-// Completion in shells. A shell's script knows no command: at each Tab it asks the program (usage.h). So it is never
-// out of date.
+// Shell completion. The shell scripts contain no commands or flags: they query the program on each Tab (usage.h), so
+// they never go out of date.
 
 #include <span>
 #include <string>
@@ -10,8 +10,8 @@
 
 namespace quorate {
 
-/// `words` follow the command's name; the last one is being typed, and may be empty. Each line of the result has a
-/// whole word, perhaps with a tab and its meaning. The single line ":FILE" or ":DIR" asks the shell to offer paths.
+/// `args` follow the command name; the last one is being typed and may be empty. Each result line is a complete
+/// argument, optionally followed by a tab and a description. A single line ":FILE" or ":DIR" requests path completion.
 [[nodiscard]] std::string complete_args(const Usage& usage, std::span<const std::string> args);
 
 /// `shell`: bash, zsh or fish.

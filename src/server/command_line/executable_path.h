@@ -3,7 +3,7 @@
 
 namespace quorate {
 
-/// The path of this program. Where a launcher started it (packaging/launcher.cc), the launcher's path.
+/// The path of this executable, or of the launcher (packaging/launcher.cc) that started it.
 [[nodiscard]] std::string executable_path();
 
 }  // namespace quorate

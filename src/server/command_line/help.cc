@@ -8,9 +8,9 @@ namespace quorate {
 namespace {
 
 constexpr std::size_t kHelpColumns = 100;
-constexpr std::size_t kLongestHelpTitle = 28;  // a longer one gets a line of its own
+constexpr std::size_t kLongestHelpTitle = 28;  // a longer title gets its own line
 
-/// Writes `text` from column `indent` on, in as many lines as it needs. The first line begins with `line`.
+/// Wraps `text`, indented by `indent` columns. The first line starts with `line`.
 std::string wrap_words(std::string line, std::size_t indent, std::string_view text) {
   std::string lines;
   line.resize(indent, ' ');

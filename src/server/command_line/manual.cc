@@ -43,7 +43,7 @@ std::string manual_name(std::string command) {
   return command;
 }
 
-/// The command above, and those below.
+/// The parent command and the subcommands.
 std::string related_pages(const Usage& usage) {
   const std::size_t space = usage.name.rfind(' ');
   std::vector<std::string> names{space == std::string::npos ? "etcdctl" : usage.name.substr(0, space)};
@@ -74,7 +74,7 @@ std::string manual_page(const Usage& usage) {
 }  // namespace
 
 Status write_manual_pages(const Usage& usage, const std::string& folder) {
-  std::error_code ignored;  // the write below fails then
+  std::error_code ignored;  // an error here makes the write below fail
   std::filesystem::create_directories(folder, ignored);
   const std::string path = folder + "/" + manual_name(usage.name) + ".1";
   if (std::ofstream file(path); !(file << manual_page(usage) << std::flush)) {

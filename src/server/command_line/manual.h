@@ -1,5 +1,5 @@
 #pragma once
-// Manual pages in the format of man(7).
+// Generates man pages in man(7) format.
 
 #include <string>
 
@@ -8,7 +8,7 @@
 
 namespace quorate {
 
-/// Writes a page for the command and for each one below it, such as quorate-member-add.1. Creates the folder.
+/// Writes a page for the command and each subcommand, such as quorate-member-add.1. Creates `folder` if needed.
 [[nodiscard]] Status write_manual_pages(const Usage& usage, const std::string& folder);
 
 }  // namespace quorate

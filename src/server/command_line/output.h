@@ -1,5 +1,5 @@
 #pragma once
-// How the commands write to the terminal.
+// Terminal output helpers for commands.
 
 #include <cstdio>
 #include <string>
@@ -14,7 +14,7 @@ inline void print_line(std::string_view line) {
   std::fputc('\n', stdout);
 }
 
-/// One line on stderr. `command`: "quorate member". Returns the exit code: 1 for a failure, 2 for wrong arguments.
+/// Prints one line to stderr, prefixed with `command`. Returns `exit_code`: 1 for a failure, 2 for a usage error.
 inline int print_error(std::string_view command, const std::string& text, int exit_code = 1) {
   std::fprintf(stderr, "%s: %s\n", std::string(command).c_str(), text.c_str());
   return exit_code;

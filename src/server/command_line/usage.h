@@ -1,7 +1,7 @@
 #pragma once
-// The description of a command, from which its help, its manual page and its completion are made.
+// The description of a command, from which its help, man page and shell completions are generated.
 //
-// Values. A command knows its flags only when it runs. So `quorate` asks it with a hidden first word.
+// Plain data. A command declares its flags only when it runs, so `quorate` queries it with a hidden first argument.
 
 #include <span>
 #include <string>
@@ -10,26 +10,26 @@
 
 namespace quorate {
 
-/// The typed words follow. The command prints their completions.
+/// Followed by the arguments typed so far. The command prints their completions.
 inline constexpr std::string_view kCompleteCommand = "__complete";
-/// A folder follows. The command writes its manual pages there.
+/// Followed by a directory. The command writes its man pages there.
 inline constexpr std::string_view kManualCommand = "__manual";
 
-/// A flag, or an argument.
+/// A flag or a positional argument.
 struct Parameter {
   std::string name;      ///< "--write-out", "FILE"
   std::string letter{};  ///< "-w"
-  std::string value{};   ///< "N", "FILE", "DIR", or choices: "simple|json". Empty: the flag takes none
+  std::string value{};   ///< "N", "FILE", "DIR", or choices: "simple|json". Empty: no value
   std::string description{};
   std::string default_text{};
-  std::string variable{};  ///< of the environment
+  std::string variable{};  ///< the equivalent environment variable
   std::string group = "Flags";
   bool is_required = false;
   bool repeats = false;
 
   /// "-w, --write-out simple|json"
   [[nodiscard]] std::string title() const;
-  /// The meaning with the default and the variable.
+  /// The description, followed by the default and the environment variable.
   [[nodiscard]] std::string text() const;
 };
 
@@ -45,7 +45,7 @@ struct Usage {
 
   std::string name;  ///< "quorate member add"
   std::string summary{};
-  std::string notes{};  ///< one paragraph a line
+  std::string notes{};  ///< one paragraph per line
   std::vector<Parameter> arguments{};
   std::vector<Parameter> flags{};
   std::vector<Usage> commands{};
@@ -53,18 +53,18 @@ struct Usage {
 
   /// "add"
   [[nodiscard]] std::string last_word() const { return name.substr(name.rfind(' ') + 1); }
-  /// The words after the name: "NAME PEER-URL [FLAG...]".
+  /// The usage line after the command name: "NAME PEER-URL [FLAG...]".
   [[nodiscard]] std::string synopsis() const;
-  /// Commands, arguments, and each group of flags. None is empty.
+  /// Commands, arguments, and each group of flags. Empty sections are omitted.
   [[nodiscard]] std::vector<Section> sections() const;
 };
 
-/// The name of a flag's value, if the flag's name tells it: "DIR" for "--data-dir". Else "VALUE".
+/// The placeholder for a flag's value, derived from its name: "DIR" for "--data-dir". Defaults to "VALUE".
 [[nodiscard]] std::string value_of_flag(std::string_view name);
 
-/// True if `words` begin with one of the hidden words above.
+/// True if `args` start with kCompleteCommand or kManualCommand.
 [[nodiscard]] bool is_usage_query(std::span<const std::string> args);
-/// Answers such words. Returns the exit code.
+/// Handles arguments for which is_usage_query() is true. Returns the exit code.
 [[nodiscard]] int handle_usage_request(const Usage& usage, std::span<const std::string> args);
 
 }  // namespace quorate

@@ -15,14 +15,14 @@
 namespace quorate::server {
 namespace {
 
-/// Keys in maps whose flags have other names than "<prefix><key>".
+/// Keys of nested maps whose flag is not named "<prefix><key>".
 constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kRenamed{{
     {"allowed-hostname", "client-cert-allowed-hostname"},
     {"allowed-cn", "client-cert-allowed-cn"},
     {"peer-allowed-cn", "peer-cert-allowed-cn"},
     {"peer-allowed-hostname", "peer-cert-allowed-hostname"},
     {"skip-client-san-verification", "peer-skip-client-san-verification"},
-    {"peer-peer-client-cert-auth", "peer-client-cert-auth"},  // etcd does not know this key, but many files have it
+    {"peer-peer-client-cert-auth", "peer-client-cert-auth"},  // not an etcd key, but common in real files
 }};
 
 std::string text_of(const YAML::Node& value, const Flag* known) {
@@ -94,7 +94,7 @@ Result<std::vector<FileSetting>> read_config_file(const std::string& path, std::
   const std::string what = format_flag("config-file", path) + ": ";
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) {
-    return fail(ErrorCode::invalid, what + "is a directory; name the file in it");
+    return fail(ErrorCode::invalid, what + "is a directory, not a file");
   }
   std::ifstream file(path, std::ios::binary);
   if (!file) {

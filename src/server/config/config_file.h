@@ -1,6 +1,6 @@
 #pragma once
-// Reads etcd's configuration file: YAML or JSON, with flag names as keys. The result is what the same flags would be on
-// the command line. Blocking; only at start.
+// Reads an etcd configuration file (YAML or JSON, with flag names as keys) and converts it to the equivalent
+// command-line flags. Blocking; used only at startup.
 
 #include <span>
 #include <string>
@@ -16,8 +16,8 @@ struct FileSetting {
   std::string value;  ///< as on the command line; empty: the default
 };
 
-/// The settings in the order of the file. As in etcd, TLS, discovery and socket options are in maps of their own. Lists
-/// are joined with commas. An error names the file and the fault. Does not check whether the flags exist.
+/// Returns the settings in file order. As in etcd, TLS, discovery and socket options are nested maps. Lists are joined
+/// with commas. An error names the file and the problem. Does not check that the flags exist.
 [[nodiscard]] Result<std::vector<FileSetting>> read_config_file(const std::string& path, std::span<const Flag> flags);
 
 }  // namespace quorate::server

@@ -1,7 +1,7 @@
 #pragma once
-// One flag of a server. It is bound to the option that it sets, so the server and each product make their own lists:
+// One server flag. It is bound to the option that it sets, so the server and each product define their own lists:
 //
-//   flag("max-txn-ops", "128", "most operations in a transaction", options.max_txn_ops).at_least_one()
+//   flag("max-txn-ops", "128", "maximum operations per txn", options.max_txn_ops).at_least_one()
 
 #include <chrono>
 #include <concepts>
@@ -24,11 +24,11 @@
 
 namespace quorate::server {
 
-/// The effect of a value that is not the default.
+/// The effect of setting a flag to a non-default value.
 enum class FlagEffect : std::uint8_t {
-  supported,       ///< the flag does what `meaning` says
-  no_effect,  ///< accepted but ignored, because it only tunes etcd; `meaning` says what replaces it
-  refused,    ///< an error, because ignoring it would cost security or data; `meaning` says what to do instead
+  supported,  ///< the flag does what `description` says
+  no_effect,  ///< accepted but ignored, because it only tunes etcd; `description` says what replaces it
+  refused,    ///< an error, because ignoring it would risk security or data; `description` gives the alternative
 };
 
 enum class FlagType : std::uint8_t {
@@ -38,22 +38,22 @@ enum class FlagType : std::uint8_t {
 };
 
 struct Flag {
-  /// Gets the flag's name, for its errors.
+  /// Receives the flag's name for use in error messages.
   using Setter = std::function<Status(std::string_view flag, std::string_view value)>;
 
   std::string name;
   std::string default_text;
   std::string description;
-  Setter set{};  ///< only for flags that act
+  Setter set{};  ///< only for supported flags
   FlagType type = FlagType::text;
   FlagEffect effect = FlagEffect::supported;
-  bool is_common = false;              ///< the short help shows it
-  bool is_preset = false;            ///< the flag sets many options, and all other flags have priority
-  std::vector<std::string> choices{};  ///< of one_of()
+  bool is_common = false;              ///< shown in the short help
+  bool is_preset = false;              ///< sets many options at once; all other flags override it
+  std::vector<std::string> choices{};  ///< set by one_of()
 
-  /// Returns this flag with a check: a value is refused unless `holds()` after it was set. `expected` ends the error.
+  /// Adds a check: a value is rejected unless `holds()` is true after it is set. `expected` ends the error message.
   [[nodiscard]] Flag require(std::function<bool()> holds, std::string expected) &&;
-  /// Returns this flag with a check: only `values` are accepted.
+  /// Adds a check: only `values` are accepted.
   [[nodiscard]] Flag one_of(std::vector<std::string> values, std::string expected) &&;
   [[nodiscard]] Flag at_least_one() &&;
   [[nodiscard]] Flag common() && {
@@ -64,13 +64,13 @@ struct Flag {
 
 using Flags = std::vector<Flag>;
 
-// Each reads `value` into an option of its type. An error names the flag.
+// Each overload parses `value` into `option`. An error names the flag.
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::string& option);
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, bool& option);
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::chrono::nanoseconds& option);
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::vector<std::string>& option);
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::vector<Url>& option);
-/// `max`: the greatest number that the option can hold.
+/// `max`: the largest value that the option can hold.
 [[nodiscard]] std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t max);
 template <std::integral Number>
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, Number& option) {
@@ -90,14 +90,14 @@ template <class Option>
                                                              : FlagType::text};
 }
 
-/// Also finds a flag by its older name with `experimental-`. Null if there is no such flag.
+/// Also accepts the former name with the prefix `experimental-`. Returns null if there is no such flag.
 [[nodiscard]] const Flag* find_flag(std::span<const Flag> flags, std::string_view name);
-/// The flag that `name` probably means. Null if none is similar.
+/// The flag that `name` is probably a typo of, or null if none is close.
 [[nodiscard]] const Flag* nearest_flag(std::span<const Flag> flags, std::string_view name);
-/// True if `value` has the same meaning as leaving the flag out.
+/// True if `value` is equivalent to omitting the flag.
 [[nodiscard]] bool is_default(const Flag& flag, std::string_view value);
 
-/// The number of letters to insert, remove or replace, or of neighbours to swap.
+/// The number of insertions, deletions, substitutions and adjacent transpositions needed to change `a` into `b`.
 [[nodiscard]] std::size_t edit_distance(std::string_view a, std::string_view b);
 /// The largest edit distance from `word` that still counts as a typo.
 [[nodiscard]] std::size_t max_typo_distance(std::string_view word);

@@ -1,5 +1,5 @@
 #pragma once
-// Parses and compares the values of flags, and makes the errors for bad ones. Pure functions.
+// Parses and formats flag values, and builds the errors for invalid ones. Pure functions.
 
 #include <chrono>
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace quorate::server {
 
-/// "--flag=value", as in error texts.
+/// Returns "--flag=value", for error messages.
 [[nodiscard]] std::string format_flag(std::string_view flag, std::string_view value);
 [[nodiscard]] std::unexpected<Error> bad_value(std::string_view flag, std::string_view value,
                                                std::string_view expected);

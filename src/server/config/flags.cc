@@ -29,7 +29,7 @@ std::unexpected<Error> unknown_flag(std::string_view name, std::span<const Flag>
   const Flag* const near = nearest_flag(flags, name);
   return fail(ErrorCode::invalid, "unknown flag --" + std::string(name) +
                                       (near == nullptr ? "" : "; did you mean --" + near->name + "?") +
-                                      " (`quorate serve --help-all` lists every flag)");
+                                      " (see `quorate serve --help-all` for all flags)");
 }
 
 Status apply_setting(const Setting& setting, std::span<const Flag> flags, ParsedFlags& parsed) {
@@ -45,12 +45,12 @@ Status apply_setting(const Setting& setting, std::span<const Flag> flags, Parsed
     return {};
   }
   return flag->effect == FlagEffect::supported ? flag->set(flag->name, setting.value)
-                                          : bad_value(setting.name, setting.value, flag->description);
+                                               : bad_value(setting.name, setting.value, flag->description);
 }
 
 bool is_help_flag(std::string_view name) { return name == "help" || name == "h" || name == "help-all"; }
 
-/// All commands accept --protocol. It is no variable, because scripts use ETCD_PROTOCOL for "https".
+/// Maps the alias --protocol to --consensus. It has no variable, because scripts use ETCD_PROTOCOL for "https".
 std::string_view usual_word(std::string_view name) { return name == "protocol" ? "consensus" : name; }
 
 /// Parses "--name=value", "--name value", "-name value" and flags without a value.
@@ -59,7 +59,7 @@ Result<std::vector<Setting>> split_arguments(std::span<const std::string> argume
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     std::string_view word = arguments[i];
     if (!word.starts_with('-') || word == "-" || word == "--") {
-      return fail(ErrorCode::invalid, "unexpected argument `" + arguments[i] + "`; flags look like --name=value");
+      return fail(ErrorCode::invalid, "unexpected argument `" + arguments[i] + "`; flags have the form --name=value");
     }
     word.remove_prefix(word.starts_with("--") ? 2 : 1);
     const std::size_t equals = word.find('=');
@@ -100,7 +100,7 @@ Result<std::vector<Setting>> settings_of_file(const std::string& path, std::span
   return settings;
 }
 
-/// The variables that no argument overrules, and then the arguments.
+/// Returns the variables that no argument overrides, followed by the arguments.
 std::vector<Setting> with_variables(const std::vector<Setting>& arguments, const EnvironmentVariables& variables,
                                     std::span<const Flag> flags, ParsedFlags& parsed) {
   std::vector<Setting> settings;
@@ -183,7 +183,7 @@ std::string short_help(std::span<const Flag> flags) {
       help += line + flag.description + "\n";
     }
   }
-  return help + "\n  --help-all                     every flag with its default\n";
+  return help + "\n  --help-all                     list all flags with their defaults\n";
 }
 
 std::string long_help(std::span<const Flag> flags) {
@@ -198,9 +198,9 @@ std::string long_help(std::span<const Flag> flags) {
     return lines.empty() ? lines : head + lines;
   };
   return part(FlagEffect::supported, "") +
-         "--config-file\n    YAML file with flags as keys; all other flags and variables are then ignored\n" +
-         part(FlagEffect::no_effect, "\nAccepted without effect, since they only tune etcd:\n\n") +
-         part(FlagEffect::refused, "\nRefused, because ignoring them would cost security or data:\n\n");
+         "--config-file\n    path to a YAML configuration file; if set, all other flags and variables are ignored\n" +
+         part(FlagEffect::no_effect, "\nAccepted but ignored, because they only tune etcd internals:\n\n") +
+         part(FlagEffect::refused, "\nRefused, because ignoring them would put security or data at risk:\n\n");
 }
 
 }  // namespace quorate::server

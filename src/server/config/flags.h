@@ -1,8 +1,8 @@
 #pragma once
-// Sets options from the command line, variables and the configuration file, with etcd's rules. The command line has
-// priority over the environment. With --config-file (or its variable), all other flags and variables are ignored. A
-// flag, its variable and its key in the file mean the same. An empty value means the default. Unknown variables and
-// keys are ignored, with a warning.
+// Sets options from the command line, environment variables and the configuration file, following etcd's rules. The
+// command line overrides the environment. With --config-file (or its variable), all other flags and variables are
+// ignored. A flag, its variable and its key in the file are equivalent. An empty value means the default. Unknown
+// variables and keys are ignored with a warning.
 
 #include <map>
 #include <span>
@@ -15,13 +15,13 @@
 
 namespace quorate::server {
 
-/// The variables of a program: ETCD_DATA_DIR stands for --data-dir if the prefix is "ETCD_".
+/// A program's environment variables. With the prefix "ETCD_", ETCD_DATA_DIR stands for --data-dir.
 struct EnvironmentVariables {
   std::string prefix{};
-  std::map<std::string, std::string, std::less<>> values{};  ///< by the whole name
+  std::map<std::string, std::string, std::less<>> values{};  ///< keyed by the full name
 };
 
-/// `environment`: "NAME=value", null at the end.
+/// `environment`: a null-terminated array of "NAME=value".
 [[nodiscard]] EnvironmentVariables read_environment(std::string_view prefix, const char* const* environment);
 
 struct ParsedFlags {
@@ -31,17 +31,17 @@ struct ParsedFlags {
   // Notes for the operator. Each list becomes at most one warning.
   std::vector<std::string> without_effect;     ///< "--flag=value (what replaces it)"
   std::vector<std::string> unknown_variables;  ///< names
-  std::vector<std::string> unknown_keys;       ///< keys in the configuration file, perhaps with a suggested correction
-  std::vector<std::string> overridden;          ///< flags and variables that are ignored because of the file
+  std::vector<std::string> unknown_keys;       ///< keys in the configuration file, each with an optional suggestion
+  std::vector<std::string> overridden;         ///< flags and variables that are ignored because of the file
 };
 
-/// Calls the setters of `flags`. `arguments`: without program name and sub-command.
+/// Calls the setters of `flags`. `arguments` excludes the program name and the subcommand.
 [[nodiscard]] Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std::string> arguments,
                                               const EnvironmentVariables& variables = {});
 
 /// One line for each common flag.
 [[nodiscard]] std::string short_help(std::span<const Flag> flags);
-/// Every flag with its default and meaning.
+/// Every flag with its default and description.
 [[nodiscard]] std::string long_help(std::span<const Flag> flags);
 
 }  // namespace quorate::server

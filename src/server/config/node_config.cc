@@ -5,10 +5,10 @@
 namespace quorate::server {
 namespace {
 
-/// Longest delay until a follower learns of a commit, if none of its clients waits. Its watchers have the same delay.
+/// Maximum delay of a commit notification to a follower with no waiting clients. Its watchers see the same delay.
 constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
 
-constexpr std::size_t kRoomBesideRequest = 524'288;  // space in a message beside the request, as in etcd
+constexpr std::size_t kRoomBesideRequest = 524'288;  // allowance for gRPC overhead, as in etcd
 
 }  // namespace
 
@@ -29,11 +29,11 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   const ReplicationOptions& options = server.replication;
   node::NodeOptions node;
   node.published = {server.member.name, url_texts(server.clients.advertise_urls)};
-  node.advice_after_removal = "remove '" + server.member.data_dir +
+  node.advice_after_removal = "delete '" + server.member.data_dir +
                               "' and add the node as a new member (etcdctl member add, or quorate member add)";
   node.advice_for_copy = server.member.server_file
-                             ? "to make a separate system of it, give it a zoo.cfg without the original servers"
-                             : "to make a separate cluster of it, start it once with --force-new-cluster";
+                             ? "to run the copy as a separate ensemble, give it a zoo.cfg without the original servers"
+                             : "to run the copy as a separate cluster, start it once with --force-new-cluster";
 
   consensus::CoreConfig& core = node.core;
   core.version = options.run_as_version;

@@ -1,5 +1,5 @@
 #pragma once
-// Makes the settings of a node and its ports from the options of the server. Pure functions.
+// Derives the settings of a node and its ports from the server options. Pure functions.
 
 #include "net/rpc/server.h"
 #include "node/node.h"
@@ -7,7 +7,7 @@
 
 namespace quorate::server {
 
-/// Leaves out identity, protocol and process instance. The data directory and the other members decide those.
+/// Does not set the identity, protocol or process instance. These come from the data directory and the other members.
 [[nodiscard]] node::NodeOptions node_options_of(const ServerOptions& server);
 [[nodiscard]] rpc::ServerLimits client_limits_of(const ClientOptions& options);
 

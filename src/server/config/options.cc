@@ -23,20 +23,20 @@ Status check_timing(const ReplicationOptions& options) {
                                         std::to_string(options.heartbeat_ms) + " (milliseconds)");
   }
   if (options.election_ms > 50'000) {
-    return fail(ErrorCode::invalid,
-                format_flag("election-timeout", std::to_string(options.election_ms)) + " is too long: at most 50000 ms");
+    return fail(ErrorCode::invalid, format_flag("election-timeout", std::to_string(options.election_ms)) +
+                                        " is too long: the maximum is 50000 ms");
   }
   return {};
 }
 
 Status check_peer_urls(const std::vector<Url>& urls) {
   const auto found = std::ranges::find_if(urls, &Url::is_unix);
-  return found == urls.end()
-             ? Status()
-             : fail(ErrorCode::invalid, "peer URL " + found->text() + ": members meet over TCP; use http://HOST:PORT");
+  return found == urls.end() ? Status()
+                             : fail(ErrorCode::invalid, "peer URL " + found->text() +
+                                                            ": peers connect over TCP only; use http://HOST:PORT");
 }
 
-/// TLS is never replaced by plaintext: a secure URL without a certificate is an error.
+/// Never falls back to plaintext: a secure URL without a certificate is an error.
 Status check_certificate(const std::vector<Url>& urls, const TlsOptions& tls, std::string_view flags) {
   const auto secure = std::ranges::find_if(urls, &Url::is_secure);
   return secure == urls.end() || tls.can_listen()
@@ -50,9 +50,9 @@ Status complete_clients(ClientOptions& clients) {
   } else if (clients.advertise_urls.empty()) {
     const bool is_any = std::ranges::any_of(clients.listen_urls, &Url::is_wildcard);
     return fail(ErrorCode::invalid,
-                "--advertise-client-urls is required when --listen-client-urls is set; clients are told these URLs, "
+                "--advertise-client-urls is required when --listen-client-urls is set; clients are given these URLs, "
                 "for example --advertise-client-urls=" +
-                    (is_any ? "http://HOST:2379, with this machine's name or address as HOST"
+                    (is_any ? "http://HOST:2379, where HOST is this machine's host name or IP address"
                             : urls_text(clients.listen_urls)));
   }
   if (clients.advertise_urls.empty()) {
@@ -63,12 +63,12 @@ Status complete_clients(ClientOptions& clients) {
   }
   const tls::Settings& tls = clients.tls.settings;
   if (tls.min_version == "TLS1.3" && tls.max_version == "TLS1.2") {
-    return fail(ErrorCode::invalid, "--tls-min-version=TLS1.3 is above --tls-max-version=TLS1.2");
+    return fail(ErrorCode::invalid, "--tls-min-version=TLS1.3 is higher than --tls-max-version=TLS1.2");
   }
   return tls.min_version == "TLS1.3" && !tls.cipher_suites.empty()
              ? fail(ErrorCode::invalid,
-                    "--cipher-suites has no effect on TLS 1.3, and --tls-min-version=TLS1.3 allows "
-                    "nothing else; remove one of them")
+                    "--cipher-suites has no effect on TLS 1.3, the only version that --tls-min-version=TLS1.3 allows; "
+                    "remove one of the flags")
              : Status();
 }
 
@@ -76,7 +76,7 @@ Status check_cluster(const MemberOptions& options) {
   const auto self = std::ranges::find(options.initial_cluster, options.name, &InitialMember::name);
   if (self == options.initial_cluster.end()) {
     const std::string names = join(options.initial_cluster, ", ", &InitialMember::name);
-    return fail(ErrorCode::invalid, "--name=" + options.name + " is not in --initial-cluster, which has " + names +
+    return fail(ErrorCode::invalid, "--name=" + options.name + " is not in --initial-cluster, which lists " + names +
                                         "; add " + options.name + "=" + urls_text(options.advertise_peer_urls) +
                                         " to it or correct --name");
   }
@@ -88,12 +88,12 @@ Status check_cluster(const MemberOptions& options) {
   }
   if (!*agree) {
     return fail(ErrorCode::invalid,
-                both + "; the two must agree: the same URLs, or names and addresses of the same hosts");
+                both + "; the two must match: use the same URLs, or URLs that resolve to the same addresses");
   }
   return {};
 }
 
-/// Data make --join unnecessary, so a unit file may keep it.
+/// --join is ignored once the member has data, so a systemd unit can keep the flag.
 Status complete_join(MemberOptions& member) {
   if (member.has_restored_data) {
     member.join.clear();
@@ -104,7 +104,7 @@ Status complete_join(MemberOptions& member) {
                  (member.initial_cluster.size() == 1 && !member.server_file && !member.force_new_cluster)
              ? Status()
              : fail(ErrorCode::invalid,
-                    "--join learns the members from the cluster; leave out --initial-cluster, --zookeeper-config and "
+                    "--join learns the membership from the cluster; omit --initial-cluster, --zookeeper-config and "
                     "--force-new-cluster");
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// The options that every server has, in parts. A function takes only the part that it needs. Products have their own.
-// Names, meanings and defaults are etcd's where etcd has the flag.
+// The options common to all servers, grouped so that a function takes only the group that it needs. Products have their
+// own options. Where etcd has the same flag, the name, meaning and default match etcd's.
 
 #include <chrono>
 #include <cstdint>
@@ -23,57 +23,57 @@ struct InitialMember {
   std::vector<Url> peer_urls;
   bool votes = true;
   std::uint64_t weight_group = 0;
-  std::uint32_t weight = 0;  ///< for the groups that use weights; 0: majorities decide there too
+  std::uint32_t weight = 0;  ///< for groups with weighted quorums; 0: those groups use majorities too
 };
 
-/// A file that lists the servers, such as a zoo.cfg. They then found, join and replace members by themselves.
+/// A file that lists the servers, such as zoo.cfg. Listed servers bootstrap, join and replace members automatically.
 struct ServerFile {
-  /// The servers that the file has now; nothing while it is not readable.
+  /// Returns the servers currently in the file, or nullopt if it is unreadable.
   std::function<std::optional<std::vector<InitialMember>>()> read;
   bool clients_change_members = false;  ///< if true, the file may be out of date
 };
 
-/// The identity of this member, and the place of its data.
+/// The identity of this member and the location of its data.
 struct MemberOptions {
   std::string name = "default";
   std::string data_dir;
-  std::string wal_dir;  ///< the write-ahead log's directory; empty: the log's present place, or the data directory
+  std::string wal_dir;  ///< the WAL directory; empty: the WAL's current location, or else the data directory
   std::vector<Url> advertise_peer_urls;
   std::vector<InitialMember> initial_cluster;
   std::string initial_cluster_token = "etcd-cluster";
   std::string initial_cluster_state = "new";
-  /// --join: client addresses of a running cluster. The node takes the members as that cluster tells them.
+  /// --join: client addresses of a running cluster. The node learns the membership from that cluster.
   std::vector<std::string> join;
-  bool force_new_cluster = false;               ///< this member goes on alone with its data
+  bool force_new_cluster = false;               ///< start a single-member cluster from this member's data
   std::string consensus;                        ///< the protocol; empty: that of the data directory, or the default
-  std::optional<std::uint32_t> phase_1_quorum;  ///< 0: a majority; not set: that of the existing cluster, or a majority
+  std::optional<std::uint32_t> phase_1_quorum;  ///< 0: a majority; unset: the cluster's size, or else a majority
   std::optional<std::uint32_t> phase_2_quorum;
-  std::optional<ServerFile> server_file;  ///< set if `initial_cluster` comes from it
-  bool has_restored_data = false;         ///< the data directory has a backup, from which a product will restore it
+  std::optional<ServerFile> server_file;  ///< set if `initial_cluster` was read from a file
+  bool has_restored_data = false;         ///< the data directory contains a backup that a product will restore
 };
 
 struct TlsOptions {
   tls::Settings settings;
-  bool is_automatic = false;  ///< make a certificate if there is none
+  bool is_automatic = false;  ///< generate a self-signed certificate if none is configured
   std::uint32_t self_signed_years = 1;
 
   [[nodiscard]] bool can_listen() const { return is_automatic || settings.has_certificate(); }
 };
 
-/// The port for the other members.
+/// Options of the peer port.
 struct PeerOptions {
   std::vector<Url> listen_urls;
   TlsOptions tls{.settings = {.check_client_address = true}};
   tls::PlainAddresses plain_addresses;  ///< whether addresses without a scheme use TLS
 };
 
-/// The ports for clients.
+/// Options of the client ports.
 struct ClientOptions {
   std::vector<Url> listen_urls;
   std::vector<Url> http_urls;
   std::vector<Url> metrics_urls;
   std::vector<Url> advertise_urls;
-  bool skips_long_sockets = false;  ///< a unix socket whose path is too long is left out, with a warning
+  bool skips_long_sockets = false;  ///< skip unix sockets whose path is too long, with a warning
   TlsOptions tls;
   std::uint32_t max_request_bytes = 1'572'864;
   std::uint64_t max_memory_bytes = 1U << 30;
@@ -89,19 +89,19 @@ struct ClientOptions {
 struct ReplicationOptions {
   std::uint32_t heartbeat_ms = 100;
   std::uint32_t election_ms = 1000;
-  bool is_election_timeout_given = false;  ///< otherwise `election_ms` is only its upper limit
+  bool is_election_timeout_given = false;  ///< if false, `election_ms` is only the upper bound of the timeout
   bool pre_vote = true;
   bool strict_reconfiguration = true;
   std::uint32_t max_inflight_appends = 64;
   std::uint32_t max_entries_per_append = 1024;
-  std::uint64_t snapshot_catchup_entries = 250'000;  ///< log entries that each group keeps for members that are away
+  std::uint64_t snapshot_catchup_entries = 250'000;  ///< log entries that each group retains for lagging members
   std::uint64_t log_catch_up_bytes = 2ULL << 30;     ///< see group::HostConfig
   std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);  ///< 0: never
-  std::uint64_t snapshot_bytes_per_second = 0;  ///< limit for all snapshots that the node sends; 0: no limit
+  std::uint64_t snapshot_bytes_per_second = 0;  ///< total rate limit for outgoing snapshots; 0: no limit
   std::uint64_t log_segment_bytes = 64U << 20;
   std::string engine = "rocksdb";           ///< or "memory", where only the log is durable; for tests
   bool has_scattered_writes = false;        ///< see EngineOptions; a product sets it
-  Version run_as_version = kNewestVersion;  ///< an older one only in tests of upgrades
+  Version run_as_version = kNewestVersion;  ///< older only in upgrade tests
 };
 
 struct LogOptions {
@@ -121,8 +121,8 @@ struct ServerOptions {
   LogOptions log;
 };
 
-/// Fill in the values that depend on other flags, and check that the flags agree. An error names the flag, the value
-/// and what to do. ErrorCode::not_found: a host name does not resolve; try again later.
+/// These functions fill in values that depend on other flags, and check that the flags are consistent. An error names
+/// the flag, the value and the remedy. ErrorCode::not_found: a host name does not resolve; retry later.
 [[nodiscard]] Status complete_options(MemberOptions& member);
 [[nodiscard]] Status complete_options(ServerOptions& options);
 

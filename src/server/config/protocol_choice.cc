@@ -20,14 +20,14 @@ Result<const consensus::Protocol*> choose_protocol(const MemberOptions& options)
     if (is_unused(options.data_dir)) {
       return protocols::find(options.consensus);
     }
-    return fail(ErrorCode::foreign, whose + ", and --consensus=" + options.consensus +
-                                        " asks for another protocol; a cluster keeps the one that it was founded with: "
-                                        "leave --consensus out, or found another cluster with an empty --data-dir");
+    return fail(ErrorCode::foreign, whose + ", but --consensus=" + options.consensus +
+                                        " specifies a different protocol; a cluster's protocol is fixed at bootstrap: "
+                                        "omit --consensus, or create a new cluster with an empty --data-dir");
   }
   const consensus::Protocol* protocol = protocols::find(kept);
   if (protocol == nullptr) {
-    return fail(ErrorCode::foreign, whose + ", which this program does not have (it has " + protocols::names() +
-                                        "); use the program that made the directory");
+    return fail(ErrorCode::foreign, whose + ", which this binary does not support (it supports " + protocols::names() +
+                                        "); use the binary that created the directory");
   }
   return protocol;
 }

@@ -8,9 +8,9 @@
 
 namespace quorate::server {
 
-/// The protocol of the data directory. For a new directory: that of --consensus, or the default. `options` must be
-/// complete. ErrorCode::foreign: --consensus names another protocol than the directory, or this program does not have
-/// the directory's protocol.
+/// Returns the protocol stored in the data directory. For a new directory, returns --consensus or the default.
+/// `options` must be complete. ErrorCode::foreign: --consensus differs from the stored protocol, or this binary does
+/// not support the stored protocol.
 [[nodiscard]] Result<const consensus::Protocol*> choose_protocol(const MemberOptions& options);
 
 }  // namespace quorate::server

@@ -17,7 +17,7 @@ class ProtocolChoiceTest : public ::testing::Test {
 
   void make_directory(std::string protocol) {
     const auto made = posix::DataDirectory::open(options_.data_dir, {ClusterId(1), NodeId(1), std::move(protocol)},
-                                                     {.members = {{NodeId(1), "http://a:1"}}});
+                                                 {.members = {{NodeId(1), "http://a:1"}}});
     ASSERT_TRUE(made.has_value()) << made.error().text;
   }
   std::string choice() {
@@ -47,13 +47,13 @@ TEST_F(ProtocolChoiceTest, AnotherProtocolIsRefusedNamingBoth) {
   make_directory("another");
   options_.consensus = default_;
   EXPECT_EQ(choice(), "data directory '" + options_.data_dir +
-                          "' belongs to a cluster that runs another, and --consensus=" + default_ +
-                          " asks for another protocol; a cluster keeps the one that it was founded with: leave "
-                          "--consensus out, or found another cluster with an empty --data-dir");
+                          "' belongs to a cluster that runs another, but --consensus=" + default_ +
+                          " specifies a different protocol; a cluster's protocol is fixed at bootstrap: omit "
+                          "--consensus, or create a new cluster with an empty --data-dir");
   options_.consensus.clear();
   EXPECT_EQ(choice(), "data directory '" + options_.data_dir +
-                          "' belongs to a cluster that runs another, which this program does not have (it has " +
-                          protocols::names() + "); use the program that made the directory");
+                          "' belongs to a cluster that runs another, which this binary does not support (it supports " +
+                          protocols::names() + "); use the binary that created the directory");
 }
 
 }  // namespace

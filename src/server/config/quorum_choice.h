@@ -1,6 +1,6 @@
 #pragma once
-// Chooses how many members must answer in each phase. A cluster keeps the sizes with which it was created. Each
-// member's data directory stores them, and joining members learn them from the others.
+// Chooses the quorum size of each phase. The sizes are fixed at bootstrap. Each member stores them in its data
+// directory, and joining members learn them from their peers.
 
 #include <string>
 
@@ -11,16 +11,16 @@
 
 namespace quorate::server {
 
-/// The sizes for a new cluster of `voters`, from the flags. An error names flags, values and limit. ErrorCode::invalid:
-/// the protocol has no such setting, a phase-1 and a phase-2 quorum may have no common voter, or a size exceeds the
-/// number of voters.
+/// Returns the sizes for a new cluster of `voters`, from the flags. An error names the flags, their values and the
+/// limit. ErrorCode::invalid: the protocol does not support quorum sizes, a phase-1 and a phase-2 quorum might not
+/// intersect, or a size exceeds the number of voters.
 [[nodiscard]] Result<quorum::PhaseSizes> sizes_of_new_cluster(const MemberOptions& options,
                                                               const consensus::Protocol& protocol, std::size_t voters);
 
-/// Checks the flags against the sizes `kept` of an existing cluster. A missing flag always matches. `whose` is used in
-/// the error: "data directory 'd' belongs to a cluster". ErrorCode::invalid: see sizes_of_new_cluster().
-/// ErrorCode::foreign: flags or protocol do not match.
+/// Checks the flags against the `stored` sizes of an existing cluster. An omitted flag always matches. `whose` starts
+/// the error message: "data directory 'd' belongs to a cluster". ErrorCode::invalid: see sizes_of_new_cluster().
+/// ErrorCode::foreign: the flags or the protocol do not match.
 [[nodiscard]] Status check_stored_sizes(const MemberOptions& options, const consensus::Protocol& protocol,
-                                      quorum::PhaseSizes stored, const std::string& whose);
+                                        quorum::PhaseSizes stored, const std::string& whose);
 
 }  // namespace quorate::server

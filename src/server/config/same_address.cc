@@ -28,7 +28,7 @@ Result<bool> are_same_addresses(std::vector<Url> a, std::vector<Url> b) {
   if (a.size() != b.size()) {
     return false;
   }
-  // Removes URLs with equal texts first, to avoid needless name look-ups.
+  // Remove identical URLs first, to avoid unnecessary DNS lookups.
   std::erase_if(a, [&](const Url& url) {
     const auto same = std::ranges::find(b, url.text(), &Url::text);
     const bool found = same != b.end();

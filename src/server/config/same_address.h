@@ -1,9 +1,9 @@
 #pragma once
-// Compares URLs by the addresses that they lead to. This is etcd's rule for peer URLs: --initial-cluster may have a
-// host name, and --initial-advertise-peer-urls its address.
+// Compares URLs by the addresses that they resolve to. This is etcd's rule for peer URLs: --initial-cluster may use a
+// host name where --initial-advertise-peer-urls uses its IP address.
 //
-// Host names are looked up only if the texts differ. Blocking, for seconds if a name server does not answer, so only
-// for the start. ErrorCode::not_found: a host name does not resolve; the text names it.
+// Host names are resolved only if the URLs differ textually. Resolution can block for seconds, so use this only at
+// startup. ErrorCode::not_found: a host name does not resolve; the message names it.
 
 #include <vector>
 
@@ -14,7 +14,7 @@ namespace quorate::server {
 
 /// True if scheme and port are equal and the hosts have a common address.
 [[nodiscard]] Result<bool> is_same_address(const Url& a, const Url& b);
-/// True if each URL of one list matches a different one of the other list, in any order, and none is left.
+/// True if the URLs of the two lists match one-to-one, in any order.
 [[nodiscard]] Result<bool> are_same_addresses(std::vector<Url> a, std::vector<Url> b);
 
 }  // namespace quorate::server

@@ -18,7 +18,7 @@ Flag::Setter set_quorum_size(std::optional<std::uint32_t>& size) {
   };
 }
 
-/// Browsers leave out the port if it is that of the scheme.
+/// Strips the scheme's default port from each origin, because browsers omit it.
 Flag::Setter set_cors(std::vector<std::string>& origins) {
   return [&origins](std::string_view flag, std::string_view value) -> Status {
     QUORATE_TRY(read_value(flag, value, origins));
@@ -40,33 +40,36 @@ Flag::Setter set_cors(std::vector<std::string>& origins) {
 Flags port_flags(ClientOptions& clients, PeerOptions& peers) {
   return {
       flag("listen-client-urls", "http://localhost:2379",
-           "where clients connect; http://HOST:PORT, https://HOST:PORT or unix://PATH", clients.listen_urls)
+           "URLs to listen on for client traffic: http://HOST:PORT, https://HOST:PORT or unix://PATH",
+           clients.listen_urls)
           .common(),
-      flag("listen-client-http-urls", "", "further client URLs; gRPC and HTTP are served on all", clients.http_urls),
-      flag("advertise-client-urls", "http://localhost:2379", "client URLs as clients can reach them",
-           clients.advertise_urls)
+      flag("listen-client-http-urls", "", "additional client URLs; all client URLs serve both gRPC and HTTP",
+           clients.http_urls),
+      flag("advertise-client-urls", "http://localhost:2379",
+           "client URLs to advertise; clients must be able to reach them", clients.advertise_urls)
           .common(),
-      flag("listen-peer-urls", "http://localhost:2380", "where other members connect; port 0 takes a free one",
-           peers.listen_urls)
+      flag("listen-peer-urls", "http://localhost:2380",
+           "URLs to listen on for peer traffic; port 0 selects a free port", peers.listen_urls)
           .common(),
-      flag("listen-metrics-urls", "", "additional URLs for /metrics, /health, /livez, /readyz and nothing else",
+      flag("listen-metrics-urls", "", "additional URLs that serve only /metrics, /health, /livez and /readyz",
            clients.metrics_urls),
-      flag("max-request-bytes", "1572864", "largest write request", clients.max_request_bytes).at_least_one(),
+      flag("max-request-bytes", "1572864", "maximum size of a write request", clients.max_request_bytes).at_least_one(),
       flag("max-client-memory-bytes", "1073741824",
-           "limit for the requests and unread answers of all clients of this node", clients.max_memory_bytes)
+           "total memory limit for the requests and unread responses of this node's clients", clients.max_memory_bytes)
           .at_least_one(),
-      flag("max-concurrent-streams", "65536", "most HTTP/2 streams of a client connection",
+      flag("max-concurrent-streams", "65536", "maximum number of concurrent HTTP/2 streams per client connection",
            clients.max_concurrent_streams),
-      flag("grpc-keepalive-min-time", "5s", "shortest interval between a client's pings", clients.keepalive_min_time),
-      flag("grpc-keepalive-interval", "2h", "time without data after which the server pings a client; 0: never",
+      flag("grpc-keepalive-min-time", "5s", "minimum interval between a client's keepalive pings",
+           clients.keepalive_min_time),
+      flag("grpc-keepalive-interval", "2h", "idle time after which the server pings a client; 0 disables pings",
            clients.keepalive_interval),
-      flag("grpc-keepalive-timeout", "20s", "time for the answer to that ping, before the connection is closed",
+      flag("grpc-keepalive-timeout", "20s", "time to wait for a ping response before closing the connection",
            clients.keepalive_timeout),
       flag("host-whitelist", "*",
-           "host names that HTTP requests without TLS may have in their Host header, separated by commas; protects "
-           "against web pages that reach this node through a browser",
+           "comma-separated host names accepted in the Host header of non-TLS HTTP requests; protects against DNS "
+           "rebinding",
            clients.host_whitelist),
-      Flag{"cors", "", "origins such as https://ui.example.com whose web pages may read answers; `*`: all",
+      Flag{"cors", "", "comma-separated origins allowed by CORS, such as https://ui.example.com; `*` allows all",
            set_cors(clients.cors)},
   };
 }
@@ -79,7 +82,7 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
     peer.check_client_address = !peer.check_client_address;
     return read;
   };
-  // As in etcd, the next flags apply to both the client port and the peer port.
+  // As in etcd, the following flags apply to both the client and the peer port.
   const auto set_ciphers = [&client, &peer](std::string_view flag, std::string_view value) -> Status {
     QUORATE_TRY(read_value(flag, value, client.cipher_suites));
     peer.cipher_suites = client.cipher_suites;
@@ -93,43 +96,46 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
     };
   };
   return {
-      flag("cert-file", "",
-           "certificate for https client URLs (PEM); changed files are used at once, without a restart",
+      flag("cert-file", "", "TLS certificate for https client URLs (PEM); reloaded automatically when the file changes",
            client.cert_file),
-      flag("key-file", "", "key of --cert-file", client.key_file),
-      flag("trusted-ca-file", "", "certificate authorities of clients, which must then show a certificate",
+      flag("key-file", "", "private key for --cert-file", client.key_file),
+      flag("trusted-ca-file", "", "CA bundle for verifying clients; if set, clients must present a certificate",
            client.trusted_ca_file),
-      flag("client-cert-auth", "false", "clients must show a certificate; its common name is their user",
+      flag("client-cert-auth", "false", "require client certificates; the common name (CN) is the user name",
            client.client_cert_auth),
-      flag("client-crl-file", "", "revoked certificates of clients (PEM or DER)", client.crl_file),
-      flag("client-cert-allowed-hostname", "", "names or addresses of which a client's certificate must have one",
-           client.allowed_hostnames),
+      flag("client-crl-file", "", "certificate revocation list for clients (PEM or DER)", client.crl_file),
+      flag("client-cert-allowed-hostname", "",
+           "host names or IP addresses, one of which a client certificate must contain", client.allowed_hostnames),
       flag("client-cert-allowed-cn", "",
-           "common names that clients may have, separated by commas; etcd has this only in its file, as allowed-cn",
+           "comma-separated common names allowed in client certificates; etcd supports this only as allowed-cn in its "
+           "configuration file",
            client.allowed_cns),
-      flag("auto-tls", "false", "make a certificate for https client URLs if there is none", clients.is_automatic),
+      flag("auto-tls", "false", "generate a self-signed certificate for https client URLs if none is set",
+           clients.is_automatic),
       flag("peer-cert-file", "",
-           "certificate for https peer URLs (PEM); changed files are used at once, without a restart", peer.cert_file),
-      flag("peer-key-file", "", "key of --peer-cert-file", peer.key_file),
-      flag("peer-trusted-ca-file", "",
-           "certificate authorities of the other members, which must then show a certificate", peer.trusted_ca_file),
-      flag("peer-client-cert-auth", "false", "other members must show a certificate", peer.client_cert_auth),
-      flag("peer-client-cert-file", "", "certificate shown to other members, if not --peer-cert-file",
+           "TLS certificate for https peer URLs (PEM); reloaded automatically when the file changes", peer.cert_file),
+      flag("peer-key-file", "", "private key for --peer-cert-file", peer.key_file),
+      flag("peer-trusted-ca-file", "", "CA bundle for verifying peers; if set, peers must present a certificate",
+           peer.trusted_ca_file),
+      flag("peer-client-cert-auth", "false", "require peers to present a certificate", peer.client_cert_auth),
+      flag("peer-client-cert-file", "", "certificate for outgoing peer connections, if different from --peer-cert-file",
            peer.client_cert_file),
-      flag("peer-client-key-file", "", "key of --peer-client-cert-file", peer.client_key_file),
-      flag("peer-crl-file", "", "revoked certificates of members (PEM or DER)", peer.crl_file),
-      flag("peer-cert-allowed-cn", "", "common names that members may have, separated by commas", peer.allowed_cns),
-      flag("peer-cert-allowed-hostname", "", "names or addresses of which a member's certificate must have one",
+      flag("peer-client-key-file", "", "private key for --peer-client-cert-file", peer.client_key_file),
+      flag("peer-crl-file", "", "certificate revocation list for peers (PEM or DER)", peer.crl_file),
+      flag("peer-cert-allowed-cn", "", "comma-separated common names allowed in peer certificates", peer.allowed_cns),
+      flag("peer-cert-allowed-hostname", "", "host names or IP addresses, one of which a peer certificate must contain",
            peer.allowed_hostnames),
-      Flag{"peer-skip-client-san-verification", "false", "accept any certificate of the authority for any member",
+      Flag{"peer-skip-client-san-verification", "false", "accept any certificate signed by the peer CA for any member",
            skip_address, FlagType::boolean},
-      flag("peer-auto-tls", "false", "encrypt the links between members without checking who the others are",
+      flag("peer-auto-tls", "false", "encrypt peer traffic with generated certificates, without authenticating peers",
            peers.is_automatic),
-      flag("self-signed-cert-validity", "1", "years that the certificates of --auto-tls and --peer-auto-tls are valid",
+      flag("self-signed-cert-validity", "1", "validity in years of the --auto-tls and --peer-auto-tls certificates",
            clients.self_signed_years),
-      Flag{"cipher-suites", "", "for TLS 1.2, by their IANA names, separated by commas", set_ciphers},
-      Flag{"tls-min-version", "TLS1.2", "TLS1.2 or TLS1.3", set_version(client.min_version, peer.min_version)},
-      Flag{"tls-max-version", "", "TLS1.2 or TLS1.3", set_version(client.max_version, peer.max_version)},
+      Flag{"cipher-suites", "", "comma-separated TLS 1.2 cipher suites, by IANA name", set_ciphers},
+      Flag{"tls-min-version", "TLS1.2", "minimum TLS version: TLS1.2 or TLS1.3",
+           set_version(client.min_version, peer.min_version)},
+      Flag{"tls-max-version", "", "maximum TLS version: TLS1.2 or TLS1.3",
+           set_version(client.max_version, peer.max_version)},
   };
 }
 
@@ -140,30 +146,33 @@ Flags replication_flags(ReplicationOptions& options) {
     return read_value(name, value, options.election_ms);
   };
   return {
-      flag("heartbeat-interval", "100", "milliseconds between a leader's heartbeats", options.heartbeat_ms).common(),
-      Flag{"election-timeout", "1000", "milliseconds of silence before an election; if not given, 250 to 1000",
+      flag("heartbeat-interval", "100", "interval between leader heartbeats, in milliseconds", options.heartbeat_ms)
+          .common(),
+      Flag{"election-timeout", "1000", "election timeout in milliseconds; if not set, it adapts between 250 and 1000",
            set_election_timeout}
           .common(),
-      flag("pre-vote", "true", "ask for votes before starting an election", options.pre_vote),
-      flag("strict-reconfig-check", "true", "refuse membership changes that could lose the quorum",
+      flag("pre-vote", "true", "run a pre-vote round before starting an election", options.pre_vote),
+      flag("strict-reconfig-check", "true", "reject membership changes that could cause quorum loss",
            options.strict_reconfiguration),
-      flag("snapshot-catchup-entries", "250000", "log entries kept for members that are down or slow",
+      flag("snapshot-catchup-entries", "250000", "number of log entries retained for slow or offline members",
            options.snapshot_catchup_entries),
       flag("max-inflight-appends", "64",
-           "most append messages in flight to a follower; 1: no pipelining; Quorate's own flag",
+           "maximum in-flight append messages per follower; 1 disables pipelining; Quorate's own flag",
            options.max_inflight_appends)
           .at_least_one(),
-      flag("max-entries-per-append", "1024", "most entries in an append message; 1: no batching; Quorate's own flag",
+      flag("max-entries-per-append", "1024",
+           "maximum entries per append message; 1 disables batching; Quorate's own flag",
            options.max_entries_per_append)
           .at_least_one(),
-      flag("engine", "rocksdb", "rocksdb, or memory for tests; Quorate's own flag", options.engine)
+      flag("engine", "rocksdb", "storage engine: rocksdb, or memory for tests; Quorate's own flag", options.engine)
           .one_of({"rocksdb", "memory"}, "must be rocksdb or memory"),
-      flag("scrub-interval", "24h", "how often all data is read to find damage; 0: never; Quorate's own flag",
+      flag("scrub-interval", "24h",
+           "interval between full scans for data corruption; 0 disables scrubbing; Quorate's own flag",
            options.scrub_interval),
       flag("snapshot-bytes-per-second", "0",
-           "limit for sending snapshots to other members; 0: none; Quorate's own flag",
+           "rate limit for sending snapshots to other members; 0 means no limit; Quorate's own flag",
            options.snapshot_bytes_per_second),
-      flag("log-segment-bytes", "67108864", "size of a log file, 8 MiB to 1 GiB; Quorate's own flag",
+      flag("log-segment-bytes", "67108864", "size of a WAL segment file, from 8 MiB to 1 GiB; Quorate's own flag",
            options.log_segment_bytes)
           .require(is_segment_size, "must be 8388608 (8 MiB) to 1073741824 (1 GiB)"),
   };
@@ -180,18 +189,21 @@ Flags log_flags(LogOptions& options) {
     return rotation ? Status() : std::unexpected(rotation.error());
   };
   return {
-      flag("log-level", "info", "debug, info, warn or error; panic and fatal: no lines", options.level)
+      flag("log-level", "info", "log level: debug, info, warn or error; panic and fatal log only fatal errors",
+           options.level)
           .one_of({"debug", "info", "warn", "error", "panic", "fatal"},
                   "must be debug, info, warn, error, panic or fatal")
           .common(),
-      Flag{"log-format", "console on a terminal, else json", "json or console", set_format}.one_of(
+      Flag{"log-format", "console on a terminal, else json", "log format: json or console", set_format}.one_of(
           {"json", "console"}, "must be json or console"),
-      flag("log-outputs", "default", "where the log goes: stderr (the default), stdout or files, separated by commas",
+      flag("log-outputs", "default", "comma-separated log destinations: stderr (the default), stdout or file paths",
            options.outputs),
-      flag("enable-log-rotation", "false", "replace the one file of --log-outputs when it is full", options.rotates),
+      flag("enable-log-rotation", "false", "rotate the log file; --log-outputs must contain exactly one file",
+           options.rotates),
       Flag{"log-rotation-config-json",
            R"({"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false})",
-           "when a log file is full (megabytes), how long old ones are kept (days, number), and how", set_rotation},
+           "log rotation settings: file size (megabytes), retention (days and count), time zone and compression",
+           set_rotation},
   };
 }
 
@@ -204,7 +216,7 @@ Result<std::vector<InitialMember>> parse_initial_cluster(std::string_view value)
     const std::size_t equals = item.find('=');
     if (equals == std::string_view::npos || equals == 0) {
       return bad_value("initial-cluster", value,
-                       "needs name=url,name=url, as in n1=http://127.0.0.1:2380,n2=http://127.0.0.1:2381");
+                       "must have the form name=url,name=url, as in n1=http://127.0.0.1:2380,n2=http://127.0.0.1:2381");
     }
     Result<Url> url = parse_url("initial-cluster", item.substr(equals + 1));
     QUORATE_TRY(url);
@@ -223,43 +235,42 @@ Flags member_flags(MemberOptions& options) {
     return {};
   };
   return {
-      flag("name", "default", "this member's name, as in --initial-cluster", options.name).common(),
-      flag("data-dir", "<name>.quorate", "the directory of this member's data", options.data_dir).common(),
+      flag("name", "default", "name of this member, as listed in --initial-cluster", options.name).common(),
+      flag("data-dir", "<name>.quorate", "path to the data directory", options.data_dir).common(),
       flag("wal-dir", "",
-           "the directory of the write-ahead log, on a disk of its own; without it the log is in --data-dir",
+           "path to a dedicated WAL directory, ideally on a separate disk; by default the WAL is in --data-dir",
            options.wal_dir),
-      flag("initial-advertise-peer-urls", "http://localhost:2380", "peer URLs as the other members can reach them",
-           options.advertise_peer_urls)
+      flag("initial-advertise-peer-urls", "http://localhost:2380",
+           "peer URLs to advertise; the other members must be able to reach them", options.advertise_peer_urls)
           .common(),
-      Flag{"initial-cluster", "<name>=<peer url>", "all members: name=url,name=url", set_members}.common(),
-      flag("initial-cluster-token", "etcd-cluster", "distinguishes clusters; all ids are derived from it",
-           options.initial_cluster_token)
+      Flag{"initial-cluster", "<name>=<peer url>", "initial members for bootstrapping: name=url,name=url", set_members}
+          .common(),
+      flag("initial-cluster-token", "etcd-cluster",
+           "unique token for the cluster; cluster and member IDs are derived from it", options.initial_cluster_token)
           .common(),
       flag("initial-cluster-state", "new", "new, or existing if this node was added to a running cluster",
            options.initial_cluster_state)
           .one_of({"new", "existing"},
-                  "must be `new` (the cluster begins with all of --initial-cluster) or `existing` (this node joins, or "
-                  "has joined, one that runs)"),
+                  "must be `new` (bootstrap a cluster from --initial-cluster) or `existing` (this node joins, or has "
+                  "joined, a running cluster)"),
       flag("join", "",
-           "client addresses of a running cluster, HOST:PORT or https://HOST:PORT, separated by commas: a node without "
-           "data becomes a learner there; with authentication it needs ETCDCTL_USER; Quorate's own flag",
+           "comma-separated client addresses of a running cluster (HOST:PORT or https://HOST:PORT), which a node "
+           "without data joins as a learner; requires ETCDCTL_USER if authentication is enabled; Quorate's own flag",
            options.join)
           .common(),
       flag("force-new-cluster", "false",
-           "start a cluster of one with this member's data, after all others are lost for good; set it for one start; "
-           "only with Raft and ZAB",
+           "force a new single-member cluster from this member's data, after all other members are permanently lost; "
+           "set it for one start only; Raft and ZAB only",
            options.force_new_cluster),
       flag("consensus", protocols::default_protocol().name(),
-           "the protocol that a new cluster gets and keeps: " + protocols::names() + "; Quorate's own flag",
-           options.consensus)
+           "consensus protocol, fixed at bootstrap: " + protocols::names() + "; Quorate's own flag", options.consensus)
           .common(),
-      Flag{
-          "phase-1-quorum", "a majority",
-          "how many members must agree to a new leader (in Paxos: answer phase 1); fixed when the cluster begins; "
-          "together with --phase-2-quorum more than the number of voters; only for Paxos protocols; Quorate's own flag",
-          set_quorum_size(options.phase_1_quorum)},
+      Flag{"phase-1-quorum", "a majority",
+           "number of members needed to elect a leader (Paxos phase 1), fixed at bootstrap; its sum with "
+           "--phase-2-quorum must exceed the number of voters; Paxos protocols only; Quorate's own flag",
+           set_quorum_size(options.phase_1_quorum)},
       Flag{"phase-2-quorum", "a majority",
-           "how many members must store a value before it is committed; see --phase-1-quorum; Quorate's own flag",
+           "number of members that must store a value before it is committed; see --phase-1-quorum; Quorate's own flag",
            set_quorum_size(options.phase_2_quorum)},
   };
 }
@@ -277,7 +288,7 @@ Flags server_flags(ServerOptions& options) {
       return Status();
     };
     all.push_back(Flag{"run-as-version", "next",
-                       "previous or next: as which version this node runs; only in builds for tests of upgrades",
+                       "version that this node runs as: previous or next; only in builds for upgrade tests",
                        set_version}
                       .one_of({"previous", "next"}, "must be previous or next"));
   }

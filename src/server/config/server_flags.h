@@ -1,12 +1,12 @@
 #pragma once
-// The flags that every server has. They set `options`, which must outlive them.
+// The flags common to all servers. They write to `options`, which must outlive them.
 
 #include "server/config/flag.h"
 #include "server/config/options.h"
 
 namespace quorate::server {
 
-/// The flags of a member's identity. Commands that make a data directory have some of them too.
+/// The flags that define a member's identity. Commands that create a data directory reuse some of them.
 [[nodiscard]] Flags member_flags(MemberOptions& options);
 [[nodiscard]] Flags server_flags(ServerOptions& options);
 

@@ -1,5 +1,5 @@
 #pragma once
-// The URLs of ports, as flags have them. Values and pure functions.
+// Listen and advertise URLs, as given in flags. Plain data and pure functions.
 
 #include <cstdint>
 #include <string>
@@ -13,17 +13,17 @@ namespace quorate::server {
 /// A parsed URL: "http://host:port", "https://host:port", "unix://path" or "unixs://path" (with TLS).
 struct Url {
   std::string scheme;
-  std::string host;  ///< the path of a unix socket
+  std::string host;  ///< or the path of a unix socket
   std::uint16_t port = 0;
 
   [[nodiscard]] std::string address() const;  ///< "host:port", IPv6 hosts in brackets; "unix:path"
   [[nodiscard]] std::string text() const;     ///< the whole URL
-  /// address(), after env::kTlsPrefix if the URL needs TLS.
+  /// address(), prefixed with env::kTlsPrefix if the URL uses TLS.
   [[nodiscard]] std::string transport_address() const;
   [[nodiscard]] bool is_unix() const { return scheme == "unix" || scheme == "unixs"; }
   [[nodiscard]] bool is_secure() const { return scheme == "https" || scheme == "unixs"; }
   [[nodiscard]] bool is_loopback() const;  ///< reachable only from this machine
-  [[nodiscard]] bool is_wildcard() const;  ///< all addresses of a machine: to listen on, not to connect to
+  [[nodiscard]] bool is_wildcard() const;  ///< 0.0.0.0 or ::, valid for listening but not for connecting
 };
 
 /// Accepts http and https URLs with host and port but no path, and unix sockets.

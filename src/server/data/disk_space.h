@@ -1,5 +1,5 @@
 #pragma once
-// The free space for a data directory.
+// Measures the free disk space of a data directory.
 
 #include <string>
 
@@ -9,8 +9,8 @@
 
 namespace quorate::server {
 
-/// The space that this process may still use on the file system of the data or of the log, whichever has less. Local
-/// file systems answer from memory, so this does not block the loop.
+/// The space available to this process on the data or the WAL file system, whichever has less. Local file systems serve
+/// statvfs from memory, so this does not block the loop.
 [[nodiscard]] inline health::DiskReport disk_space_of(const std::string& data_dir) {
   health::DiskReport min;
   for (const std::string& path : {data_dir, data_dir + "/log"}) {  // --wal-dir may be on another disk

@@ -1,8 +1,8 @@
 #pragma once
-// Reads a stopped node's files through the code that recovers them, without changing anything on the disk.
+// A file system that lets the recovery code read a stopped node's files without changing anything on disk.
 //
-// Recovery repairs while it reads: it writes headers, makes files and deletes others. Here all of that is accepted and
-// forgotten. Existing files are read as they are. Used by stopped_directory.cc; blocking, one thread.
+// Recovery repairs as it reads: it writes headers, and creates and deletes files. Here these operations succeed but are
+// discarded. Reads return the contents on disk. Used by stopped_directory.cc; blocking and single-threaded.
 
 #include <memory>
 #include <string>
@@ -15,7 +15,7 @@ namespace quorate::server {
 
 class DryRunFileSystem final : public env::FileSystem {
  public:
-  /// `files` outlives the object and what it opened.
+  /// `files` must outlive this object and the files that it opens.
   explicit DryRunFileSystem(env::FileSystem& files) : files_(files) {}
 
   [[nodiscard]] Result<std::vector<std::string>> list(std::string_view directory) override {
@@ -26,7 +26,7 @@ class DryRunFileSystem final : public env::FileSystem {
   [[nodiscard]] Status rename(std::string_view, std::string_view) override { return {}; }
   [[nodiscard]] Status remove(std::string_view) override { return {}; }
   [[nodiscard]] Status sync_directory(std::string_view) override { return {}; }
-  void prepare_async(std::string, std::uint64_t, Callback<Status>) override {}  // nothing waits for it: no loop runs
+  void prepare_async(std::string, std::uint64_t, Callback<Status>) override {}  // never completes: no loop is running
 
  private:
   env::FileSystem& files_;

@@ -24,8 +24,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kBatchBytes = 4U << 20;
-/// The smallest size that --log-segment-bytes allows, because filling a segment with zeros takes time, and clients may
-/// be waiting. When the new member starts, it prepares segments of its configured size.
+/// The minimum of --log-segment-bytes, because zero-filling a segment takes time and clients may be waiting. Once
+/// started, the new member prepares segments of its configured size.
 constexpr std::uint64_t kSegmentBytes = 8U << 20;
 
 /// Writes records to the engine in batches. The meta record, which makes them a valid state, is written last.
@@ -58,12 +58,11 @@ class NewDirectory final : wal::LogEvents {
     QUORATE_TRY(loop);
     loop_ = std::move(*loop);
     const posix::DataIdentity who{.cluster = plan.identity.cluster,
-                                      .member = plan.identity.self,
-                                      .protocol = std::string(plan.protocol->name()),
-                                      .restored = plan.restored == 0 ? 1 : plan.restored,
-                                      .quorum_sizes = plan.identity.quorum_sizes};
-    const Result<posix::DataDirectory> directory =
-        posix::DataDirectory::open(path_, who, origin_of(plan.identity));
+                                  .member = plan.identity.self,
+                                  .protocol = std::string(plan.protocol->name()),
+                                  .restored = plan.restored == 0 ? 1 : plan.restored,
+                                  .quorum_sizes = plan.identity.quorum_sizes};
+    const Result<posix::DataDirectory> directory = posix::DataDirectory::open(path_, who, origin_of(plan.identity));
     QUORATE_TRY(directory);
     const Result<posix::Descriptor> log_lock =
         prepare_wal_directory(path_, plan.options->wal_dir, directory->data_dir_id());
@@ -88,7 +87,9 @@ class NewDirectory final : wal::LogEvents {
 
   Status write_records(std::span<const NewGroup> groups) {
     env::EngineHooks hooks;
-    hooks.post = [task_runner = loop_->shared_task_runner()](std::function<void()> work) { task_runner->post(std::move(work)); };
+    hooks.post = [task_runner = loop_->shared_task_runner()](std::function<void()> work) {
+      task_runner->post(std::move(work));
+    };
     hooks.failed = [this](const Error& reason) { end(std::unexpected(reason)); };
     const Result<std::unique_ptr<env::RecordStore>> records =
         env::open_rocksdb_store(path_ + "/engine", {}, std::move(hooks));
@@ -117,8 +118,9 @@ class NewDirectory final : wal::LogEvents {
       membership.weights = group.weights;
       last_group_ = group.group;
       last_write_ = WriteSeq(group.later.size() + 1);
-      (*log)->append(group.group, WriteSeq(1),
-                     group::restored_log(membership, group.protocol->cores.state_after_snapshot(group::kRestoredEntry)));
+      (*log)->append(
+          group.group, WriteSeq(1),
+          group::restored_log(membership, group.protocol->cores.state_after_snapshot(group::kRestoredEntry)));
       for (std::size_t i = 0; i < group.later.size(); ++i) {
         (*log)->append(group.group, WriteSeq(i + 2), {group::restored_command(i + 1, group.later[i])});
       }
@@ -138,7 +140,7 @@ class NewDirectory final : wal::LogEvents {
   Status outcome_;
 };
 
-/// Removes the directory, and the log if it is elsewhere.
+/// Removes the directory, and the WAL if it is in a separate directory.
 void remove_unfinished(const std::string& directory) {
   std::error_code error;
   if (fs::is_symlink(directory + "/log", error)) {
@@ -151,7 +153,7 @@ void remove_unfinished(const std::string& directory) {
   fs::remove_all(directory, error);
 }
 
-/// The data directory, without a slash at the end of its path.
+/// The data directory's path, without a trailing slash.
 fs::path target_of(const MemberOptions& options) {
   const fs::path target(options.data_dir);
   return target.has_filename() ? target : target.parent_path();
@@ -166,8 +168,8 @@ Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<Clust
   std::error_code error;
   if (fs::exists(target, error) && (!fs::is_directory(target, error) || !fs::is_empty(target, error))) {
     return fail(ErrorCode::already_exists, "data directory '" + target.string() +
-                                               "' is not empty; a restore begins a new cluster: name another directory "
-                                               "with --data-dir");
+                                               "' is not empty; a restore creates a new cluster: specify another "
+                                               "directory with --data-dir");
   }
   const Result<const consensus::Protocol*> protocol = choose_protocol(options);
   QUORATE_TRY(protocol);
@@ -196,8 +198,7 @@ Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup
   remove_unfinished(unfinished);  // left by an interrupted restore
   Result<ClusterId> cluster = NewDirectory(unfinished).fill(plan, groups);
   if (cluster && ::rename(unfinished.c_str(), target.c_str()) != 0) {
-    cluster =
-        std::unexpected(posix::system_error("rename '" + unfinished + "' to '" + target.string() + "'", errno));
+    cluster = std::unexpected(posix::system_error("rename '" + unfinished + "' to '" + target.string() + "'", errno));
   }
   if (!cluster) {
     remove_unfinished(unfinished);

@@ -1,12 +1,12 @@
 #pragma once
-// Creates the data directory of one member of a new cluster that begins with the data of another one.
+// Creates the data directory of one member of a new cluster, initialized with restored or imported data.
 //
 // Invariants:
-//   1. The directory appears complete, by a rename, or not at all.
+//   1. The directory appears atomically, by a rename.
 //   2. Existing files are never overwritten.
-//   3. Members with the same MemberPlan::restored begin with the same log, after one entry that no member has. Their
-//      links refuse members that began with another state, or with none.
-// For commands; blocking.
+//   3. Members with the same MemberPlan::restored start with the same log, which follows one entry that no member
+//      stores. They reject peers that started from a different state or from an empty one.
+// Used by commands; blocking.
 
 #include <cstdint>
 #include <functional>
@@ -25,27 +25,27 @@
 namespace quorate::server {
 
 struct MemberPlan {
-  const MemberOptions* options = nullptr;  ///< completed; name, directories, initial cluster and token are used
+  const MemberOptions* options = nullptr;  ///< must be complete; name, directories, initial cluster and token are used
   const consensus::Protocol* protocol = nullptr;
   ClusterIdentity identity;
-  std::uint64_t restored = 0;  ///< a hash of the data that the cluster begins with
+  std::uint64_t restored = 0;  ///< a hash of the cluster's initial data
 };
 
 struct NewGroup {
   GroupId group;
   const consensus::Protocol* protocol = nullptr;
-  /// Writes the state at group::kRestoredEntry, in the space of group::kFirstGeneration.
+  /// Writes the state as of group::kRestoredEntry, in the record space of group::kFirstGeneration.
   std::function<Status(group::RecordSink&)> write_records;
-  /// Commands that the group executes after that state, in order.
+  /// Commands that the group applies on top of that state, in order.
   std::vector<Buffer> later{};
-  std::vector<quorum::VoterWeight> weights{};  ///< the weights of the group's voters; empty: majorities decide
+  std::vector<quorum::VoterWeight> weights{};  ///< the weights of the group's voters; empty: majority quorums
 };
 
-/// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan. `given`: the members, if
-/// they are not those of the flags.
+/// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan. If set, `given` overrides
+/// the members from the flags.
 [[nodiscard]] Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<ClusterIdentity> given = {});
 
-/// Checks the directories: fails if create_member() would fail because of them. Leaves no data there.
+/// Checks that create_member() can write to the directories. Leaves no data behind.
 [[nodiscard]] Status try_directories(const MemberPlan& plan);
 
 /// Returns the id of the new cluster.

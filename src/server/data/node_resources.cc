@@ -8,13 +8,13 @@
 
 #include "base/text.h"
 #include "env/posix/entropy.h"
-#include "server/data/wal_directory.h"
 #include "server/data/unused_directory.h"
+#include "server/data/wal_directory.h"
 
 namespace quorate::server {
 namespace {
 
-/// The first line of a node's log.
+/// Writes the node's first log line.
 void log_starting(const MemberOptions& options, const ClusterIdentity& identity, const consensus::Protocol& protocol,
                   const posix::DataDirectory& directory, EventLog& log) {
   const quorum::PhaseSizes& sizes = identity.quorum_sizes;
@@ -27,23 +27,23 @@ void log_starting(const MemberOptions& options, const ClusterIdentity& identity,
                         {"data", options.data_dir},
                         {"start", std::to_string(directory.incarnation().value())}});
   if (const std::uint32_t mode = directory.open_to_others(); mode != 0) {
-    log.warn("the data directory is open to others; what is in it is not",
+    log.warn("the data directory is accessible to other users, although its contents are not",
              {{"data", options.data_dir}, {"mode", fmt::format("{:04o}", mode)}, {"next", "chmod 0700"}});
   }
 }
 
 }  // namespace
 
-Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterIdentity& identity, const consensus::Protocol& protocol,
-                           EventLog& log) {
+Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterIdentity& identity,
+                                          const consensus::Protocol& protocol, EventLog& log) {
   NodeResources resources;
   Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   QUORATE_TRY(loop);
   resources.loop = std::move(*loop);
   const posix::DataIdentity who{.cluster = identity.cluster,
-                                    .member = identity.self,
-                                    .protocol = std::string(protocol.name()),
-                                    .quorum_sizes = identity.quorum_sizes};
+                                .member = identity.self,
+                                .protocol = std::string(protocol.name()),
+                                .quorum_sizes = identity.quorum_sizes};
   Result<posix::DataDirectory> directory = posix::DataDirectory::open(
       options.data_dir, who, origin_of(identity), [&options] { return is_unused(options.data_dir); },
       {.allows_foreign_files = true, .has_marker = !options.server_file});
@@ -54,10 +54,11 @@ Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterI
   QUORATE_TRY(log_lock);
   resources.log_lock = std::move(*log_lock);
   identity.cluster = resources.directory->cluster();
-  resources.instance = {resources.directory->incarnation(), resources.directory->data_dir_id(), posix::SystemEntropy().next()};
+  resources.instance = {resources.directory->incarnation(), resources.directory->data_dir_id(),
+                        posix::SystemEntropy().next()};
   log_starting(options, identity, protocol, *resources.directory, log);
-  resources.systemd =
-      std::make_unique<SystemdNotifier>([](const char* name) { return std::getenv(name); }, *resources.loop, *resources.loop);
+  resources.systemd = std::make_unique<SystemdNotifier>([](const char* name) { return std::getenv(name); },
+                                                        *resources.loop, *resources.loop);
   Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(options.data_dir, *resources.loop);
   QUORATE_TRY(files);
   resources.files = std::move(*files);

@@ -1,5 +1,5 @@
 #pragma once
-// The parts that a node creates first: its loop, its data directory and files.
+// The resources that a node acquires first: its event loop, data directory and files.
 
 #include <memory>
 #include <optional>
@@ -20,14 +20,14 @@ namespace quorate::server {
 struct NodeResources {
   std::unique_ptr<posix::EventLoop> loop;
   std::optional<posix::DataDirectory> directory;
-  posix::Descriptor log_lock;  ///< open if the log is in a directory of its own
+  posix::Descriptor log_lock;  ///< open if the WAL is in a separate directory
   std::unique_ptr<posix::PosixFiles> files;
-  peer::ProcessInstance instance;  ///< the process instance of this start
+  peer::ProcessInstance instance;  ///< identifies this run of the process
   std::unique_ptr<SystemdNotifier> systemd;
 };
 
 /// Opens and locks the data directory, which determines the cluster's id in `identity`. Logs the node's identity.
 [[nodiscard]] Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterIdentity& identity,
-                                         const consensus::Protocol& protocol, EventLog& log);
+                                                        const consensus::Protocol& protocol, EventLog& log);
 
 }  // namespace quorate::server

@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Reads the log as a start would.
+/// Runs WAL recovery as at startup, without writing.
 Result<wal::Recovery> recover_dry_run(const std::string& path) {
   Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   QUORATE_TRY(loop);
@@ -52,7 +52,7 @@ Status read_log(StoppedDirectory& found) {
   return {};
 }
 
-/// Notes files that the directory's owner may be unable to open, for example after a start as another user.
+/// Finds quarantined record stores, and files that the directory's owner may be unable to open.
 void inspect_files(StoppedDirectory& found) {
   struct stat directory{};
   if (::stat(found.path.c_str(), &directory) != 0) {
@@ -79,7 +79,7 @@ Status check_is_free(const std::string& path) {
   QUORATE_TRY(user);
   return user->empty() ? Status()
                        : fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user +
-                                                   "; ask that member instead, with --endpoints");
+                                                   "; use --endpoints to query the running member instead");
 }
 
 }  // namespace
@@ -115,25 +115,25 @@ Result<StoppedDirectory> inspect_stopped_directory(const std::string& path) {
   if (!found.identity) {
     found.is_empty = fs::is_empty(path, error);
     found.identity_status =
-        fail(ErrorCode::not_found, fs::exists(path + "/member/snap/db", error) ? "it is a data directory of etcd"
-                                                                               : "it has no file `identity`");
+        fail(ErrorCode::not_found, fs::exists(path + "/member/snap/db", error) ? "it is an etcd data directory"
+                                                                               : "it has no `identity` file");
     return found;
   }
   if (!fs::exists(path + "/log", error)) {
     found.is_empty = !has_run(path) && !fs::is_symlink(path + "/log", error);
-    found.log =
-        found.is_empty
-            ? Status()
-            : fail(ErrorCode::not_found,
-                   "'" + path + "/log' is missing" +
-                       (fs::is_symlink(path + "/log", error) ? ": it is a link to the directory of --wal-dir" : ""));
+    found.log = found.is_empty
+                    ? Status()
+                    : fail(ErrorCode::not_found, "'" + path + "/log' is missing" +
+                                                     (fs::is_symlink(path + "/log", error)
+                                                          ? ": it is a symbolic link to the --wal-dir directory"
+                                                          : ""));
     return found;
   }
   found.log = read_log(found);
   if (fs::exists(path + "/engine", error)) {
     found.records = env::check_rocksdb_files(path + "/engine");
   }
-  QUORATE_TRY(check_is_free(path));  // a node that has started meanwhile changes what was read
+  QUORATE_TRY(check_is_free(path));  // a node that started in the meantime invalidates the results
   return found;
 }
 

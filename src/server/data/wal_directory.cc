@@ -29,16 +29,13 @@ std::string read_owner(const fs::path& directory) {
   return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
 }
 
-std::unexpected<Error> refused(const std::string& what) {
-  return std::unexpected(posix::system_error(what, errno));
-}
+std::unexpected<Error> refused(const std::string& what) { return std::unexpected(posix::system_error(what, errno)); }
 
 /// Writes `owner` atomically.
 Status write_owner(const fs::path& directory, std::uint64_t data_dir_id) {
   const std::string text = owner_text(data_dir_id);
   const fs::path unfinished = directory / "owner.new";
-  const posix::Descriptor file(
-      ::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
+  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
   errno = 0;
   if (!file.is_open() || ::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
       ::fsync(file.get()) != 0 || ::rename(unfinished.c_str(), (directory / "owner").c_str()) != 0) {
@@ -48,13 +45,13 @@ Status write_owner(const fs::path& directory, std::uint64_t data_dir_id) {
   return sync_directory(directory);
 }
 
-/// An absolute path without a slash at the end.
+/// An absolute path without a trailing slash.
 fs::path absolute_path(const std::string& path) {
   const fs::path whole = fs::absolute(path).lexically_normal();
   return whole.has_filename() ? whole : whole.parent_path();
 }
 
-/// The data directory of one node, and its log.
+/// Links one node's data directory to its WAL.
 class WalDirectory {
  public:
   WalDirectory(const std::string& data_dir, std::uint64_t data_dir_id)
@@ -94,7 +91,7 @@ class WalDirectory {
 
   [[nodiscard]] std::unexpected<Error> missing() const {
     return fail(ErrorCode::invalid, "the log of data directory '" + data_.string() +
-                                        "' is missing; if it was moved, name its directory with --wal-dir");
+                                        "' is missing; if it was moved, specify its location with --wal-dir");
   }
 
   Result<posix::Descriptor> keep_inside() {
@@ -110,8 +107,8 @@ class WalDirectory {
     return posix::Descriptor();
   }
 
-  /// The log is in the data directory, but --wal-dir names another place. An unused log is deleted. Otherwise the error
-  /// says how to move the log.
+  /// Handles a WAL that is in the data directory although --wal-dir points elsewhere. An unused WAL is deleted.
+  /// Otherwise the error explains how to move it.
   Status leave_inside(const fs::path& wanted) {
     std::error_code error;
     if (is_unused(data_)) {
@@ -119,14 +116,15 @@ class WalDirectory {
       return error ? Status(std::unexpected(posix::system_error("remove '" + link_.string() + "'", error.value())))
                    : Status();
     }
-    QUORATE_TRY(write_owner(link_, data_dir_id_));  // so that the log is recognised after the move
+    QUORATE_TRY(write_owner(link_, data_dir_id_));  // so that the WAL is recognized after the move
     const fs::path free = fs::exists(wanted, error) ? wanted / "log" : wanted;
-    return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' has its log in itself, not in --wal-dir=" +
-                                        wanted.string() + "; to move it, run: mv '" + link_.string() + "' '" +
-                                        free.string() + "', and start the node with --wal-dir='" + free.string() + "'");
+    return fail(ErrorCode::invalid, "data directory '" + data_.string() +
+                                        "' has its log in its log/ subdirectory, not in --wal-dir=" + wanted.string() +
+                                        "; to move it, run: mv '" + link_.string() + "' '" + free.string() +
+                                        "', and start the node with --wal-dir='" + free.string() + "'");
   }
 
-  /// There is no log in the data directory.
+  /// Handles a data directory without `log`: links it to `wanted`, creating an empty WAL directory if needed.
   Status begin_at(const fs::path& wanted) {
     if (!owns(wanted)) {
       if (has_run(data_)) {
@@ -143,7 +141,7 @@ class WalDirectory {
       return sync_directory(wanted.parent_path());
     }
     if (errno != EEXIST) {
-      return refused("make the directory of --wal-dir, '" + wanted.string() + "'");
+      return refused("create the --wal-dir directory '" + wanted.string() + "'");
     }
     std::error_code error;
     for (fs::directory_iterator at(wanted, error); !error && at != fs::directory_iterator(); at.increment(error)) {
@@ -151,7 +149,7 @@ class WalDirectory {
       if (name != "lost+found" && name != "owner.new" && !name.starts_with(kRemovedPrefix)) {
         return fail(ErrorCode::foreign, "--wal-dir=" + wanted.string() +
                                             " is not empty, and does not contain the log of data directory '" +
-                                            data_.string() + "'; name a new or an empty directory");
+                                            data_.string() + "'; specify a new or empty directory");
       }
     }
     return error ? Status(std::unexpected(posix::system_error("list '" + wanted.string() + "'", error.value())))
@@ -167,7 +165,7 @@ class WalDirectory {
     return sync_directory(data_);
   }
 
-  /// --wal-dir names another directory than before. The log must be in the new one, and no longer in the old one.
+  /// Handles a changed --wal-dir. The WAL must be in the new directory and no longer in the old one.
   Status move_to(const fs::path& wanted, const fs::path& present) {
     if (owns(present) || !owns(wanted)) {
       return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' has its log in '" + present.string() +
@@ -182,8 +180,8 @@ class WalDirectory {
     if (!owns(place)) {
       return fail(ErrorCode::invalid,
                   "data directory '" + data_.string() + "' has its log in '" + place.string() +
-                      "', but that directory does not have it; is its disk mounted? If the log is lost, replace the "
-                      "member: docs/operating/membership.md#lost-disk");
+                      "', but the log is not there; is its disk mounted? If the log is lost, replace the member: "
+                      "docs/operating/membership.md#lost-disk");
     }
     posix::Descriptor file(::open((place / "owner").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     if (!file.is_open()) {
@@ -192,7 +190,7 @@ class WalDirectory {
     if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
       return fail(ErrorCode::busy, "the log in '" + place.string() +
                                        "' is in use by another process; was data directory '" + data_.string() +
-                                       "' copied? Each member needs a log of its own");
+                                       "' copied? Each member needs its own log");
     }
     return file;
   }
@@ -205,7 +203,7 @@ class WalDirectory {
 }  // namespace
 
 Result<posix::Descriptor> prepare_wal_directory(const std::string& data_dir, const std::string& wal_dir,
-                                                  std::uint64_t data_dir_id) {
+                                                std::uint64_t data_dir_id) {
   return WalDirectory(data_dir, data_dir_id).settle(wal_dir);
 }
 

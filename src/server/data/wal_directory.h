@@ -1,14 +1,14 @@
 #pragma once
-// Where the write-ahead log is: in `log/` of the data directory, or in the directory of --wal-dir, on a disk of its
-// own.
+// Locates the write-ahead log (WAL): `log/` in the data directory, or the --wal-dir directory, usually on a separate
+// disk.
 //
 // Invariants:
-//   1. With --wal-dir, `log` is a symbolic link to that directory. So the data directory says where its log is, and a
-//      start without the flag finds it too. A start with another directory is refused.
-//   2. That directory has a file `owner` with the data directory's random id (its birth). So a node never takes the log
-//      of another member, and never begins an empty log because a disk is not mounted.
-//   3. The file is locked while the node runs, because a copy of the data directory leads to the same log.
-// Used by the node when it starts. Format: docs/internals/formats/data_directory.md.
+//   1. With --wal-dir, `log` is a symbolic link to that directory, so a later start finds the WAL even without the
+//      flag. A start with a different directory is rejected.
+//   2. That directory has a file `owner` that contains the data directory id. A node therefore never uses another
+//      member's WAL, and never starts an empty WAL because a disk is not mounted.
+//   3. The file is locked while the node runs, because a copy of the data directory links to the same WAL.
+// Used at startup. Format: docs/internals/formats/data_directory.md.
 
 #include <cstdint>
 #include <string>
@@ -19,19 +19,19 @@
 
 namespace quorate::server {
 
-/// Folders with this prefix keep the data and the log of a member whose folder `member` was removed.
+/// Prefix of the directories that preserve a member's data and WAL after its `member` directory was removed.
 inline constexpr std::string_view kRemovedPrefix = "removed-member-";
 
-/// Finds or creates the log's directory. Call it with the data directory locked, before other files are made there.
-/// `wal_dir`: the value of --wal-dir, or empty. `birth`: DataDirectory::data_dir_id(). Returns the lock; it is not open if
-/// the log is in the data directory. Each error names both directories and what to do.
+/// Finds or creates the WAL directory. Call it with the data directory locked, before creating other files there.
+/// `wal_dir`: the value of --wal-dir, or empty. `data_dir_id`: DataDirectory::data_dir_id(). Returns the lock, which is
+/// not open if the WAL is in the data directory. Each error names both directories and the remedy.
 [[nodiscard]] Result<posix::Descriptor> prepare_wal_directory(const std::string& data_dir, const std::string& wal_dir,
-                                                                std::uint64_t data_dir_id);
+                                                              std::uint64_t data_dir_id);
 
-/// False if `log` in the data directory is a link that does not lead to its own log. Changes nothing.
+/// False if `log` in the data directory is a link that does not point to this directory's WAL. Changes nothing.
 [[nodiscard]] bool has_own_wal(const std::string& data_dir, std::uint64_t data_dir_id);
 
-/// Makes the names in a directory durable.
+/// Makes the entries of a directory durable.
 [[nodiscard]] Status sync_directory(const std::string& directory);
 
 }  // namespace quorate::server

@@ -79,7 +79,7 @@ TEST_F(WalDirectoryTest, ALogInTheDataDirectoryIsMovedByHand) {
   fs::create_directory(fast_);
   expect_refusal(fast_, "run: mv '" + data_ + "/log' '" + fast_ + "/log', and");
   fs::rename(data_ + "/log", fast_ + "/log");
-  expect_refusal("", "is missing; if it was moved, name its directory with --wal-dir");
+  expect_refusal("", "is missing; if it was moved, specify its location with --wal-dir");
   expect_refusal(root_ + "/new", "is missing");
   EXPECT_EQ(start(fast_ + "/log"), "");
 }
@@ -88,7 +88,7 @@ TEST_F(WalDirectoryTest, ADiskThatIsNotMountedStopsTheNode) {
   EXPECT_EQ(start(fast_), "");
   fs::rename(fast_, root_ + "/unmounted");
   for (const std::string& flag : {std::string(), fast_}) {
-    expect_refusal(flag, "does not have it; is its disk mounted?");
+    expect_refusal(flag, "the log is not there; is its disk mounted?");
   }
   EXPECT_FALSE(is_unused(data_)) << "so its identity stays";
   fs::create_directory(fast_);

@@ -1,10 +1,11 @@
 #pragma once
-// The faults of `quorate dev break`. A node reads them from a file, ten times a second.
+// Injects the faults of `quorate dev break`. The node polls a file for them ten times per second.
 //
 // Invariants:
-// 1. Only a node that was started with the variable kVariable has this object. No flag and no request creates it.
-// 2. A fault loses or delays. It never changes data, and never skips a sync.
-// Owned by the Daemon, on the loop.
+//   1. This object exists only if the node was started with the environment variable kVariable. No flag or request can
+//      create it.
+//   2. A fault only drops or delays. It never changes data or skips a sync.
+// Owned by the Daemon; runs on the loop.
 
 #include <chrono>
 #include <cstdint>
@@ -18,8 +19,8 @@
 namespace quorate::server {
 
 struct DevFaults {
-  bool link = false;  ///< nothing goes to other members, and nothing comes from them
-  bool disk = false;  ///< each write of the log takes FaultFile::kDiskDelay longer
+  bool link = false;  ///< all peer traffic is dropped, in both directions
+  bool disk = false;  ///< each WAL write is delayed by FaultFile::kDiskDelay
 
   /// A missing file means no faults.
   [[nodiscard]] static DevFaults read(const std::string& path);
@@ -38,7 +39,7 @@ class FaultFile {
   /// More than half of the default election timeout, so that the node reports a slow disk.
   static constexpr std::chrono::milliseconds kDiskDelay{600};
 
-  /// The references outlive this object.
+  /// The referenced objects must outlive this one.
   FaultFile(std::string path, NodeResources& resources, env::Transport& peers, EventLog& log);
 
   /// The node uses this in place of `peers`.
@@ -52,7 +53,7 @@ class FaultFile {
   EventLog& log_;
   PartitionableTransport transport_;
   DevFaults faults_;
-  std::uint64_t changes_ = 0;  ///< in each line of the log, which would leave out an equal line
+  std::uint64_t changes_ = 0;  ///< included in each log line, because repeated lines are suppressed
   env::Timer timer_{*resources_.loop, Callback<>::to<&FaultFile::poll>(this)};
 };
 

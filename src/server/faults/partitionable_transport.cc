@@ -17,7 +17,7 @@ class PartitionableTransport::Stream final : public env::Stream, public env::Str
     }
   }
   [[nodiscard]] std::size_t unsent_bytes() const override { return below->unsent_bytes(); }
-  /// Keepalives pass even a cut. They are whole frames, and are sent only during a long loop iteration.
+  /// Keepalives bypass the partition. They are complete frames, and are sent only during a long loop iteration.
   void set_keepalive(const env::Keepalive& keepalive) override { below->set_keepalive(keepalive); }
   void set_reading(bool reads) override { below->set_reading(reads); }
   [[nodiscard]] std::string_view peer_common_name() const override { return below->peer_common_name(); }
@@ -54,7 +54,7 @@ class PartitionableTransport::Stream final : public env::Stream, public env::Str
   env::StreamEvents* above = nullptr;  ///< null after on_closed()
 
  private:
-  /// False if the bytes at hand are lost.
+  /// Returns false if the current bytes must be dropped.
   [[nodiscard]] bool passes() {
     if (owner_.is_partitioned_ && !is_closed_) {
       owner_.damaged_.insert(this);

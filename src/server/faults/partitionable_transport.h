@@ -1,8 +1,8 @@
 #pragma once
-// A transport that can lose all bytes in both directions, like a pulled cable.
+// A transport that can drop all bytes in both directions, like an unplugged cable.
 //
-// Invariant: a stream that has lost bytes never carries others, but for keepalives. It ends when the cut ends, if not
-// earlier. Owned by the FaultFile, on the loop. It outlives its streams.
+// Invariant: once a stream has dropped bytes, it carries nothing but keepalives, and it is closed when the partition
+// ends at the latest. Owned by the FaultFile; runs on the loop. Outlives its streams.
 
 #include <memory>
 #include <set>
@@ -29,7 +29,7 @@ class PartitionableTransport final : public env::Transport {
 
   env::Transport& below_;
   std::vector<std::unique_ptr<env::AcceptEvents>> listeners_;
-  std::set<Stream*> damaged_;  ///< open streams that have lost bytes
+  std::set<Stream*> damaged_;  ///< open streams that have dropped bytes
   bool is_partitioned_ = false;
 };
 

@@ -31,12 +31,12 @@ bool allows(const std::vector<std::string>& list, std::string_view item) {
   return std::ranges::any_of(list, [item](const std::string& each) { return each == "*" || each == item; });
 }
 
-/// True if the request comes from no web page, or from a page of this server. WebSocket libraries send such an origin.
+/// True if the request has no Origin header, or this server's origin, which WebSocket libraries send.
 bool is_from_own_origin(const rpc::HttpRequest& request) {
   const std::string_view origin = request.header("origin");
   const std::size_t scheme_end = origin.find("://");
-  return origin.empty() ||
-         (scheme_end != std::string_view::npos && equals_ignore_case(origin.substr(scheme_end + 3), request.header("host")));
+  return origin.empty() || (scheme_end != std::string_view::npos &&
+                            equals_ignore_case(origin.substr(scheme_end + 3), request.header("host")));
 }
 
 std::string in_quotes(std::string_view text) {
@@ -48,7 +48,7 @@ std::string in_quotes(std::string_view text) {
   return result + "\"";
 }
 
-/// Adds headers to the answer to a request.
+/// Adds headers to a response.
 class WithHeaders final : public rpc::HttpResponder {
  public:
   WithHeaders(std::shared_ptr<rpc::HttpResponder> next, Headers headers)
@@ -79,11 +79,11 @@ BrowserAccess::BrowserAccess(const ClientOptions& options, rpc::HttpHandler& nex
     : options_(options), next_(next), log_(log) {}
 
 void BrowserAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
-  if (http::is_for_cluster_page(request.target)) {  // the cluster page has its own, stricter rules
+  if (http::is_for_web_ui(request.target)) {  // the web UI has its own, stricter rules
     next_.on_request(std::move(request), std::move(responder));
     return;
   }
-  // With TLS the browser has compared the name with the certificate.
+  // With TLS, the browser has already verified the host name against the certificate.
   if (const std::string_view host = without_port(request.header("host"));
       !request.is_encrypted && !allows(options_.host_whitelist, host)) {
     refuse_host(host, *responder);
@@ -91,11 +91,11 @@ void BrowserAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
   }
   const std::string_view origin = request.header("origin");
   if (rpc::is_websocket_upgrade(request)) {
-    // A browser lets every page read a WebSocket, whatever headers it has. So the server must refuse.
+    // Browsers do not apply CORS to WebSockets, so the server must reject the request itself.
     if (!is_from_own_origin(request) && !allows(options_.cors, origin)) {
       responder->respond(
           {.status = 403,
-           .body = "quorate: pages of " + in_quotes(origin) + " may not open a WebSocket; allow them with --cors\n",
+           .body = "quorate: origin " + in_quotes(origin) + " may not open a WebSocket; allow it with --cors\n",
            .headers = {{"X-Content-Type-Options", "nosniff"}}});
       return;
     }
@@ -106,7 +106,7 @@ void BrowserAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
                                       {"Access-Control-Allow-Origin", allows_all ? "*" : std::string(origin)},
                                       {"Access-Control-Allow-Headers", "accept, content-type, authorization"}});
   }
-  if (request.method == "OPTIONS") {  // the browser asks what the page may do
+  if (request.method == "OPTIONS") {  // a CORS preflight request
     responder->respond({});
     return;
   }

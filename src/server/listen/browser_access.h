@@ -1,9 +1,9 @@
 #pragma once
-// Which web pages may use the client port through a visitor's browser: --host-whitelist and --cors, as in etcd.
+// Controls which web pages may access the client port through a browser: --host-whitelist and --cors, as in etcd.
 //
-// A page can let the name of its own host resolve to this node ("DNS rebinding", CVE-2018-5702). The browser then sends
-// requests here that have that name in the Host header. gRPC calls are not checked, because browsers cannot make them.
-// Owned by a ClientPort, on the loop.
+// A malicious page can make its own host name resolve to this node (DNS rebinding, CVE-2018-5702). The browser then
+// sends requests here with that name in the Host header. gRPC calls are not checked, because browsers cannot make them.
+// Owned by a ClientPort; runs on the loop.
 
 #include <memory>
 #include <string_view>
@@ -16,8 +16,8 @@ namespace quorate::server {
 
 class BrowserAccess final : public rpc::HttpHandler {
  public:
-  /// `host_whitelist` of the options: allowed in the Host header of requests without TLS. `cors`: the origins whose
-  /// pages may read answers. "*" allows all.
+  /// `options.host_whitelist` lists the names allowed in the Host header of non-TLS requests. `options.cors` lists the
+  /// origins that may read responses. "*" allows all.
   BrowserAccess(const ClientOptions& options, rpc::HttpHandler& next, EventLog& log);
 
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;

@@ -12,7 +12,7 @@ namespace {
 class BrowserAccessTest : public ::testing::Test {
  protected:
   rpc::HttpResponse send_request(std::string_view host, bool is_encrypted = false, std::string_view origin = {},
-                        std::string_view method = "GET") {
+                                 std::string_view method = "GET") {
     BrowserAccess access(options, pages, log);
     const auto responder = std::make_shared<rpc::testing::TestResponder>();
     rpc::HttpRequest request{.method = std::string(method), .target = "/version", .is_encrypted = is_encrypted};

@@ -13,7 +13,7 @@ constexpr Duration kTimeoutCheckInterval = std::chrono::seconds(1);
 
 }  // namespace
 
-/// One client: receives the stream's events, and sends the output of the HTTP/2 session.
+/// One client connection: receives the stream's events, and sends the session's output.
 class ClientConnection : public env::StreamEvents, public rpc::Output, private rpc::ClientMemory::Holder {
  public:
   ClientConnection(ClientListener& listener, std::unique_ptr<env::Stream> stream, std::string_view remote)
@@ -186,8 +186,8 @@ void ClientListener::needs_flush(ClientConnection& connection) {
   }
 }
 
-/// With `gives_way`, it defers itself once more, so that the iteration's messages to the members leave first. Otherwise
-/// a client could have its answer, and read at a follower, before the commit notification is sent.
+/// If `gives_way` is set, defers itself once more, so that this iteration's peer messages are sent first. Otherwise a
+/// client could get its response and read from a follower before the commit notification is sent.
 void ClientListener::flush_connections(std::uint64_t gives_way) {
   if (gives_way != 0) {
     loop_.defer(Callback<>::to<&ClientListener::flush_connections>(this, 0));
@@ -220,7 +220,7 @@ void ClientListener::flush() {
     }
     return is_over;
   });
-  dying.clear();  // calls of an ending connection may request a flush of other connections
+  dying.clear();  // the calls of a closing connection may request a flush of other connections
   std::erase_if(
       flush_, [&](ClientConnection* connection) { return std::binary_search(ended.begin(), ended.end(), connection); });
 }

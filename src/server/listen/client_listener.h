@@ -1,13 +1,13 @@
 #pragma once
-// Client connections: connects accepted byte streams with rpc::Connection objects.
+// Binds accepted client byte streams to rpc::Connection objects.
 //
 // Invariants:
-//   1. All output of a loop iteration for one connection leaves in one Stream::send.
-//   2. At most `max_connections` at a time. Further ones are closed at once, so that file descriptors remain for peers
-//      and files.
+//   1. All of a connection's output in one loop iteration is written with one Stream::send.
+//   2. At most `max_connections` are open. Further ones are closed immediately, so that file descriptors remain for
+//      peers and files.
 //   3. A connection is destroyed only at the end of a loop iteration, never inside its own calls.
-//   4. The memory of a connection is counted after each read, after each flush, and once a second.
-// Owned by the node, on the loop.
+//   4. A connection's memory is accounted after each read, after each flush, and once per second.
+// Owned by the node; runs on the loop.
 
 #include <cstdint>
 #include <functional>
@@ -28,7 +28,7 @@ namespace quorate::server {
 
 class ClientConnection;
 
-/// Makes the server's side of the clients' protocol, for one connection.
+/// Creates the server side of the client protocol for one connection.
 using ConnectionMaker = std::function<std::unique_ptr<rpc::Connection>(rpc::Output& output)>;
 
 class ClientListener : public env::AcceptEvents {
@@ -45,21 +45,21 @@ class ClientListener : public env::AcceptEvents {
 
   env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
 
-  /// Sends GOAWAY to every client, which then leaves when its calls have ended.
+  /// Sends GOAWAY to every client. Clients disconnect once their calls have completed.
   void shut_down();
-  /// Writes all queued output now, before the process ends.
+  /// Writes all queued output immediately, for example before the process exits.
   void flush();
 
-  /// Counts a failed TLS handshake as a connection that the server ended, although it never reached this listener.
+  /// Counts a failed TLS handshake as a connection closed by the server, although it never reached this listener.
   void count_rejected_handshake() { ++ended_connections_["tls_handshake"]; }
 
   [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }
-  /// The limit of connections, if further ones are refused now. `setting` raises it.
+  /// Reports the connection limit if it has been reached. `setting` names the setting that raises it.
   [[nodiscard]] std::vector<health::ReachedLimit> reached_limits(const std::string& setting = "") const;
   [[nodiscard]] std::uint64_t received_bytes() const { return received_bytes_; }
   [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }
-  /// Connections that the server ended, and streams that it reset, by reason. Clients just reconnect and do not report
-  /// them.
+  /// Counts of connections closed and streams reset by the server, by reason. Clients reconnect silently, so they do
+  /// not report these.
   using Reasons = std::map<std::string_view, std::uint64_t>;
   [[nodiscard]] const Reasons& ended_connections() const { return ended_connections_; }
   [[nodiscard]] const Reasons& reset_streams() const { return reset_streams_; }
@@ -81,7 +81,7 @@ class ClientListener : public env::AcceptEvents {
   env::Timer timer_{loop_, Callback<>::to<&ClientListener::check_timeouts>(this)};
   std::uint64_t received_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
-  Reasons ended_connections_ = {{"NO_ERROR", 0}};  // an orderly stop; listed from the start, with 0
+  Reasons ended_connections_ = {{"NO_ERROR", 0}};  // graceful stop; exported from the start, as 0
   Reasons reset_streams_ = {{"NO_ERROR", 0}};
 };
 

@@ -1,4 +1,4 @@
-// Client connections from the listener's view: what the server ends, it counts.
+// Tests ClientListener, including its counts of the connections that the server closes.
 
 #include "server/listen/client_listener.h"
 
@@ -15,7 +15,7 @@ namespace {
 
 using Reasons = ClientListener::Reasons;
 
-/// A loop whose iterations the test ends.
+/// An event loop that the test steps manually.
 class StepLoop final : public env::Loop, public env::Clock {
  public:
   Instant now() const override { return {}; }
@@ -58,7 +58,7 @@ class StepConnection final : public rpc::Connection {
   int& flushes_;
 };
 
-/// Passes what the server sends to the client.
+/// Forwards the server's output to the client.
 class ClientStream final : public env::Stream {
  public:
   explicit ClientStream(rpc::testing::TestClient& client) : client_(client) {}
@@ -98,7 +98,7 @@ TEST_F(ClientListenerTest, CountsAnOrderlyStopOnce) {
   env::StreamEvents& server = connect();
   exchange(server);
   EXPECT_EQ(listener.ended_connections(), (Reasons{{"NO_ERROR", 0}}));
-  listener.shut_down();  // sends GOAWAY, and another one when the client has answered a PING
+  listener.shut_down();  // sends GOAWAY, and another one after the client acknowledges a PING
   loop.end_iteration();
   exchange(server);
   EXPECT_EQ(listener.ended_connections(), (Reasons{{"NO_ERROR", 1}}));

@@ -34,7 +34,8 @@ ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc
 ClientPort::~ClientPort() = default;
 
 bool ClientPort::has_clients() const {
-  return clients_.connection_count() > 0 || (monitoring_clients_ != nullptr && monitoring_clients_->connection_count() > 0);
+  return clients_.connection_count() > 0 ||
+         (monitoring_clients_ != nullptr && monitoring_clients_->connection_count() > 0);
 }
 
 Status ClientPort::listen_at_client_urls(rpc::HttpHandler& monitoring) {
@@ -45,7 +46,7 @@ Status ClientPort::listen_at_client_urls(rpc::HttpHandler& monitoring) {
 
 Status ClientPort::listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring) {
   monitoring_clients_ = std::make_unique<ClientListener>(client_limits_of(options_), no_grpc_, monitoring, loop_, loop_,
-                                              kMaxMonitoringConnections, &memory_);
+                                                         kMaxMonitoringConnections, &memory_);
   return listen(urls, *monitoring_clients_);
 }
 
@@ -63,11 +64,11 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
   QUORATE_TRY(open_tls());
   for (const Url& url : urls) {
     if (options_.skips_long_sockets && url.is_unix() && url.host.size() > posix::kMaxSocketPathBytes) {
-      log_.warn("etcd's API is off, because the path of its socket is too long",
+      log_.warn("the etcd API is disabled because its socket path is too long",
                 {{"path", url.host},
                  {"most bytes", std::to_string(posix::kMaxSocketPathBytes)},
                  {"next",
-                  "for `quorate member` and others, name a shorter one: --listen-client-urls=unix:///PATH "
+                  "to use `quorate member` and other commands, set a shorter path: --listen-client-urls=unix:///PATH "
                   "--advertise-client-urls=unix:///PATH"}});
       continue;
     }

@@ -1,7 +1,7 @@
 #pragma once
-// The listeners of one front end, with its connections.
+// The listeners of one frontend, and their connections.
 //
-// Owned by a hosted service, on the loop; the handlers and the objects of the context outlive it.
+// Owned by a hosted service; runs on the loop. The handlers and the context's objects must outlive it.
 
 #include <memory>
 #include <vector>
@@ -19,21 +19,21 @@ namespace quorate::server {
 
 class ClientPort {
  public:
-  /// `own_protocol` is asked first for each connection. If it returns null, the client speaks gRPC or HTTP.
+  /// `own_protocol` is tried first for each connection. If it returns null, the connection uses gRPC or HTTP.
   ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http,
              ConnectionMaker own_protocol = {});
   ~ClientPort();
   ClientPort(const ClientPort&) = delete;
   ClientPort& operator=(const ClientPort&) = delete;
 
-  /// Reads the certificates of the options. Logs a warning for each URL without TLS that is not on loopback. An address
-  /// may be in `urls` both with and without TLS: the first byte of a client decides.
+  /// Loads the configured certificates. Logs a warning for each non-TLS URL that is not on loopback. An address may be
+  /// in `urls` both with and without TLS; the client's first byte selects the protocol.
   [[nodiscard]] Status listen(const std::vector<Url>& urls) { return listen(urls, clients_); }
-  /// Listens at --listen-client-urls and --listen-client-http-urls, and serves `pages` at --listen-metrics-urls.
+  /// Listens on --listen-client-urls and --listen-client-http-urls, and serves `monitoring` on --listen-metrics-urls.
   [[nodiscard]] Status listen_at_client_urls(rpc::HttpHandler& monitoring);
-  /// Serves only `pages` at `urls`, to everybody. Such URLs often have no TLS, even if other URLs need a certificate.
+  /// Serves only `monitoring` on `urls`, without authentication. These URLs often lack TLS even if the others use it.
   [[nodiscard]] Status listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring);
-  /// Accepts no more connections, and sends GOAWAY to those that exist.
+  /// Stops accepting connections, and sends GOAWAY on the open ones.
   void begin_graceful_stop();
 
   /// The listener of the ports that listen() has opened.

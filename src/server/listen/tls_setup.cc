@@ -16,7 +16,7 @@ Result<std::unique_ptr<tls::TlsTransport>> make_transport(tls::Settings settings
   return std::make_unique<tls::TlsTransport>(loop, below, std::move(*credentials), std::move(reports));
 }
 
-/// If it is wanted, makes a certificate for the hosts of `urls` in `directory`, and uses it.
+/// With auto-TLS and no configured certificate, uses a self-signed one for the hosts of `urls`, stored in `directory`.
 Result<tls::Settings> with_own_certificate(const TlsOptions& options, const std::string& directory,
                                            const std::vector<Url>& urls) {
   tls::Settings settings = options.settings;
@@ -36,7 +36,7 @@ Result<tls::Settings> with_own_certificate(const TlsOptions& options, const std:
   return settings;
 }
 
-/// The settings that skip the check of a peer's address also skip the check of which member it is.
+/// Settings that skip verifying a peer's address also skip verifying which member it is.
 tls::Settings for_peers(tls::Settings settings) {
   settings.identifies_members = settings.check_client_address;
   if (settings.member_exceptions.empty()) {
@@ -45,7 +45,7 @@ tls::Settings for_peers(tls::Settings settings) {
   return settings;
 }
 
-/// The warnings use etcd's texts. One port may serve both http and https. `field` names the kind of URLs in the log.
+/// The warnings match etcd's. One port may serve both http and https. `field` is the log field for the URL.
 void warn_of_unused_settings(const tls::Settings& settings, const std::vector<Url>& urls, std::string_view field,
                              const std::string& auth_flag, EventLog& log) {
   for (const Url& url : urls) {
@@ -72,14 +72,14 @@ TlsTransportOrError add_tls(tls::Settings settings, posix::EventLoop& loop, env:
     log.warn(rejection, {{"remote-addr", std::string(remote)}, {"error", std::string(reason)}});
   };
   const auto on_bad_files = [&log](std::string_view reason) {
-    log.warn("changed certificate files cannot be used; the earlier ones stay", {{"error", std::string(reason)}});
+    log.warn("failed to reload the changed certificate files; keeping the previous ones",
+             {{"error", std::string(reason)}});
   };
   return make_transport(std::move(settings), loop, below, {.rejected = on_rejected, .bad_files = on_bad_files});
 }
 
-TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir,
-                                   posix::EventLoop& loop, env::Transport& below, EventLog& log,
-                                   std::function<void()> rejected) {
+TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir, posix::EventLoop& loop,
+                                   env::Transport& below, EventLog& log, std::function<void()> rejected) {
   warn_of_unused_settings(options.tls.settings, options.listen_urls, "client-url", "--client-cert-auth", log);
   const auto settings = with_own_certificate(options.tls, data_dir + "/fixtures/client", options.listen_urls);
   QUORATE_TRY(settings);

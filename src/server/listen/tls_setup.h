@@ -1,5 +1,5 @@
 #pragma once
-// From the flags to TLS on the sockets of a node.
+// Sets up TLS on a node's sockets from the flags.
 
 #include <functional>
 #include <memory>
@@ -14,19 +14,19 @@ namespace quorate::server {
 
 using TlsTransportOrError = Result<std::unique_ptr<tls::TlsTransport>>;
 
-/// TLS on top of `below`. Reads the certificates; an error names the file. A refused connection is logged with
-/// `rejection`, a literal, and then `rejected` is called. The log outlives the transport.
+/// Wraps `below` in TLS. Loads the certificates; an error names the file. For a rejected connection, calls `rejected`
+/// and logs `rejection`, which must be a string literal. `log` must outlive the transport.
 [[nodiscard]] TlsTransportOrError add_tls(tls::Settings settings, posix::EventLoop& loop, env::Transport& below,
                                           EventLog& log, std::string_view rejection, std::function<void()> rejected);
 
-/// Like add_tls(), for the ports of a server. Automatic certificates are made in `data_dir`, which must exist.
+/// Like add_tls(), for a server's ports. Self-signed certificates are generated in `data_dir`, which must exist.
 [[nodiscard]] TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir,
                                                  posix::EventLoop& loop, env::Transport& below, EventLog& log,
                                                  std::function<void()> rejected);
 [[nodiscard]] TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir,
                                                posix::EventLoop& loop, env::Transport& below, EventLog& log);
 
-/// For a node that has no data directory yet and asks the members of its cluster.
+/// For a node that has no data directory yet and needs to query its peers.
 [[nodiscard]] TlsTransportOrError add_tls_to_join(const PeerOptions& options, posix::EventLoop& loop,
                                                   env::Transport& below);
 

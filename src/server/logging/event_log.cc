@@ -52,14 +52,14 @@ std::string caller_of(const std::source_location& where) {
 
 struct EventLog::Lines {
   std::unique_ptr<spdlog::logger> logger;
-  LogFormat format = LogFormat::json;  ///< automatic: for people, on a terminal
+  LogFormat format = LogFormat::json;  ///< automatic: human-readable, on a terminal
   struct Repeat {
     std::chrono::steady_clock::time_point written;
     std::uint64_t suppressed = 0;
   };
   std::map<std::string, Repeat, std::less<>> repeats;
 
-  /// True if the line must be written now. `suppressed` is the number of suppressed lines since the last one.
+  /// True if the line must be written now. Sets `suppressed` to the number of repeats since it was last written.
   bool admit(const std::string& line, std::uint64_t& suppressed) {
     const auto now = std::chrono::steady_clock::now();
     if (repeats.size() > kRememberedLines) {

@@ -1,9 +1,9 @@
 #pragma once
-// The node's log, for operators and programs: one line for each event. On a terminal it is `key=value`, otherwise JSON
-// in etcd's form (level, ts, caller, msg, then the fields), or that of zap's console encoder.
+// The node's structured log: one line per event. The format is `key=value` on a terminal, and otherwise etcd's JSON
+// (level, ts, caller, msg, then the fields) or that of zap's console encoder.
 //
-// The same message with the same fields is written at most once a minute; the next line says how many were suppressed.
-// Not thread-safe: only for the loop.
+// An identical line is written at most once per minute; the next one reports how many were suppressed. Not thread-safe:
+// use it only on the loop.
 
 #include <initializer_list>
 #include <memory>
@@ -24,13 +24,13 @@ using Field = std::pair<std::string_view, std::string>;
 
 class EventLog {
  public:
-  /// Lines below `level` are left out. No line has the level "panic".
+  /// Lines below `level` are dropped. No line has the level "panic".
   EventLog(LogFormat format, std::string_view level, LogSinks outputs);
   ~EventLog();
   EventLog(const EventLog&) = delete;
   EventLog& operator=(const EventLog&) = delete;
 
-  /// As write(), for fields that are not the same in each call.
+  /// Like write(), for a set of fields that is built at run time.
   void write_line(Level level, std::string_view message, std::span<const Field> fields,
                   std::source_location where = std::source_location::current());
 
@@ -56,7 +56,7 @@ class EventLog {
     write(Level::error, message, fields, where);
   }
 
-  /// Writes a notice of the node's pure parts.
+  /// Logs a notice from the node's I/O-free components.
   void log_notice(const node::Notice& notice) {
     using node::Severity;
     const Severity severity = notice.severity;

@@ -1,5 +1,5 @@
 #pragma once
-// Where the node's log goes: --log-outputs and --log-rotation-config-json, with etcd's rules.
+// Log destinations: --log-outputs and --log-rotation-config-json, following etcd's rules.
 
 #include <cstdint>
 #include <memory>
@@ -18,7 +18,7 @@ namespace quorate::server {
 
 enum class LogFormat : std::uint8_t { automatic, console, json };
 
-/// When a log file is replaced, and what happens to the old ones. A limit of 0 means no limit.
+/// When a log file is rotated, and how old files are retained. A limit of 0 means no limit.
 struct LogRotation {
   std::uint64_t max_megabytes = 100;
   std::uint32_t max_age_days = 0;
@@ -32,7 +32,7 @@ struct LogRotation {
 
 using LogSinks = std::vector<std::shared_ptr<spdlog::sinks::sink>>;
 
-/// `outputs`: "default" (stderr), "stderr", "stdout" or files, which are continued. With `rotation`, exactly one must
+/// `outputs`: "default" (stderr), "stderr", "stdout" or files, which are appended to. With `rotation`, exactly one must
 /// be a file.
 [[nodiscard]] Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs,
                                                 const std::optional<LogRotation>& rotation);

@@ -1,4 +1,4 @@
-// The log's files: continued after a restart, and replaced, removed and compressed as lumberjack does.
+// Log files are appended to after a restart, and are rotated, removed and compressed as in lumberjack.
 
 #include "server/logging/log_outputs.h"
 

@@ -1,7 +1,7 @@
 #pragma once
-// Bounds the lines that events of one kind write to the log, because clients can cause as many events as they like.
+// Limits the log lines per second for one kind of event, because clients can trigger any number of events.
 //
-// Owned by the writer of the lines, on the loop.
+// Owned by the code that logs the events; runs on the loop.
 
 #include <cstdint>
 #include <optional>
@@ -15,7 +15,7 @@ class LogRateLimiter {
  public:
   explicit LogRateLimiter(std::uint32_t per_second) : per_second_(per_second) {}
 
-  /// None: leave this line out. Otherwise the number of lines that were left out since the last one.
+  /// Returns nullopt if this line must be suppressed, otherwise the number of lines suppressed since the last one.
   [[nodiscard]] std::optional<std::uint64_t> admit(Instant now) {
     if (!second_began_ || now - *second_began_ >= std::chrono::seconds(1)) {
       second_began_ = now;

@@ -35,7 +35,7 @@ std::string time_text(std::chrono::system_clock::time_point at, bool is_local) {
   return std::string(text, size) + fraction;
 }
 
-/// The name of an old file: a time between the name and its extension.
+/// The name of a rotated file: the time is inserted before the extension.
 fs::path backup_of(const fs::path& path, std::string_view time) {
   return path.parent_path() / (path.stem().string() + "-" + std::string(time) + path.extension().string());
 }
@@ -46,7 +46,7 @@ struct Backup {
   bool is_zipped = false;
 };
 
-/// The old files of a log, the newest first.
+/// The rotated files of a log, newest first.
 std::vector<Backup> find_backups(const fs::path& path) {
   std::vector<Backup> found;
   std::error_code ignored;
@@ -66,7 +66,7 @@ std::vector<Backup> find_backups(const fs::path& path) {
   return found;
 }
 
-/// Replaces the file by its compressed form. After a failure the file stays as it is.
+/// Replaces the file with its compressed form. On failure, the original is kept.
 void compress(const fs::path& path) {
   const std::string target = path.string() + std::string(kZipped);
   std::ifstream in(path, std::ios::binary);
@@ -130,7 +130,7 @@ void RotatingLog::rotate() {
   const std::string backup =
       backup_of(path_, time_text(std::chrono::system_clock::now(), rotation_.has_local_time)).string();
   if (::rename(path_.c_str(), backup.c_str()) != 0 || !open_file()) {
-    size_ = 0;  // try again after another full file size was written
+    size_ = 0;  // retry after another maximum file size has been written
     return;
   }
   worker_.add([path = path_, rotation = rotation_] { clean_up(path, rotation); });

@@ -1,12 +1,12 @@
 #pragma once
-// A log file that is replaced when it is full. Names and rules are those of lumberjack, which etcd uses:
+// A log file that is rotated when full. File names and rules follow lumberjack, which etcd uses:
 // etcd.log, etcd-2026-01-31T12-00-00.000.log, etcd-2026-01-31T12-00-00.000.log.gz.
 //
 // Invariants:
 //   1. A line is never split over two files.
-//   2. Old files are removed and compressed on a thread, so the caller waits only for its own write.
-//   3. If a new file cannot be made, the log goes on in the old one.
-// Owned by the log; one thread writes.
+//   2. Old files are removed and compressed on a background thread, so the caller waits only for its own write.
+//   3. If a new file cannot be created, logging continues in the old one.
+// Owned by the EventLog; written by one thread.
 
 #include <cstdint>
 #include <string>

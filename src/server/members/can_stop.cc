@@ -15,15 +15,14 @@ service::OperatorCall can_stop_call(node::Node& node) {
         return;
       }
     }
-    done(fail(ErrorCode::invalid, "the asked member does not know this member; see `quorate member list`"));
+    done(fail(ErrorCode::invalid, "the queried node does not know this member; see `quorate member list`"));
   };
   return {.needs_root = false, .serve = serve};
 }
 
 void serve_can_stop(node::Node& node, std::shared_ptr<rpc::HttpResponder> responder) {
   node.check_stop(node.identity().self, [responder = std::move(responder)](const std::string& blocker) {
-    responder->respond(
-        {.status = blocker.empty() ? 200 : 503, .body = (blocker.empty() ? "ok" : blocker) + "\n"});
+    responder->respond({.status = blocker.empty() ? 200 : 503, .body = (blocker.empty() ? "ok" : blocker) + "\n"});
   });
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Asks the node whether a member may stop (node/stop_check.h): the page /can-stop, and the call of
-// `quorate member can-stop`.
+// Exposes the check whether a member can safely stop (node/stop_check.h), as the /can-stop endpoint and as the operator
+// call behind `quorate member can-stop`.
 
 #include <memory>
 #include <string_view>
@@ -11,11 +11,11 @@
 
 namespace quorate::server {
 
-/// Its request is the member's id in hexadecimal. Its answer is the objection, or empty.
+/// The request is the member id in hexadecimal. The response is the blocker, or empty if there is none.
 inline constexpr std::string_view kCanStopCall = "node/can-stop";
 
 [[nodiscard]] service::OperatorCall can_stop_call(node::Node& node);
-/// About this member: 200, or 503 with the objection.
+/// Checks the local member. Responds with 200, or with 503 and the blocker.
 void serve_can_stop(node::Node& node, std::shared_ptr<rpc::HttpResponder> responder);
 
 }  // namespace quorate::server

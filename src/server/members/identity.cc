@@ -36,7 +36,7 @@ Result<ClusterIdentity> identify(const MemberOptions& options) {
     for (const std::string& url : initial_members.back().peer_urls) {
       if (!all_urls.insert(url).second) {
         return fail(ErrorCode::invalid,
-                    "--initial-cluster has the peer URL " + url + " twice; each member needs its own");
+                    "--initial-cluster lists the peer URL " + url + " twice; each member needs its own");
       }
     }
   }

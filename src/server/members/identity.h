@@ -1,6 +1,6 @@
 #pragma once
-// A node's identity (node/identity.h) from its flags and its data directory. As in etcd, an id is the first eight bytes
-// of a SHA-1 sum, big-endian.
+// Derives a node's identity (node/identity.h) from its flags and its data directory. As in etcd, an id is the first
+// eight bytes of a SHA-1 hash, big-endian.
 
 #include <string>
 #include <vector>
@@ -20,7 +20,7 @@ using node::MemberIdentity;
 /// The identity that is stored in the data directory.
 [[nodiscard]] ClusterIdentity identity_of(const posix::StoredIdentity& stored, const MemberOptions& options);
 
-/// The part that a new data directory stores.
+/// The part of the identity that is stored in a new data directory.
 [[nodiscard]] posix::DataOrigin origin_of(const ClusterIdentity& identity);
 
 /// "group 0: server.1 has 3, server.2 has 1; group 1: ..."; "majorities" if there are no weights.

@@ -11,10 +11,10 @@
 #include "server/config/quorum_choice.h"
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
-#include "server/members/stored_identity.h"
-#include "server/members/server_file_bootstrap.h"
 #include "server/members/members_response.h"
 #include "server/members/self_join.h"
+#include "server/members/server_file_bootstrap.h"
+#include "server/members/stored_identity.h"
 
 namespace quorate::server {
 namespace {
@@ -31,38 +31,41 @@ std::string describe(const std::vector<MemberIdentity>& members) {
 }
 
 /// etcd's rule: --initial-cluster must match the cluster's members. The quorum sizes must match too.
-Status check_members_response(const MembersResponse& reported, const MemberOptions& options, const consensus::Protocol& protocol) {
+Status check_members_response(const MembersResponse& reported, const MemberOptions& options,
+                              const consensus::Protocol& protocol) {
   const std::string cluster = hex(reported.identity.cluster.value());
   QUORATE_TRY(check_stored_sizes(options, protocol, reported.identity.quorum_sizes,
-                               "the members at " + reported.by + " belong to cluster " + cluster));
+                                 "the members at " + reported.by + " belong to cluster " + cluster));
   if (reported.identity.self.is_none()) {
-    return fail(ErrorCode::foreign, "cluster " + cluster + " (asked at " + reported.by + ") has no member at " +
+    return fail(ErrorCode::foreign, "cluster " + cluster + " (queried at " + reported.by + ") has no member at " +
                                         urls_text(options.advertise_peer_urls) + "; its members are " +
-                                        describe(reported.identity.members) + ". Add this one first: etcdctl member add " +
-                                        options.name + " --peer-urls=" + urls_text(options.advertise_peer_urls) +
+                                        describe(reported.identity.members) +
+                                        ". Add this member first: etcdctl member add " + options.name +
+                                        " --peer-urls=" + urls_text(options.advertise_peer_urls) +
                                         " (or: quorate member add)");
   }
   for (const MemberIdentity& member : reported.identity.members) {
     if (member.name.empty()) {
       return fail(ErrorCode::foreign,
-                  "--initial-cluster lacks the member " + hex(member.id.value()) + " at " +
+                  "--initial-cluster is missing member " + hex(member.id.value()) + " at " +
                       join(member.peer_urls, ",") + " of cluster " + cluster +
-                      "; it must name all members and no others: " + describe(reported.identity.members));
+                      "; it must list exactly the current members: " + describe(reported.identity.members));
     }
   }
   for (const InitialMember& initial : options.initial_cluster) {
     const bool is_member = std::ranges::any_of(
         reported.identity.members, [&](const MemberIdentity& member) { return member.name == initial.name; });
     if (!is_member) {
-      return fail(ErrorCode::foreign, "--initial-cluster has " + initial.name + ", which is no member of cluster " +
-                                          cluster + "; its members are " + describe(reported.identity.members));
+      return fail(ErrorCode::foreign, "--initial-cluster lists " + initial.name +
+                                          ", which is not a member of cluster " + cluster + "; its members are " +
+                                          describe(reported.identity.members));
     }
   }
   return {};
 }
 
 Result<ClusterIdentity> request_join(const MemberOptions& options, const PeerOptions& peers,
-                                    const consensus::Protocol& protocol, EventLog& log) {
+                                     const consensus::Protocol& protocol, EventLog& log) {
   std::vector<std::string> addresses;
   for (const InitialMember& initial : options.initial_cluster) {
     if (initial.name != options.name) {
@@ -71,8 +74,8 @@ Result<ClusterIdentity> request_join(const MemberOptions& options, const PeerOpt
   }
   if (addresses.empty()) {
     return fail(ErrorCode::invalid,
-                "--initial-cluster-state=existing needs the other members in --initial-cluster, to "
-                "ask them who this node is");
+                "--initial-cluster-state=existing requires the other members in --initial-cluster, so that this node "
+                "can query them for its identity");
   }
   Error last{ErrorCode::io, ""};
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
@@ -85,8 +88,9 @@ Result<ClusterIdentity> request_join(const MemberOptions& options, const PeerOpt
         continue;
       }
       if (cluster && *cluster != reported->identity.cluster) {
-        return fail(ErrorCode::foreign, "--initial-cluster names members of two clusters, " + hex(cluster->value()) +
-                                            " and " + hex(reported->identity.cluster.value()) + " (at " + reported->by + ")");
+        return fail(ErrorCode::foreign, "--initial-cluster lists members of two clusters, " + hex(cluster->value()) +
+                                            " and " + hex(reported->identity.cluster.value()) + " (at " + reported->by +
+                                            ")");
       }
       cluster = reported->identity.cluster;
       const Status fits = check_members_response(*reported, options, protocol);
@@ -96,8 +100,8 @@ Result<ClusterIdentity> request_join(const MemberOptions& options, const PeerOpt
       last = fits.error();  // another member may already know a recent change
     }
     if (!cluster) {
-      last = {ErrorCode::io,
-              "no member of --initial-cluster answers: " + silent + "; start them first, or correct --initial-cluster"};
+      last = {ErrorCode::io, "no member in --initial-cluster is reachable: " + silent +
+                                 "; start them first, or correct --initial-cluster"};
     }
     log.warn("cannot join yet", {{"why", last.text}});
   }
@@ -107,7 +111,7 @@ Result<ClusterIdentity> request_join(const MemberOptions& options, const PeerOpt
 }  // namespace
 
 std::vector<peer::MembersQuery::Outcome> query_members(const std::vector<std::string>& addresses,
-                                                    const PeerOptions& peers) {
+                                                       const PeerOptions& peers) {
   Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   if (!loop) {
     return {{"", std::unexpected(loop.error())}};
@@ -146,8 +150,8 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
   }
   if (!stored->has_value()) {
     return queries_peers_before_bootstrap(options) ? join_or_bootstrap(server, protocol, std::nullopt, log)
-           : is_new                      ? bootstrap_cluster(options, protocol)
-                                         : request_join(options, server.peers, protocol, log);
+           : is_new                                ? bootstrap_cluster(options, protocol)
+                                                   : request_join(options, server.peers, protocol, log);
   }
   const bool is_used = !is_unused(options.data_dir);
   if (!is_used) {
@@ -165,8 +169,8 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
     }
   }
   QUORATE_TRY(check_stored_sizes(options, protocol, (*stored)->who.quorum_sizes,
-                               "data directory '" + options.data_dir + "' belongs to a cluster"));
-  // A directory of the first format does not store the members. Only initial members created such directories.
+                                 "data directory '" + options.data_dir + "' belongs to a cluster"));
+  // The first directory format does not store the members. Only initial members created such directories.
   if ((*stored)->origin.members.empty() || (is_new && !is_used)) {
     Result<ClusterIdentity> identity = identify(options);
     if (identity) {

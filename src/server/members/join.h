@@ -1,6 +1,6 @@
 #pragma once
-// Finds the identity of this node. It comes from the data directory if the node has data, and otherwise from
-// --initial-cluster for a new cluster. A node that was added to a running cluster asks the other members.
+// Determines this node's identity. It comes from the data directory if the node has data, and from --initial-cluster
+// for a new cluster. A node that was added to a running cluster queries the other members.
 
 #include <string>
 #include <vector>
@@ -13,16 +13,17 @@
 
 namespace quorate::server {
 
-/// Asks these peer ports for the members of their cluster. Blocking, for at most two seconds.
+/// Queries these peer ports for their cluster's members. Blocks for at most two seconds.
 [[nodiscard]] std::vector<peer::MembersQuery::Outcome> query_members(const std::vector<std::string>& addresses,
-                                                                  const PeerOptions& peers);
+                                                                     const PeerOptions& peers);
 
 /// The identity for a new cluster that contains this member. Ids and quorum sizes follow from `options`, which must be
 /// complete.
-[[nodiscard]] Result<ClusterIdentity> bootstrap_cluster(const MemberOptions& options, const consensus::Protocol& protocol);
+[[nodiscard]] Result<ClusterIdentity> bootstrap_cluster(const MemberOptions& options,
+                                                        const consensus::Protocol& protocol);
 
-/// Blocking. Asks the other members only at the first start of a joining node, for at most a minute. `server`
-/// must be complete. An error says what does not match, with both ids if there are two, and what to do.
+/// Blocking. Queries the other members only on a joining node's first start, for at most a minute. `server` must be
+/// complete. An error describes the mismatch, with both ids if applicable, and the remedy.
 [[nodiscard]] Result<ClusterIdentity> find_identity(const ServerOptions& server, const consensus::Protocol& protocol,
                                                     EventLog& log);
 

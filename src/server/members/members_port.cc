@@ -23,7 +23,7 @@ namespace {
 using ChangeKind = service::MemberChange::Kind;
 constexpr std::uint32_t kDescribeMethod = 0;  // the ids of the other methods are their ChangeKind
 
-/// Fields 1 and 2 of the requests have ids or URLs. Nothing if the request is not valid.
+/// Fields 1 and 2 of the requests contain ids or URLs. Returns nullopt if the request is invalid.
 std::optional<service::MemberChange> read_member_change(ChangeKind kind, ByteView request) {
   service::MemberChange change{.kind = kind, .node = {}, .urls = {}, .voters = {}, .learners = {}};
   codec::FieldReader fields(request);
@@ -51,18 +51,20 @@ std::pair<rpc::Code, std::string_view> refusal_of(const service::Response& respo
   constexpr rpc::Code kRefused = rpc::Code::failed_precondition;
   switch (response.outcome) {
     case Outcome::member_is_needed: return {kRefused, response.body.view()};
-    case Outcome::bad_member_change: return {rpc::Code::invalid_argument, "this change of the members is not possible"};
+    case Outcome::bad_member_change: return {rpc::Code::invalid_argument, "invalid membership change"};
     case Outcome::member_not_found: return {rpc::Code::not_found, "member not found"};
     case Outcome::peer_url_exists: return {kRefused, "another member has this peer URL"};
-    case Outcome::too_many_members: return {kRefused, "a cluster has at most 128 members"};
-    case Outcome::not_enough_started: return {kRefused, "too few of the voters would have started"};
+    case Outcome::too_many_members: return {kRefused, "a cluster can have at most 128 members"};
+    case Outcome::not_enough_started: return {kRefused, "not enough of the resulting voters have started"};
     case Outcome::not_a_learner: return {kRefused, "only a learner can be promoted"};
     case Outcome::learner_not_ready: return {kRefused, "the learner has not caught up yet"};
-    case Outcome::quorums_do_not_fit: return {kRefused, "the cluster's quorum sizes do not fit so many voters"};
+    case Outcome::quorums_do_not_fit:
+      return {kRefused, "the cluster's quorum sizes do not allow this number of voters"};
     case Outcome::unhealthy_cluster:
-      return {rpc::Code::unavailable, "too few members have been reachable for some seconds: a group might stop"};
+      return {rpc::Code::unavailable,
+              "unhealthy cluster: too few members were reachable recently, so a group might lose quorum"};
     case Outcome::catching_up: return {rpc::Code::unavailable, "this member is catching up; nothing was changed"};
-    default: return {rpc::Code::unavailable, "no majority answered in time; the change may still happen"};
+    default: return {rpc::Code::unavailable, "timed out waiting for a quorum; the change may still take effect"};
   }
 }
 
@@ -82,7 +84,7 @@ class MembersPort final : public ServiceFrontend, private rpc::Handler, private 
   struct Waiting final : rpc::CallOwner {
     void on_call_gone(rpc::Call& /*call*/) override { call = nullptr; }
 
-    rpc::Call* call = nullptr;  ///< null: its client is gone
+    rpc::Call* call = nullptr;  ///< null if the client has canceled or disconnected
   };
 
   [[nodiscard]] service::ClusterMembers& members() const { return context_.node.member_sync().members(); }
@@ -141,7 +143,7 @@ class MembersPort final : public ServiceFrontend, private rpc::Handler, private 
     call.finish(rpc::Code::ok);
   }
 
-  /// Empty if this member serves.
+  /// Empty if this member is ready.
   [[nodiscard]] std::string not_ready_reason() const {
     const health::NodeReport report = context_.node.health().report();
     std::string reason = report.not_ready;

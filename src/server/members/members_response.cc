@@ -16,8 +16,9 @@ std::string find_name(const std::vector<std::string>& urls, const MemberOptions&
   for (auto url = urls.begin(); name.empty() && url != urls.end(); ++url) {
     const Result<Url> reported = parse_url("initial-cluster", *url);
     const auto member = std::ranges::find_if(options.initial_cluster, [&](const InitialMember& initial) {
-      return reported && std::ranges::any_of(initial.peer_urls,
-                                         [&](const Url& own) { return is_same_address(own, *reported).value_or(false); });
+      return reported && std::ranges::any_of(initial.peer_urls, [&](const Url& own) {
+               return is_same_address(own, *reported).value_or(false);
+             });
     });
     name = member == options.initial_cluster.end() ? "" : member->name;
   }
@@ -26,15 +27,16 @@ std::string find_name(const std::vector<std::string>& urls, const MemberOptions&
 
 }  // namespace
 
-Result<MembersResponse> read_members_response(const peer::MembersQuery::Outcome& outcome, const MemberOptions& options) {
+Result<MembersResponse> read_members_response(const peer::MembersQuery::Outcome& outcome,
+                                              const MemberOptions& options) {
   if (!outcome.response) {
     return std::unexpected(outcome.response.error());
   }
   codec::UnknownField unknown;
   const std::optional<group::MembersReply> response = group::decode_members_reply(outcome.response->view(), &unknown);
   if (!response) {
-    return fail(ErrorCode::io,
-                unknown.is_present() ? "tells its members with " + unknown.text() : "does not answer as a Quorate node");
+    return fail(ErrorCode::io, unknown.is_present() ? "sent a member list with " + unknown.text()
+                                                    : "did not respond like a Quorate node");
   }
   const auto name_at = [&options](const std::vector<std::string>& urls) { return find_name(urls, options); };
   return MembersResponse{host_and_port(outcome.address), node::joined_identity(*response, options.name, name_at),

@@ -1,5 +1,5 @@
 #pragma once
-// The answer of a cluster's member to a node that asks it for the members. Blocking: reading it may look up names.
+// Parses a member's response to a members query. Blocking, because it may resolve host names.
 
 #include <string>
 #include <vector>
@@ -13,16 +13,16 @@
 namespace quorate::server {
 
 struct MembersResponse {
-  std::string by;            ///< the address of that member
+  std::string by;            ///< the address of the responding member
   ClusterIdentity identity;  ///< `self` is none if no member has the peer URLs of this node
   group::JoinStatus join_status = group::JoinStatus::unknown;
 };
 
-/// An error's text is meant to follow the member's address.
+/// Error messages are worded to follow the member's address.
 [[nodiscard]] Result<MembersResponse> read_members_response(const peer::MembersQuery::Outcome& outcome,
                                                             const MemberOptions& options);
 
-/// An address of env::Transport, for people.
+/// Formats an env::Transport address for display.
 [[nodiscard]] std::string host_and_port(std::string_view address);
 
 }  // namespace quorate::server

@@ -28,7 +28,7 @@ constexpr int kAdditionTimeoutMs = 10'000;
 /// A quorate.v1.MemberDescription.
 struct DescribedMember {
   NodeId id;
-  std::string name;  ///< empty: it has never started
+  std::string name;  ///< empty if the member has never started
   std::vector<std::string> peer_urls;
   std::vector<std::string> client_urls;
 };
@@ -58,7 +58,7 @@ std::string variable_or(const char* name, const std::string& otherwise) {
   return value == nullptr ? otherwise : value;
 }
 
-/// With https://, the files of this node's own client port are the default.
+/// With https://, defaults to the certificate files of this node's client port.
 client::Security security_to_join(const ServerOptions& server) {
   const bool is_secure =
       std::ranges::any_of(server.member.join, [](const std::string& one) { return one.starts_with("https://"); });
@@ -78,7 +78,7 @@ client::Security security_to_join(const ServerOptions& server) {
   return security;
 }
 
-/// True if waiting cannot help.
+/// True for authentication and permission errors, which a retry cannot fix.
 bool lacks_rights(const Error& error) {
   constexpr std::array kRefusals{"etcdserver: user name is empty", "etcdserver: permission denied",
                                  "etcdserver: authentication failed"};
@@ -94,7 +94,7 @@ class SelfJoin {
         security_(security_to_join(server)),
         endpoints_(own_.join) {}
 
-  /// ErrorCode::io and ErrorCode::busy: try again.
+  /// The caller should retry after ErrorCode::io and ErrorCode::busy.
   [[nodiscard]] Result<ClusterIdentity> attempt() {
     Result<ClusterIdentity> identity = fetch_identity();
     if (identity && identity->self.is_none()) {
@@ -103,9 +103,9 @@ class SelfJoin {
     }
     QUORATE_TRY(identity);
     if (identity->self.is_none()) {
-      return fail(ErrorCode::busy, "the members do not know of the addition yet");
+      return fail(ErrorCode::busy, "the members have not learned of the new member yet");
     }
-    // Members also tell of an addition that a new leader may still drop. A later change commits it.
+    // Members also report an uncommitted addition, which a new leader may still drop. A later change commits it.
     QUORATE_TRY(change("/etcdserverpb.Cluster/MemberUpdate",
                        with_own_urls(codec::FieldWriter().number(1, identity->self.value()), 2)));
     return identity;
@@ -119,7 +119,7 @@ class SelfJoin {
     return request.take();
   }
 
-  /// Asks the endpoints in turn until `accepts` an answer. That endpoint is asked first from then on.
+  /// Tries the endpoints in order until `accepts` returns true for a response. Later calls try that endpoint first.
   template <class Accepts>
   [[nodiscard]] Status call(std::string_view path, const std::string& request, int timeout_ms, Accepts accepts) {
     std::string failures;
@@ -130,7 +130,7 @@ class SelfJoin {
         return {};
       }
       if (!response && lacks_rights(response.error())) {
-        return fail(ErrorCode::invalid, "--join needs the role root, as in ETCDCTL_USER=root:PASSWORD; " +
+        return fail(ErrorCode::invalid, "--join requires the root role, as in ETCDCTL_USER=root:PASSWORD; " +
                                             response.error().text.substr(0, response.error().text.find(';')));
       }
       failures += (failures.empty() ? "" : "; ") + (response ? *endpoint + " is not ready" : response.error().text);
@@ -138,18 +138,19 @@ class SelfJoin {
     return fail(ErrorCode::io, failures);
   }
 
-  /// Both changes can be repeated: the cluster refuses a second member with the same peer URLs.
+  /// Both changes are safe to retry: the cluster rejects a second member with the same peer URLs.
   [[nodiscard]] Status change(std::string_view path, const std::string& request) {
     return call(path, request, kAdditionTimeoutMs, [](const std::string&) { return true; });
   }
 
-  /// Asks the peer ports too, before anything is changed. So a node that cannot reach them leaves no member behind.
+  /// Also queries the peer ports before changing anything, so a node that cannot reach them leaves no member behind.
   [[nodiscard]] Result<ClusterIdentity> fetch_identity() {
     std::vector<DescribedMember> members;
-    QUORATE_TRY(call("/quorate.v1.Membership/Describe", "", kDescribeTimeoutMs, [&members](const std::string& response) {
-      members = read_described_members(response);
-      return !members.empty();
-    }));
+    QUORATE_TRY(
+        call("/quorate.v1.Membership/Describe", "", kDescribeTimeoutMs, [&members](const std::string& response) {
+          members = read_described_members(response);
+          return !members.empty();
+        }));
     const std::string_view scheme = security_.insecure_transport ? "http" : "https";  // calls carry a password
     std::vector<std::string> addresses;
     for (const DescribedMember& member : members) {
@@ -167,7 +168,7 @@ class SelfJoin {
     return query_peers(addresses, members);
   }
 
-  /// `member` has started.
+  /// Fails if `member`, which has started, has this node's name or one of its peer URLs.
   [[nodiscard]] Status check_is_other(const DescribedMember& member) const {
     const std::vector<std::string> own_urls = url_texts(own_.advertise_peer_urls);
     const bool has_own_url = std::ranges::find_first_of(member.peer_urls, own_urls) != member.peer_urls.end();
@@ -175,19 +176,20 @@ class SelfJoin {
       return {};
     }
     return fail(ErrorCode::busy,
-                "the cluster has a member " + member.name + " at " + join(member.peer_urls, ",") +
-                    " already; choose another " + (has_own_url ? "--initial-advertise-peer-urls" : "--name") +
+                "the cluster already has a member " + member.name + " at " + join(member.peer_urls, ",") +
+                    "; choose another " + (has_own_url ? "--initial-advertise-peer-urls" : "--name") +
                     ", or remove that member if it has lost its data: quorate member remove " + member.name);
   }
 
-  /// Prefers an answer that has this node. Only `described` says whether that member has started.
+  /// Prefers a response that includes this node. Only `described` says whether that member has started.
   [[nodiscard]] Result<ClusterIdentity> query_peers(const std::vector<std::string>& addresses,
-                                                  const std::vector<DescribedMember>& described) const {
+                                                    const std::vector<DescribedMember>& described) const {
     Result<ClusterIdentity> best = fail(ErrorCode::io, "no member has started");
     for (const peer::MembersQuery::Outcome& outcome : query_members(addresses, server_.peers)) {
       const Result<MembersResponse> reply = read_members_response(outcome, own_);
       if (!reply && !best) {
-        best = fail(ErrorCode::io, "no peer port answers: " + host_and_port(outcome.address) + " " + reply.error().text);
+        best = fail(ErrorCode::io,
+                    "no peer port is reachable: " + host_and_port(outcome.address) + " " + reply.error().text);
       } else if (reply && (!best || best->self.is_none())) {
         best = reply->identity;
       }
@@ -219,7 +221,7 @@ Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, E
       return identity;
     }
     if (std::chrono::steady_clock::now() >= deadline) {
-      return fail(ErrorCode::busy, "--join has failed for a minute: " + identity.error().text);
+      return fail(ErrorCode::busy, "--join did not succeed within a minute: " + identity.error().text);
     }
     if (std::exchange(reported, identity.error().text) != identity.error().text) {
       log.warn("cannot join yet", {{"why", reported}});

@@ -1,13 +1,13 @@
 #pragma once
-// --join: a node without data has a running cluster add it as a learner.
+// --join: a node without data asks a running cluster to add it as a learner.
 //
-// It asks as a client, with the calls of `quorate member`. So it needs the same rights as an operator, and the peer
-// port gives none. It has etcdctl's variables for that: ETCDCTL_USER, ETCDCTL_PASSWORD, ETCDCTL_CACERT, ETCDCTL_CERT
-// and ETCDCTL_KEY.
+// The node acts as a client, using the same RPCs as `quorate member`. It therefore needs an operator's permissions;
+// access to the peer port is not enough. Credentials come from etcdctl's variables: ETCDCTL_USER, ETCDCTL_PASSWORD,
+// ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
 //
 // Invariants:
-//   1. The member is known by its peer URLs. So a node that starts again finds the member of its earlier attempt.
-//   2. The node takes an id only when the cluster has committed it, and never that of a member that has lost its data.
+//   1. The member is identified by its peer URLs, so a restarted node finds the member added by its earlier attempt.
+//   2. The node adopts an id only after the cluster has committed it, and never the id of a member that lost its data.
 
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
@@ -15,7 +15,7 @@
 
 namespace quorate::server {
 
-/// Blocking: tries for a minute. `earlier`: the id from an earlier attempt that left an empty log; may be none.
+/// Blocking; retries for up to a minute. `earlier`: the id from an earlier attempt that left an empty log, or none.
 [[nodiscard]] Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, EventLog& log);
 
 }  // namespace quorate::server

@@ -29,7 +29,7 @@ node::ServerList server_list_of(const std::vector<InitialMember>& members) {
 
 /// `removed` and `old_ids`: see node::Bootstrap.
 Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, NodeId removed, std::set<NodeId> old_ids,
-                                          EventLog& log) {
+                                                  EventLog& log) {
   const MemberOptions& options = own.member;
   Result<std::unique_ptr<posix::EventLoop>> made = posix::EventLoop::make();
   QUORATE_TRY(made);
@@ -38,33 +38,34 @@ Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, Node
   const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(own.peers, loop, transport);
   QUORATE_TRY(tls);
   node::ServerList servers = server_list_of(options.initial_cluster);
-  for (node::ListedServer& server : read_server_list(options)) {  // reconfig may have added some since the start
+  for (node::ListedServer& server : read_server_list(options)) {  // reconfig may have added servers
     if (node::find_by_name(servers, server.name) == nullptr) {
       servers.push_back(std::move(server));
     }
   }
   node::BootstrapResult bootstrap_result;
   node::Bootstrap bootstrap({removed, std::chrono::milliseconds(own.replication.election_ms), loop, loop,
-                                [&log](const node::Notice& notice) { log.log_notice(notice); }},
-                               options.name, std::move(servers), std::move(old_ids), **tls, [&](node::BootstrapResult found) {
-                                 bootstrap_result = std::move(found);
-                                 loop.stop();
-                               });
+                             [&log](const node::Notice& notice) { log.log_notice(notice); }},
+                            options.name, std::move(servers), std::move(old_ids), **tls,
+                            [&](node::BootstrapResult found) {
+                              bootstrap_result = std::move(found);
+                              loop.stop();
+                            });
   for (const Url& url : own.peers.listen_urls) {
     const bool has_certificate =
-        !url.is_secure() || own.peers.tls.settings.has_certificate();  // an automatic one comes later
+        !url.is_secure() || own.peers.tls.settings.has_certificate();  // auto-TLS generates its certificate later
     if (has_certificate && removed.is_none()) {
       QUORATE_TRY((*tls)->listen(url.transport_address(), bootstrap));
     }
   }
   if (removed.is_none()) {
-    log.info("this server has no data: it asks the other servers of zoo.cfg for theirs");
+    log.info("this server has no data; querying the other servers in zoo.cfg");
   }
   loop.run();
   return bootstrap_result;
 }
 
-/// The same options, but this server has the URLs under which the others list it.
+/// Returns `options` with this server's peer URLs replaced by those that the other servers list for it.
 Result<MemberOptions> with_own_urls(MemberOptions options, const std::string& urls) {
   const Result<std::vector<Url>> parsed = parse_urls("initial-advertise-peer-urls", urls);
   QUORATE_TRY(parsed);
@@ -80,8 +81,8 @@ Status set_aside(const std::string& directory, const std::string& suffix) {
   std::error_code error;
   std::filesystem::rename(directory, directory + suffix, error);
   if (error) {
-    return fail(ErrorCode::io, "this server was removed and added again, so it must begin without data. '" + directory +
-                                   "' cannot be renamed: " + error.message() + "; empty it, and start again");
+    return fail(ErrorCode::io, "this server was removed and added again, so it must start without data. '" + directory +
+                                   "' cannot be renamed: " + error.message() + "; empty it and restart");
   }
   return {};
 }
@@ -99,7 +100,7 @@ bool queries_peers_before_bootstrap(const MemberOptions& options) {
 }
 
 Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const consensus::Protocol& protocol,
-                                      const std::optional<ClusterIdentity>& before, EventLog& log) {
+                                          const std::optional<ClusterIdentity>& before, EventLog& log) {
   const MemberOptions& options = server.member;
   QUORATE_TRY(bootstrap_cluster(options, protocol));  // mistakes in the file are reported at once
   const Result<node::BootstrapResult> bootstrap_result = query_other_servers(server, NodeId(), {}, log);
@@ -114,31 +115,33 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
   const Result<MembersResponse> reported = read_members_response(*bootstrap_result->reported, *listed);
   QUORATE_TRY(reported);
   const ClusterIdentity& theirs = reported->identity;
-  if (theirs.self.is_none()) {  // that server does not run from a zoo.cfg, or its program is older than the question
+  if (theirs.self.is_none()) {  // that server does not use a zoo.cfg, or its version predates this query
     return fail(ErrorCode::foreign,
                 "the server at " + reported->by +
-                    " belongs to a cluster with data, which lacks this one. Nothing was changed. Add "
-                    "it there, then start this server again: quorate member --endpoints=HOST:PORT add " +
+                    " belongs to an existing cluster that does not include this server. Nothing was changed. Add this "
+                    "server to it, then restart: quorate member --endpoints=HOST:PORT add " +
                     options.name + " " + bootstrap_result->own_urls);
   }
-  QUORATE_TRY(check_stored_sizes(options, protocol, theirs.quorum_sizes,
-                               "the servers at " + reported->by + " belong to cluster " + hex(theirs.cluster.value())));
+  QUORATE_TRY(
+      check_stored_sizes(options, protocol, theirs.quorum_sizes,
+                         "the servers at " + reported->by + " belong to cluster " + hex(theirs.cluster.value())));
   return node::choose_identity(*bootstrapped, theirs, before);
 }
 
 Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::set<NodeId> old_ids, EventLog& log) {
   const MemberOptions& options = server.member;
-  log.warn("this server was removed from the cluster: it serves no clients, and waits until it is added again",
+  log.warn("this server was removed from the cluster: it serves no clients and waits until it is added again",
            {{"member", hex(removed.value())},
-            {"next", "stop it; or add it with reconfig; or, while the others have its line, stop it, delete '" +
+            {"next", "stop it; or add it with reconfig; or, if the other servers still list it, stop it, delete '" +
                          options.data_dir + (options.wal_dir.empty() ? "" : "' and '" + options.wal_dir) +
                          "', and start it again"}});
   QUORATE_TRY(query_other_servers(server, removed, std::move(old_ids), log));
   const std::string suffix = ".removed-" + hex(removed.value());
   QUORATE_TRY(set_aside(options.data_dir, suffix));
   QUORATE_TRY(options.wal_dir.empty() ? Status() : set_aside(options.wal_dir, suffix));
-  log.info("this server was added again, and joins as a new member",
-           {{"former data", options.data_dir + suffix}, {"next", "that folder is not needed any more: delete it"}});
+  log.info(
+      "this server was added again, and joins as a new member",
+      {{"former data", options.data_dir + suffix}, {"next", "the former data is no longer needed and can be deleted"}});
   return {};
 }
 

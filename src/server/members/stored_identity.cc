@@ -23,13 +23,12 @@ Status check_owner(const MemberOptions& options, const ClusterIdentity& stored) 
     return {};
   }
   return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to member " + owner->name +
-                                      " at " + join(owner->peer_urls, ",") + ", and --name=" + options.name +
+                                      " at " + join(owner->peer_urls, ",") + ", but --name=" + options.name +
                                       " is another member of the same cluster; correct --data-dir or --name, or, if "
-                                      "members have exchanged their addresses, start with "
-                                      "--initial-cluster-state=existing");
+                                      "members have swapped addresses, start with --initial-cluster-state=existing");
 }
 
-/// The weights of the members that both lists have.
+/// The weights in `of`, limited to the members that `other` also has.
 std::vector<quorum::VoterWeight> common_weights(const ClusterIdentity& of, const ClusterIdentity& other) {
   std::vector<quorum::VoterWeight> weights = of.weights;
   std::erase_if(weights, [&other](const quorum::VoterWeight& one) { return other.find(one.node) == nullptr; });
@@ -38,12 +37,13 @@ std::vector<quorum::VoterWeight> common_weights(const ClusterIdentity& of, const
 
 Status check_weights(const MemberOptions& options, const ClusterIdentity& stored) {
   const Result<ClusterIdentity> configured = identify(options);
-  if (!stored.bootstrapped || !configured || common_weights(stored, *configured) == common_weights(*configured, stored)) {
+  if (!stored.bootstrapped || !configured ||
+      common_weights(stored, *configured) == common_weights(*configured, stored)) {
     return {};
   }
   return fail(ErrorCode::foreign, "data directory '" + options.data_dir +
-                                      "' belongs to a cluster that keeps the groups and weights with which it began (" +
-                                      weights_text(stored) + "); this node is configured with others (" +
+                                      "' belongs to a cluster whose groups and weights were fixed at bootstrap (" +
+                                      weights_text(stored) + "); this node is configured with different ones (" +
                                       weights_text(*configured) + "): correct group.N and weight.N in zoo.cfg");
 }
 
@@ -65,7 +65,7 @@ Status check_common_members(const MemberOptions& options, const ClusterIdentity&
   }
   return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to a cluster with the members " +
                                       members +
-                                      ", and --initial-cluster has none of them; correct --data-dir, or, if all "
+                                      ", but --initial-cluster lists none of them; correct --data-dir, or, if all "
                                       "members have moved, start with --initial-cluster-state=existing");
 }
 
@@ -95,15 +95,15 @@ Status check_stored_identity(const MemberOptions& options, const ClusterIdentity
   QUORATE_TRY(check_owner(options, stored));
   QUORATE_TRY(check_weights(options, stored));
   if (options.server_file) {
-    return {};  // node::Admission compares zoo.cfg with the present members
+    return {};  // node::AutoJoin compares zoo.cfg with the current members
   }
   if (const std::string text = differences(options, stored); !text.empty()) {
-    log.warn("--initial-cluster is ignored, since this member has data",
+    log.warn("--initial-cluster is ignored because this member has data",
              {{"differs", text},
               {"next",
-               "nothing, if members were added or removed, or moved with 'quorate member update' "
-               "(--initial-cluster-state=existing hides this); a new address that is only in this flag has no effect; "
-               "if this is the wrong directory, correct --data-dir"}});
+               "no action needed if members were added, removed, or moved with 'quorate member update' "
+               "(--initial-cluster-state=existing silences this warning); changing an address only in this flag has no "
+               "effect; if this is the wrong directory, correct --data-dir"}});
   }
   return {};
 }

@@ -1,6 +1,6 @@
 #pragma once
-// A member that has data keeps the identity in its data directory, as in etcd. The flags for a new cluster
-// (--initial-cluster and others) may have changed since, for example because members were added. They are ignored.
+// As in etcd, a member with data keeps the identity stored in its data directory. The bootstrap flags
+// (--initial-cluster and others) are ignored. They may have changed since, for example because members were added.
 
 #include "base/result.h"
 #include "server/config/options.h"
@@ -9,8 +9,8 @@
 
 namespace quorate::server {
 
-/// Compares the flags with `kept`, the identity in the data directory. Differences are logged in one warning.
-/// ErrorCode::foreign: the directory is that of another cluster or another member, or zoo.cfg has other weights.
+/// Compares the flags with `stored`, the identity in the data directory, and logs any differences in one warning.
+/// ErrorCode::foreign: the directory belongs to another cluster or member, or zoo.cfg has different weights.
 [[nodiscard]] Status check_stored_identity(const MemberOptions& options, const ClusterIdentity& stored, EventLog& log);
 
 }  // namespace quorate::server

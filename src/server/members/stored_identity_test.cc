@@ -1,4 +1,4 @@
-// A member that has data starts, whatever the flags for a new cluster say, but not from another member's directory.
+// A member with data starts regardless of the bootstrap flags, but never from another member's directory.
 
 #include <filesystem>
 #include <fstream>
@@ -24,7 +24,8 @@ class StoredIdentityTest : public ::testing::Test {
     const MemberOptions initial_member = options("n2", kInitialMembers);
     bootstrapped_ = *identify(initial_member);
     const auto made = posix::DataDirectory::open(
-        initial_member.data_dir, {bootstrapped_.cluster, bootstrapped_.self, std::string(protocols::default_protocol().name())},
+        initial_member.data_dir,
+        {bootstrapped_.cluster, bootstrapped_.self, std::string(protocols::default_protocol().name())},
         origin_of(bootstrapped_));
     EXPECT_TRUE(made.has_value()) << made.error().text;
   }
@@ -84,14 +85,14 @@ TEST_F(StoredIdentityTest, TheMemberMayHaveAnotherNameOrAddress) {
 
 TEST_F(StoredIdentityTest, TheDirectoryOfAnotherMemberIsRefused) {
   const std::string refusal = start(options("n1", kInitialMembers));
-  EXPECT_TRUE(refusal.contains("belongs to member n2 at http://127.0.0.1:2, and --name=n1")) << refusal;
+  EXPECT_TRUE(refusal.contains("belongs to member n2 at http://127.0.0.1:2, but --name=n1")) << refusal;
   EXPECT_EQ(start(options("n1", kInitialMembers, "1", "existing")), "");
 }
 
 TEST_F(StoredIdentityTest, TheDirectoryOfAnotherClusterIsRefused) {
   const std::string others = "n1=http://127.0.0.1:11,n2=http://127.0.0.1:12,n3=http://127.0.0.1:13";
   const std::string refusal = start(options("n2", others, "12"));
-  EXPECT_TRUE(refusal.contains("--initial-cluster has none of them")) << refusal;
+  EXPECT_TRUE(refusal.contains("--initial-cluster lists none of them")) << refusal;
   EXPECT_EQ(start(options("n2", others, "12", "existing")), "") << "all members have moved";
   EXPECT_EQ(start(options("n2", "n2=http://127.0.0.1:12", "12")), "");
 }

@@ -1,11 +1,11 @@
 #pragma once
-// The text of /debug/vars: what etcd shows of its process there, as far as it exists here.
+// The content of /debug/vars: the subset of etcd's process variables that applies to Quorate.
 
 #include <string>
 
 namespace quorate::server {
 
-/// A JSON object. Its names are those of Go's expvar.
+/// Returns a JSON object with the field names of Go's expvar.
 [[nodiscard]] std::string debug_vars();
 
 }  // namespace quorate::server

@@ -1,7 +1,7 @@
 #pragma once
-// How busy a member is, for the cluster's page. All counts only grow; the page makes rates from two reports.
+// A member's load counters, for the web UI. Counters are cumulative; the UI computes rates from two reports.
 //
-// Values, collected only when somebody asks. Layout: docs/internals/formats/operator_calls.md.
+// Plain data, collected only on request. Format: docs/internals/formats/operator_calls.md.
 
 #include <cstdint>
 #include <map>
@@ -13,7 +13,7 @@
 
 namespace quorate::server {
 
-/// The operators' call that returns load_as_json().
+/// The operator call that returns load_as_json().
 inline constexpr std::string_view kLoadCall = "node/load";
 
 struct ServiceLoad {
@@ -23,9 +23,9 @@ struct ServiceLoad {
   std::string protocol;
   std::uint64_t requests = 0;
   std::uint64_t errors = 0;
-  Counters own{};                                      ///< figures of this member, which the page adds up: "connections"
-  Counters shared{};                                   ///< figures of the cluster, which all members report: "sessions"
-  std::map<std::int64_t, std::uint64_t> latencies{};  ///< requests by an upper bound of their time, in microseconds
+  Counters own{};                                     ///< per-member values, which the web UI sums: "connections"
+  Counters shared{};                                  ///< cluster-wide values, reported by every member: "sessions"
+  std::map<std::int64_t, std::uint64_t> latencies{};  ///< request counts by latency upper bound, in microseconds
   std::int64_t latency_sum_us = 0;
 
   /// `times` are in nanoseconds.

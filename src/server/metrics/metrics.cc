@@ -16,7 +16,7 @@
 namespace quorate::server {
 namespace {
 
-/// The start of the process, in seconds since 1970.
+/// The process start time, in seconds since the Unix epoch.
 const double kStarted = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
 
 }  // namespace

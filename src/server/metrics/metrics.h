@@ -1,6 +1,6 @@
 #pragma once
-// The content of /metrics: counters of the node's parts, written by prometheus-cpp. They have etcd's names where the
-// meaning is the same. This code runs only when /metrics is read, not for client requests.
+// The content of /metrics: the node's counters, serialized by prometheus-cpp. Metrics use etcd's names where the
+// meaning is the same. This code runs only on a scrape, never for client requests.
 
 #include <cstdint>
 #include <memory>
@@ -17,7 +17,7 @@ namespace quorate::server {
 inline constexpr double kNsPerSecond = 1e9;
 inline constexpr double kNsPerMillisecond = 1e6;
 
-/// Collects time series and writes them in Prometheus' text format.
+/// Collects time series and writes them in the Prometheus text format.
 class Metrics {
  public:
   using Labels = std::vector<std::pair<std::string, std::string>>;
@@ -32,14 +32,14 @@ class Metrics {
   /// `unit`: the number of histogram units in one unit of the metric, such as kNsPerSecond.
   void histogram(std::string_view name, std::string_view help, const Histogram& values, double unit,
                  Labels labels = {});
-  /// `quantiles`: each with its value.
+  /// `quantiles`: pairs of quantile and value.
   void summary(std::string_view name, std::string_view help, std::uint64_t count, double sum,
                std::vector<std::pair<double, double>> quantiles);
-  /// A histogram of which only count and sum are known. It has one bucket, +Inf.
+  /// Adds a histogram for which only the count and sum are known. It has a single bucket, +Inf.
   void summary_of(std::string_view name, std::string_view help, std::uint64_t count, double sum, Labels labels = {});
 
-  /// process_*: memory, CPU, file descriptors, start time, as in every Prometheus client. Beside them those of os_* and
-  /// go_* that have a meaning here.
+  /// Adds the standard process_* metrics (memory, CPU, file descriptors, start time), and the os_* and go_* metrics
+  /// that apply to Quorate.
   void add_process();
 
   [[nodiscard]] std::string text() const;

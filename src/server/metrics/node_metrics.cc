@@ -18,9 +18,10 @@ void add_disk(Metrics& metrics, const NodeMetricSources& sources) {
   metrics.gauge("etcd_disk_wal_write_bytes_total", "Total number of bytes written in WAL.",
                 static_cast<double>(sources.log.bytes_written));
   metrics.counter("quorate_log_frames_total", "Frames written to the log.", static_cast<double>(sources.log.frames));
-  metrics.gauge("quorate_log_damaged_places", "Damaged places in the log, found at start.",
+  metrics.gauge("quorate_log_damaged_places", "Damaged locations found in the WAL at startup.",
                 static_cast<double>(sources.damaged_places));
-  metrics.gauge("quorate_groups_in_repair", "Groups whose replica on this member waits for repair by other members.",
+  metrics.gauge("quorate_groups_in_repair",
+                "Groups whose replica on this member is waiting for log repair from other members.",
                 static_cast<double>(sources.groups_in_repair));
   metrics.gauge("quorate_log_live_segments", "Log segments that are still needed.",
                 static_cast<double>(sources.log.live_segments));
@@ -52,9 +53,10 @@ void add_network(Metrics& metrics, const NodeMetricSources& sources) {
     metrics.gauge("quorate_peer_version", "Version of Quorate's formats that the peer uses; 0: older than version 1.",
                   link.version, to);
     metrics.gauge("quorate_peer_timeout_seconds",
-                  "The election timeout in force: the silence after which this member suspects the peer.",
+                  "The effective election timeout: this member suspects the peer after this much silence.",
                   std::chrono::duration<double>(link.timeout).count(), to);
-    metrics.counter("quorate_peer_wrong_suspicions_total", "How often a suspected peer was heard again.",
+    metrics.counter("quorate_peer_wrong_suspicions_total",
+                    "Number of times that a suspected peer turned out to be alive.",
                     static_cast<double>(link.wrong_suspicions), to);
     late_heartbeats += link.late_heartbeats;
   }
@@ -67,26 +69,27 @@ void add_network(Metrics& metrics, const NodeMetricSources& sources) {
 
 void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources) {
   metrics.gauge("quorate_version", "Version of Quorate's formats that this member uses.", sources.version);
-  metrics.gauge("quorate_heartbeat_interval_seconds", "The flag --heartbeat-interval of this member.",
+  metrics.gauge("quorate_heartbeat_interval_seconds", "The value of --heartbeat-interval on this member.",
                 std::chrono::duration<double>(sources.heartbeat_interval).count());
-  metrics.gauge("quorate_election_timeout_seconds", "The flag --election-timeout of this member.",
+  metrics.gauge("quorate_election_timeout_seconds", "The value of --election-timeout on this member.",
                 std::chrono::duration<double>(sources.election_timeout).count());
   add_disk(metrics, sources);
   add_network(metrics, sources);
   for (const auto& [name, count] : sources.traces.by_name()) {
-    metrics.counter("quorate_trace_total", "How often each trace point was passed.", static_cast<double>(count),
+    metrics.counter("quorate_trace_total", "Number of times that each trace point was hit.", static_cast<double>(count),
                     {{"trace_point", std::string(name)}});
   }
   metrics.add_process();
 }
 
 void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory) {
-  metrics.gauge("quorate_client_memory_bytes", "Requests and unread answers of all client connections.",
+  metrics.gauge("quorate_client_memory_bytes",
+                "Memory held by the requests and unread responses of all client connections.",
                 static_cast<double>(memory.bytes()));
   metrics.gauge("quorate_client_memory_limit_bytes", "The limit for quorate_client_memory_bytes.",
                 static_cast<double>(memory.limit_bytes()));
   metrics.counter("quorate_client_memory_cut_offs_total",
-                  "Client connections and large answers that were cut off because of --max-client-memory-bytes.",
+                  "Client connections and large responses evicted because of --max-client-memory-bytes.",
                   static_cast<double>(memory.cut_off_count()));
 }
 
@@ -100,7 +103,7 @@ void add_client_metrics(Metrics& metrics, const ClientListener& clients) {
                 static_cast<double>(clients.connection_count()));
   for (const auto& [reason, count] : clients.ended_connections()) {
     metrics.counter("quorate_client_connections_ended_total",
-                    "Client connections that this server ended, by reason (HTTP/2: GOAWAY).",
+                    "Client connections closed by this server, by reason (GOAWAY for HTTP/2).",
                     static_cast<double>(count), {{"reason", std::string(reason)}});
   }
   for (const auto& [reason, count] : clients.reset_streams()) {

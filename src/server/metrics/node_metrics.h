@@ -1,5 +1,5 @@
 #pragma once
-// The metrics of every node, under etcd's names where the meaning is the same. See also etcd/hosting/metrics.h.
+// The metrics common to all nodes, under etcd's names where the meaning is the same. See also etcd/hosting/metrics.h.
 
 #include <cstdint>
 #include <map>
@@ -17,9 +17,9 @@
 namespace quorate::server {
 
 inline constexpr std::string_view kClusterVersionHelp =
-    "The version of Quorate's formats and commands that all members know.";
+    "The version of Quorate's formats and commands that all members support.";
 
-/// The figures of every node.
+/// The inputs of add_node_metrics().
 struct NodeMetricSources {
   NodeId self;
   Version version = 0;  ///< the version that this node runs as
@@ -27,16 +27,16 @@ struct NodeMetricSources {
   wal::LogStats log;
   const posix::FileStats& files;
   const posix::WriteTimes& write_times;  ///< write times of the log
-  const Histogram& flush_times;              ///< flush times of the record store
+  const Histogram& flush_times;          ///< flush times of the record store
   Duration heartbeat_interval{};
   Duration election_timeout{};
-  std::uint64_t damaged_places = 0;    ///< damaged places found in the log at start
-  std::uint64_t groups_in_repair = 0;  ///< groups whose replica on this node waits for others to repair its log
+  std::uint64_t damaged_places = 0;    ///< damaged locations found in the WAL at startup
+  std::uint64_t groups_in_repair = 0;  ///< groups whose local replica is waiting for log repair
   const TraceCounts& traces;
 };
 
 void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources);
-/// The connections of the front end that serves the client URLs.
+/// Adds the connection metrics of the frontend that serves the client URLs.
 void add_client_metrics(Metrics& metrics, const ClientListener& clients);
 void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory);
 

@@ -1,11 +1,11 @@
 #pragma once
-// How many file descriptors this process has open.
+// Counts the open file descriptors of this process.
 
 #include <cstdint>
 
 namespace quorate::server {
 
-/// Cheap from Linux 6.2 on. Older systems list them all: about 1 us for each.
+/// Cheap on Linux 6.2 and later. Older kernels require listing them, at about 1 us each.
 [[nodiscard]] std::uint64_t count_open_descriptors();
 
 }  // namespace quorate::server

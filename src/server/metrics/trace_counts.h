@@ -1,7 +1,7 @@
 #pragma once
-// How often each trace point was passed. It counts by the address of the name, a literal, for speed.
+// Counts the hits of each trace point. For speed, it is keyed by the address of the name, which is a string literal.
 //
-// Owned by the node, on the loop.
+// Owned by the node; runs on the loop.
 
 #include <cstdint>
 #include <map>

@@ -1,7 +1,7 @@
 #pragma once
 // Quantiles of a histogram's recent values. They cover the last 5 to 10 minutes, if they are read at least that often.
 //
-// Recording costs nothing extra: each reading compares the histogram with an earlier copy. Owned by its reader.
+// Recording has no extra cost: each read compares the histogram with an earlier copy. Owned by its reader.
 
 #include <algorithm>
 #include <array>
@@ -17,11 +17,11 @@ namespace quorate::server {
 
 class WindowedQuantiles {
  public:
-  /// Call it with each reading, before quantile().
+  /// Call this on every read, before quantile().
   void read(const Histogram& all, Instant now) {
     constexpr Duration kPeriod = std::chrono::minutes(5);
     if (!latest_ ||
-        !std::ranges::equal(latest_->counts(), all.counts(), std::less_equal())) {  // also if counting began again
+        !std::ranges::equal(latest_->counts(), all.counts(), std::less_equal())) {  // the histogram was reset
       earlier_ = Histogram(all.bounds());
       latest_ = all;
       began_ = now;
@@ -35,7 +35,7 @@ class WindowedQuantiles {
       counts_[i] = all.counts()[i] - earlier_->counts()[i];
     }
   }
-  /// The value below which `part` of the values lie, estimated as Prometheus does. Not a number if there were none.
+  /// The `part` quantile (0 to 1), interpolated as in Prometheus. NaN if there were no values.
   [[nodiscard]] double quantile(double part) const {
     double rank = part * static_cast<double>(count_);
     double lower = 0;

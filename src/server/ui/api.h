@@ -1,5 +1,5 @@
 #pragma once
-// A question of a running cluster's page to its server, and the answer.
+// The API request and response types of the web UI.
 
 #include <functional>
 #include <map>
@@ -13,10 +13,10 @@ namespace quorate::ui {
 struct ApiRequest {
   std::string name;                                             ///< "cluster", "keys"
   std::vector<std::pair<std::string, std::string>> parameters;  ///< decoded
-  std::string token;       ///< the token of the logged-in user; empty: nobody has logged in
-  bool is_change = false;  ///< asks to change something
+  std::string token;       ///< the logged-in user's token; empty if no user is logged in
+  bool is_change = false;  ///< true for a write
 
-  /// Empty if it was not given.
+  /// Empty if the parameter is missing.
   [[nodiscard]] std::string_view parameter(std::string_view name) const;
 };
 
@@ -25,7 +25,7 @@ struct ApiResponse {
   std::string json;
 };
 
-/// The questions that the services of a member answer at once, on its loop. By the name of the question.
+/// Handlers that a member's services run synchronously on the loop, by request name.
 using ApiHandlers = std::map<std::string, std::function<ApiResponse(const ApiRequest&)>, std::less<>>;
 
 }  // namespace quorate::ui

@@ -7,9 +7,9 @@
 namespace quorate::ui {
 namespace {
 
-constexpr std::string_view kOnce = "once ";  // begins the ids of questions whose answers are not remembered
+constexpr std::string_view kOnce = "once ";  // id prefix of requests whose responses are not cached
 
-/// Equal questions of the same user have the same id.
+/// Identical requests from the same user have the same id.
 std::string id_of(const ApiRequest& api_request) {
   std::string id = api_request.name + '\n' + api_request.token;
   for (const auto& [name, value] : api_request.parameters) {
@@ -18,12 +18,12 @@ std::string id_of(const ApiRequest& api_request) {
   return id;
 }
 
-/// If threads or memory run out, only this answer fails. The node keeps running.
+/// If threads or memory run out, only this request fails. The node keeps running.
 ApiResponse call_handler(const std::function<ApiResponse(const ApiRequest&)>& handler, const ApiRequest& api_request) {
   try {
     return handler(api_request);
   } catch (const std::exception&) {
-    return {.status = 503, .json = R"({"error":"this machine has no threads or no memory left"})"};
+    return {.status = 503, .json = R"({"error":"the server is out of threads or memory"})"};
   }
 }
 
@@ -33,7 +33,7 @@ ApiDispatcher::ApiDispatcher(std::function<ApiResponse(const ApiRequest&)> handl
     : handler_(std::move(handler)), loop_(loop) {}
 
 void ApiDispatcher::dispatch(ApiRequest api_request, Done done) {
-  // Logins are not remembered: their id would have the password. A change is carried out each time.
+  // Logins are not cached, because their id would contain the password. Writes must run every time.
   const bool is_shared = api_request.name != "login" && !api_request.is_change;
   const std::string id = is_shared ? std::to_string(completed_once_) + ' ' + id_of(api_request)
                                    : std::string(kOnce) + std::to_string(++unshared_count_);
@@ -46,7 +46,7 @@ void ApiDispatcher::dispatch(ApiRequest api_request, Done done) {
     return;
   }
   if (pending_.size() >= kMaxRequests) {
-    done({.status = 503, .json = R"({"error":"too many questions wait already"})"});
+    done({.status = 503, .json = R"({"error":"too many pending requests"})"});
     return;
   }
   pending_[id].waiting.push_back(std::move(done));
@@ -74,7 +74,7 @@ void ApiDispatcher::take(const std::string& id, std::size_t worker, ApiResponse 
   for (const Done& done : std::exchange(requested.waiting, {})) {
     done(*requested.response);
   }
-  if (id.starts_with(kOnce)) {  // a change makes earlier answers old
+  if (id.starts_with(kOnce)) {  // a write invalidates the cached responses
     ++completed_once_;
     std::erase_if(pending_, [](const auto& entry) { return entry.second.response.has_value(); });
   } else if (!expiry_timer_.is_armed()) {

@@ -1,12 +1,12 @@
 #pragma once
-// Answers the questions of all open pages on worker threads. Equal questions at the same time share one answer.
+// Runs the web UI's API requests on worker threads. Identical concurrent requests share one response.
 //
 // Invariants:
-// 1. The threads start only with the first question.
-// 2. At most kMaxRequests wait or are remembered; further ones get 503.
-// 3. An answer is forgotten after kCacheTtl, even if nobody asks again, and after each change.
-// 4. A question after a change shares no answer with one from before it, even if that one still waits.
-// Owned by a Page, on the loop. The destructor waits for the questions that are being answered.
+//   1. Threads are started on demand.
+//   2. At most kMaxRequests are pending or cached; further requests get 503.
+//   3. A cached response is dropped after kCacheTtl, even if no request arrives, and after every write.
+//   4. A request made after a write never shares a response with one made before it, even if that one is still pending.
+// Owned by a WebUi; runs on the loop. The destructor waits for running handlers.
 
 #include <array>
 #include <functional>
@@ -26,19 +26,19 @@ namespace quorate::ui {
 
 class ApiDispatcher {
  public:
-  static constexpr Duration kCacheTtl = std::chrono::milliseconds(900);  ///< how long equal questions share an answer
+  static constexpr Duration kCacheTtl = std::chrono::milliseconds(900);  ///< how long a response is cached
   static constexpr std::size_t kMaxRequests = 64;
   using Done = std::function<void(const ApiResponse&)>;
 
   ApiDispatcher(std::function<ApiResponse(const ApiRequest&)> handler, posix::EventLoop& loop);
 
-  /// `done` is called later, on the loop; not after this object is gone.
+  /// Calls `done` on the loop, immediately if the response is cached, and never after this object is destroyed.
   void dispatch(ApiRequest api_request, Done done);
-  /// Questions that wait, and answers that are remembered.
+  /// The number of pending requests and cached responses.
   [[nodiscard]] std::size_t size() const { return pending_.size(); }
 
  private:
-  static constexpr std::size_t kThreads = 3;  // so that a member that does not answer does not delay everything
+  static constexpr std::size_t kThreads = 3;  // so that one unresponsive member does not delay all requests
 
   struct PendingRequest {
     std::vector<Done> waiting;
@@ -51,16 +51,16 @@ class ApiDispatcher {
   };
 
   void take(const std::string& id, std::size_t worker, ApiResponse response);
-  /// Forgets the answers that are not fresh any more, and looks again while there are others.
+  /// Drops expired responses, and re-arms the timer if any remain.
   void expire_responses(std::uint64_t);
 
   const std::function<ApiResponse(const ApiRequest&)> handler_;
   posix::EventLoop& loop_;
-  /// Armed while there is an answer to forget.
+  /// Armed while a response is cached.
   env::Timer expiry_timer_{loop_, Callback<>::to<&ApiDispatcher::expire_responses>(this)};
   std::map<std::string, PendingRequest> pending_;
   std::uint64_t unshared_count_ = 0;
-  std::uint64_t completed_once_ = 0;  ///< part of the ids of shared questions, for invariant 4
+  std::uint64_t completed_once_ = 0;  ///< part of the id of shared requests, for invariant 4
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::array<Worker, kThreads> workers_;
 };

@@ -25,7 +25,7 @@ TEST(ApiDispatcher, equal_ones_share_a_response_which_is_then_forgotten) {
   dispatcher.dispatch({.name = "cluster"}, done);
   dispatcher.dispatch({.name = "cluster"}, done);
   EXPECT_EQ(dispatcher.size(), 1U);
-  // Nobody asks again. The loop ends when nothing is remembered.
+  // No further requests arrive. The loop stops once the cache is empty.
   struct Watch {
     posix::EventLoop& loop;
     const ApiDispatcher& dispatcher;

@@ -1,6 +1,6 @@
 #pragma once
-// The files of a web page that are compiled into the program (cmake/quorate_embed.cmake). Their names must be unique
-// even without their extensions.
+// Serves static web files that are embedded in the binary (cmake/quorate_embed.cmake). File names must be unique even
+// without their extensions.
 //
 // A pure function.
 

@@ -6,8 +6,8 @@
 #include "base/embedded_text.h"
 #include "env/posix/address.h"
 #include "net/rpc/http_target.h"
-#include "server/ui/static_files.h"
 #include "server/ui/api_dispatcher.h"
+#include "server/ui/static_files.h"
 
 namespace quorate::ui {
 
@@ -25,7 +25,7 @@ rpc::HttpResponse text_response(int status, std::string_view text) {
   return {.status = status, .body = std::string(text) + "\n"};
 }
 
-/// Sends an answer with the security headers. Used for refusals too.
+/// Sends a response with the security headers. Also used for errors.
 void respond(rpc::HttpResponder& responder, rpc::HttpResponse response, std::string_view caching = "no-store") {
   response.headers.insert(response.headers.end(), {{"Content-Security-Policy", std::string(kPolicy)},
                                                    {"X-Frame-Options", "DENY"},
@@ -37,10 +37,10 @@ void respond(rpc::HttpResponder& responder, rpc::HttpResponse response, std::str
 }
 
 rpc::HttpResponse static_file_response(std::string_view path) {
-  if (path == http::kClusterPage) {  // so that the page finds its files beside it
+  if (path == http::kWebUiPath) {  // so that relative URLs resolve under /ui/
     return {.status = 307, .headers = {{"Location", "/ui/"}}};
   }
-  return file_response(operate_files(), path.substr(http::kClusterPage.size() + 1));
+  return file_response(operate_files(), path.substr(http::kWebUiPath.size() + 1));
 }
 
 /// Sends a browser to the web UI. Other clients get the status 404, as from etcd, because health checks may rely on it.
@@ -71,8 +71,7 @@ WebUi::~WebUi() = default;
 
 bool WebUi::is_known_host(const rpc::HttpRequest& request) const {
   const std::string host = posix::host_of(request.header("host"));
-  const Result<std::vector<posix::SocketAddress>> address =
-      posix::look_up({host, 1}, posix::Lookup::numeric_only);
+  const Result<std::vector<posix::SocketAddress>> address = posix::look_up({host, 1}, posix::Lookup::numeric_only);
   return request.is_encrypted || host == "localhost" || (!host.empty() && address) ||
          std::ranges::find(config_.hosts, host) != config_.hosts.end();
 }
@@ -81,9 +80,9 @@ std::string_view WebUi::refuse_data(const rpc::HttpRequest& request) const {
   const std::string_view site = request.header("sec-fetch-site");
   const std::string_view shown = request.header("x-quorate-page");
   if (shown.empty() || (!site.empty() && site != "same-origin" && site != "none")) {
-    return "Only this node's own page may ask.";
+    return "Only this node's web UI may call this API.";
   }
-  return config_.key.empty() || shown == config_.key ? "" : "Open the address that `quorate ui` has printed.";
+  return config_.key.empty() || shown == config_.key ? "" : "Open the URL printed by `quorate ui`.";
 }
 
 void WebUi::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
@@ -91,14 +90,14 @@ void WebUi::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
     respond(*responder, root_response(request));
     return;
   }
-  if (!http::is_for_cluster_page(request.target)) {
+  if (!http::is_for_web_ui(request.target)) {
     next_.on_request(std::move(request), std::move(responder));
     return;
   }
   if (!is_known_host(request)) {
     respond(*responder, text_response(403,
-                                    "This page answers only to IP addresses, localhost, the names in "
-                                    "--advertise-client-urls and those in --host-whitelist."));
+                                      "The web UI is served only for IP addresses, localhost, and the host names in "
+                                      "--advertise-client-urls and --host-whitelist."));
     return;
   }
   http::Target target = http::parse_target(request.target);
@@ -117,14 +116,15 @@ void WebUi::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
     return;
   }
   ApiRequest api_request{.name = target.path.substr((is_change ? kChange : kData).size()),
-                    .parameters = is_post ? http::parse_target("?" + request.body).query : std::move(target.query),
-                    .token = std::string(token_of(request)),
-                    .is_change = is_change};
+                         .parameters = is_post ? http::parse_target("?" + request.body).query : std::move(target.query),
+                         .token = std::string(token_of(request)),
+                         .is_change = is_change};
   ApiDispatcher::Done done = [responder = std::move(responder)](const ApiResponse& response) {
     respond(*responder,
             {.status = response.status, .content_type = "application/json; charset=utf-8", .body = response.json});
   };
-  if (const std::optional<ApiResponse> known = config_.immediate_handler ? config_.immediate_handler(api_request) : std::nullopt) {
+  if (const std::optional<ApiResponse> known =
+          config_.immediate_handler ? config_.immediate_handler(api_request) : std::nullopt) {
     done(*known);
   } else {
     dispatcher_->dispatch(std::move(api_request), std::move(done));

@@ -1,15 +1,15 @@
 #pragma once
-// The page of a running cluster, under /ui: its files, which are compiled in, and the data that they ask for.
+// The web UI under /ui: its embedded static files, and the API that they call.
 //
 // Invariants:
-// 1. It has no rights of its own: a question is answered with the rights of the user whose token came with it. It
-//    only reads, unless WebUiConfig::may_write.
-// 2. A page of another site gets nothing. Data are only for requests with the header X-Quorate-Page, which a browser
-//    does not send to other sites without asking first. There are no cookies.
-// 3. Without TLS, the Host header must be an IP address, localhost or one of the names in WebUiConfig, against DNS
-//    rebinding. With TLS the browser has compared the name with the certificate.
-// 4. The loop never waits: questions are answered on threads, see api_dispatcher.h.
-// Owned by a hosted service or by `quorate ui`, on the loop; outlives its connections.
+//   1. It has no privileges: a request runs with the permissions of the user whose token it carries. It is read-only
+//      unless WebUiConfig::may_write is set.
+//   2. Cross-site requests get no data. API requests need the header X-Quorate-Page, which a browser does not send
+//      cross-site without a CORS preflight. There are no cookies.
+//   3. Without TLS, the Host header must be an IP address, localhost or a name in WebUiConfig, to prevent DNS
+//      rebinding. With TLS, the browser has verified the name against the certificate.
+//   4. The loop never blocks: requests run on worker threads (api_dispatcher.h).
+// Owned by a hosted service or by `quorate ui`; runs on the loop. Outlives its connections.
 
 #include <functional>
 #include <memory>
@@ -27,10 +27,10 @@ namespace quorate::ui {
 class ApiDispatcher;  // server/ui/api_dispatcher.h
 
 struct WebUiConfig {
-  std::vector<std::string> hosts;  ///< names in the Host header, without a port
-  std::string key;         ///< a secret that requests must carry, for a page with rights of its own; empty: none
-  bool may_write = false;  ///< changes are passed to `handler` too, else refused
-  /// Called first, on the loop. If it returns nothing, `handler` is asked. May be empty.
+  std::vector<std::string> hosts;  ///< names allowed in the Host header, without a port
+  std::string key;         ///< a secret that requests must carry, for a UI with its own credentials; empty: none
+  bool may_write = false;  ///< if false, writes are rejected and never reach `handler`
+  /// Optional. Called first, on the loop. If it returns nullopt, `handler` is called.
   std::function<std::optional<ApiResponse>(const ApiRequest&)> immediate_handler{};
   /// Blocking; called on several threads. "login" has the parameters `name` and `password`.
   std::function<ApiResponse(const ApiRequest&)> handler;
@@ -38,7 +38,7 @@ struct WebUiConfig {
 
 class WebUi final : public rpc::HttpHandler {
  public:
-  /// `next` gets all requests that are not for the cluster's page, except `GET /`.
+  /// `next` handles all requests outside the web UI, except `GET /`.
   WebUi(WebUiConfig config, posix::EventLoop& loop, rpc::HttpHandler& next);
   ~WebUi() override;
   WebUi(const WebUi&) = delete;
@@ -48,7 +48,7 @@ class WebUi final : public rpc::HttpHandler {
 
  private:
   [[nodiscard]] bool is_known_host(const rpc::HttpRequest& request) const;
-  /// Why the request gets no data; empty: it does.
+  /// Returns why the API request is rejected, or empty if it is allowed.
   [[nodiscard]] std::string_view refuse_data(const rpc::HttpRequest& request) const;
 
   const WebUiConfig config_;

@@ -1,5 +1,5 @@
 #pragma once
-// A requested membership change, as front ends and services pass it on.
+// A requested membership change, as frontends and services pass it on.
 //
 // Layout, in this order:
 // - layout version (1 byte, value 1), kind (1 byte)
@@ -30,7 +30,7 @@ struct MemberChange {
     promote = 5,  ///< a learner becomes a voter
     set = 6,      ///< exactly `voters` vote; other voters leave, learners stay
     /// The group gets the members of another group of the cluster, `voters` and `learners`, as far as that is safe now.
-    /// The answer is `ok` also if nothing can change yet: ask again until the memberships are equal.
+    /// The response is `ok` even if nothing can change yet: repeat the request until the memberships are equal.
     follow = 7,
     /// `replaced` has lost its data and leaves. In the same step `node` at `urls` is added in its place, with or
     /// without a vote as before.
@@ -41,11 +41,12 @@ struct MemberChange {
 
   Kind kind = Kind::add;
   NodeId node;                     ///< not for `set` and `follow`; none in an addition: the service chooses an id
-  std::uint32_t max_learners = 0;  ///< when adding a learner: the most learners in all; 0: no limit
+  std::uint32_t max_learners = 0;  ///< when adding a learner: the maximum number of learners; 0: no limit
   std::string urls;                ///< comma-separated
   std::vector<NodeId> voters;      ///< only for `set` and `follow`, ascending
   std::vector<NodeId> learners;    ///< only for `follow`, ascending
-  /// The client that asks, for ServiceState::check_caller(). Empty: a node, or a client whose node has checked it.
+  /// The requesting client, for ServiceState::check_caller(). Empty for a node, or for a client that is already
+  /// authorized.
   std::string caller{};
   NodeId replaced{};   ///< only for `replace`
   NodeId successor{};  ///< only for `demote`; may be none
@@ -59,10 +60,10 @@ struct MemberChange {
 
 [[nodiscard]] Buffer encode_member_change(const MemberChange& change);
 /// Nothing if the bytes do not follow the layout, could not have come from encode_member_change(), or have a critical
-/// field that this program does not know; then `unknown` names it.
+/// field that this binary does not know; then `unknown` names it.
 [[nodiscard]] std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
-/// The body of a successful answer: the changed member, or none for `set` and `follow`.
+/// The body of a successful response: the changed member, or none for `set` and `follow`.
 [[nodiscard]] Buffer encode_member_response(NodeId node);
 [[nodiscard]] NodeId read_member_response(ByteView body);
 

@@ -10,10 +10,10 @@
 namespace quorate::service {
 namespace {
 
-/// The most election timeouts that a working group needs to elect a leader or to follow a change.
+/// The maximum number of election timeouts that a healthy group needs to elect a leader or to follow a change.
 constexpr int kElectionTimeoutsToFollow = 3;
 
-/// The result of a change, as an answer to another node's service. `text` explains a refusal.
+/// The result of a change, as a response to another node's service. `text` explains a refusal.
 Buffer encode_outcome(Outcome outcome, std::string_view text = {}) {
   codec::Writer writer;
   writer.u8(static_cast<std::uint8_t>(outcome));
@@ -45,7 +45,7 @@ Ticket MemberChanger::submit(MemberChange change, Instant deadline, ResponseCall
   }
   const Instant now = context_.clock.now();
   Request* request = context_.requests.add(RequestKind::member_change, bytes, now,
-                                         std::min(deadline, now + context_.config.request_timeout), false);
+                                           std::min(deadline, now + context_.config.request_timeout), false);
   if (request == nullptr) {
     return context_.respond(to, {.outcome = Outcome::too_many_requests});
   }
@@ -88,7 +88,7 @@ void MemberChanger::route(Request& request) {
 
 void MemberChanger::wait(Request& request) {
   if (context_.config.follows_members) {
-    // While the request waited, the other group could change its members again. The sender will ask again.
+    // While the request waited, the other group could change its members again. The sender will retry.
     fail(request, Outcome::no_leader);
     return;
   }
@@ -164,12 +164,14 @@ MemberView MemberChanger::current_view() const {
           .is_steady =
               [this](NodeId node) {
                 const std::optional<Instant> since = context_.replica->linked_since(node);
-                return node == context_.self || (since && context_.clock.now() - *since >= context_.config.steady_link_after);
+                return node == context_.self ||
+                       (since && context_.clock.now() - *since >= context_.config.steady_link_after);
               },
           .is_gone =
               [this](NodeId node) {
                 return node != context_.self && !context_.replica->linked_since(node) &&
-                       context_.leadership.is_quiet_since(node, context_.clock.now() - 6 * context_.config.steady_link_after);
+                       context_.leadership.is_quiet_since(node,
+                                                          context_.clock.now() - 6 * context_.config.steady_link_after);
               },
           .is_strict = context_.config.strict_reconfiguration,
           .following = following(),
@@ -195,7 +197,7 @@ void MemberChanger::plan(Request& request) {
   const std::optional<MemberChange> change = decode_member_change(request.bytes.view());
   QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", request.number);
   if (!change->caller.empty() && context_.replica->applied() < context_.replica->committed()) {
-    wait(request);  // one of these entries may withdraw the caller's right
+    wait(request);  // one of these entries may revoke the caller's permission
     return;
   }
   if (context_.refuse_if_unauthorized(request)) {
@@ -313,7 +315,8 @@ void MemberChanger::on_refused_by_core(RequestId request_id, consensus::Reconfig
     case consensus::ReconfigureRefusal::voters_in_repair: fail(*request, Outcome::unhealthy_cluster); return;
     case consensus::ReconfigureRefusal::invalid_target: fail(*request, Outcome::bad_member_change); return;
     case consensus::ReconfigureRefusal::quorums_do_not_fit: fail(*request, Outcome::quorums_do_not_fit); return;
-    default: wait(*request);  // wait for another leader, for its first own entry, or for the end of another change
+    // Wait for a new leader, for the first entry of its term, or for another change to finish.
+    default: wait(*request);
   }
 }
 
@@ -322,7 +325,7 @@ bool MemberChanger::on_dropped(RequestId request_id, consensus::Dropped::Outcome
     return false;
   }
   if (outcome == consensus::Dropped::Outcome::unknown) {
-    active_ = {};  // the change may have happened, so it is not tried again; its request ends at its deadline
+    active_ = {};  // the change may have happened, so it is not retried; its request ends at its deadline
     return true;
   }
   if (Request* request = end_active(); request != nullptr) {
@@ -385,7 +388,7 @@ void MemberChanger::respond_to_finished() {
   });
 }
 
-/// A group may never follow, for example if a voter does not host it. So after a while it is enough that the present
+/// A group may never follow, for example if a voter does not host it. So after a while it is enough that the current
 /// members are a quorum of that group.
 bool MemberChanger::have_groups_followed(Instant since) const {
   if (!context_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(members_change_for_one_group)) {
@@ -415,15 +418,15 @@ void MemberChanger::fail(Request& request, Outcome reason, std::string_view text
   context_.finish(request, reason);
 }
 
-/// Tells the asking node that nothing was appended here.
+/// Notifies the forwarding node that nothing was appended here.
 void MemberChanger::refuse_no_leader(Request& request) { context_.finish(request, Outcome::no_leader); }
 
 void MemberChanger::on_deadline(Request& request) {
   if (request.number == active_.ticket) {
-    active_.ticket = 0;  // the change goes on in the core, but no request waits for it any more
+    active_.ticket = 0;  // the change continues in the core, but no request waits for it any more
   }
   if (!request.origin.is_none()) {
-    // The asking node has its own deadline; a refusal would say, perhaps wrongly, that nothing was appended
+    // The forwarding node has its own deadline. A refusal would claim, perhaps wrongly, that nothing was appended.
     context_.requests.release(request);
     return;
   }

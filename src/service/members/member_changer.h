@@ -1,38 +1,39 @@
 #pragma once
-// Changes of the group's membership. The leader plans and appends them, one after the other. The node that the client
-// asked answers.
+// Changes of the group's membership. The leader plans and appends them, one at a time. The node that received the
+// client's request responds.
 //
 //             forwarded                leads: planned         appended       committed, not joint
-//   waiting ------------> forwarded    waiting --------> proposed ------> proposed ------> answered (another node's)
-//      ^ refused, not sent |               ^ refused for now |                          \-> barrier -> answered
+//   waiting ------------> forwarded    waiting --------> proposed ------> proposed ------> completed (another node's)
+//      ^ refused, not sent |               ^ refused for now |                          \-> barrier -> completed
 //      +-------------------+               +-----------------+
 //
 // Invariants:
 //   1. A change is sent to another node, or given to the core, a second time only if the first try was certainly not
 //      appended.
-//   2. Success means: the change is committed, the joint configuration is left, and the answering node has executed it.
+//   2. Success means: the change is committed, the joint configuration is left, and the responding node has applied it.
 //      If voters have left, no group that follows this one needs them any more.
 //   3. At most one change of this node is in the core.
 //   4. An added voter gets its vote when it has caught up, under any leader. The membership's URLs record that it is to
 //      be promoted.
-//   5. The leader checks a client's rights each time it plans the change, on a state with everything committed.
+//   5. The leader checks a client's permissions each time it plans the change, on a state with everything committed.
 // Owned by the group's service, on the loop.
 
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "service/engine_context.h"
 #include "service/forwarder.h"
 #include "service/members/change.h"
 #include "service/members/plan.h"
-#include "service/engine_context.h"
 #include "service/reads.h"
 
 namespace quorate::service {
 
 class MemberChanger {
  public:
-  MemberChanger(EngineContext& context, Forwarder& forwarder, Reads& reads) : context_(context), forwarder_(forwarder), reads_(reads) {}
+  MemberChanger(EngineContext& context, Forwarder& forwarder, Reads& reads)
+      : context_(context), forwarder_(forwarder), reads_(reads) {}
 
   Ticket submit(MemberChange change, Instant deadline, ResponseCallback to);
   /// The barrier read after a change succeeded.
@@ -43,7 +44,7 @@ class MemberChanger {
   void on_role_changed();
   void on_configuration_changed(const consensus::ConfigurationChanged& change);
   void on_refused_by_core(RequestId request_id, consensus::ReconfigureRefusal reason);
-  /// False if `request_id` is not that of a membership change.
+  /// False if `request_id` does not belong to a membership change.
   bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
   void retry();
   [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || !joining_.empty() || !done_.empty(); }
@@ -72,17 +73,17 @@ class MemberChanger {
   /// Promotes a learner that was added as a voter and has caught up.
   void promote_joining();
   void wait(Request& request);
-  /// Answers forwarded changes whose leader was deposed and cannot answer. The committed membership tells whether they
-  /// happened.
+  /// Completes forwarded changes whose leader was deposed and cannot respond. The committed membership shows whether
+  /// they happened.
   void settle_forwarded();
-  /// This node was removed, so no barrier read can succeed any more: answers the changes that wait for one.
+  /// This node was removed, so no barrier read can succeed any more: completes the changes that wait for one.
   void settle_confirming();
   [[nodiscard]] bool has_left(const consensus::Membership& members) const;
-  /// Answers the changes that the other groups have followed.
+  /// Completes the changes that the other groups have followed.
   void respond_to_finished();
   [[nodiscard]] bool have_groups_followed(Instant since) const;
   [[nodiscard]] std::vector<FollowingGroup> following() const;
-  /// The change has happened: answers the request.
+  /// The change has happened: completes the request.
   void succeed(Request& request);
   void fail(Request& request, Outcome reason, std::string_view text = {});
   void refuse_no_leader(Request& request);

@@ -111,8 +111,8 @@ bool is_in_sync(NodeId node, const MemberView& view) {
   return found != view.progress.end() && found->match.value() * 10 >= view.commit.value() * 9;
 }
 
-/// True if a service spreads its data over the members. Learners then have work of their own, and are not future
-/// voters. One may be needed just because a voter is dead.
+/// True if a service spreads its data over the members. Learners then store data too, and are not future voters. A new
+/// learner may be needed precisely because a voter is dead.
 bool has_work_for_learners(const MemberView& view) { return view.needs && view.needs(NodeId()); }
 
 Outcome plan_addition(const MemberChange& change, const MemberView& view, Membership& target) {
@@ -197,7 +197,8 @@ Outcome plan_set(const MemberChange& change, const MemberView& view, Membership&
 
 bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::binary_search(nodes, node); }
 
-/// With a successor the number of voters stays. So no crash can leave the group with one voter more or less.
+/// With a successor the number of voters is unchanged, so a crash cannot leave the group with one voter too many or too
+/// few.
 Outcome plan_demotion(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.contains(change.node)) {
     return Outcome::member_not_found;
@@ -231,7 +232,8 @@ std::vector<NodeId> others(const Membership& membership, const std::vector<NodeI
 }
 
 /// With weights: a new member that has caught up takes the place and the weight of a voter that has left. Until then
-/// the old voter keeps its vote, even if it is gone: the operator has chosen which servers can decide.
+/// the old voter keeps its vote, even if it has long been unreachable: the operator has chosen which servers can
+/// decide.
 Outcome plan_following_with_weights(const MemberChange& change, const MemberView& view, Membership& target) {
   const Membership& now = view.membership;
   target = now;
@@ -266,9 +268,10 @@ Outcome plan_following_with_weights(const MemberChange& change, const MemberView
              : Outcome::unhealthy_cluster;
 }
 
-/// Takes over the members of another group. A new member begins as a learner. When all future voters have caught up,
-/// they get their votes, and the removed members leave in the same step. Until then a removed member keeps its vote
-/// unless it is gone, because its successor may never come. A member that only becomes a learner always keeps it.
+/// Adopts the members of another group. A new member begins as a learner. When all future voters have caught up, they
+/// get their votes, and the removed members leave in the same step. Until then a removed member keeps its vote unless
+/// it has long been unreachable, because its successor may never come. A member that only becomes a learner always
+/// keeps it.
 Outcome plan_following(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.weights.empty()) {
     return plan_following_with_weights(change, view, target);
@@ -288,7 +291,7 @@ Outcome plan_following(const MemberChange& change, const MemberView& view, Membe
     }
   }
   if (target.voters == view.membership.voters) {
-    return Outcome::ok;  // only learners come and go
+    return Outcome::ok;  // only the learners change
   }
   return target.voters.empty() || check_fit(target.voters.size(), view) != Outcome::ok
              ? Outcome::quorums_do_not_fit
@@ -322,8 +325,8 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
   return Outcome::failed;
 }
 
-/// A removed voter may be switched off at once. So `group` must have a quorum without it, or be able to remove its vote
-/// first. In the second case the answer waits for that removal (member_changer.h).
+/// A removed voter may be shut down immediately. So `group` must have a quorum without it, or be able to remove its
+/// vote first. In the second case the response waits for that removal (member_changer.h).
 bool is_safe_for(const FollowingGroup& group, const Membership& target, const MemberView& view) {
   if (group.status.leader.is_none()) {
     return false;
@@ -343,7 +346,7 @@ bool is_safe_for_other_groups(const Membership& target, const MemberView& view) 
          std::ranges::all_of(view.following, [&](const auto& group) { return is_safe_for(group, target, view); });
 }
 
-/// Why a service needs one of the members that would leave.
+/// The reason why a service needs one of the members that would leave, if any.
 std::optional<std::string> find_need(const Membership& target, const MemberView& view) {
   std::vector<NodeId> leaving = view.membership.all_nodes();
   std::erase_if(leaving, [&target](NodeId node) { return target.contains(node); });

@@ -14,13 +14,13 @@
 #include "consensus/contract/core.h"
 #include "consensus/contract/entry.h"
 #include "consensus/quorum/phase_sizes.h"
-#include "service/response.h"
 #include "service/members/change.h"
 #include "service/node_groups.h"
+#include "service/response.h"
 
 namespace quorate::service {
 
-/// The leader's knowledge when it plans.
+/// The leader's view of the group when it plans a change.
 struct MemberView {
   consensus::Membership membership;  ///< the current one; not joint
   quorum::PhaseSizes quorum_sizes;
@@ -42,11 +42,11 @@ struct MemberPlan {
   bool is_unsafe_for_other_group = false;  ///< the only reason for the refusal; that group may be ready in a moment
   consensus::Membership target;
   std::vector<consensus::MemberUrls> member_urls;  ///< the URLs of all members before or after the change, ascending
-  std::string reason{};                               ///< only for Outcome::member_is_needed
+  std::string reason{};                            ///< only for Outcome::member_is_needed
 };
 
 /// True if `group` has the members of the group that it follows, as far as possible. A group with weights keeps its
-/// first number of voters: a new voter can only replace one that has left.
+/// initial number of voters: a new voter can only replace one that has left.
 [[nodiscard]] bool follows(const consensus::Membership& group, const std::vector<NodeId>& voters,
                            const std::vector<NodeId>& learners);
 
@@ -59,9 +59,9 @@ struct MemberPlan {
 /// True if `committed` shows that the change was made, by any node. False if it does not, or cannot show it (`update`).
 [[nodiscard]] bool has_happened(const MemberChange& change, const consensus::Membership& committed);
 
-/// For a following group whose leader `self` was removed from the cluster, and that still waits for new members. The
-/// new members may not know how to reach `self`. Returns a voter that stays and can lead instead. None if `self` was
-/// not removed, or if no other voter can lead.
+/// Returns a remaining voter that can take over as leader of a following group, if its leader `self` was removed from
+/// the cluster. The group may still be waiting for new members, which may not know how to reach `self`. None if `self`
+/// was not removed, or if no other voter can lead.
 [[nodiscard]] NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& view);
 
 [[nodiscard]] MemberPlan plan_member_change(const MemberChange& change, const MemberView& view);

@@ -172,7 +172,7 @@ TEST_F(MemberPlanTest, RefusesAUrlThatAnotherMemberHas) {
   EXPECT_EQ(refusal({.kind = Kind::update, .node = NodeId(2), .urls = "http://b:1"}), Outcome::ok) << "its own";
 }
 
-// M-13; the table has the answers of etcd 3.7.3.
+// M-13; the table has the responses of etcd 3.7.3.
 TEST_F(MemberPlanTest, AMemberIsAddedIfTheOthersAreAQuorumWithOneMore) {
   const struct {
     int voters;

@@ -1,6 +1,6 @@
 #pragma once
 // Finds the messages to a replica that would have an effect if they arrived now. Most messages would have none. Many
-// worlds have the same replica and messages, so the result is cached.
+// states have the same replica and messages, so the result is cached.
 //
 // Owned by a search.
 
@@ -21,7 +21,7 @@ class ArrivalTable {
     std::uint32_t packet = 0;
     std::uint32_t row = 0;  ///< the step's row in the table
   };
-  /// The messages that change the replica or get an answer. Valid until the next call.
+  /// The messages that change the replica or cause a response. Valid until the next call.
   [[nodiscard]] std::span<const Arrival> of(std::uint32_t replica, std::uint32_t inbox);
 
  private:
@@ -32,7 +32,7 @@ class ArrivalTable {
 
   StepTable& steps_;
   const InboxTable& inbox_;
-  NumberMap list_by_pair_;  ///< by replica and mail
+  NumberMap list_by_pair_;  ///< by replica and inbox
   std::vector<List> lists_;
   std::vector<Arrival> arrivals_;
 };

@@ -1,5 +1,5 @@
 #pragma once
-// A long array of records of one size that grows and shrinks at its end. It consists of blocks and is never copied, so
+// A large array of fixed-size records that grows and shrinks at its end. It consists of blocks and is never copied, so
 // a search may use nearly all of the machine's memory. Empty blocks are freed.
 //
 // Invariant: a record never moves.
@@ -21,7 +21,7 @@ class BlockArray {
   [[nodiscard]] T* operator[](std::size_t record) { return place(record); }
   [[nodiscard]] const T* operator[](std::size_t record) const { return place(record); }
 
-  /// Adds a record, whose values are uninitialised.
+  /// Adds a record, whose values are uninitialized.
   [[nodiscard]] T* append() {
     if (size_ == blocks_.size() * kRecords) {
       blocks_.push_back(std::make_unique_for_overwrite<T[]>(kRecords * width_));

@@ -2,7 +2,7 @@
 // Bounds on what may happen in the explored histories. Every schedule within the bounds is tried.
 //
 // Messages have no limit: a message may arrive at any later moment, any number of times, or never. So losses,
-// duplicates and every order are included. A value. `quorate explore --bounds NAME` selects one of the named bounds.
+// duplicates and every order are included. `quorate explore --bounds NAME` selects one of the named bounds.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,10 +15,10 @@
 
 namespace quorate::explore {
 
-/// The most nodes of an explored cluster.
+/// The maximum size of an explored cluster.
 inline constexpr std::size_t kMaxNodes = 5;
 
-/// How often each event may still happen. Part of every world. Each number is at most 15.
+/// How often each event may still happen. Part of every state. Each number is at most 15.
 struct Budget {
   std::uint8_t elections = 0;   ///< election timeouts; without a log: all timeouts of proposers
   std::uint8_t proposals = 0;   ///< commands given to a leader; without a log: to any node
@@ -37,7 +37,7 @@ struct Bounds {
   /// The search begins when n1 has been elected, all nodes know it, and n1 was asked for the first target. Only the log
   /// of n1 has that change.
   bool begins_with_change = false;
-  /// The cores may rest. They know from their start that all links are up.
+  /// The cores may quiesce. They know from their start that all links are up.
   bool may_quiesce = false;
   /// A crash removes the replica and adds it again: it has the same incarnation, its term and its vote, but no log.
   bool returns_uninitialized = false;
@@ -47,16 +47,16 @@ struct Bounds {
   std::size_t entries_per_message = 16;
   /// Memberships that a leader may be asked for.
   std::vector<consensus::Membership> targets;
-  /// The search ends unfinished if it needs more worlds.
+  /// The search ends unfinished if it needs more states.
   std::uint64_t max_states = 0;
-  /// The number of worlds in the first, breadth-first search. A bug found there already has a shortest history.
+  /// The number of states in the first, breadth-first search. A bug found there already has a shortest history.
   std::uint64_t bfs_states = 200'000;
-  /// Skips schedules that other schedules cover (README.md). Turned off only to compare the results.
+  /// Skips schedules that other schedules cover (README.md). Disabled only to compare the results.
   bool reduced = true;
 };
 
-/// The model that is explored, shared by every step. The protocol gives its texts for the scenario, the messages that
-/// nodes ignore, and the order of its terms and nodes.
+/// The model that is explored, shared by every step. The protocol supplies the message descriptions for
+/// counterexamples, the messages that nodes ignore, and the order of its terms and nodes.
 struct Model {
   consensus::Protocol protocol;
   Bounds bounds;

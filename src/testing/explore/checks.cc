@@ -46,8 +46,8 @@ class ObservationChecker {
     leaders.insert(at, {lead.term, replica_.id});
     for (const History::Decided& decided : history_.decided) {
       if (decided.term < lead.term && !replica_.written.has(decided.entry.id)) {
-        return "leader completeness: " + to_text(replica_.id) + " leads term " + to_text(lead.term.value()) + " without " +
-               to_text(decided.entry.id) + ", decided in term " + to_text(decided.term.value());
+        return "leader completeness: " + to_text(replica_.id) + " leads term " + to_text(lead.term.value()) +
+               " without " + to_text(decided.entry.id) + ", decided in term " + to_text(decided.term.value());
       }
     }
     return "";
@@ -111,8 +111,8 @@ class ObservationChecker {
     if (known.entry == entry) {
       return "";
     }
-    return "state-machine safety: index " + to_text(entry.id.index.value()) + " was decided as " + to_text({known.entry}) +
-           " and " + to_text(replica_.id) + " decides " + to_text({entry});
+    return "state-machine safety: index " + to_text(entry.id.index.value()) + " was decided as " +
+           to_text({known.entry}) + " and " + to_text(replica_.id) + " decides " + to_text({entry});
   }
 
   /// Records the first decision at an index. If a step decides several entries, only the last is checked, because it
@@ -123,8 +123,8 @@ class ObservationChecker {
       return "";
     }
     if (ids_identify_prefix_ && reached.leads && entry.id.term != reached.term) {
-      return "own-term commit: " + to_text(replica_.id) + " leads term " + to_text(reached.term.value()) + " and decides " +
-             to_text(entry.id) + " by counting";
+      return "own-term commit: " + to_text(replica_.id) + " leads term " + to_text(reached.term.value()) +
+             " and decides " + to_text(entry.id) + " by counting";
     }
     if (!is_durable_on_majority(entry.id, replica_.core->status().membership, replicas_)) {
       return "commit durable on a majority: " + to_text(replica_.id) + " decides " + to_text(entry.id) +
@@ -141,8 +141,10 @@ class ObservationChecker {
 
 }  // namespace
 
-std::string check_observation(const Observation& observation, NodeId node, Replicas replicas, bool ids_identify_prefix, History& history) {
-  return std::visit(ObservationChecker(*replicas[node.value() - 1], replicas, ids_identify_prefix, history), observation);
+std::string check_observation(const Observation& observation, NodeId node, Replicas replicas, bool ids_identify_prefix,
+                              History& history) {
+  return std::visit(ObservationChecker(*replicas[node.value() - 1], replicas, ids_identify_prefix, history),
+                    observation);
 }
 
 std::string check_log_matching(NodeId node, Replicas replicas) {

@@ -1,13 +1,13 @@
 #pragma once
-// Lists the successors of a world. Each is reached by a combined step: some quiet steps of one node, followed by one
-// step that others can notice.
+// Lists the successors of a state. Each is reached by a combined step: some invisible steps of one node, followed by
+// one visible step.
 //
-// A quiet step (state.h) of one node and any step of another lead to the same world in either order. A quiet step also
-// disables no other step. So every history can be reordered: each node takes its quiet steps right before its next
-// noticed step. The worlds between these steps need not be stored. If the search is not reduced, steps are not
+// An invisible step (state.h) of one node and any step of another lead to the same state in either order. An invisible
+// step also disables no other step. So every history can be reordered: each node takes its invisible steps right before
+// its next visible step. The states between these steps need not be stored. If the search is not reduced, steps are not
 // combined.
 //
-// Invariant: the order of the combined steps depends only on the world. Owned by a search.
+// Invariant: the order of the combined steps depends only on the state. Owned by a search.
 
 #include <cstdint>
 #include <vector>
@@ -21,7 +21,7 @@ class CombinedSteps {
   explicit CombinedSteps(Tables& tables) : tables_(tables) {}
 
   void start(const State& state);
-  /// Goes to the next combined step. False if there is none.
+  /// Advances to the next combined step. False if there is none.
   bool next();
 
   // The current combined step.
@@ -29,11 +29,11 @@ class CombinedSteps {
   [[nodiscard]] const std::string& violation() const { return violation_; }  ///< empty: none
   [[nodiscard]] std::vector<Action> steps() const;
   [[nodiscard]] std::size_t length() const { return invisible_[at_].steps + 1; }
-  /// Number of steps that led to another world, since start().
+  /// Number of steps that led to another state, since start().
   [[nodiscard]] std::uint64_t transitions() const { return transitions_; }
 
  private:
-  /// A state that the node can reach by quiet steps.
+  /// A state that the node can reach by invisible steps.
   struct InvisibleState {
     std::uint32_t replica = 0;
     Budget budget;

@@ -9,7 +9,7 @@ namespace quorate::explore {
 namespace {
 
 void print_step(const StepTable& table, const State& state, const Action& action, std::size_t number,
-          std::vector<std::string>& scenario) {
+                std::vector<std::string>& scenario) {
   const Packet* packet = action.input.kind == InputKind::deliver ? &table.packet(action.input.argument) : nullptr;
   std::vector<std::string> lines;
   (void)take_step(table.model(), table.replica(state.replicas[action.node]), action.input, packet, &lines);
@@ -38,7 +38,7 @@ Counterexample build_counterexample(Tables& tables, Symmetry& symmetry, std::spa
   Counterexample scenario;
   CombinedSteps combined(tables);
   std::vector<Action> how;
-  State kept = initial_state(tables, how);  // the world with the node names that the search used
+  State kept = initial_state(tables, how);  // the state with the node names that the search used
   State reported = first_incarnations(tables.steps.model());
   Permutation to_printed = symmetry.normalise(kept).inverse();
   std::size_t number = 0;

@@ -1,6 +1,6 @@
 #pragma once
-// Describes a path of a search for a person: events, messages, and the final content of the disks. The search renames
-// nodes on its way (symmetry.h); the scenario keeps the names of the first world.
+// Formats a path of the search as a readable counterexample: events, messages, and the final content of the disks. The
+// search renames nodes along the path (symmetry.h); the counterexample keeps the names of the initial state.
 
 #include <cstdint>
 #include <span>
@@ -13,10 +13,11 @@ namespace quorate::explore {
 
 struct Counterexample {
   std::vector<std::string> lines;
-  std::string violation;  ///< the violation in the last step, with the names of the scenario
+  std::string violation;  ///< the violation in the last step, using the same node names as `lines`
 };
 
-/// `path`: the number of the chosen combined step (combined_steps.h) in each world on the way.
-[[nodiscard]] Counterexample build_counterexample(Tables& tables, Symmetry& symmetry, std::span<const std::uint16_t> path);
+/// `path`: the number of the chosen combined step (combined_steps.h) in each state along the path.
+[[nodiscard]] Counterexample build_counterexample(Tables& tables, Symmetry& symmetry,
+                                                  std::span<const std::uint16_t> path);
 
 }  // namespace quorate::explore

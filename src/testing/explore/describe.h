@@ -1,5 +1,5 @@
 #pragma once
-// Descriptions of nodes, entries and logs for the explorer's output. Pure functions.
+// Descriptions of nodes, entries and logs for the model checker's output. Pure functions.
 
 #include <cstdint>
 #include <string>

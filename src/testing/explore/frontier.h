@@ -1,5 +1,5 @@
 #pragma once
-// Worlds that wait to be expanded; those with the lowest rank come first. Owned by a search.
+// The states that are not expanded yet, lowest rank first. Owned by a search.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,7 +26,7 @@ class Frontier {
     ++size_;
   }
 
-  /// Returns false if no world is waiting.
+  /// Returns false if the frontier is empty.
   bool pop(State& state, std::uint32_t& number) {
     while (lowest_ < ranks_.size() && ranks_[lowest_].size() == 0) {
       ranks_[lowest_++] = BlockArray<std::uint32_t>(State::words_of(nodes_) + 1);  // frees its last block
@@ -44,14 +44,14 @@ class Frontier {
   }
 
   [[nodiscard]] std::size_t size() const { return size_; }
-  /// No waiting world has a lower rank.
+  /// No state in the frontier has a lower rank.
   [[nodiscard]] std::size_t lowest_rank() const { return lowest_; }
 
  private:
   std::size_t nodes_;
   std::size_t lowest_ = 0;
   std::size_t size_ = 0;
-  std::vector<BlockArray<std::uint32_t>> ranks_;  ///< by rank; a record has a world's number and the packed world
+  std::vector<BlockArray<std::uint32_t>> ranks_;  ///< by rank; a record has a state's number and the packed state
 };
 
 }  // namespace quorate::explore

@@ -1,7 +1,7 @@
 #pragma once
-// The events on the way to a world, as far as the rules need them: leaders, decisions, reads without an answer.
+// The events on the path to a state that the invariants need: leaders, decisions and pending reads.
 //
-// Values. A table of the search stores each history once and gives it a number.
+// A value type. HistoryTable interns each history and assigns it a number.
 
 #include <cstdint>
 #include <deque>
@@ -28,9 +28,9 @@ struct History {
     LogIndex must_include;  ///< everything that was decided when the read was requested
   };
 
-  std::vector<Decided> decided;                            ///< index p at p - 1
+  std::vector<Decided> decided;                            ///< log index i is at position i - 1
   std::vector<std::pair<std::string, std::string>> cells;  ///< the decided cells, in the order of decision
-  std::vector<std::pair<Term, NodeId>> leaders;            ///< all leaders so far, by rising term
+  std::vector<std::pair<Term, NodeId>> leaders;            ///< all leaders so far, in ascending term order
   std::vector<OpenRead> reads;
 
   [[nodiscard]] std::uint64_t hash() const;

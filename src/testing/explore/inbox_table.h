@@ -1,10 +1,11 @@
 #pragma once
-// Sets of packets to one node: everything that was sent to it and can still have an effect. Each set is stored once and
+// Sets of packets to one node: everything that was sent to it and can still have an effect. Each set is interned and
 // has a number. A packet may arrive at any later moment, any number of times, or never.
 //
-// Invariants: 1. a set never changes. When a node is sent a new packet, it gets another set.
-// 2. if the search is reduced, no set has a packet that the node will always ignore (Protocol::ignores), because
-// nothing can depend on it.
+// Invariants:
+//   1. A set never changes. When a node is sent a new packet, it gets another set.
+//   2. If the search is reduced, no set has a packet that the node will always ignore (Protocol::ignores), because
+//      nothing can depend on it.
 // Owned by a search.
 
 #include <array>
@@ -28,7 +29,7 @@ class InboxTable {
   [[nodiscard]] std::uint32_t with(std::uint32_t set, std::uint32_t added, std::uint32_t receiver);
   /// `set` without the packets that `receiver` will always ignore from now on.
   [[nodiscard]] std::uint32_t heard_by(std::uint32_t receiver, std::uint32_t set);
-  /// Sorted.
+  /// The packets of the set, sorted.
   [[nodiscard]] const std::vector<std::uint32_t>& all(std::uint32_t set) const { return sets_[set].packets; }
   [[nodiscard]] bool is_subset(std::uint32_t small, std::uint32_t large) const;
   [[nodiscard]] std::size_t size() const { return sets_.size(); }
@@ -36,7 +37,7 @@ class InboxTable {
  private:
   struct Set {
     std::vector<std::uint32_t> packets;
-    /// Each packet sets one bit. This shows quickly that a set is not a subset of another.
+    /// A one-hash Bloom filter of the packets, which quickly rules out most subset tests.
     std::uint64_t marks = 0;
   };
 

@@ -1,5 +1,5 @@
 #pragma once
-// A renaming of nodes: node n becomes node at(n - 1) + 1. Values.
+// A renaming of nodes: node n becomes node of_index(n - 1) + 1. A value type.
 
 #include <algorithm>
 #include <array>
@@ -14,7 +14,7 @@ namespace quorate::explore {
 
 class Permutation {
  public:
-  /// Every node keeps its name.
+  /// The identity.
   Permutation() {
     for (std::size_t n = 0; n < kMaxNodes; ++n) {
       to_[n] = static_cast<std::uint8_t>(n);

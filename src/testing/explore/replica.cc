@@ -50,7 +50,7 @@ void add_held(Hasher& hasher, const Executor& executor) {
   }
 }
 
-/// How many writes ago the small state was last written. 0 if that write is durable.
+/// How many writes ago the hard state was last written. 0 if that write is durable.
 std::uint64_t unsynced_state(const Replica& replica) {
   const auto holds_state = [](const Persist& write) {
     return std::ranges::any_of(write.ops, [](const PersistOp& op) { return std::holds_alternative<SetState>(op); });

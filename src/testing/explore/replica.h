@@ -2,9 +2,10 @@
 // One replica of an explored cluster: its core, its durable and unsynced disk content, and the effects that wait for
 // the disk.
 //
-// Invariants: 1. a replica never changes after seal(); a step makes a new one.
-// 2. replicas that behave alike have equal hashes.
-// 3. `unconfirmed` has the writes between `durable` and `written`, in order.
+// Invariants:
+//   1. A replica never changes after seal(); a step makes a new one.
+//   2. Replicas that behave alike have equal hashes.
+//   3. `unconfirmed` has the writes between `durable` and `written`, in order.
 // Owned by a StepTable, which stores equal replicas once.
 
 #include <cstdint>
@@ -19,10 +20,10 @@
 
 namespace quorate::explore {
 
-/// A replica's log, small state and cells.
+/// A replica's log, hard state and cells.
 struct Disk {
   Buffer state;
-  std::vector<consensus::Entry> log;    ///< index p at p - 1; an entry without an index is a hole
+  std::vector<consensus::Entry> log;    ///< log index i is at position i - 1; an entry without an index is a hole
   std::map<std::string, Buffer> cells;  ///< by key
 
   /// The entries that the replica had when it was removed. It may have acknowledged them.

@@ -35,7 +35,7 @@ CoreConfig config_of(const Model& model, NodeId id, Incarnation incarnation) {
   return config;
 }
 
-/// I-02: no message leaves before the small state that it may reveal is durable.
+/// I-02: no message is sent before the hard state that it may reveal is durable.
 std::string check_sends(const Replica& replica, const std::vector<Effect>& emitted) {
   const auto holds_state = [](const Persist& write) {
     return std::ranges::any_of(write.ops, [](const PersistOp& op) { return std::holds_alternative<SetState>(op); });
@@ -55,7 +55,7 @@ std::string check_sends(const Replica& replica, const std::vector<Effect>& emitt
   return "";
 }
 
-/// With all links up, a replica may be without a timer only if its group has nothing left to do, as far as it knows.
+/// With all links up, a replica may have no timer only if it knows of no pending work in its group.
 std::string check_quiescence(const Replica& replica) {
   const CoreStatus status = replica.core->status();
   if (replica.is_armed(status.role == Role::leader ? TimerKind::heartbeat : TimerKind::election)) {
@@ -159,7 +159,7 @@ class Step {
     give(TimerFired{kind});
   }
 
-  /// Adds a line to the scenario. Builds no text if there is no scenario.
+  /// Adds a line to the counterexample. Builds no text if none is being printed.
   template <class... Parts>
   void say(const Parts&... parts) {
     if (scenario_ != nullptr) {
@@ -374,7 +374,8 @@ void act(const Model& model, const StepInput& input, const Packet* packet, const
       break;
     case InputKind::crash:
       step.say("crashes; of ", std::uint64_t{replica.unconfirmed.size()}, " unsynced writes its disk kept ",
-               std::uint64_t{input.argument}, model.bounds.returns_uninitialized ? "; returns without its log" : "; restarts");
+               std::uint64_t{input.argument},
+               model.bounds.returns_uninitialized ? "; returns without its log" : "; restarts");
       step.begin();
       break;
   }

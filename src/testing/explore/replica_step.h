@@ -1,10 +1,11 @@
 #pragma once
 // One step of one replica: runs the real core, and applies its effects to the disk as the core's contract requires.
 //
-// Invariants: 1. equal replicas with equal inputs have equal results. So results can be stored.
-// 2. the disk confirms writes in order, and a crash keeps a prefix of the unconfirmed ones.
-// 3. if the search is reduced, a write is durable at once unless the disk hangs. To other nodes a late write looks like
-// late messages, and only a crash can show the difference.
+// Invariants:
+//   1. Equal replicas with equal inputs have equal results, so results can be cached.
+//   2. The disk confirms writes in order, and a crash keeps a prefix of the unconfirmed ones.
+//   3. If the search is reduced, a write is durable immediately unless the disk hangs. To other nodes a late write
+//      looks like late messages, and only a crash can show the difference.
 // Pure functions.
 
 #include <string>
@@ -17,14 +18,14 @@
 namespace quorate::explore {
 
 enum class InputKind : std::uint8_t {
-  election = 1,  ///< the election timer expires until the node asks for votes
+  election = 1,  ///< the election timer expires until the node requests votes
   heartbeat,     ///< the leader's heartbeat is due
-  retry,         ///< a proposer that was refused tries again
+  retry,         ///< a proposer that was rejected retries
   notice,        ///< the longest delay of a leader's commit notification has passed
   deliver,       ///< argument: the packet's number
   confirm,       ///< the oldest unsynced write is durable
   hang,          ///< from now on the disk syncs nothing
-  crash,         ///< the node restarts at once; argument: how many unsynced writes the disk kept
+  crash,         ///< the node restarts immediately; argument: how many unsynced writes the disk kept
   propose,       ///< argument: the number of the command
   read,          ///< argument: the read's request id
   reconfigure,   ///< argument: the number of the target
@@ -35,7 +36,7 @@ struct StepInput {
   std::uint32_t argument = 0;
 };
 
-// The events of a step that the rules need, in order.
+// Observations: the events of a step that the invariants need.
 struct BecameLeader {
   Term term;
 };
@@ -55,11 +56,11 @@ struct ReadServed {
   RequestId request_id;
   LogIndex index;  ///< without a log: the number of cells that the replica knows as decided
 };
-/// The read will not be answered.
+/// The read will not be served.
 struct ReadDropped {
   RequestId request_id;
 };
-/// The step broke a rule that one replica alone can break.
+/// The step violated an invariant that concerns only this replica.
 struct InvariantViolated {
   std::string text;
 };
@@ -74,8 +75,7 @@ struct StepResult {
 /// A first incarnation with an empty disk.
 [[nodiscard]] Replica first_incarnation(const Model& model, NodeId id);
 
-/// `packet`: the delivered message, or null. If `scenario` is not null, it receives a line for each thing that
-/// happened.
+/// `packet`: the delivered message, or null. If `scenario` is not null, it receives one line per event.
 [[nodiscard]] StepResult take_step(const Model& model, const Replica& replica, const StepInput& input,
                                    const Packet* packet, std::vector<std::string>* scenario);
 

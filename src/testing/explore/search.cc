@@ -6,10 +6,10 @@
 
 #include "testing/explore/combined_steps.h"
 #include "testing/explore/counterexample.h"
-#include "testing/explore/visited_set.h"
-#include "testing/explore/symmetry.h"
 #include "testing/explore/frontier.h"
 #include "testing/explore/state.h"
+#include "testing/explore/symmetry.h"
+#include "testing/explore/visited_set.h"
 
 namespace quorate::explore {
 
@@ -30,8 +30,9 @@ class Search {
         tables_(model),
         symmetry_(tables_),
         combined_(tables_),
-        visited_(tables_.inbox,
-              {.nodes = model.bounds.nodes, .keeps_all = !model.bounds.reduced, .shortest = order == Order::by_events}),
+        visited_(
+            tables_.inbox,
+            {.nodes = model.bounds.nodes, .keeps_all = !model.bounds.reduced, .shortest = order == Order::by_events}),
         frontier_(model.bounds.nodes) {}
 
   Result run() {
@@ -55,14 +56,15 @@ class Search {
   }
 
  private:
-  /// A combined step (combined_steps.h) that breaks a rule.
+  /// A combined step (combined_steps.h) that violates an invariant.
   struct Found {
     std::uint32_t parent = 0;
     std::uint16_t step = 0;
     std::size_t events = 0;
   };
 
-  /// True if no waiting world can break a rule after fewer events. In the search by rank the first violation is enough.
+  /// True if no state in the frontier can lead to a shorter counterexample. In the search by rank the first violation
+  /// is enough.
   [[nodiscard]] bool is_found(std::size_t lowest_rank) const {
     return found_ && (order_ == Order::by_rank || found_->events <= lowest_rank + 1);
   }
@@ -97,7 +99,7 @@ class Search {
     return true;
   }
 
-  /// Returns false if there is no room for another world.
+  /// Returns false if the state limit is reached.
   bool enter(const State& state, const VisitedSet::Origin& origin) {
     const std::uint32_t number = visited_.insert(state, origin);
     if (number == NumberMap::kNone) {

@@ -1,17 +1,18 @@
 #pragma once
-// Search through all worlds within bounds.
+// Searches all states within the bounds.
 //
 // The search has up to three parts:
-// 1. A short breadth-first search, by number of events. It finds most bugs soon, with a shortest history.
-// 2. A full search that expands the worlds with the lowest rank (Replica::rank) first. A world with more messages
-// covers one with fewer, so most worlds are known to be covered before they are expanded.
+// 1. A short breadth-first search, by number of events. It finds most bugs quickly, with a shortest history.
+// 2. A full search that expands the states with the lowest rank (Replica::rank) first. A state with more messages
+// covers one with fewer, so most states are known to be covered before they are expanded.
 // 3. If the full search finds a violation, another breadth-first search finds a shortest history.
 //
-// Invariants: 1. the result is "exhausted" only if every world was expanded or covered by another.
-// 2. memory is bounded: a search that reaches max_states ends unfinished.
-// 3. worlds are compared by 64-bit hashes. With n worlds the probability of a collision is at most n^2 / 2^65 (3 in a
-// million for 10^7).
-// A value for one search, on the caller's thread.
+// Invariants:
+//   1. The result is "exhausted" only if every state was expanded or covered by another.
+//   2. Memory is bounded: a search that reaches max_states ends unfinished.
+//   3. States are compared by 64-bit hashes. With n states the probability of a collision is at most n^2 / 2^65 (3 in a
+//      million for 10^7).
+// The search runs on the caller's thread.
 
 #include <cstdint>
 #include <functional>
@@ -23,7 +24,7 @@
 namespace quorate::explore {
 
 struct Progress {
-  std::uint64_t states = 0;    ///< distinct worlds found
+  std::uint64_t states = 0;    ///< distinct states found
   std::uint64_t frontier = 0;  ///< the states that are not expanded yet
   std::uint64_t depth = 0;     ///< events of the longest history so far
   bool shortens = false;       ///< a violation is known, and the search looks for a shortest history
@@ -31,7 +32,7 @@ struct Progress {
 
 struct Result {
   Progress reached;
-  std::uint64_t transitions = 0;  ///< steps that led to another world, known or not
+  std::uint64_t transitions = 0;  ///< steps that led to another state, known or not
   std::uint64_t steps_run = 0;    ///< steps of single replicas on the real core; all others were looked up
   std::uint64_t replicas = 0;     ///< distinct states of a single node
   bool exhausted = false;
@@ -43,7 +44,7 @@ struct Result {
 
 using OnProgress = std::function<bool(const Progress&)>;
 
-/// `progress` is called every few thousand worlds. If it returns false, the search ends unfinished.
+/// `progress` is called every few thousand states. If it returns false, the search ends unfinished.
 [[nodiscard]] Result search(const Model& model, const OnProgress& progress);
 
 }  // namespace quorate::explore

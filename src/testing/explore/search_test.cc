@@ -4,9 +4,9 @@
 
 #include <gtest/gtest.h>
 
+#include "consensus/raft/raft.h"
 #include "consensus/replicated_log/describe.h"
 #include "consensus/replicated_log/hard_state.h"
-#include "consensus/raft/raft.h"
 
 namespace quorate::explore {
 namespace {
@@ -24,7 +24,7 @@ Result searched(const CoreFactory& factory, Budget budget, bool reduced) {
   return search(model_of(factory, budget, reduced), [](const Progress&) { return true; });
 }
 
-/// Raft with one injected mistake.
+/// Raft with one injected bug.
 class BuggyCore final : public Core {
  public:
   using Bug = void (*)(std::vector<Effect>&);
@@ -85,7 +85,7 @@ void forget_votes(std::vector<Effect>& effects) {
 }
 
 TEST(SearchTest, RaftIsCleanWithAndWithoutReductions) {
-  // Everything that the reductions leave out is covered by something else: both searches finish with the same result.
+  // The reductions skip only covered states, so both searches finish with the same result.
   for (const Budget budget : {Budget{.elections = 1, .proposals = 1}, Budget{.elections = 1, .crashes = 1}}) {
     const Result reduced = searched(raft::protocol().cores, budget, true);
     const Result whole = searched(raft::protocol().cores, budget, false);
@@ -133,15 +133,15 @@ TEST(SearchTest, DescribesAViolationAsAScenario) {
   ASSERT_FALSE(found.scenario.empty());
   EXPECT_TRUE(found.scenario.front().starts_with("1.")) << found.scenario.front();
   EXPECT_TRUE(found.scenario.front().ends_with("its election timer runs out")) << found.scenario.front();
-  const auto is_verbose = [&](std::string_view words) {
+  const auto contains = [&](std::string_view words) {
     return std::ranges::any_of(found.scenario, [&](const std::string& line) { return line.contains(words); });
   };
   const std::string first_leader = found.violation.substr(std::string_view("election safety: ").size(), 2);
-  EXPECT_TRUE(is_verbose(first_leader + ": leads term 1")) << "scenario and verdict use the same names";
-  EXPECT_TRUE(is_verbose("crashes; of "));
-  EXPECT_TRUE(is_verbose("<- n"));
+  EXPECT_TRUE(contains(first_leader + ": leads term 1")) << "scenario and verdict use the same names";
+  EXPECT_TRUE(contains("crashes; of "));
+  EXPECT_TRUE(contains("<- n"));
   const std::string other_leader = found.violation.substr(std::string_view("election safety: n1 and ").size(), 2);
-  EXPECT_TRUE(is_verbose(other_leader + ": leads term 1"));
+  EXPECT_TRUE(contains(other_leader + ": leads term 1"));
   EXPECT_EQ(found.scenario, searched(buggy(&forget_votes), {.elections = 2, .crashes = 1}, true).scenario);
 }
 

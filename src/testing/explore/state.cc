@@ -73,7 +73,7 @@ void spend(Budget& left, InputKind kind) {
   }
 }
 
-/// Adds the effects of the step of `row` to the history. Returns the violation in words, or an empty text.
+/// Adds the effects of the step of `row` to the history. Returns a description of the violation, or an empty string.
 std::string enter_into_history(Tables& tables, const StepTable::Row& row, const Action& action, Replicas replicas,
                                State& state) {
   const NodeId node(action.node + 1U);
@@ -87,14 +87,15 @@ std::string enter_into_history(Tables& tables, const StepTable::Row& row, const 
   std::string broken;
   for (const Observation& observation : tables.steps.observations(row)) {
     if (broken.empty()) {
-      broken = check_observation(observation, node, replicas, tables.steps.model().protocol.cores.ids_identify_prefix, history);
+      broken = check_observation(observation, node, replicas, tables.steps.model().protocol.cores.ids_identify_prefix,
+                                 history);
     }
   }
   state.history = tables.histories.intern(std::move(history));
   return broken;
 }
 
-/// Checks a step that was just entered into `world`, and adds its effects to the history.
+/// Checks a step that was just applied to `state`, and adds its effects to the history.
 std::string checker(Tables& tables, std::uint32_t number, const Action& action, State& state) {
   const StepTable::Row& row = tables.steps.row(number);
   const bool starts_or_ends_read = action.input.kind == InputKind::read || action.input.kind == InputKind::crash;
@@ -128,7 +129,7 @@ std::string checker(Tables& tables, std::uint32_t number, const Action& action, 
   return broken;
 }
 
-/// Adds the messages of the step of `row`. Returns true if another node may get something new.
+/// Adds the messages of the step of `row`. Returns true if another node may receive a new message.
 bool send(Tables& tables, std::uint32_t row, State& state) {
   const unsigned receivers = tables.steps.row(row).receivers;
   bool is_new = false;
@@ -142,7 +143,7 @@ bool send(Tables& tables, std::uint32_t row, State& state) {
   return is_new;
 }
 
-/// Delivers one message or one confirmation of a disk that has an effect. Returns false if there is none.
+/// Delivers one message or one write completion that has an effect. Returns false if there is none.
 bool let_messages_arrive(Tables& tables, State& state, std::vector<Action>& how) {
   std::vector<Action> actions;
   for (std::uint8_t node = 0; node < tables.steps.model().bounds.nodes; ++node) {

@@ -1,11 +1,12 @@
 #pragma once
-// Every replica, packet and step of a search, stored once each and referred to by number.
+// Interns every replica, packet and step of a search, so that each is stored once and referred to by number.
 //
-// A cluster with millions of worlds has few states of a single replica. So the real core runs once for each pair of
+// A cluster with millions of states has few states of a single replica. So the real core runs once for each pair of
 // replica and input. After that the step is looked up.
 //
-// Invariants: 1. equal replicas have equal numbers, and so do equal packets.
-// 2. each replica and packet has an origin. Origins lead back to a first incarnation, so all steps can be repeated.
+// Invariants:
+//   1. Equal replicas have equal numbers, and so do equal packets.
+//   2. Each replica and packet has an origin. Origins lead back to a first incarnation, so all steps can be replayed.
 // Numbers never change. Owned by a search.
 
 #include <cstdint>
@@ -27,9 +28,9 @@ class StepTable {
     std::uint32_t next = 0;        ///< the number of the replica after the step
     std::uint32_t first_sent = 0;  ///< see sent()
     std::uint32_t sent_count = 0;
-    std::uint32_t observations = 0;     ///< see observations()
-    std::uint8_t receivers = 0;  ///< one bit per node, by index
-    bool log_changed = false;    ///< the durable content changed, or something was written
+    std::uint32_t observations = 0;  ///< see observations()
+    std::uint8_t receivers = 0;      ///< one bit per node, by index
+    bool log_changed = false;        ///< the durable content changed, or something was written
   };
   /// The step that first produced a replica or packet. `replica` is none for a first incarnation.
   struct Origin {
@@ -46,7 +47,9 @@ class StepTable {
   [[nodiscard]] std::span<const std::uint32_t> sent(const Row& row) const {
     return std::span(sent_).subspan(row.first_sent, row.sent_count);
   }
-  [[nodiscard]] const std::vector<Observation>& observations(const Row& row) const { return observations_[row.observations]; }
+  [[nodiscard]] const std::vector<Observation>& observations(const Row& row) const {
+    return observations_[row.observations];
+  }
   /// True if the packet has no effect on this replica, now or later.
   [[nodiscard]] bool ignores(std::uint32_t replica, std::uint32_t packet);
 

@@ -37,10 +37,11 @@ const Permutation& Symmetry::normalise(State& state) {
     RenameCache& cache = caches_[i];
     rename_replicas(cache, state, other_);
     if (other_.replicas > best_.replicas) {
-      continue;  // most worlds differ in their replicas already
+      continue;  // most states differ in their replicas already
     }
     rename_rest(cache, state, other_);
-    if (std::tie(other_.replicas, other_.history, other_.inbox) < std::tie(best_.replicas, best_.history, best_.inbox)) {
+    if (std::tie(other_.replicas, other_.history, other_.inbox) <
+        std::tie(best_.replicas, best_.history, best_.inbox)) {
       std::swap(other_, best_);
       used = &cache;
     }

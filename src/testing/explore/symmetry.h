@@ -1,13 +1,16 @@
 #pragma once
-// Worlds that differ only in the names of their nodes are equivalent. Of each such family one world is kept.
+// Symmetry reduction: states that differ only in the names of their nodes are equivalent, and only one representative
+// is kept.
 //
-// To rename a replica, the search repeats its steps, renamed, on a renamed first incarnation. So the real core makes
-// the renamed replica, and nothing needs to know the content of cores or messages. StepTable's origins give the steps.
-// Each renamed replica is made once.
+// To rename a replica, the search replays its steps, renamed, on a renamed first incarnation. The real core thus
+// produces the renamed replica, and nothing needs to know the content of cores or messages. StepTable's origins give
+// the steps.
+// Each renamed replica is computed once.
 //
-// Invariants: 1. nodes are renamed only if the bounds treat all nodes alike. Bounds with membership changes do not,
-// because a leader that leaves transfers leadership to the first of several equal members.
-// 2. the protocol must not depend on names. search_test.cc compares with a search without renamings.
+// Invariants:
+//   1. Nodes are renamed only if the bounds treat all nodes alike. Bounds with membership changes do not, because a
+//      leader that leaves transfers leadership to the first of several equal members.
+//   2. The protocol must not depend on names. search_test.cc compares with a search without renamings.
 // Owned by a search.
 
 #include <cstdint>
@@ -22,9 +25,9 @@ class Symmetry {
  public:
   explicit Symmetry(Tables& tables);
 
-  /// Replaces `world` by the kept world of its family. Returns the renaming.
+  /// Replaces `state` with the representative of its equivalence class. Returns the renaming.
   const Permutation& normalise(State& state);
-  /// The same action in the renamed world.
+  /// The same action in the renamed state.
   [[nodiscard]] Action renamed(const Action& action, const Permutation& names);
 
  private:
@@ -46,7 +49,7 @@ class Symmetry {
   void rename_rest(RenameCache& cache, const State& state, State& out);
 
   Tables& tables_;
-  std::vector<RenameCache> caches_;  ///< the first one changes nothing
+  std::vector<RenameCache> caches_;  ///< the first one is the identity
   State other_;
   State best_;
 };

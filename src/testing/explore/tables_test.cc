@@ -1,11 +1,11 @@
-// Tests of the parts of a search: renamings, message sets, combined steps, and worlds that cover others.
+// Tests of the parts of a search: renamings, message sets, combined steps, and states that cover others.
 
 #include <gtest/gtest.h>
 
 #include "consensus/raft/raft.h"
 #include "testing/explore/combined_steps.h"
-#include "testing/explore/visited_set.h"
 #include "testing/explore/symmetry.h"
+#include "testing/explore/visited_set.h"
 
 namespace quorate::explore {
 namespace {

@@ -1,12 +1,13 @@
 #pragma once
-// The worlds that a search has found, and how it reached them. Covered worlds are not stored.
+// The states that a search has found, and how it reached them. Covered states are not stored.
 //
-// If two worlds differ only in that one has more messages, it covers the other. It can do all that the other can,
-// because messages need not arrive.
+// If two states differ only in that one has more messages, it covers the other. It can do everything that the other
+// can, because messages need not arrive.
 //
-// Invariants: 1. no stored world covers another stored one. If a shortest history is wanted, a world covers only those
-// with at least as many events.
-// 2. worlds are compared by 64-bit hashes of replicas, budget and history. Messages are compared exactly.
+// Invariants:
+//   1. No stored state covers another stored one. If a shortest history is wanted, a state covers only those with at
+//      least as many events.
+//   2. States are compared by 64-bit hashes of replicas, budget and history. Messages are compared exactly.
 // Owned by a search.
 
 #include <cstdint>
@@ -21,29 +22,29 @@ namespace quorate::explore {
 
 class VisitedSet {
  public:
-  /// How the search first reached a world.
+  /// How the search first reached a state.
   struct Origin {
     std::uint32_t parent = 0;
-    std::uint16_t step = 0;    ///< number of the combined step in the parent world
+    std::uint16_t step = 0;    ///< number of the combined step in the parent state
     std::uint16_t events = 0;  ///< the number of events since the beginning
   };
   struct Options {
     std::size_t nodes = 0;
-    bool keeps_all = false;  ///< a world covers only itself
-    bool shortest = false;   ///< a world does not cover those with fewer events
+    bool keeps_all = false;  ///< a state covers only itself
+    bool shortest = false;   ///< a state does not cover those with fewer events
   };
 
   VisitedSet(const InboxTable& inbox, Options options) : inbox_(inbox), options_(options), links_(options.nodes + 2) {}
 
-  /// Returns the world's number, or none if a stored world covers it. Removes the worlds that it covers.
+  /// Returns the state's number, or none if a stored state covers it. Removes the states that it covers.
   [[nodiscard]] std::uint32_t insert(const State& state, const Origin& origin);
   [[nodiscard]] bool is_kept(std::uint32_t number) const { return !is_evicted_[number]; }
   [[nodiscard]] const Origin& origin(std::uint32_t number) const { return *origins_[number]; }
-  /// The number of worlds that were ever stored.
+  /// The number of states that were ever stored.
   [[nodiscard]] std::uint64_t size() const { return origins_.size(); }
 
  private:
-  /// Worlds that differ only in their messages form a linked list. A link has the message set of each node, the world's
+  /// States that differ only in their messages form a linked list. A link has the message set of each node, the state's
   /// number, and the next link.
   [[nodiscard]] bool covers(const std::uint32_t* link, const State& state, std::size_t events) const;
   [[nodiscard]] bool is_covered_by(const std::uint32_t* link, const State& state, std::size_t events) const;

@@ -1,10 +1,10 @@
 #pragma once
-// Files in memory for unit tests. A crash may lose unsynced writes and names, or tear a write at any byte.
+// An in-memory file system for unit tests. A crash may lose unsynced writes and names, or tear a write at any byte.
 //
 // Invariants:
 // 1. The invariants of env/files.h.
 // 2. Asynchronous calls complete only when the test says so.
-// 3. `on_step` is called after every change of the disk or of what is durable on it: a crash may follow each.
+// 3. `on_step` is called after every change to the disk's content or durability, so a test can crash at each point.
 // For tests only.
 
 #include <algorithm>
@@ -151,10 +151,10 @@ class TestFiles final : public env::FileSystem {
 
   std::function<void()> on_step;
   TestFailure failure;
-  std::uint64_t calls = 0;         ///< calls that can fail
+  std::uint64_t calls = 0;         ///< the number of calls so far that could have failed
   bool failed = false;             ///< the failure has happened
-  bool lies_about_names = false;   ///< syncs of directories do nothing
-  bool lies_about_writes = false;  ///< syncs of files do nothing
+  bool lies_about_names = false;   ///< directory syncs do nothing
+  bool lies_about_writes = false;  ///< file syncs do nothing
   bool disk_full = false;
   bool fail_next_write = false;
   std::uint64_t begun_writes = 0;

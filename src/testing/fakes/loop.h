@@ -2,7 +2,7 @@
 // Loop, clock and entropy for unit tests: time passes only when the test says so.
 //
 // Invariants:
-// 1. Timers fire in the order of their deadlines; equal ones in the order in which they were armed.
+// 1. Timers fire in the order of their deadlines; timers with equal deadlines fire in the order they were armed.
 // 2. Deferred work runs at the end of each loop iteration.
 // For tests only.
 
@@ -60,7 +60,7 @@ class TestLoop final : public env::Loop, public env::Clock {
     }
     now_ = until;
   }
-  /// Time passes while the process is stopped: timers fire late.
+  /// Advances time without firing timers, as if the process were paused. They fire late.
   void stand_still(Duration time) { now_ += time; }
   /// Drops everything, as when the process is killed.
   void crash() {

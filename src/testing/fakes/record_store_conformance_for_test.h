@@ -1,5 +1,5 @@
 #pragma once
-// A test that every record store must pass: it compares random operations, flushes and kills with a plain map.
+// The conformance test for record stores. It runs random operations, flushes and kills, using a map as the model.
 //
 // It checks the invariants of env/record_store.h. After a kill, the store must contain a prefix of the batches, with
 // every batch before the last completed flush.
@@ -26,7 +26,7 @@ class ConformanceSubject {
   [[nodiscard]] virtual env::RecordStore& store() = 0;
   /// Ends the incarnation without a shutdown, as kill -9 or a power loss does, and opens the store again.
   virtual void kill_and_reopen() = 0;
-  /// Runs callbacks. Called repeatedly until the expected one has come.
+  /// Runs callbacks. Called repeatedly until the expected callback has run.
   virtual void let_run() = 0;
 };
 
@@ -126,7 +126,7 @@ class ConformanceRun {
     }
   }
 
-  /// Reads adjacent records, and others.
+  /// Reads a random subset of the records, both adjacent and non-adjacent ones.
   void read_several() {
     Model wanted;
     std::vector<Buffer> keys;
@@ -173,7 +173,7 @@ class ConformanceRun {
     ASSERT_TRUE(cursor->status().has_value());
   }
 
-  /// Intervals and single keys in any order. The loop reads what is at hand, and another thread the rest.
+  /// Selects intervals and single keys in any order. The loop reads cached records, and another thread reads the rest.
   void select_while_writing() {
     env::Selection selection{.is_backward = random_() % 2 == 0};
     std::string wanted;
@@ -222,7 +222,7 @@ class ConformanceRun {
     ASSERT_GT(flushes_done_, before) << "a flush never completed";
   }
 
-  /// After drain(), no callback of an earlier call comes any more.
+  /// Checks that all callbacks of earlier calls have run when drain() completes.
   void drain() {
     const std::uint64_t before = flushes_done_;
     constexpr std::uint64_t kFlushes = 3;

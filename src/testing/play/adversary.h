@@ -9,7 +9,7 @@
 
 namespace quorate::play {
 
-/// The ids of the packets that may not arrive now.
+/// The ids of the packets that the adversary currently holds back.
 [[nodiscard]] std::set<std::uint64_t> held_packets(const scenarios::Cluster& cluster);
 
 }  // namespace quorate::play

@@ -60,8 +60,8 @@ void LockClient::keep_connected(std::uint64_t) {
   if (connection_ != nullptr) {
     send_request(zookeeper::tree::Operation::ping, {});
   } else if (const sim::SimHost& host = ensemble_.host(server_); host.is_member()) {
-    connection_ = &host.tree().connect({zxid_, kSessionTimeoutMs, session_.id, session_.password},
-                                          {{"ip", "10.0.0.1"}}, *this);
+    connection_ =
+        &host.tree().connect({zxid_, kSessionTimeoutMs, session_.id, session_.password}, {{"ip", "10.0.0.1"}}, *this);
   } else {
     on_closed(zookeeper::DisconnectReason::unavailable);
   }
@@ -80,7 +80,8 @@ void LockClient::announce() {
     send_request(zookeeper::tree::Operation::create, sim::create_body(folder, sim::kPersistent));
   }
   send_request(zookeeper::tree::Operation::create, sim::create_body(kConfigPath, sim::kPersistent, "pg://db1"));
-  send_request(zookeeper::tree::Operation::create, sim::create_body(own_path(), sim::kEphemeral, "host" + name() + ":80"));
+  send_request(zookeeper::tree::Operation::create,
+               sim::create_body(own_path(), sim::kEphemeral, "host" + name() + ":80"));
 }
 
 void LockClient::on_server_ends(std::uint32_t server) {

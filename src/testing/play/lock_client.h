@@ -1,8 +1,8 @@
 #pragma once
-// A program that uses ZooKeeper: it announces its address in an ephemeral znode, and takes a lock when it is told to.
+// An example ZooKeeper client. It registers its address in an ephemeral znode, and acquires a lock on request.
 //
-// The lock is one ephemeral znode with the holder's name. A client that finds it there watches it, and tries again when
-// it is deleted. After a lost connection the client continues its session at the next server.
+// The lock is one ephemeral znode with the holder's name. If the znode exists, the client watches it, and retries when
+// it is deleted. After a lost connection the client resumes its session on the next server.
 // Owned by the LockPlay.
 
 #include <cstdint>
@@ -31,7 +31,7 @@ class LockClient final : private zookeeper::ZnodeClient {
   /// "A" for the first client.
   [[nodiscard]] std::string name() const { return {static_cast<char>('A' + number_ - 1)}; }
   [[nodiscard]] std::string own_path() const { return "/services/payment/instance_" + std::to_string(number_); }
-  /// A JSON object.
+  /// The client's state as a JSON object.
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -60,7 +60,7 @@ class LockClient final : private zookeeper::ZnodeClient {
   std::int64_t zxid_ = 0;
   zookeeper::ZnodeConnection* connection_ = nullptr;
   bool is_connected_ = false;
-  bool is_looking_ = false;  ///< at most one look is under way, so the lock is never deleted twice
+  bool is_looking_ = false;  ///< at most one read of the lock is in flight, so it is never deleted twice
 };
 
 }  // namespace quorate::play

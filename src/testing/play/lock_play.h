@@ -24,7 +24,7 @@ class LockPlay final : public ServicePlay {
   [[nodiscard]] bool do_action(const std::vector<std::string>& tokens) override;
   [[nodiscard]] std::string describe_server(const sim::SimHost& host) const;
 
-  std::deque<LockClient> clients_;  ///< they outlive their connections, which belong to the servers
+  std::deque<LockClient> clients_;  ///< must outlive their connections, which the servers own
   sim::Ensemble ensemble_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
-// Adds and removes the members of a playground as in a real cluster: the leader is asked for one change after the
-// other. A new member gets the log first, and votes when it has caught up.
+// Adds and removes the members of a playground as in a real cluster: one change at a time is requested from the leader.
+// A new member gets the log first, and votes when it has caught up.
 //
 // Owned by the playground.
 
@@ -13,14 +13,15 @@
 
 namespace quorate::play {
 
-/// The leader of the highest term: a deposed one may not know it yet. None if no node leads.
+/// The leader with the highest term, because a deposed leader may still consider itself the leader. None if no node
+/// leads.
 [[nodiscard]] NodeId leader_of(const scenarios::Cluster& cluster);
 
 class MemberChanges {
  public:
-  /// These nodes get their votes in one change.
+  /// Adds these nodes, and promotes them to voters in a single change.
   void add(std::vector<NodeId> nodes) { joining_.push_back(std::move(nodes)); }
-  /// False if no node leads, or if `node` is no member or the last voter.
+  /// False if no node leads, or if `node` is not a member or is the last voter.
   [[nodiscard]] bool remove(const scenarios::Cluster& cluster, NodeId node);
   /// The node for which advance() can do something now, or none.
   [[nodiscard]] NodeId next_node(const scenarios::Cluster& cluster) const;

@@ -21,7 +21,7 @@ namespace {
 
 constexpr Duration kScenarioStep = milliseconds(4);
 constexpr int kSlowFactor = 10;
-constexpr Duration kBetweenChanges = milliseconds(5);  // the gap between two changes of the members
+constexpr Duration kBetweenChanges = milliseconds(5);  // the gap between two membership changes
 constexpr Duration kSnapshotTime = milliseconds(15);
 constexpr std::uint64_t kIdsOfOneCluster = 1'000'000;
 
@@ -64,7 +64,7 @@ void Playground::say(NodeId node, std::string text) {
   step_.node_events.push_back({.node = node, .text = std::move(text)});
 }
 
-/// Compares the network with the messages that were under way before this step.
+/// Compares the network with the messages that were in flight before this step.
 void Playground::note_flights() {
   std::set<std::uint64_t> present;
   for (const scenarios::Packet& packet : own_cluster().network) {
@@ -95,7 +95,7 @@ Duration Playground::travel_time(NodeId from, NodeId to) {
 
 bool Playground::exists(NodeId node) const { return std::ranges::count(cluster().node_ids(), node) != 0; }
 
-/// Sees every effect before the cluster carries it out. Keeps the timers.
+/// Called for every effect before the cluster handles it. Used only to track the timers.
 std::string Playground::check(const Cluster& /*cluster*/, NodeId node, const consensus::Effect& effect) {
   const auto stop_timer = [&](TimerKind kind) {
     std::erase_if(events_, [&](const Event& event) {
@@ -159,7 +159,7 @@ bool Playground::step_scenario() {
   return true;
 }
 
-/// Runs setup commands at once, and splits all other commands into small steps.
+/// Runs setup commands immediately, and splits all other commands into small steps.
 void Playground::expand(std::string command) {
   if (scenarios::is_quiet(command)) {
     command.erase(0, command.find(' ') + 1);
@@ -194,7 +194,7 @@ void Playground::expand(std::string command) {
 
 // ---- free play --------------------------------------------------------------------------------------------
 
-/// A person takes over from the scenario. From now on, events happen in the order of virtual time.
+/// The user takes over from the scenario. From now on, events happen in the order of virtual time.
 void Playground::become_free() {
   is_free_ = true;
   has_started_ = true;
@@ -360,7 +360,7 @@ void Playground::stop(NodeId node, bool loses_power) {
   }
 }
 
-/// If the link between the two nodes works, tells both of them.
+/// If the link between the two nodes works, sends PeerUp to both.
 void Playground::connect(NodeId one, NodeId other) {
   std::erase_if(events_, [&](const Event& event) {
     return event.kind == Event::Kind::link_lost &&

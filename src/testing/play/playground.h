@@ -1,13 +1,14 @@
 #pragma once
-// A small cluster that a person plays with: real cores in virtual time, and actions such as "crash n1" at any step.
+// A small interactive cluster: real cores in virtual time, and actions such as "crash n1" at any step.
 //
 // A run has two phases. First the scenario (src/consensus/*/testdata) is played in small steps. Free play begins after
 // it, or at the first action. Then virtual time orders the events: messages travel, disks sync, and timers expire. A
 // run from a seed has only free play.
 //
-// Invariants: 1. equal beginnings and equal actions at equal steps give equal runs.
-// 2. an action is exactly one step, even if it is impossible. So the step numbers in a page's URL stay valid.
-// 3. an action of a person can never break an assertion: it is checked before the cluster sees it.
+// Invariants:
+//   1. Runs are deterministic: the same start and the same actions at the same steps give the same run.
+//   2. An action is exactly one step, even if it is impossible. So the step numbers in a page's URL stay valid.
+//   3. A user action can never fail an assertion, because it is validated before the cluster sees it.
 // Owned by the caller.
 
 #include <cstdint>
@@ -30,7 +31,7 @@ namespace quorate::play {
 
 /// The result of a step.
 struct Step {
-  std::string cause;    ///< a command of testing/scenarios/transcript.h, or a person's action: "fire n1 election"
+  std::string cause;    ///< a command of testing/scenarios/transcript.h, or a user action: "fire n1 election"
   std::string comment;  ///< the scenario's text before this step
   Duration at{};        ///< virtual time
   std::vector<scenarios::NodeEvent> node_events;
@@ -42,7 +43,7 @@ struct Flight {
   NodeId to;
   std::string text;
   Duration sent{};
-  Duration due{};  ///< when it arrives, if nothing happens to it
+  Duration due{};  ///< its arrival time, unless it is lost or held back
   /// A client's writes that `from` forwards to its leader `to`. Empty for a message of the protocol.
   std::vector<std::string> commands{};
 };
@@ -58,9 +59,9 @@ class Playground : private scenarios::InvariantChecker {
 
   static constexpr std::uint64_t kMaxNodes = 9;
 
-  /// Carries out the next event. False if the scenario is over, and nothing happens without an action.
+  /// Runs the next event. False if the scenario is over, and nothing happens without an action.
   bool step();
-  /// Carries out a person's action:
+  /// Performs a user action:
   /// - crash N, restart N, power N (a power loss: unsynced writes are lost)
   /// - hang N (N's disk hangs; a second "hang" ends that), expire N (N's election timer)
   /// - cut A B, slow A B, heal A B, drop ID (a message)
@@ -73,7 +74,7 @@ class Playground : private scenarios::InvariantChecker {
 
   [[nodiscard]] const Step& last_step() const { return step_; }
   [[nodiscard]] const scenarios::Cluster& cluster() const { return transcript_.cluster(); }
-  /// All messages that are under way, by id.
+  /// All messages in flight, by id.
   [[nodiscard]] const std::map<std::uint64_t, Flight>& flights() const { return flights_; }
   using Links = std::set<std::pair<NodeId, NodeId>>;
   [[nodiscard]] const Links& slow_links() const { return slow_; }
@@ -128,7 +129,7 @@ class Playground : private scenarios::InvariantChecker {
   void connect(NodeId one, NodeId other);
   void lose_messages(NodeId one, NodeId other);
 
-  // ---- a person's actions
+  // ---- user actions
   [[nodiscard]] bool do_action(const std::vector<std::string>& tokens);
   [[nodiscard]] bool do_plain_action(const std::string& verb);
   [[nodiscard]] bool do_client_action(const std::string& verb, NodeId node, const std::vector<std::string>& commands);
@@ -169,7 +170,7 @@ class Playground : private scenarios::InvariantChecker {
   bool has_adversary_ = false;
   bool is_serial_ = false;
   std::uint64_t forwards_ = 0;
-  std::map<NodeId, std::deque<std::string>> queued_;  ///< writes that wait; only for live nodes
+  std::map<NodeId, std::deque<std::string>> queued_;  ///< queued writes; only for live nodes
   MemberChanges members_;
 };
 

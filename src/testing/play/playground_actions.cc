@@ -1,4 +1,4 @@
-// The actions of a person in a playground. Each is checked before the cluster sees it.
+// The user actions of the playground. Each is validated before the cluster sees it.
 
 #include <algorithm>
 #include <iterator>
@@ -42,7 +42,8 @@ bool Playground::do_action(const std::vector<std::string>& tokens) {
     return add_members(number_of(tokens[1]));
   }
   if (verb == "wait" && tokens.size() == 2) {
-    step_.at = now_ = std::max<Duration>(now_, std::chrono::microseconds(std::min(number_of(tokens[1]), kLatestWaitUs)));
+    step_.at = now_ =
+        std::max<Duration>(now_, std::chrono::microseconds(std::min(number_of(tokens[1]), kLatestWaitUs)));
     return true;
   }
   if (verb == "drop" && tokens.size() == 2) {
@@ -153,7 +154,7 @@ bool Playground::do_link_action(const std::string& verb, NodeId one, NodeId othe
   return true;
 }
 
-/// A node that does not lead passes a client's write to the leader that it knows, as the service does.
+/// A follower forwards a client's write to its known leader, as the service does.
 void Playground::write(NodeId node, std::vector<std::string> commands) {
   if (!cluster().protocol().keeps_log()) {
     for (std::string& command : commands) {

@@ -113,7 +113,7 @@ TEST(Playground, AnotherNodeLeadsAfterTheLeaderIsCutOff) {
   EXPECT_TRUE(playground.cluster().violations().empty());
 }
 
-// A new member gets the log first. When it votes, the cluster can go on without two of the old ones.
+// A new member gets the log first. Once it is a voter, the old leader can be removed.
 TEST(Playground, AMemberJoinsAndAnotherOneLeaves) {
   for (const char* name_of_protocol : {"raft", "multipaxos", "zab"}) {
     SCOPED_TRACE(name_of_protocol);
@@ -221,7 +221,7 @@ TEST(Playground, AnImpossibleActionIsAStepWithoutEffect) {
   }
 }
 
-// Every scenario can be played in small steps, and a person can take over at its end and in its middle.
+// Every scenario can be played in small steps, and the user can take over in the middle or at the end.
 TEST(Playground, PlaysEveryScenarioAndGoesOnFreely) {
   for (const EmbeddedText& scenario : scenarios::scenario_texts()) {
     const consensus::Protocol* protocol = protocols::find(scenario.folder);

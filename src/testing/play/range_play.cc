@@ -78,7 +78,7 @@ class RangePlay::Servers final : public sim::FleetOf<RangeServer> {
   void on_ended(sim::Server& /*server*/) override {}
 };
 
-/// Puts one key after the other. It asks any server for the key's range, and then that range's leader.
+/// Puts keys sequentially. It asks any server for the key's range, and then that range's leader.
 class RangePlay::Client {
  public:
   explicit Client(Servers& servers) : servers_(servers) {}
@@ -144,9 +144,9 @@ class RangePlay::Client {
   }
 
   Servers& servers_;
-  std::deque<std::string> waiting_;  ///< the first key is under way
-  std::string done_;                 ///< the last key that was confirmed
-  NodeId server_;                    ///< it got the last request
+  std::deque<std::string> waiting_;  ///< the first key is in flight
+  std::string done_;                 ///< the last key that was acknowledged
+  NodeId server_;                    ///< the target of the last request
   bool is_requesting_ = false;
 };
 

@@ -1,5 +1,6 @@
 #pragma once
-// Five servers with one key space in ranges, and a client. A range splits at a few keys, so that a person can see it.
+// Five servers with one key space in ranges, and a client. A range splits after only a few keys, so that the user can
+// watch it happen.
 //
 // Actions: put KEY.. (each key is one lower-case letter), crash N, restart N.
 // Owned by the caller.
@@ -14,7 +15,7 @@ namespace quorate::play {
 
 class RangePlay final : public ServicePlay {
  public:
-  /// Runs until the first range has its replicas. The groups of `cores` must be able to rest.
+  /// Runs until the first range has its replicas. The groups of `cores` must be able to quiesce.
   explicit RangePlay(const consensus::CoreFactory& cores);
   ~RangePlay() override;
 

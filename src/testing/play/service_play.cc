@@ -8,7 +8,7 @@
 namespace quorate::play {
 namespace {
 
-constexpr Duration kStillAfter = std::chrono::seconds(15);  // longer than each time-out that changes a scene
+constexpr Duration kStillAfter = std::chrono::seconds(15);  // longer than any timeout that changes a scene
 constexpr Duration kResolution = std::chrono::microseconds(500);
 
 }  // namespace

@@ -1,8 +1,8 @@
 #pragma once
-// Whole servers that a person plays with: the real node, log, links and service, in virtual time.
+// An interactive cluster of whole servers: the real node, log, links and service, in virtual time.
 //
-// Their events are too many to look at. So a subclass describes the visible state, the scene, and a step lasts until
-// the scene changes. The invariants of playground.h hold here too. Owned by the caller.
+// There are too many events to show. A subclass therefore describes the visible state, the scene, and a step lasts
+// until the scene changes. The invariants of playground.h hold here too. Owned by the caller.
 
 #include <string>
 #include <vector>
@@ -23,13 +23,13 @@ class ServicePlay {
   [[nodiscard]] std::string describe(std::uint64_t number);
 
  protected:
-  /// The time-outs are those of a real server.
+  /// Uses the timeouts of a real server.
   explicit ServicePlay(const consensus::CoreFactory& cores);
 
   [[nodiscard]] virtual sim::DataCenter& world() = 0;
-  /// A JSON object.
+  /// The visible state as a JSON object.
   [[nodiscard]] virtual std::string scene() = 0;
-  /// False if the action is impossible. There are at least two words.
+  /// False if the action is impossible. There are at least two tokens.
   [[nodiscard]] virtual bool do_action(const std::vector<std::string>& tokens) = 0;
 
   sim::RunSettings settings_;

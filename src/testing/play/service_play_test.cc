@@ -13,7 +13,7 @@
 namespace quorate::play {
 namespace {
 
-/// The last step after the action, when nothing changes any more.
+/// Performs the action, runs until nothing changes, and returns the last step.
 std::string settled_after(ServicePlay& play, const std::string& action) {
   play.act(action);
   for (int i = 0; i < 2000 && play.step(); ++i) {

@@ -1,5 +1,5 @@
 #pragma once
-// The delays of a playground's network and disks. Each is drawn between two limits. Values.
+// The delays of a playground's network and disks. Each is drawn between two limits. A value type.
 
 #include <chrono>
 
@@ -21,7 +21,7 @@ inline constexpr Timing kRandomTiming{.min_travel = std::chrono::milliseconds(3)
                                       .min_sync = std::chrono::milliseconds(1),
                                       .max_sync = std::chrono::milliseconds(3)};
 
-/// Round figures of one data centre, so that a person can add them up.
+/// Round numbers that are typical of one data center, so that the user can add them up.
 inline constexpr Timing kSteadyTiming{.min_travel = std::chrono::microseconds(500),
                                       .max_travel = std::chrono::microseconds(500),
                                       .between_messages = {},

@@ -17,7 +17,8 @@ Outcome outcome_of(const CellOperation& operation, write_once::RegisterResponse:
   switch (outcome) {
     case write_once::RegisterResponse::Outcome::decided: return Outcome::decided;
     case write_once::RegisterResponse::Outcome::not_decided: return Outcome::not_decided;
-    case write_once::RegisterResponse::Outcome::timed_out: return operation.proposal ? Outcome::unknown : Outcome::refused;
+    case write_once::RegisterResponse::Outcome::timed_out:
+      return operation.proposal ? Outcome::unknown : Outcome::refused;
     case write_once::RegisterResponse::Outcome::busy:
     case write_once::RegisterResponse::Outcome::refused: return Outcome::refused;
   }

@@ -1,9 +1,10 @@
 #pragma once
-// A client in a run without a log. It does one operation at a time, each at a random live node. All clients compete for
-// a few keys, and go on to new keys when these are decided.
+// A client in a run without a log. It runs one operation at a time, each on a random live node. All clients compete for
+// a few keys, and move on to new keys when these are decided.
 //
-// Invariants: 1. an operation is recorded once, when its outcome is known or can no longer be known.
-// 2. values are unique in a run.
+// Invariants:
+//   1. An operation is recorded once, when its outcome is known or can no longer be known.
+//   2. Values are unique in a run.
 // Owned by the run.
 
 #include <cstdint>
@@ -22,7 +23,7 @@ namespace quorate::sim {
 /// Shared by the clients of one group.
 struct SharedCells {
   std::vector<CellOperation> history;
-  std::uint64_t first_key = 1;  ///< keys before it are decided; clients only read them now and then
+  std::uint64_t first_key = 1;  ///< keys before it are decided; clients only read them occasionally
 };
 
 class CellClient {
@@ -33,7 +34,7 @@ class CellClient {
   void start() { think(); }
   /// Finishes the current operation and starts no other.
   void stop_starting() { stopping_ = true; }
-  /// Starts one last operation at `node`: proposes `wish` if it is set, else reads.
+  /// Starts one last operation at `node`: proposes `proposal` if it is set, else reads.
   void send_request(std::uint32_t node, GroupId group, std::string key, std::optional<std::string> proposal);
 
   [[nodiscard]] bool is_idle() const { return !current_; }
@@ -41,7 +42,7 @@ class CellClient {
   [[nodiscard]] CellOperation::Outcome last_outcome() const { return last_outcome_; }
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
 
-  /// The node's incarnation ended: the outcome of a request there is unknown.
+  /// Called when a node's incarnation ends. The outcome of a pending proposal on that node is unknown.
   void on_process_ended(std::uint32_t node);
 
  private:
@@ -60,7 +61,7 @@ class CellClient {
   std::uint32_t groups_;
   std::optional<CellOperation> current_;
   GroupId group_;               ///< the group of the current operation
-  std::uint64_t sequence_ = 0;  ///< number of the current operation; answers with another number are late
+  std::uint64_t sequence_ = 0;  ///< number of the current operation; responses with another number are stale
   bool stopping_ = false;
   CellOperation::Outcome last_outcome_ = CellOperation::Outcome::unknown;
   std::uint64_t acknowledged_ = 0;

@@ -76,7 +76,7 @@ class CellRun final : public RunBase {
     compare_registers();
   }
 
-  /// Every node is asked for the last keys, and must know all of them within the bound.
+  /// Reads the last keys on every node. Each node must know all of them before `bound`.
   void decide_all(Instant bound) {
     CellClient& client = *clients_.front();
     for (std::uint32_t i = 1; i <= settings_.nodes.group_count; ++i) {
@@ -97,7 +97,7 @@ class CellRun final : public RunBase {
   }
 
   void retry_until_decided(CellClient& client, std::uint32_t node, GroupId group, const std::string& key,
-                         const std::optional<std::string>& proposal, Instant bound) {
+                           const std::optional<std::string>& proposal, Instant bound) {
     while (true) {
       client.send_request(node, group, key, proposal);
       if (!run_until(bound, [&] { return client.is_idle(); })) {
@@ -144,7 +144,7 @@ class CellRun final : public RunBase {
         });
       }
       for (const CellOperation& one : fields_[group].history) {
-        // If the node that answered has crashed, no other node may know that the key is decided until it is asked.
+        // If the node that responded has crashed, no other node may know that the key is decided until it is asked.
         const auto at = known.find(one.key);
         if (one.outcome == Outcome::decided && at != known.end() && at->second != one.value) {
           fail_run("I-04: " + one.key + " of group " + std::to_string(group.value()) + " was answered as " + one.value +

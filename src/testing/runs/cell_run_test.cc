@@ -1,4 +1,4 @@
-// Runs of protocols without a log are clean and repeatable, and test enough.
+// Runs of protocols without a log are clean and deterministic, and have no coverage gaps.
 
 #include "testing/runs/cell_run.h"
 

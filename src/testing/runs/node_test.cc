@@ -1,4 +1,4 @@
-// node::Node without any product, on simulated machines: it keeps the members itself.
+// node::Node without any product, on simulated hosts. The node owns the membership itself.
 
 #include "node/node.h"
 
@@ -24,7 +24,7 @@ using ChangeKind = service::MemberChange::Kind;
 constexpr GroupId kFirstSum(1'000'000);
 constexpr GroupId kSecondSum(1'000'001);
 
-/// A service and its state machine. The one record has the applied index and the sum.
+/// A service and its state machine. Its only record holds the applied index and the sum.
 class Sum final : public service::ReplicatedService, private service::ServiceState, private group::StateMachine {
  public:
   explicit Sum(const service::GroupContext& at)
@@ -99,7 +99,7 @@ class Sum final : public service::ReplicatedService, private service::ServiceSta
   Sums sums_, restored_;
 };
 
-/// Has a sum in each of its groups.
+/// A service with one Sum per group.
 struct Sums final : node::Service {
   explicit Sums(node::Node& its_node) : node(its_node) {}
   [[nodiscard]] std::string name() const override { return "sums"; }
@@ -157,7 +157,7 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
   Process& at(std::uint32_t index) { return *servers_[index].process; }
   service::ClusterMembers& members_at(std::uint32_t index) { return at(index).node->member_sync().members(); }
 
-  /// Servers 1 to 3 are the founders.
+  /// Servers 1 to 3 are the initial members.
   Status start(std::uint32_t index) {
     Server& server = servers_[index];
     NodeDirectory& directory = server.directory;
@@ -223,7 +223,7 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
     run_until([] { return false; }, 10);
   }
 
-  /// Makes a request, and returns its answer.
+  /// Makes a request, and returns its response.
   service::Response await(const std::function<void(service::ResponseCallback)>& invoke) {
     response_.reset();
     invoke(service::ResponseCallback::to<&NodeWithoutProduct::on_response>(this));

@@ -51,7 +51,7 @@ class PutCostTest : public ::testing::TestWithParam<const consensus::Protocol*>,
   void on_core_durable(const ReplicaId&, WriteSeq) override {}
   void on_node_stopped(std::uint32_t, const Error& reason) override { FAIL() << reason.text; }
 
-  /// Puts one key after the other until `puts_left_` are done.
+  /// Starts a put. Each response starts the next one, until `wanted_` puts have been requested.
   void begin_put() {
     ++requested_;
     (void)cluster_.node(leader_)
@@ -67,7 +67,7 @@ class PutCostTest : public ::testing::TestWithParam<const consensus::Protocol*>,
       begin_put();
     }
   }
-  /// The time of one put, from request to answer.
+  /// Runs one put, from request to response.
   void put() {
     wanted_ = requested_ + 1;
     begin_put();
@@ -114,8 +114,7 @@ class PutCostTest : public ::testing::TestWithParam<const consensus::Protocol*>,
 };
 INSTANTIATE_TEST_SUITE_P(All, PutCostTest, protocols::each_ordered(), protocols::name_of_case);
 
-/// The leader's disk works in parallel with the entry's way and the followers' disks (thesis 10.2.1): a hop, a sync, a
-/// hop.
+/// The leader syncs in parallel with replication (thesis 10.2.1), so a commit takes a hop, a sync and a hop.
 TEST_P(PutCostTest, ACommitTakesExactlyTwoMilliseconds) {
   const Instant received = cluster_.now();
   const LogIndex before = commit();
@@ -183,7 +182,7 @@ class FreshFollowerTest : public PutCostTest, public etcd::WatchSink {
         .range(range_request("k1", "", 0, /*serializable=*/true), Instant::max(),
                service::ResponseCallback::to<&FreshFollowerTest::on_read>(this));
   }
-  /// How many of `puts` puts in a row the node does not know as committed, one hop after their answers.
+  /// Runs `puts` sequential puts. Returns how many of them the node has not committed one hop after the response.
   int late_commits(std::uint32_t node, int puts = kPutsOfLoad) {
     int late = 0;
     for (int i = 0; i < puts; ++i) {

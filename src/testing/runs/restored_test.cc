@@ -1,4 +1,4 @@
-// Runs whose cluster is lost at the end and restored from a backup. They are clean, and find a damaged or old backup.
+// Runs whose cluster is lost at the end and restored from a backup. They are clean, and detect a damaged backup.
 
 #include <gtest/gtest.h>
 
@@ -27,7 +27,8 @@ TEST_P(RestoredRuns, ContinueAfterTheBackup) {
 
 TEST_P(RestoredRuns, NoticeADamagedBackup) {
   RunSettings begun = settings("none");
-  begun.restore_point = std::make_shared<RestorePoint>(RestorePoint{.backup = {.file = "no backup"}, .history = {}, .at = {}});
+  begun.restore_point =
+      std::make_shared<RestorePoint>(RestorePoint{.backup = {.file = "no backup"}, .history = {}, .at = {}});
   EXPECT_NE(run(begun).violation.find("the backup"), std::string::npos);
 }
 

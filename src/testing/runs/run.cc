@@ -63,7 +63,8 @@ class Run final : public RunBase {
   }
 
   // ---- calls from the cluster -------------------------------------------------------------------------------
-  void on_events(std::uint32_t node, GroupId group, std::int64_t revision, std::span<const etcd::store::Event> events) override {
+  void on_events(std::uint32_t node, GroupId group, std::int64_t revision,
+                 std::span<const etcd::store::Event> events) override {
     if (histories_[group].applied_at.try_emplace(revision, cluster_.now()).second) {
       note_leases(group, events);
     }
@@ -95,7 +96,7 @@ class Run final : public RunBase {
     cluster_.queue().schedule(cluster_.now() + kReviveInterval, Owner{}, Callback<>::to<&Run::revive_watchers>(this));
   }
 
-  /// The history continues after the backup.
+  /// Restores the cluster, and continues the history from the backup's revision.
   void begin_restored(const RestorePoint& restore_point) {
     log_event("a new cluster, restored from the backup");
     const Result<etcd::backup::ImportStats> held = cluster_.restore_all(restore_point.backup.file);
@@ -117,7 +118,7 @@ class Run final : public RunBase {
     }
   }
 
-  /// The cluster is lost. Checks whether a cluster that is restored from its backup continues correctly.
+  /// Discards the cluster, and checks that a cluster restored from its backup continues correctly.
   void run_restored() {
     RunSettings restored = settings_;
     restored.nodes.group_count = 1;
@@ -208,7 +209,7 @@ class Run final : public RunBase {
     return false;
   }
 
-  /// Every node must take a write for every group within the bound.
+  /// Every node must accept a write for every group within the bound.
   void final_puts(Instant bound) {
     for (std::uint32_t i = 0; i < settings_.nodes.group_count * cluster_.node_count(); ++i) {
       Client& client = *clients_[i % clients_.size()];
@@ -229,7 +230,7 @@ class Run final : public RunBase {
     }
   }
 
-  /// I-04: in every group, all replicas have executed the same commands and have equal state.
+  /// I-04: in every group, all replicas have applied the same commands and have equal state.
   bool all_equal() {
     for (std::uint32_t i = 1; i <= settings_.nodes.group_count; ++i) {
       const GroupId group(i);
@@ -337,7 +338,7 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
   settings.nodes.service.steady_link_after = settings.nodes.core.heartbeat_interval;
   settings.nodes.service.progress_interval = std::chrono::milliseconds(150);
   settings.nodes.service.min_lease_ttl = settings.workload.lease_ttl_seconds;
-  if (random.chance(1, 3)) {  // written values must soon be read from the engine
+  if (random.chance(1, 3)) {  // small caches, so that reads soon go to the storage engine
     settings.nodes.store.recent_bytes = 1U << 10;
     settings.nodes.store.cache_bytes = 1U << 10;
   }
@@ -371,11 +372,11 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
   } else {
     settings.nodes.log_catch_up_entries = random.between(0, 100);
   }
-  if (random.chance(1, 3)) {  // writes wait for followers that are behind
+  if (random.chance(1, 3)) {  // writes are throttled for lagging followers
     settings.nodes.max_uncommitted_bytes = random.between(300, 5000);
   }
   settings.nodes.mix = {.versions = true, .flags = factory.keeps_log()};
-  if (random.chance(1, 4)) {  // commands are executed in many slices, which differ between the nodes
+  if (random.chance(1, 4)) {  // commands are applied in many slices, which differ between the nodes
     settings.nodes.apply_slice_work = random.between(1, 20);
   }
   return settings;

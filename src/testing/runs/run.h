@@ -2,7 +2,7 @@
 // One run of the simulator: a cluster, clients and faults from one seed. In the safety phase everything may fail. Then
 // all faults are healed, and the liveness phase has a time limit. Then every history is checked.
 //
-// Equal seeds and settings give identical runs. A violation ends the run at once.
+// Equal seeds and settings give identical runs. A violation ends the run immediately.
 
 #include <cstdint>
 #include <functional>
@@ -24,41 +24,43 @@ namespace quorate::sim {
 /// The start of a restored cluster: the backup, and the history until then.
 struct RestorePoint {
   Backup backup;
-  History history;  ///< history of its group
+  History history;  ///< the history of the backed-up group
   Instant at;       ///< when the lost cluster ended
 };
 
-/// The services whose clients a run has.
+/// The services that a run exercises.
 enum class Services : std::uint8_t {
   etcd,
   znode,         ///< ZooKeeper's tree: znode_run.h
   both,          ///< with an operator who changes the servers: ensemble/ensemble_run.h
   ranges,        ///< a key space in ranges: ranges/sim/range_run.h
   transactions,  ///< transactions over ranges
-  library,       ///< machines of the library: library/sim/search.h
+  library,       ///< state machines of the library: library/sim/search.h
 };
 
 struct RunSettings {
   std::uint64_t seed = 1;
-  /// Another variant has other delays and operations, but keeps the settings and faults of the seed.
+  /// A different variant has different delays and operations, but keeps the settings and faults of the seed.
   std::uint64_t variant = 0;
   NodeSettings nodes;
   WorkloadSettings workload;
   std::uint32_t watchers = 3;
   Services services = Services::etcd;
-  /// If set, run() calls this. So a program that does not use such a run is not linked with it.
+  /// If set, run() delegates to this function, so that programs need not link the kinds of run that they do not use.
   RunResult (*carry_out)(const RunSettings&) = nullptr;
   Duration safety_phase = std::chrono::milliseconds(2000);
-  /// Time limit after healing: every node must take a write, and all replicas must become equal.
+  /// Time limit after healing: every node must accept a write, and all replicas must converge.
   Duration liveness_bound = std::chrono::seconds(4);
-  std::optional<FaultSchedule> faults;         ///< if set, replaces the faults that the seed draws
+  std::optional<FaultSchedule> faults;                ///< if set, replaces the faults that the seed draws
   std::shared_ptr<const RestorePoint> restore_point;  ///< null: an empty cluster
   const TimelinePrinter* scenario = nullptr;          ///< prints what happens; not owned
-  /// Called for every fault that has happened. Put these events into `faults` to repeat them in another run.
+  /// Called for every fault that is injected. Put these events into `faults` to reproduce them in another run.
   std::function<void(const FaultEvent&)> on_fault;
 
   /// Empty if the run prints nothing.
-  [[nodiscard]] scenarios::SequenceDiagram::Print print() const { return scenario == nullptr ? nullptr : scenario->print; }
+  [[nodiscard]] scenarios::SequenceDiagram::Print print() const {
+    return scenario == nullptr ? nullptr : scenario->print;
+  }
 };
 
 /// The default settings of a run with this protocol's cores.

@@ -37,8 +37,8 @@ RunBase::RunBase(const RunSettings& settings)
 }
 
 void RunBase::on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) {
-  log_event("n" + std::to_string(node) + " group " + std::to_string(group.value()) + ": a snapshot brought it to revision " +
-       std::to_string(revision));
+  log_event("n" + std::to_string(node) + " group " + std::to_string(group.value()) +
+            ": a snapshot brought it to revision " + std::to_string(revision));
   check(*state_machine_safety_, state_machine_safety_->on_replaced(node, group, revision));
 }
 
@@ -72,8 +72,7 @@ void RunBase::on_core_receive(const ReplicaId& replica, const consensus::Receive
   }
 }
 
-void RunBase::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect,
-                              const consensus::Core& core) {
+void RunBase::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect, const consensus::Core& core) {
   if (timeline_) {
     timeline_->on_core_effect(replica, effect);
   }
@@ -86,8 +85,7 @@ void RunBase::on_core_effect(const ReplicaId& replica, const consensus::Effect& 
   }
 }
 
-void RunBase::on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen,
-                              const consensus::Core& core) {
+void RunBase::on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen, const consensus::Core& core) {
   if (timeline_) {
     timeline_->on_core_chosen(replica, chosen);
   }
@@ -180,7 +178,7 @@ void RunBase::for_each_replica(const Visit& visit) {
   }
 }
 
-/// Checks every replica, then what the leaders know of the others.
+/// Checks every replica, then the progress that the leaders have recorded.
 void RunBase::check_replicas(std::uint64_t) {
   const bool has_log = settings_.nodes.factory.keeps_log();
   for_each_replica([this, has_log](const ReplicaId& name, group::Host& host) {
@@ -235,7 +233,8 @@ bool RunBase::run_until(Instant until, const std::function<bool()>& done) {
 
 void RunBase::pause_before_retry() { run_until(cluster_.now() + kPauseAfterRefusal); }
 
-void RunBase::on_events(std::uint32_t node, GroupId group, std::int64_t revision, std::span<const etcd::store::Event> events) {
+void RunBase::on_events(std::uint32_t node, GroupId group, std::int64_t revision,
+                        std::span<const etcd::store::Event> events) {
   if (timeline_) {
     timeline_->on_events({node, group}, revision, events);
   }

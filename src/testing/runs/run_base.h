@@ -1,6 +1,6 @@
 #pragma once
 // The common part of runs with and without a log: the cluster and its faults, invariants that check every step, the
-// timeline, a check that virtual time moves, and the result.
+// timeline, a check that virtual time advances, and the result.
 //
 // The first violation ends the run. Owned by sim::run().
 
@@ -26,20 +26,19 @@ class RunBase : public ReplicaObserver, public TraceSink, public FaultInjector::
   explicit RunBase(const RunSettings& settings);
 
   // ---- calls from the cluster
-  void on_events(std::uint32_t node, GroupId group, std::int64_t revision, std::span<const etcd::store::Event> events) override;
+  void on_events(std::uint32_t node, GroupId group, std::int64_t revision,
+                 std::span<const etcd::store::Event> events) override;
   void on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) override;
   void on_role(std::uint32_t node, GroupId group, const consensus::RoleChanged& change) override;
   void on_core_start(const ReplicaId& replica, const consensus::PersistedState& state) override;
   void on_core_receive(const ReplicaId& replica, const consensus::Receive& receive) override;
-  void on_core_effect(const ReplicaId& replica, const consensus::Effect& effect,
-                      const consensus::Core& core) override;
-  void on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen,
-                      const consensus::Core& core) override;
+  void on_core_effect(const ReplicaId& replica, const consensus::Effect& effect, const consensus::Core& core) override;
+  void on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen, const consensus::Core& core) override;
   void on_core_durable(const ReplicaId& replica, WriteSeq write_seq) override;
   void on_node_stopped(std::uint32_t node, const Error& reason) override;
   void trace(const TraceEvent& event) override { ++result_.trace_points[event.name]; }
 
-  // ---- calls from the faults
+  // ---- calls from the fault injector
   void on_process_ended(std::uint32_t node) override;
   void on_start_failed(std::uint32_t node, const Error& reason) override;
   void on_fault(Fault fault, std::uint32_t node) override;
@@ -48,7 +47,7 @@ class RunBase : public ReplicaObserver, public TraceSink, public FaultInjector::
   [[nodiscard]] std::uint32_t current_leader() const override;
 
  protected:
-  /// Tells the clients that the outcomes of their requests to that node are unknown.
+  /// Notifies the clients that the outcomes of their requests to that node are unknown.
   virtual void notify_clients_of_end(std::uint32_t node) = 0;
   /// Called after every event.
   virtual void after_step() {}
@@ -58,18 +57,17 @@ class RunBase : public ReplicaObserver, public TraceSink, public FaultInjector::
   void fail_run(std::string violation, std::string_view checker = {});
   void check(const Invariant& invariant, const std::string& wrong);
   void start_nodes();
-  /// Begins to check every replica at regular times.
+  /// Starts the periodic checks of all replicas.
   void schedule_replica_checks();
-  /// Ends all faults: the liveness phase begins.
+  /// Heals all faults, which starts the liveness phase.
   void heal();
-  /// Carries out one event. Fails the run if virtual time does not move, as when a node only wakes itself again and
-  /// again.
+  /// Runs one event. Fails the run if virtual time stops advancing, as when a timer keeps firing without delay.
   bool step(Instant until);
-  /// True if there was no violation until then.
+  /// Runs until `until`. Returns false on a violation.
   bool run_until(Instant until);
   /// Runs until `done` or `until`. True if done.
   bool run_until(Instant until, const std::function<bool()>& done);
-  /// Call before a refused request is repeated. A refusal may come at once, so without this pause no time would pass.
+  /// Call before retrying a rejected request. A rejection may be immediate, so without this pause no time would pass.
   void pause_before_retry();
   void finalize_result();
 
@@ -81,11 +79,11 @@ class RunBase : public ReplicaObserver, public TraceSink, public FaultInjector::
   std::optional<Timeline> timeline_;
   std::optional<Backup> backup_;  ///< the last backup that was taken
   bool healed_ = false;
-  std::uint64_t events_at_once_ = 0;  ///< the number of events since virtual time last moved
+  std::uint64_t events_at_once_ = 0;  ///< the number of events since virtual time last advanced
   LogTracker logs_;
   MembershipTracker memberships_;
   std::vector<std::unique_ptr<Invariant>> invariants_;
-  StateMachineSafety* state_machine_safety_ = nullptr;  ///< one of them, if the protocol has a log
+  StateMachineSafety* state_machine_safety_ = nullptr;  ///< one of invariants_, if the protocol has a log
   Cluster cluster_;
   FaultInjector faults_;
   Hasher states_;  ///< the hash of the stores at the end, if the run compares them

@@ -7,7 +7,8 @@ namespace {
 
 constexpr std::uint64_t kRunsForCoverage = 2000;
 /// Trace points that every search must reach, with any protocol.
-constexpr std::string_view kTracePointsOfEveryNode[] = {"peer.refused_other_data_dir", "peer.refused_older_incarnation"};
+constexpr std::string_view kTracePointsOfEveryNode[] = {"peer.refused_other_data_dir",
+                                                        "peer.refused_older_incarnation"};
 
 std::string one_decimal(double value) {
   const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
@@ -63,7 +64,7 @@ std::string SearchStats::report() const {
 }
 
 std::vector<std::string> SearchStats::coverage_gaps(std::span<const std::string_view> trace_points, bool keeps_log,
-                                           Services services) const {
+                                                    Services services) const {
   const bool restores_backups = services == Services::etcd;
   std::vector<std::string> missing;
   const auto require = [&](std::uint64_t total, double min, std::string_view what) {
@@ -97,7 +98,7 @@ std::vector<std::string> SearchStats::coverage_gaps(std::span<const std::string_
     missing.push_back("no cluster was ever restored from a backup");
   }
   const auto require_trace_point = [&](std::string_view point) {
-    // Without backups there is only one group, and nobody leaves it.
+    // Without backups there is only one group, and no member leaves it.
     const bool can_happen = restores_backups || !point.ends_with(".member_left");
     if (can_happen && !trace_points_.contains(point)) {
       missing.push_back("the trace point " + std::string(point) + " was never reached");

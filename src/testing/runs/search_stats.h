@@ -1,5 +1,5 @@
 #pragma once
-// Totals of a search over many seeds, and whether the search tested enough.
+// Aggregates the statistics of a search over many seeds, and reports its coverage gaps.
 
 #include <cstdint>
 #include <map>
@@ -20,16 +20,16 @@ class SearchStats {
   [[nodiscard]] std::string summary() const;
   /// Several lines: how often each fault and each trace point occurred.
   [[nodiscard]] std::string report() const;
-  /// The reasons why the search tested too little; empty if it tested enough.
+  /// The coverage requirements that the search has missed; empty if there are none.
   /// - An average run needs 500 operations, 2 leader changes, 3 crashes and 1 power loss.
   /// - From 2,000 runs on, every fault and every one of `trace_points` must have occurred.
   /// - A protocol without a log needs no leader changes and no membership changes.
   /// - Only runs with etcd's clients need a restore from a backup, and a member that leaves a group.
   /// - Runs with both services have fewer kinds of faults, and need only averages: 200 operations, 3 crashes,
-  ///   1 power loss, 4 steps of the operator and 1 intruder that was locked out.
-  /// - For runs of ranges and of the library this checks only the averages; their folders have the rest.
+  ///   1 power loss, 4 steps of the operator and 1 unauthorized client that was locked out.
+  /// - For runs of ranges and of the library this checks only the averages; their own folders check the rest.
   [[nodiscard]] std::vector<std::string> coverage_gaps(std::span<const std::string_view> trace_points, bool keeps_log,
-                                                   Services services = Services::etcd) const;
+                                                       Services services = Services::etcd) const;
 
   [[nodiscard]] std::uint64_t runs() const { return runs_; }
   [[nodiscard]] std::uint64_t count_of(std::string_view trace_point) const;

@@ -12,7 +12,7 @@ using std::chrono::milliseconds;
 
 /// A candidate run counts as passing only after this many variants have passed.
 constexpr std::uint64_t kVariants = 6;
-/// Shorter runs than this are no easier to read.
+/// The run is shortened in steps of at least this size. Finer steps would not make it easier to read.
 constexpr std::int64_t kStepMilliseconds = 5;
 
 class Shrinker {
@@ -97,7 +97,7 @@ class Shrinker {
     return groups || watchers || clients;
   }
 
-  /// Nodes that are all alike are easier to understand.
+  /// Nodes that are all identical are easier to understand.
   bool unmix(bool MixSettings::* what) {
     RunSettings candidate = best_;
     return std::exchange(candidate.nodes.mix.*what, false) && take_if_failing(std::move(candidate));

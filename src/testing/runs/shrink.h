@@ -1,13 +1,14 @@
 #pragma once
-// Makes a failing run smaller while it fails in the same way: fewer faults, groups, clients and watchers, and a shorter
-// run.
+// Minimizes a failing run, as long as it still fails in the same way: fewer faults, groups, clients and watchers, and a
+// shorter run.
 //
 // The list of faults is reduced by delta debugging (Zeller and Hildebrandt 2002, ddmin). Numbers are reduced towards
 // their minimum. Both repeat until nothing can be removed. Removing a client changes the whole run, so a failure that
 // depends on timing may disappear. Therefore each smaller run is tried in a few variants.
-// Invariants: 1. the result fails.
-// 2. no single fault, group, client or watcher can be removed from the result, unless `fails` gave up.
-// Pure: equal answers of `fails` give equal results.
+// Invariants:
+//   1. The result fails.
+//   2. No single fault, group, client or watcher can be removed from the result, unless `fails` gave up.
+// Deterministic, provided that `fails` is.
 
 #include <functional>
 

@@ -103,7 +103,7 @@ TEST(ShrinkTest, NoSingleFaultCanBeRemovedFromTheResult) {
 class RunsOfEachProtocol : public ::testing::TestWithParam<const consensus::Protocol*> {};
 INSTANTIATE_TEST_SUITE_P(All, RunsOfEachProtocol, protocols::each_ordered(), protocols::name_of_case);
 
-/// The recorded faults of a run happen again: the same kinds, equally often.
+/// Replaying the recorded faults of a run injects the same kinds, equally often.
 TEST_P(RunsOfEachProtocol, RepeatTheirRecordedFaults) {
   for (const std::uint64_t seed : {1U, 2U, 3U, 7U}) {
     RunSettings settings = default_settings(seed, GetParam()->cores);
@@ -129,8 +129,8 @@ TEST_P(RunsOfEachProtocol, AreTheSameWithAPrintedScenario) {
   const RunResult quiet = run(settings);
   std::size_t lines = 0;
   const TimelinePrinter scenario{.describe_message = [](ByteView) { return std::string("message"); },
-                          .describe_state = [](ByteView) { return std::string("state"); },
-                          .print = [&](std::string_view) { ++lines; }};
+                                 .describe_state = [](ByteView) { return std::string("state"); },
+                                 .print = [&](std::string_view) { ++lines; }};
   settings.scenario = &scenario;
   EXPECT_EQ(run(settings).trace_hash, quiet.trace_hash);
   EXPECT_GT(lines, 1000U);

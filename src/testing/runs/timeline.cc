@@ -5,8 +5,8 @@
 namespace quorate::sim {
 namespace {
 
-using scenarios::NodeEvent;
 using scenarios::format_persist;
+using scenarios::NodeEvent;
 using scenarios::to_text;
 
 constexpr std::size_t kTimeWidth = 12;
@@ -97,10 +97,10 @@ std::string Timeline::format_group(GroupId group) const {
 
 void Timeline::log_event(NodeEvent::Kind kind, const ReplicaId& replica, std::string text, NodeId other) {
   diagram_.draw({.kind = kind,
-               .node = NodeId(replica.node),
-               .other = other,
-               .text = format_group(replica.group) + std::move(text)},
-              when_);
+                 .node = NodeId(replica.node),
+                 .other = other,
+                 .text = format_group(replica.group) + std::move(text)},
+                when_);
 }
 
 void Timeline::say(const std::string& text) { diagram_.draw({.text = text}, when_); }
@@ -118,8 +118,8 @@ void Timeline::on_core_start(const ReplicaId& replica, const consensus::Persiste
 void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect) {
   if (const auto* write = std::get_if<consensus::Persist>(&effect)) {
     log_event(NodeEvent::Kind::wrote, replica,
-         "writes (" + std::to_string(write->write_seq.value()) +
-             "): " + format_persist(*write, scenario_.describe_state, scenario_.describe_cell));
+              "writes (" + std::to_string(write->write_seq.value()) +
+                  "): " + format_persist(*write, scenario_.describe_state, scenario_.describe_cell));
     writes_[replica].push_back(*write);
   } else if (const auto* send = std::get_if<consensus::Send>(&effect)) {
     std::string text = scenario_.describe_message(send->message.view());
@@ -140,22 +140,23 @@ void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect&
   } else if (const auto* change = std::get_if<consensus::RoleChanged>(&effect)) {
     const bool shows = groups_ == 1 || replica.group == GroupId(1);
     diagram_.draw({.kind = shows ? NodeEvent::Kind::role : NodeEvent::Kind::said,
-                 .node = NodeId(replica.node),
-                 .role = change->to,
-                 .text = format_group(replica.group) + std::string(name_of(change->to)) + " in term " +
-                         std::to_string(change->term.value()) +
-                         (change->leader.is_none() ? "" : ", leader " + scenarios::name_of(change->leader)) + ": " +
-                         std::string(change->reason)},
-                when_);
+                   .node = NodeId(replica.node),
+                   .role = change->to,
+                   .text = format_group(replica.group) + std::string(name_of(change->to)) + " in term " +
+                           std::to_string(change->term.value()) +
+                           (change->leader.is_none() ? "" : ", leader " + scenarios::name_of(change->leader)) + ": " +
+                           std::string(change->reason)},
+                  when_);
   } else if (const auto* point = std::get_if<consensus::Trace>(&effect)) {
-    log_event(NodeEvent::Kind::trace_point, replica,
-         std::string(point->event.name) + " " + std::to_string(point->event.a) + " " + std::to_string(point->event.b));
+    log_event(
+        NodeEvent::Kind::trace_point, replica,
+        std::string(point->event.name) + " " + std::to_string(point->event.a) + " " + std::to_string(point->event.b));
   }
 }
 
 void Timeline::on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen) {
   log_event(NodeEvent::Kind::said, replica,
-       "knows that " + std::string(chosen.cell.view()) + " is " + std::string(chosen.value.view()));
+            "knows that " + std::string(chosen.cell.view()) + " is " + std::string(chosen.value.view()));
 }
 
 void Timeline::on_core_receive(const ReplicaId& replica, const consensus::Receive& receive) {
@@ -204,14 +205,15 @@ void Timeline::on_operation(GroupId group, const Operation& operation) {
   std::string requested_at = format_time(operation.invoked);
   requested_at = requested_at.substr(requested_at.find_first_not_of(' '));
   requested_at.erase(requested_at.find_last_not_of(' ') + 1);
-  say("client " + std::to_string(operation.client) + " asked n" + std::to_string(operation.node) + " at " + requested_at +
-      ": " + format_group(group) + format_kind(operation) + " -> " + format_outcome(operation));
+  say("client " + std::to_string(operation.client) + " asked n" + std::to_string(operation.node) + " at " +
+      requested_at + ": " + format_group(group) + format_kind(operation) + " -> " + format_outcome(operation));
 }
 
 void Timeline::print_disks() {
   diagram_.flush();
   for (const auto& [replica, kept] : kept_) {
-    diagram_.say("disk of n" + std::to_string(replica.node) + ": " + format_group(replica.group) + format_disk(replica));
+    diagram_.say("disk of n" + std::to_string(replica.node) + ": " + format_group(replica.group) +
+                 format_disk(replica));
   }
 }
 

@@ -1,9 +1,10 @@
 #pragma once
-// Draws a run with one lane per node: messages, disk writes, changes of role with their reasons, answers to clients,
-// and faults.
+// Prints a run as a sequence diagram with one lane per node: messages, disk writes, role changes with their reasons,
+// responses to clients, and faults.
 //
-// Invariants: 1. a run is the same with and without a timeline.
-// 2. lines are printed at once, so that a failed assertion loses no output.
+// Invariants:
+//   1. A run is the same with and without a timeline.
+//   2. Lines are printed immediately, so that a failed assertion loses no output.
 // A lane shows the node's role in the first group of the run. Owned by the run.
 
 #include <deque>
@@ -14,8 +15,8 @@
 #include "testing/scenarios/describe.h"
 #include "testing/scenarios/sequence_diagram.h"
 #include "testing/sim/history.h"
-#include "testing/world/schedule.h"
 #include "testing/world/observed_core.h"
+#include "testing/world/schedule.h"
 
 namespace quorate::sim {
 
@@ -32,7 +33,7 @@ class Timeline {
  public:
   Timeline(const TimelinePrinter& scenario, std::uint32_t nodes, std::uint32_t groups);
 
-  /// Sets the time of what follows.
+  /// Sets the timestamp of the following lines.
   void set_time(Instant now);
   void on_core_start(const ReplicaId& replica, const consensus::PersistedState& state);
   void on_core_effect(const ReplicaId& replica, const consensus::Effect& effect);
@@ -48,7 +49,7 @@ class Timeline {
   void print_disks();
 
  private:
-  /// The content of a replica's disk: the terms of its log, and its small state.
+  /// The content of a replica's disk: the terms of its log, and its hard state.
   struct Kept {
     Buffer state;
     EntryId base;

@@ -8,7 +8,7 @@
 namespace quorate::sim {
 namespace {
 
-/// Intruders alone, in a cluster with every kind of fault.
+/// A run with only unauthorized clients, in a cluster with every kind of fault.
 class UnauthorizedClientsRun final : public RunBase {
  public:
   explicit UnauthorizedClientsRun(const RunSettings& settings) : RunBase(settings) {}
@@ -24,14 +24,15 @@ class UnauthorizedClientsRun final : public RunBase {
     return result_.violation;
   }
 
-  UnauthorizedClients unauthorized_clients{{.queue = cluster_.queue(),
-                       .node_count = cluster_.node_count(),
-                       .service_of =
-                           [this](std::uint32_t node) {
-                             return cluster_.node(node).is_alive() ? &cluster_.node(node).service(GroupId(1)) : nullptr;
-                           },
-                       .fail = [this](std::string violation) { fail_run(std::move(violation)); }},
-                      random_.split("intruders")};
+  UnauthorizedClients unauthorized_clients{
+      {.queue = cluster_.queue(),
+       .node_count = cluster_.node_count(),
+       .service_of =
+           [this](std::uint32_t node) {
+             return cluster_.node(node).is_alive() ? &cluster_.node(node).service(GroupId(1)) : nullptr;
+           },
+       .fail = [this](std::string violation) { fail_run(std::move(violation)); }},
+      random_.split("intruders")};
 
  private:
   void notify_clients_of_end(std::uint32_t node) override { unauthorized_clients.on_process_ended(node); }

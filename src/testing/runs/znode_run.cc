@@ -82,7 +82,7 @@ class ZnodeRun final : public RunBase {
     }
   }
 
-  /// Every client writes again; then all sessions end, and all replicas are equal.
+  /// Every client must complete another write. Then all sessions must end, and all replicas must be equal.
   void liveness_phase() {
     heal();
     std::vector<std::uint64_t> before;

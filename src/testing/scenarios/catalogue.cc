@@ -26,10 +26,11 @@ bool names(std::string_view text, std::string_view id) {
   return false;
 }
 
-/// Describes one scenario: comments as they are, commands, and then the events in lanes.
+/// Prints one scenario: its comments verbatim, and each command followed by its events as a sequence diagram.
 class ScenarioPrinter {
  public:
-  ScenarioPrinter(const consensus::Protocol& protocol, const SequenceDiagram::Print& print) : print_(print), transcript_(protocol) {}
+  ScenarioPrinter(const consensus::Protocol& protocol, const SequenceDiagram::Print& print)
+      : print_(print), transcript_(protocol) {}
 
   /// Prints the disks that have changed, then a comment line of the scenario.
   void comment(const std::string& line) {
@@ -119,7 +120,7 @@ std::vector<EmbeddedText> find_scenarios(std::string_view name_or_id, std::strin
   return found;
 }
 
-bool build_counterexample(const consensus::Protocol& protocol, const EmbeddedText& scenario,
+bool play_scenario(const consensus::Protocol& protocol, const EmbeddedText& scenario,
                    const std::function<void(std::string_view)>& print) {
   ScenarioPrinter printer(protocol, print);
   std::istringstream lines{std::string(scenario.text)};

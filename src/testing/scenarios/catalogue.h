@@ -14,7 +14,7 @@
 
 namespace quorate::scenarios {
 
-/// Ordered by protocol, then by name. The folder is the protocol: "raft" of src/consensus/raft/testdata/x.txt.
+/// Ordered by protocol, then by name. The folder is the protocol: "raft" for src/consensus/raft/testdata/x.txt.
 [[nodiscard]] std::span<const EmbeddedText> scenario_texts();
 
 /// The first sentence of the scenario's description.
@@ -23,10 +23,10 @@ namespace quorate::scenarios {
 /// Finds scenarios by name, or by the ID of a catalogue entry that they test. An empty `protocol` means all protocols.
 [[nodiscard]] std::vector<EmbeddedText> find_scenarios(std::string_view name_or_id, std::string_view protocol = {});
 
-/// Plays the scenario with the protocol's cores and draws it with one lane per node. Returns false if a rule was
-/// broken, or if the events differ from the text. If the scenario belongs to another protocol, only its schedule is
+/// Plays the scenario with the protocol's cores and prints it as a sequence diagram. Returns false if an invariant was
+/// violated, or if the events differ from the text. If the scenario belongs to another protocol, only its schedule is
 /// used.
-[[nodiscard]] bool build_counterexample(const consensus::Protocol& protocol, const EmbeddedText& scenario,
+[[nodiscard]] bool play_scenario(const consensus::Protocol& protocol, const EmbeddedText& scenario,
                                  const std::function<void(std::string_view)>& print);
 
 }  // namespace quorate::scenarios

@@ -16,7 +16,7 @@ std::vector<std::string> reported(const EmbeddedText& scenario, bool expected = 
     ADD_FAILURE() << scenario.name << " is a scenario of " << scenario.folder << ", which is no protocol";
     return {""};
   }
-  EXPECT_EQ(build_counterexample(*protocol, scenario, [&](std::string_view line) { lines.emplace_back(line); }), expected)
+  EXPECT_EQ(play_scenario(*protocol, scenario, [&](std::string_view line) { lines.emplace_back(line); }), expected)
       << scenario.name;
   return lines;
 }
@@ -27,7 +27,7 @@ TEST(catalogue, events_are_as_written) {
   EXPECT_GT(scenario_texts().size(), 70U);
   for (const EmbeddedText& scenario : scenario_texts()) {
     if (protocols::find(scenario.folder) == nullptr) {
-      continue;  // it shows what none of these protocols does, and has a test of its own
+      continue;  // not a scenario of a consensus protocol; it has a separate test
     }
     EXPECT_EQ(reported(scenario).back(), "as recorded; no rule was broken") << scenario.name;
     EXPECT_GT(title_of(scenario).size(), 10U) << scenario.name;

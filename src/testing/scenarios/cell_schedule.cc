@@ -42,7 +42,7 @@ void CellSchedule::act(std::uint64_t choice) {
   const NodeId node = any_node();
   if (choice < 55) {
     if (!cluster_.network.empty()) {
-      cluster_.deliver(random_.uniform(3) == 0 ? random_.uniform(cluster_.network.size()) : 0);  // mostly in order, sometimes any
+      cluster_.deliver(random_.uniform(3) == 0 ? random_.uniform(cluster_.network.size()) : 0);  // mostly in order
     }
   } else if (choice < 72) {
     cluster_.persist(node, 1 + random_.uniform(2));
@@ -59,7 +59,7 @@ void CellSchedule::act(std::uint64_t choice) {
   } else if (choice < 98) {
     end_or_begin_incarnation(node);
   } else if (choice < 99) {
-    for (const NodeId each : cluster_.node_ids()) {  // all lose power
+    for (const NodeId each : cluster_.node_ids()) {  // all nodes lose power
       if (cluster_.is_alive(each)) {
         crash(each);
       }
@@ -90,7 +90,8 @@ void CellSchedule::change_network(std::uint64_t choice) {
     return;
   }
   if (choice < 88) {
-    cluster_.network.erase(cluster_.network.begin() + static_cast<std::ptrdiff_t>(random_.uniform(cluster_.network.size())));
+    cluster_.network.erase(cluster_.network.begin() +
+                           static_cast<std::ptrdiff_t>(random_.uniform(cluster_.network.size())));
   } else if (choice < 91) {
     if (cluster_.network.size() < 200) {
       cluster_.network.push_back(cluster_.network[random_.uniform(cluster_.network.size())]);

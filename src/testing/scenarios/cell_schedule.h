@@ -1,9 +1,9 @@
 #pragma once
 // A random schedule for a few replicas of a protocol without a log. Many proposers compete for few cells.
-// Messages are lost, repeated and late, and timers expire at any moment. Single nodes or all of them crash and lose any
-// suffix of unconfirmed writes. Disks lose durable data.
-// The cluster checks its rules at every step. Afterwards a healed cluster must decide every cell, and every node must
-// know the values.
+// Messages are lost, duplicated and delayed, and timers expire at any moment. Single nodes or all of them crash and
+// lose any suffix of unconfirmed writes. Disks lose durable data.
+// The cluster checks its invariants at every step. Afterwards a healed cluster must decide every cell, and every node
+// must know the values.
 //
 // Invariant: equal seeds give equal schedules. Owned by one test, on its thread.
 
@@ -17,12 +17,12 @@ namespace quorate::scenarios {
 
 class CellSchedule {
  public:
-  /// With `words`, the cluster records every event as text.
+  /// With `records_text`, the cluster records every event as text.
   CellSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool records_text,
                Quorums quorums = Quorums::majorities);
 
   void run(int steps);
-  /// Ends all faults. Returns what is wrong in the end, or an empty text.
+  /// Heals all faults. Returns an empty string if the cluster recovers, or else its status.
   [[nodiscard]] std::string heal();
 
   [[nodiscard]] Cluster& cluster() { return cluster_; }
@@ -47,7 +47,7 @@ class CellSchedule {
   quorum::PhaseSizes quorum_sizes_;
   std::uint64_t first_cell_ = 1;  ///< cells before it are no longer used
   std::uint64_t proposals_ = 0;
-  std::set<NodeId> uncertain_;  ///< nodes whose log had an uncertain end at their last start
+  std::set<NodeId> uncertain_;  ///< nodes whose log had an uncertain tail at their last start
 };
 
 }  // namespace quorate::scenarios

@@ -9,7 +9,7 @@ namespace quorate::scenarios {
 
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
-// ---- words ----------------------------------------------------------------------------------------------
+// ---- text -----------------------------------------------------------------------------------------------
 
 std::string Cluster::format_status(NodeId id) const {
   const Node& node = nodes_.at(id);

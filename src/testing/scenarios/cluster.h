@@ -1,14 +1,14 @@
 #pragma once
-// A few replicas of one protocol, with lists as disks and network, for scenarios and tests. Effects are carried out by
-// the executor's rules. Nothing happens unless the scenario says so, and every event is recorded in words.
+// A few replicas of one protocol, with in-memory lists as disks and network, for scenarios and tests. Effects go
+// through consensus::Executor. Nothing happens unless the scenario says so, and every event is recorded as text.
 //
 // These invariants are checked at every step:
 // - State machine safety: an index is only ever committed with one entry.
-// - A term has one leader, and the commit index of a live node never falls.
+// - A term has one leader, and the commit index of a live node never decreases.
 // - A read includes everything that was committed anywhere when it began.
-// - A vote or acknowledgement leaves only when it is durable (by the executor).
-// - Without a log: a cell is decided once, with one value on all nodes, which a client had proposed. A read sees what
-// was decided anywhere when it began.
+// - A vote or acknowledgement is sent only when it is durable (enforced by the executor).
+// - Without a log: a cell is decided once, with one value on all nodes, which a client had proposed. A read sees
+//   whatever was decided anywhere when it began.
 //
 // Owned by one scenario or test, on its thread.
 
@@ -47,11 +47,11 @@ struct SnapshotTask {
 
 class Cluster;
 
-/// Rules of one protocol, beyond the invariants that hold for all.
+/// Checks the invariants that are specific to one protocol.
 class InvariantChecker {
  public:
   virtual ~InvariantChecker() = default;
-  /// Called before an effect of `node` is carried out. Returns the violation, or an empty text.
+  /// Called before an effect of `node` is handled. Returns the violation, or an empty string.
   [[nodiscard]] virtual std::string check(const Cluster& cluster, NodeId node, const consensus::Effect& effect) = 0;
   /// Like check(), for a cell that `node` reports as decided.
   [[nodiscard]] virtual std::string check_chosen(const Cluster& /*cluster*/, NodeId /*node*/,
@@ -69,7 +69,7 @@ class Cluster {
     consensus::CoreConfig core;  ///< node and incarnation are filled in
     bool manual_disk = false;    ///< writes become durable only by persist()
   };
-  /// Adds a node that starts from `disk`. `membership` is used if the disk has none.
+  /// Adds a node that starts from `disk`. The initial membership in `options` is used if the disk has none.
   void add_node(NodeId node, Options options, Disk disk = {});
   void start(NodeId node, bool uncertain_tail = false);
 
@@ -91,7 +91,8 @@ class Cluster {
   /// from its earlier incarnation that were not received are lost, because connections end with the incarnation.
   void damage(NodeId node, LogIndex keep, bool forgets);
   /// Removes the replica of a live node and adds it again, in the same incarnation. It keeps its term and vote. Its
-  /// messages stay in the network. Unless it `owns_membership`, it needs a snapshot to learn the first membership.
+  /// messages stay in the network. If `owns_membership` is false, it also forgets the initial membership, and needs a
+  /// snapshot to learn it.
   void make_uninitialized(NodeId node, bool owns_membership);
   /// Gives every live node PeerUp for every other.
   void link_all();
@@ -104,7 +105,7 @@ class Cluster {
   /// Offers the snapshot to `to`. Returns true if `to` then requests it.
   bool offer_snapshot(NodeId from, NodeId to, EntryId id);
   void receive_snapshot(NodeId from, NodeId to, EntryId id);
-  /// Sends the snapshot at `index` and delivers it. If not `arrives`, it is lost and the leader is told.
+  /// Sends the snapshot at `index` and delivers it. If `arrives` is false, it is lost and the leader is notified.
   void send_snapshot(std::size_t index, bool arrives);
   /// Delivers and persists until nothing is left to do. Packets on cut links are lost.
   void settle();
@@ -128,13 +129,13 @@ class Cluster {
   std::deque<Packet> network;
   std::set<std::pair<NodeId, NodeId>> cut_links;  ///< from, to
   bool shows_timers = false;
-  InvariantChecker* checker = nullptr;                  ///< checked for every effect
-  std::deque<SnapshotTask> snapshots;  ///< requested by leaders
-  bool carries_snapshots = false;      ///< true if settle() also sends snapshots
+  InvariantChecker* checker = nullptr;  ///< checked for every effect
+  std::deque<SnapshotTask> snapshots;   ///< requested by leaders
+  bool carries_snapshots = false;       ///< true if settle() also sends snapshots
 
   /// The events since the last call.
   [[nodiscard]] std::vector<NodeEvent> take_node_events() { return std::exchange(node_events_, {}); }
-  /// Broken invariants.
+  /// The invariant violations so far.
   [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
   /// Clears the violations so far. For scenarios that show a violation on purpose.
   void clear_violations() { violations_.clear(); }

@@ -1,4 +1,4 @@
-// Carries out a replica's effects on its disk, on the network, and in the records that the rules are checked against.
+// Handles a replica's effects: updates its disk, the network, and the state that the invariants are checked against.
 
 #include <algorithm>
 #include <utility>
@@ -66,10 +66,12 @@ void Cluster::handle_effect(NodeId id, Node& node, const Effect& effect) {
             },
             [&](const Send& one) { handle_send(id, node, one); },
             [&](const Commit& one) { handle_commit(id, node, one.up_to); },
-            [&](const Appended& one) { log_event("appended " + request_id_name(one.request_id) + " at " + to_text(one.id)); },
+            [&](const Appended& one) {
+              log_event("appended " + request_id_name(one.request_id) + " at " + to_text(one.id));
+            },
             [&](const Dropped& one) {
               log_event("dropped " + request_id_name(one.request_id) +
-                   (one.outcome == Dropped::Outcome::never ? ": no effect" : ": outcome unknown"));
+                        (one.outcome == Dropped::Outcome::never ? ": no effect" : ": outcome unknown"));
             },
             [&](const ServeRead& one) { handle_read(id, one); },
             [&](const SendSnapshot& one) {
@@ -82,13 +84,13 @@ void Cluster::handle_effect(NodeId id, Node& node, const Effect& effect) {
             },
             [&](const ConfigurationChanged& one) {
               log_event("uses " + format_membership(one.membership) + " of " + to_text(one.id) +
-                   (one.committed ? ", committed" : ", not committed"));
+                        (one.committed ? ", committed" : ", not committed"));
             },
             [&](const SetTimer& one) {
               node.timers.insert(one.kind);
               if (shows_timers) {
                 log_event(std::string(format_timer(one.kind)) + " timer in " + milliseconds(one.min) + ".." +
-                     milliseconds(one.max) + " ms");
+                          milliseconds(one.max) + " ms");
               }
             },
             [&](const CancelTimer& one) { node.timers.erase(one.kind); },
@@ -126,7 +128,8 @@ void Cluster::take_outcomes(NodeId id, Node& node) {
 }
 
 void Cluster::note_chosen(NodeId id, Node& node, const Chosen& chosen) {
-  if (std::string broken = checker == nullptr ? std::string() : checker->check_chosen(*this, id, chosen); !broken.empty()) {
+  if (std::string broken = checker == nullptr ? std::string() : checker->check_chosen(*this, id, chosen);
+      !broken.empty()) {
     violation(name_of(id) + " " + broken);
   }
   const std::string cell(chosen.cell.view());
@@ -184,7 +187,7 @@ void Cluster::handle_send(NodeId id, Node& node, const Send& send) {
   }
 }
 
-/// Replaces the node's state by that of the snapshot.
+/// Replaces the node's state with that of the snapshot.
 void Cluster::handle_reset(NodeId id, Node& node, const ResetTo& reset) {
   const EntryId& snapshot = reset.snapshot;
   const auto known = committed_.find(snapshot.index);

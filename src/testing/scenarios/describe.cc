@@ -112,7 +112,8 @@ std::string_view format_timer(TimerKind kind) {
   return "?";
 }
 
-std::string format_persist(const Persist& write, const StateFormatter& describe_state, const CellFormatter& describe_cell) {
+std::string format_persist(const Persist& write, const StateFormatter& describe_state,
+                           const CellFormatter& describe_cell) {
   std::string text;
   for (std::size_t i = 0; i < write.ops.size();) {
     text += text.empty() ? "" : ", ";

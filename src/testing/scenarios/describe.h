@@ -1,5 +1,5 @@
 #pragma once
-// Descriptions of what replicas write and hold. Pure functions. Each returns one line without line end.
+// Formats the writes and the state of replicas as text. Pure functions. Each returns one line without a newline.
 
 #include <functional>
 #include <string>
@@ -11,14 +11,14 @@
 
 namespace quorate::scenarios {
 
-/// Describes a protocol's small durable state: "term 2 vote n3".
+/// Describes a protocol's hard state: "term 2 vote n3".
 using StateFormatter = std::function<std::string(ByteView blob)>;
 /// Describes a protocol's durable cell, beginning with its name. May be empty if no output shows cells.
 using CellFormatter = std::function<std::string(ByteView cell, ByteView blob)>;
 
 /// "2"; for a ballot, which contains its proposer, "2.n1".
 [[nodiscard]] std::string to_text(Term term);
-/// The reverse of to_text(Term).
+/// The inverse of to_text(Term).
 [[nodiscard]] Term parse_term(std::string_view text);
 /// "3@2": index and term.
 [[nodiscard]] std::string to_text(const EntryId& id);
@@ -30,6 +30,6 @@ using CellFormatter = std::function<std::string(ByteView cell, ByteView blob)>;
 [[nodiscard]] std::string_view format_timer(consensus::TimerKind kind);
 /// "term 2 vote n3, cut from 5, 5@2 y<-2". Several commands in a row that are not text: "5..9@2 5 commands".
 [[nodiscard]] std::string format_persist(const consensus::Persist& write, const StateFormatter& describe_state,
-                                        const CellFormatter& describe_cell = {});
+                                         const CellFormatter& describe_cell = {});
 
 }  // namespace quorate::scenarios

@@ -1,5 +1,5 @@
 #pragma once
-// The disk of one replica in a scenario: the log is a list, and nothing ever fails. A value.
+// The disk of one replica in a scenario: the log is a list, and nothing ever fails. A value type.
 
 #include <map>
 #include <string>

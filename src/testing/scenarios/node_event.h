@@ -1,7 +1,7 @@
 #pragma once
-// One event at a node, in words, with everything that is needed to draw it in the node's lane.
+// One event at a node, as text, with everything that is needed to draw it in the node's lane.
 //
-// All kinds of scenario use these words: transcripts print line_of(), and sequence_diagram.h draws them. A value.
+// All kinds of scenario use these events: transcripts print line_of(), and sequence_diagram.h draws them. A value type.
 
 #include <cstdint>
 #include <string>
@@ -13,17 +13,17 @@ namespace quorate::scenarios {
 
 struct NodeEvent {
   enum class Kind : std::uint8_t {
-    sent,           ///< `node` sends `other` a message
-    lost,           ///< `node` sends `other` a message that never arrives
-    arrived,        ///< a message at `node`, from `other`
-    missed,         ///< a message from `other` arrives while `node` is down
-    wrote,          ///< `node` gives a write to its disk
-    durable,        ///< a write of `node` has become durable
-    role,           ///< `node` changes its role to `role`, with the reason
+    sent,         ///< `node` sends `other` a message
+    lost,         ///< `node` sends `other` a message that never arrives
+    arrived,      ///< `node` receives a message from `other`
+    missed,       ///< a message from `other` arrives while `node` is down
+    wrote,        ///< `node` issues a write to its disk
+    durable,      ///< a write of `node` has become durable
+    role,         ///< `node` changes its role to `role`, with the reason
     trace_point,  ///< `node` passed a trace point of the protocol
-    began,          ///< an incarnation of `node` started; the text is the content of its disk
-    ended,          ///< an incarnation of `node` ended; the text is what its disk keeps
-    said,           ///< any other text of `node`, or of the whole cluster if there is no node
+    began,        ///< an incarnation of `node` started; the text is the content of its disk
+    ended,        ///< an incarnation of `node` ended; the text is what its disk keeps
+    said,         ///< any other text of `node`, or of the whole cluster if there is no node
   };
   Kind kind = Kind::said;
   NodeId node;
@@ -34,7 +34,7 @@ struct NodeEvent {
 
 [[nodiscard]] std::string name_of(NodeId node);
 
-/// One line without line end: "n1 -> n2: vote granted in term 2", "n2 writes: term 2 vote n1".
+/// One line without a newline: "n1 -> n2: vote granted in term 2", "n2 writes: term 2 vote n1".
 [[nodiscard]] std::string line_of(const NodeEvent& event);
 
 }  // namespace quorate::scenarios

@@ -17,8 +17,8 @@ quorum::PhaseSizes draw_quorum_sizes(Quorums quorums, std::uint64_t voters, Rand
   return {static_cast<std::uint32_t>(phase_1), static_cast<std::uint32_t>(phase_2)};
 }
 
-RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool records_text, Quorums quorums,
-                               bool may_quiesce)
+RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool records_text,
+                               Quorums quorums, bool may_quiesce)
     : random_(seed),
       cluster_(protocol, records_text),
       count_(random_.uniform(3) == 0 ? 5 : 3),
@@ -53,7 +53,7 @@ void RandomSchedule::run(int steps) {
   }
 }
 
-/// Ends all faults. Then there must be a leader, every node must be a member again, and they must commit.
+/// The healed cluster must elect a leader, have every node as a member again, and commit.
 std::string RandomSchedule::heal() {
   cluster_.cut_links.clear();
   cluster_.carries_snapshots = true;
@@ -98,7 +98,7 @@ std::string RandomSchedule::heal() {
 
 std::string RandomSchedule::run_until_quiesced() {
   for (int tick = 0; tick < 10; ++tick) {
-    // The leader may still step down, because no quorum answered it during the faults.
+    // The leader may still step down, because no quorum responded to it during the faults.
     if (std::string unhealed = is_healthy() ? "" : heal(); !is_healthy()) {
       return unhealed;
     }
@@ -119,7 +119,7 @@ consensus::Membership RandomSchedule::everybody() const {
   return {.voters = cluster_.node_ids(), .outgoing_voters = {}, .learners = {}};
 }
 
-/// Asks for any membership that a leader may accept: with one voter, several, learners, or without the leader.
+/// Requests any membership that a leader may accept: with one voter, several, learners, or without the leader.
 void RandomSchedule::change_members() {
   const NodeId requested = any_node();
   if (random_.uniform(2) == 0 && cluster_.is_alive(requested)) {
@@ -148,8 +148,8 @@ consensus::Membership RandomSchedule::one_voter_away(const consensus::Membership
   return target;
 }
 
-/// Damages one node at a time: it loses durable entries, and usually its promises. All other disks are intact, and
-/// their nodes can commit without the damaged one. So no committed entry is lost (F-D6).
+/// True if `node` may lose durable entries and promises: all other disks are intact, and their nodes can commit without
+/// it. No committed entry is then lost (F-D6).
 bool RandomSchedule::may_lose_data(NodeId node) const {
   return std::ranges::none_of(cluster_.node_ids(), [&](NodeId each) {
     return each != node && (cluster_.loss_of(each).kind != consensus::Loss::Kind::none || is_needed(node, each));
@@ -174,7 +174,7 @@ bool RandomSchedule::waits_for_damaged() const {
   });
 }
 
-/// True if nothing can be committed without `node` in a membership that `witness` has in its log.
+/// True if nothing can be committed without `node` in a membership that `observer` has in its log.
 bool RandomSchedule::is_needed(NodeId node, NodeId observer) const {
   const auto is_needed_among = [this, node](const std::vector<NodeId>& voters) {
     return voters.size() <= quorum_sizes_.larger_of(voters.size()) && std::ranges::find(voters, node) != voters.end();
@@ -201,7 +201,7 @@ void RandomSchedule::restart(NodeId node) {
   }
 }
 
-/// Cuts a node off, or ends an earlier cut.
+/// Isolates a node, or heals an earlier partition.
 void RandomSchedule::toggle_isolation(NodeId node) {
   if (!cluster_.cut_links.empty()) {
     cluster_.cut_links.clear();
@@ -284,7 +284,7 @@ void RandomSchedule::act_on_links_and_incarnations(std::uint64_t choice, NodeId 
   }
 }
 
-/// Replicas that may rest rely on their links, so for them most links come back.
+/// Replicas that may quiesce rely on their links, so for them most links come back.
 void RandomSchedule::lose_link(NodeId node, NodeId other) {
   cluster_.step(node, consensus::PeerDown{other, cluster_.incarnation_of(other)});
   if (may_quiesce_ && random_.uniform(4) != 0) {
@@ -296,7 +296,8 @@ void RandomSchedule::lose_link(NodeId node, NodeId other) {
 /// up to a random committed entry, so that some nodes need a snapshot. Not used in schedules that change members.
 void RandomSchedule::cut_log(NodeId node) {
   const consensus::CoreStatus status = cluster_.core(node).status();
-  const LogIndex keep = random_.uniform(2) == 0 ? status.min_match : LogIndex(1 + random_.uniform(status.commit.value() + 1));
+  const LogIndex keep =
+      random_.uniform(2) == 0 ? status.min_match : LogIndex(1 + random_.uniform(status.commit.value() + 1));
   const auto entry = cluster_.written(node).log.find(std::min(keep, status.commit));
   if (entry != cluster_.written(node).log.end()) {
     cluster_.step(node, consensus::SnapshotTaken{entry->second.id, {}});

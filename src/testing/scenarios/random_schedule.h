@@ -1,6 +1,6 @@
 #pragma once
-// A random schedule for a few replicas of one protocol. Timers expire at any moment, and messages are lost, repeated
-// and late. Crashes lose any suffix of unconfirmed writes. Members are added and removed, and snapshots are sent.
+// A random schedule for a few replicas of one protocol. Timers expire at any moment, and messages are lost, duplicated
+// and delayed. Crashes lose any suffix of unconfirmed writes. Members are added and removed, and snapshots are sent.
 // The cluster checks its invariants at every step. Afterwards a healed cluster must elect a leader, have every node as
 // a member, and commit.
 //
@@ -36,14 +36,14 @@ enum class Quorums : std::uint8_t {
 
 class RandomSchedule {
  public:
-  /// With `words`, the cluster records every event as text.
+  /// With `records_text`, the cluster records every event as text.
   RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool records_text,
                  Quorums quorums = Quorums::majorities, bool may_quiesce = false);
 
   void run(int steps);
-  /// Ends all faults. Returns what is wrong in the end, or an empty text.
+  /// Heals all faults. Returns an empty string if the cluster recovers, or else its status.
   [[nodiscard]] std::string heal();
-  /// After heal(), for replicas that may rest: all must rest, and know that all have the whole log.
+  /// After heal(), for replicas that may quiesce: all must quiesce, and know that all have the whole log.
   [[nodiscard]] std::string run_until_quiesced();
 
   [[nodiscard]] Cluster& cluster() { return cluster_; }

@@ -22,7 +22,8 @@ char mark_of(consensus::Role role) {
 
 }  // namespace
 
-SequenceDiagram::SequenceDiagram(std::vector<NodeId> nodes, Print print) : nodes_(std::move(nodes)), print_(std::move(print)) {}
+SequenceDiagram::SequenceDiagram(std::vector<NodeId> nodes, Print print)
+    : nodes_(std::move(nodes)), print_(std::move(print)) {}
 
 void SequenceDiagram::draw_header() {
   flush();

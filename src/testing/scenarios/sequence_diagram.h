@@ -1,15 +1,16 @@
 #pragma once
-// Draws what happens as one lane per node, from top to bottom, with the words beside it:
+// Draws events as a sequence diagram with one lane per node. Time runs downward, and the text is on the right:
 //
 //   n1    n2    n3
 //   #     |     |     n1 -> n2 n3: append in term 1 after 1@1, commit 1: 2@1 x<-1
 //   o----->     |     n2 gets from n1: append in term 1 after 1@1, commit 1: 2@1 x<-1
 //         *     |     n2 writes: 2@1 x<-1
 //
-// Invariants: 1. a lane shows the role that its node has at that line. A node that is down has no mark.
-// 2. a message that is sent to several nodes at once is one line.
-// 3. lines have the order of the events. Call flush() to get the last one.
-// Owned by the caller. `print` gets each line without line end.
+// Invariants:
+//   1. A lane shows the role that its node has at that line. A node that is down has no mark.
+//   2. A message that is sent to several nodes at once is one line.
+//   3. Lines are printed in event order. Call flush() to get the last one.
+// Owned by the caller. `print` gets each line without a newline.
 
 #include <functional>
 #include <map>
@@ -33,9 +34,9 @@ class SequenceDiagram {
   void draw_legend();
   /// Prints `when` before the lanes. It must have the same width in every call.
   void draw(const NodeEvent& event, std::string_view when = {});
-  /// Notes that a node changed its role or ended, without printing a line.
+  /// Records that a node started, ended or changed its role, without printing a line.
   void note(const NodeEvent& event);
-  /// Prints a line without lanes, for the scenario's own words.
+  /// Prints a line without lanes, such as a command of the scenario.
   void say(std::string_view text);
   void flush();
 

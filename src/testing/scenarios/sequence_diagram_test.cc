@@ -28,7 +28,8 @@ class SequenceDiagramTest : public ::testing::Test {
   }
 
   std::vector<std::string> lines_;
-  SequenceDiagram diagram_{{NodeId(1), NodeId(2), NodeId(3)}, [this](std::string_view line) { lines_.emplace_back(line); }};
+  SequenceDiagram diagram_{{NodeId(1), NodeId(2), NodeId(3)},
+                           [this](std::string_view line) { lines_.emplace_back(line); }};
 };
 
 TEST_F(SequenceDiagramTest, ALaneShowsTheRoleAndNothingWhileTheNodeIsDown) {

@@ -39,7 +39,7 @@ std::vector<NodeId> to_nodes(const std::string& text) {
   return nodes;
 }
 
-/// "n1,n2 [learners n3,n4]" from words[first] on.
+/// "n1,n2 [learners n3,n4]" from tokens[first] on.
 consensus::Membership to_membership(const Tokens& tokens, std::size_t first) {
   consensus::Membership membership;
   membership.voters = to_nodes(tokens.at(first));
@@ -216,7 +216,7 @@ bool Transcript::do_input(const std::string& verb, const Tokens& tokens) {
     cluster_->fire(node, tokens.at(2) == "election"    ? TimerKind::election
                          : tokens.at(2) == "heartbeat" ? TimerKind::heartbeat
                          : tokens.at(2) == "retry"     ? TimerKind::retry
-                                                      : TimerKind::notice);
+                                                       : TimerKind::notice);
   } else if (verb == "up") {
     const NodeId other = to_node(tokens.at(2));
     cluster_->step(node, consensus::PeerUp{other, cluster_->incarnation_of(other)});
@@ -253,7 +253,7 @@ bool Transcript::do_input(const std::string& verb, const Tokens& tokens) {
   return true;
 }
 
-/// Carries out "offer", "receive", "sent" or "not-sent": tells a core about a snapshot, as the runtime does.
+/// Runs "offer", "receive", "sent" or "not-sent": notifies a core of a snapshot event, as src/group does.
 void Transcript::do_snapshot(const std::string& verb, const Tokens& tokens) {
   const auto [from, to] = to_link(tokens.at(1));
   const EntryId id = cluster_->snapshot_id(from, LogIndex(to_number(tokens.at(2))));
@@ -359,8 +359,8 @@ bool Transcript::do_inspect(const std::string& verb, const Tokens& tokens) {
   } else if (verb == "network") {
     for (const Packet& packet : cluster_->network) {
       add_output(name_of(packet.from) + " -> " + name_of(packet.to) + ": " +
-           cluster_->protocol().describe_message(packet.message.view()) + ", entries " +
-           std::to_string(packet.entries.size()));
+                 cluster_->protocol().describe_message(packet.message.view()) + ", entries " +
+                 std::to_string(packet.entries.size()));
     }
   } else if (verb == "forgive") {
     if (cluster_->violations().empty()) {

@@ -5,14 +5,14 @@
 //
 // - nodes 3 [absent n3] [learner n3] [no-pre-vote] [no-check-quorum] [window M E] [per-message E] [manual]
 //   [notice-delay MS] [quorums N M] [weight n1 G W]..: creates a group of n1, n2, n3. "weight" gives n1 the weight W in
-//   voter group G. With [rest] the group may rest. With [defer] spare followers get their entries in batches.
+//   voter group G. With [quiesce] the group may quiesce. With [defer] spare followers get their entries in batches.
 // - node n3 no-pre-vote|next-version|at-once: n3 alone has no pre-vote, runs as kNextVersion, or campaigns at once. Use
 //   it before "start".
-// - preload n1 term 2 [vote n2] log 1:x 2:y: fills n1's disk before "start". The protocol's small state comes first,
+// - preload n1 term 2 [vote n2] log 1:x 2:y: fills n1's disk before "start". The protocol's hard state comes first,
 //   then term:payload for each entry from index 1. The payload members=n1,n2 makes a configuration entry.
 // - start [n1..], restart n1 [uncertain], crash n1 [keep K]
 // - damage n1 keep P [forgets]: n1 is down; its disk loses the entries after P, and its term and vote
-// - blank n1 [keeps-members]: n1's replica is removed and added again, without its log, in the same incarnation
+// - uninitialize n1 [keeps-members]: n1's replica is removed and added again, without its log, in the same incarnation
 // - link: all live nodes learn that their links to each other work
 // - fire n1 election|heartbeat|notice|retry, up n1 n2, down n1 n2 (n1 learns that the link to n2 works, or not)
 // - suspect n1 n2: n1 learns that n2 is unusually silent
@@ -21,10 +21,10 @@
 // - manual n1, auto n1, persist n1 [K]: after "manual", n1's writes become durable only by "persist" (all, or K)
 // - deliver n1->n2 [K], drop n1->n2 [K], repeat n1->n2, garble n1->n2, settle, quietly settle
 // - extend n1->n2 [critical [members]]: adds an unknown field to the messages on that link, or to their memberships
-// - claim n1->n2 n3: the packets on that link say that they come from n3
+// - claim n1->n2 n3: the packets on that link claim to come from n3
 // - hold n1->n2 NAME, release NAME: removes the packets from that link, and puts them back later
 // - cut n1 n2, cut-one n1->n2, heal, dropped n1 n2 F L (SendDropped)
-// - snapshot n1 P: n1's log may be cut up to P
+// - snapshot n1 P: n1's log may be discarded up to P
 // - offer n1->n2 P, receive n1->n2 P: n2 is offered, or has received, n1's snapshot up to index P
 // - sent n1->n2 P, not-sent n1->n2 P: n1 learns whether that snapshot was sent
 // - reconfigure n1 n1,n2 [learners n3]: n1 is asked for that membership
@@ -47,15 +47,15 @@ class Transcript {
  public:
   explicit Transcript(const consensus::Protocol& protocol) : cluster_(std::make_unique<Cluster>(protocol)) {}
 
-  /// Carries out a command and returns what happened. An unknown command is added to problems().
+  /// Runs a command and returns its events. An unknown command is added to problems().
   std::vector<NodeEvent> run(const std::string& command);
-  /// The scenario is over: checks the rules that the cluster can only check at the end.
+  /// Ends the scenario: collects the cluster's violations and trace points.
   void end();
 
   [[nodiscard]] const Cluster& cluster() const { return *cluster_; }
   /// For callers that continue after the scenario. The command "nodes" replaces the cluster.
   [[nodiscard]] Cluster& cluster() { return *cluster_; }
-  /// Unknown commands and broken invariants.
+  /// Unknown commands and invariant violations.
   [[nodiscard]] const std::vector<std::string>& problems() const { return problems_; }
   /// Names of the trace points that were reached.
   [[nodiscard]] const std::set<std::string_view>& trace_points() const { return trace_points_; }
@@ -86,7 +86,7 @@ class Transcript {
 
 /// True for "quietly ...".
 [[nodiscard]] bool is_quiet(std::string_view command);
-/// False for events that only lanes show: arrivals and incarnations.
+/// False for events that only a sequence diagram shows: arrivals, and the start and end of incarnations.
 [[nodiscard]] bool is_transcribed(const NodeEvent& event);
 
 struct Replay {

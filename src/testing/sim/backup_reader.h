@@ -1,8 +1,9 @@
 #pragma once
-// An operator who takes a backup of one group from one node, piece by piece, while the node serves.
+// Reads a backup of one group from one node, chunk by chunk, while the node is serving.
 //
-// Invariants: 1. the taker is called once, when the backup is complete. It is not called if the incarnation ends first.
-// 2. the reader ends with the incarnation, because its cursors must not outlive the record store.
+// Invariants:
+//   1. The callback is called once, when the backup is complete. It is not called if the incarnation ends first.
+//   2. The reader is destroyed with the incarnation, because its cursors must not outlive the record store.
 // Owned by the incarnation of a node.
 
 #include <functional>
@@ -15,11 +16,11 @@
 
 namespace quorate::sim {
 
-/// A whole file of an etcd database, with its checksum.
+/// A complete etcd snapshot file, with its checksum.
 struct Backup {
   std::uint32_t node = 0;  ///< the source of the backup
   GroupId group;
-  std::int64_t min_revision = 0;  ///< the store had executed this revision when the backup was requested
+  std::int64_t min_revision = 0;  ///< the store had applied this revision when the backup was requested
   std::string file;
 };
 
@@ -28,8 +29,7 @@ class BackupReader {
   using Done = std::function<void(Result<Backup>)>;
 
   BackupReader(std::uint32_t node, GroupId group, group::Replica& replica, const etcd::store::Store& store, Done done)
-      : backup_{.node = node, .group = group, .min_revision = store.revision(), .file = {}},
-        done_(std::move(done)) {
+      : backup_{.node = node, .group = group, .min_revision = store.revision(), .file = {}}, done_(std::move(done)) {
     replica.pin_records(Callback<group::PinnedRecords>::to<&BackupReader::on_pinned>(this));
   }
   BackupReader(const BackupReader&) = delete;

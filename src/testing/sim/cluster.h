@@ -1,7 +1,7 @@
 #pragma once
 // The simulated cluster: nodes, the network between them, and virtual time.
 //
-// step() carries out one event. Nothing happens between events, and everything follows from the seed. Events of a
+// step() runs one event. Nothing happens between events, and the seed determines everything. Events of a
 // paused node wait until its pause ends (F-P3). Events of an ended incarnation are skipped.
 // Owned by a run.
 
@@ -22,18 +22,19 @@ class Cluster {
  public:
   Cluster(const NodeSettings& settings, Random random, TraceSink& traces, ReplicaObserver& observer);
 
-  /// Carries out the next event that is due at or before `until`. If there is none, moves time to `until` and returns
+  /// Runs the next event that is due at or before `until`. If there is none, moves time to `until` and returns
   /// false.
   bool step(Instant until);
 
-  /// When the next event is due; the present time if there is none.
+  /// When the next event is due; the current time if there is none.
   [[nodiscard]] Instant next_at() const { return queue_.empty() ? queue_.now() : queue_.next_at(); }
 
-  /// Restores every node from the backup `file`, and returns what it contains. To be called before anything else.
+  /// Restores every node from the backup `file`, and returns the import statistics. Must be called before anything
+  /// else.
   [[nodiscard]] Result<etcd::backup::ImportStats> restore_all(std::string_view file);
   /// Starts every node that is down. Stops at the first error.
   [[nodiscard]] Status start_all();
-  /// The node executes nothing until `until`. Its events wait.
+  /// Defers all events of the node until `until`.
   void pause(std::uint32_t node, Instant until);
   void unpause_all();
   /// When the node has finished, or will finish, the work that its pauses delayed.

@@ -1,8 +1,8 @@
 #pragma once
-// The requests of all clients in a run with their answers: the input of the checkers.
+// The requests of all clients in a run with their responses: the input of the checkers.
 //
-// The trail has all changes by revision, as the replicas executed them. All replicas must agree, or the run has already
-// failed. An operation of a client has its start and end in the simulator's time, and its outcome if that is known.
+// The changelog has all changes by revision, as the replicas applied them. All replicas must agree, or the run has
+// already failed. A client operation has start and end times in virtual time, and an outcome if that is known.
 
 #include <cstdint>
 #include <map>
@@ -31,8 +31,8 @@ enum class OperationKind : std::uint8_t {
 
 enum class OperationOutcome : std::uint8_t {
   ok,
-  refused,  ///< certainly without effect
-  unknown,  ///< may have happened, may happen later
+  refused,  ///< guaranteed to have no effect
+  unknown,  ///< may have taken effect, or may do so later
 };
 
 struct Operation {
@@ -48,7 +48,7 @@ struct Operation {
   std::string other;  ///< second key of a compare_and_put
   /// The expected mod_revision, the requested revision, or the lease id. For a delete, 1 asks for the previous values.
   std::int64_t argument = 0;
-  std::int64_t revision = 0;  ///< the revision in the answer's header
+  std::int64_t revision = 0;  ///< the revision in the response header
   ResponseFields response;
 };
 
@@ -63,7 +63,7 @@ struct Change {
   friend bool operator==(const Change&, const Change&) = default;
 };
 
-/// The change that a replica executed or a watcher received. A delete has only a key.
+/// The change that a replica applied or a watcher received. A delete has only a key.
 [[nodiscard]] Change change_of(const etcd::store::Event& event);
 
 /// Everything that happened at one revision, in sub-revision order.
@@ -100,7 +100,7 @@ struct ShownRevision {
 struct History {
   std::vector<Operation> operations;
   std::map<std::int64_t, Changes> changelog;  ///< by revision; the first write of a store is revision 2
-  /// When the first replica executed a revision, in the simulator's time.
+  /// For each revision, the virtual time at which the first replica applied it.
   std::map<std::int64_t, Instant> applied_at;
   std::vector<WatchRecord> watches;
   std::vector<ShownRevision> shown_to_watchers;
@@ -110,7 +110,7 @@ struct History {
 /// The part of `history` that remains if everything after `revision` is lost. Operations after it are removed.
 [[nodiscard]] History history_until(const History& history, std::int64_t revision);
 
-/// True if `key` lies in [from, end) as etcd's range_end means it.
+/// True if `key` lies in [from, end), with the semantics of etcd's range_end.
 [[nodiscard]] bool in_range(std::string_view key, std::string_view from, std::string_view end);
 
 }  // namespace quorate::sim

@@ -1,5 +1,5 @@
 #pragma once
-// Finds the payloads of a group's entries on a node's disk, for a fault that damages certain entries.
+// Finds the payloads of a group's entries on a node's disk, for a fault that damages specific entries.
 //
 // Pure. Reads the log's files as recovery does (docs/internals/formats/log.md). But it does not know where an earlier
 // recovery truncated the log, so it may also find removed entries.
@@ -23,7 +23,7 @@ struct LoggedPayload {
   bool is_in_last_batch = false;  ///< if this payload is damaged, recovery cannot trust the whole last batch
 };
 
-/// By index: the entries that the group's log has.
+/// The entries in the group's log, by index.
 [[nodiscard]] std::map<LogIndex, LoggedPayload> logged_payloads(Disk& disk, GroupId group);
 
 }  // namespace quorate::sim

@@ -79,7 +79,7 @@ class ObservedGroup : public group::GroupEvents {
   group::GroupEvents& service_;
 };
 
-/// The observer of incarnations that are not observed: it does nothing.
+/// A no-op observer, for impostors.
 class NullObserver : public ReplicaObserver {
  public:
   void on_core_start(const ReplicaId&, const consensus::PersistedState&) override {}
@@ -102,7 +102,7 @@ consensus::Membership all_voters(const NodeSettings& settings) {
   return membership;
 }
 
-/// One incarnation: everything that ends with the process. Members are destroyed from the last to the first.
+/// One incarnation: everything that is destroyed with the process. The order of the members matters for destruction.
 struct Node::Process : group::HostEvents {
   struct Group {
     std::unique_ptr<etcd::KvService> service;
@@ -220,7 +220,7 @@ group::GroupConfig Node::group_config(GroupId group) {
 Status Node::add_group(GroupId group) {
   Process::Group& parts = process_->groups[group.value() - 1];
   parts.service = etcd::KvService::make(own_settings_.service, group, id(), process_->incarnation, process_->env,
-                                           process_->env, traces_);
+                                        process_->env, traces_);
   parts.observed_store = std::make_unique<ObservedStore>(index_, group, process_->observer, *parts.service);
   check_saved_index(process_->records, index_disk_, group, *parts.observed_store, traces_);
   parts.store = etcd::store::Store::make(group, process_->records, own_settings_.store, *parts.observed_store);

@@ -1,13 +1,14 @@
 #pragma once
-// One simulated node: the real objects of the server (host, log, connections, replicas, stores, services) in a
+// One simulated node: the server's real components (host, log, connections, replicas, stores, services) in a
 // simulated environment, and the data directory that survives its incarnations.
 //
 // An impostor is an incarnation with the node's id but another directory: an empty one (F-D11) or an old copy (F-D12).
 // It is not observed, and the run counts the node as down meanwhile.
 //
-// Invariants: 1. there is at most one incarnation at a time, impostors included. Each one has a greater number than the
-// one before.
-// 2. an incarnation that stopped itself (log or engine failed) stays dead until it is restarted.
+// Invariants:
+//   1. There is at most one incarnation at a time, impostors included. Each one has a greater number than the one
+//      before.
+//   2. An incarnation that stopped itself (log or engine failed) stays dead until it is restarted.
 // Owned by the cluster.
 
 #include <cstdint>
@@ -36,8 +37,8 @@
 
 namespace quorate::sim {
 
-/// Sees what every replica does, and the effects of every command, before the service does. For invariants that compare
-/// nodes.
+/// Observes every replica, and the effects of every command, before the service is notified. Used by invariants that
+/// compare nodes.
 class ReplicaObserver : public CoreObserver {
  public:
   virtual void on_events(std::uint32_t node, GroupId group, std::int64_t revision,
@@ -63,15 +64,15 @@ class Node {
   [[nodiscard]] Status start();
   /// kill -9: the page cache survives.
   void crash();
-  /// The machine loses power: only synced bytes certainly survive.
+  /// Power loss: only synced bytes are guaranteed to survive.
   void lose_power();
 
-  /// Restores the node from a backup, with all nodes as voters. To be called before the first incarnation.
+  /// Restores the node from a backup, with all nodes as voters. Must be called before the first incarnation.
   [[nodiscard]] Result<etcd::backup::ImportStats> restore(std::string_view file);
-  /// Takes a backup of a group from this incarnation. `taker` is not called if the incarnation ends before.
+  /// Takes a backup of a group from this incarnation. `done` is not called if the incarnation ends first.
   void take_backup(GroupId group, BackupReader::Done done);
-  /// Moves the unreadable records of a stopped node aside, as `server` does. Each later incarnation is told about them,
-  /// until an operator removes the damaged files.
+  /// Moves the unreadable records of a stopped node aside, as `server` does. Every later incarnation is informed of
+  /// this, until an operator removes the damaged files.
   void quarantine_records();
   void remove_quarantined_records() { directory_.records_quarantined = false; }
 
@@ -87,7 +88,7 @@ class Node {
   [[nodiscard]] bool has_impostor() const { return impostor_ != nullptr; }
 
   [[nodiscard]] bool is_alive() const { return process_ != nullptr && impostor_ == nullptr; }
-  /// True for the current incarnation or impostor. Only its events are carried out.
+  /// True for the current incarnation or impostor. Only its events are run.
   [[nodiscard]] bool is_current_incarnation(std::uint32_t incarnation) const {
     return process_ != nullptr && incarnations_ == incarnation;
   }
@@ -131,10 +132,11 @@ class Node {
   TraceSink& traces_;
   ReplicaObserver& observer_;
   NodeDirectory directory_;
-  /// For saved indexes. It stays when the directory or the records are replaced, so stores meet files of others.
+  /// Holds the saved indexes. It is kept when the directory or the records are replaced, so that stores encounter
+  /// foreign files.
   Disk index_disk_;
   std::unique_ptr<NodeDirectory> impostor_;  ///< null: the current incarnation, if any, uses the node's own directory
-  std::uint32_t incarnations_ = 0;           ///< incremented at every start and every end, also of impostors
+  std::uint32_t incarnations_ = 0;           ///< incremented at every start and end, including those of impostors
   peer::ProcessInstance last_instance_;
   NodeSettings own_settings_;  ///< the settings of the last started incarnation
   std::unique_ptr<Process> process_;

@@ -50,7 +50,7 @@ Version NodeMix::draw_version(std::uint32_t node) {
   return versions_[node];
 }
 
-/// Changes only settings that an operator can set for a single node. Answers stay small enough for one step.
+/// Changes only settings that an operator can set for a single node. Responses stay small enough for one step.
 void NodeMix::mix_flags(NodeSettings& settings) {
   if (random_.chance(1, 3)) {
     settings.store.recent_bytes = std::size_t{1} << random_.between(8, 20);
@@ -61,7 +61,7 @@ void NodeMix::mix_flags(NodeSettings& settings) {
     settings.core.max_entries_per_message = random_.between(1, 64);
   }
   settings.service.max_txn_ops = random_.chance(1, 8) ? 1 : 128;
-  if (random_.chance(1, 4)) {  // seldom, because the run must wait until all leases have expired
+  if (random_.chance(1, 4)) {  // rare, because the run must wait until all leases have expired
     settings.service.min_lease_ttl += 1;
   }
   settings.store.min_lease_ttl = settings.service.min_lease_ttl;

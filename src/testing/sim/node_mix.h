@@ -1,5 +1,5 @@
 #pragma once
-// Gives each incarnation of a node its version and its flags, so that the nodes of a run differ in them.
+// Chooses the version and the flags for each incarnation of a node, so that the nodes of a run differ.
 //
 // An operator upgrades the nodes one by one, and may downgrade them again. Downgrades stop when the last node has the
 // new version, because the cluster version may then rise (docs/internals/decisions/rolling-upgrades.md).
@@ -19,7 +19,7 @@ class NodeMix {
 
   /// The settings of an incarnation of `node` that begins now.
   [[nodiscard]] NodeSettings begin(std::uint32_t node);
-  /// True if no node will begin with the old version any more.
+  /// True if no node will start with the old version again.
   [[nodiscard]] bool is_upgraded() const { return last_node_ == 0; }
 
  private:
@@ -30,7 +30,7 @@ class NodeMix {
   Random random_;
   const Version old_version_;
   std::vector<Version> versions_;  ///< the version of each node's last incarnation
-  std::uint32_t last_node_ = 0;    ///< this node is the last to get the new version; 0: all nodes have it for good
+  std::uint32_t last_node_ = 0;    ///< the node that is upgraded last; 0 once the upgrade is complete
 };
 
 }  // namespace quorate::sim

@@ -11,7 +11,8 @@
 namespace quorate::sim {
 namespace {
 
-// If a node went back after the last one was upgraded, the cluster's version could already be on its way.
+// Once the last node is upgraded, the command that raises the cluster version may be in flight, so downgrades must
+// stop.
 TEST(NodeMixTest, NoNodeGoesBackAfterTheLastHasTheNewVersion) {
   int went_back = 0;
   int finished = 0;

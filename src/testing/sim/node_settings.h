@@ -1,5 +1,5 @@
 #pragma once
-// The settings of simulated nodes. Values.
+// The settings of simulated nodes. Plain value types.
 
 #include <cstdint>
 #include <optional>
@@ -48,11 +48,11 @@ struct NodeSettings {
   group::SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;
   Duration scrub_interval{};  ///< 0: never
-  /// Seeds the options that each node draws for itself. None, as in a written scenario: they are off.
+  /// Seeds the options that are randomized per node. If unset, as in a scripted scenario, they are all disabled.
   std::optional<std::uint64_t> options_seed;
 };
 
-/// The random stream that decides about one option, or none without `options_seed`. `node`: 0 for all nodes together.
+/// The random stream for one option, or none if `options_seed` is unset. `node` is 0 for a cluster-wide option.
 [[nodiscard]] inline std::optional<Random> random_of_option(const NodeSettings& settings, std::string_view name,
                                                             std::uint64_t node = 0) {
   if (!settings.options_seed) {
@@ -61,13 +61,13 @@ struct NodeSettings {
   return Random(*settings.options_seed ^ (node << 48)).split(name);
 }
 
-/// For an option that a server has on by default: true for three nodes of four.
+/// Randomizes an option that a server enables by default: true for three of four nodes.
 [[nodiscard]] inline bool has_option(const NodeSettings& settings, std::string_view name, std::uint64_t node) {
   std::optional<Random> random = random_of_option(settings, name, node);
   return random && random->chance(3, 4);
 }
 
-/// The configuration of the cores of the node with this number.
+/// The core configuration of the given node.
 [[nodiscard]] inline consensus::CoreConfig core_config_of(const NodeSettings& settings, std::uint64_t node) {
   consensus::CoreConfig config = settings.core;
   config.defers_appends |= has_option(settings, "deferred appends", node);
@@ -75,7 +75,7 @@ struct NodeSettings {
   return config;
 }
 
-/// The configuration of the host of the node with this number, without its identity and its peers.
+/// The group::Host configuration of the given node, without its identity and its peers.
 [[nodiscard]] inline group::HostConfig host_config_of(const NodeSettings& settings, std::uint64_t node) {
   group::HostConfig config;
   config.mesh.consensus = settings.factory.protocol;

@@ -1,6 +1,6 @@
 #pragma once
-// The client's codec in a simulation: encodes requests as etcd's clients do, and reads the answers. It is separate from
-// the server's codec, so that one bug cannot hide in both.
+// The client's codec in a simulation: encodes requests as etcd's clients do, and decodes the responses. It is
+// independent of the server's codec, so that a bug there cannot cancel itself out.
 
 #include <cstdint>
 #include <string>
@@ -20,7 +20,7 @@ namespace quorate::sim {
                                              std::string_view other);
 [[nodiscard]] Buffer compact_request(std::int64_t revision);
 [[nodiscard]] Buffer lease_grant_request(std::int64_t id, std::int64_t ttl_seconds);
-/// LeaseRevokeRequest, LeaseKeepAliveRequest: both hold the id alone.
+/// LeaseRevokeRequest, LeaseKeepAliveRequest: both contain only the id.
 [[nodiscard]] Buffer lease_id_request(std::int64_t id);
 
 /// mvccpb.KeyValue.
@@ -34,20 +34,20 @@ struct KeyValue {
   friend bool operator==(const KeyValue&, const KeyValue&) = default;
 };
 
-/// The fields of all answers that a history needs. Absent fields keep their defaults.
+/// The fields of all responses that a history needs. Absent fields keep their defaults.
 struct ResponseFields {
   bool well_formed = true;
   std::vector<KeyValue> kvs;  ///< RangeResponse
   std::int64_t count = 0;     ///< RangeResponse
   std::int64_t deleted = 0;   ///< DeleteRangeResponse
   bool succeeded = false;     ///< TxnResponse
-  std::int64_t id = 0;        ///< lease answers
-  std::int64_t ttl = 0;       ///< lease answers
+  std::int64_t id = 0;        ///< lease responses
+  std::int64_t ttl = 0;       ///< lease responses
 };
 
 [[nodiscard]] ResponseFields read_range_response(std::string_view body);
 [[nodiscard]] ResponseFields read_delete_response(std::string_view body);
-/// The range inside the answer of a failed compare_and_put_request is in `kvs`.
+/// If a compare_and_put_request failed, the result of its range is in `kvs`.
 [[nodiscard]] ResponseFields read_txn_response(std::string_view body);
 [[nodiscard]] ResponseFields read_lease_response(std::string_view body);
 

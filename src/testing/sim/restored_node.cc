@@ -68,8 +68,7 @@ class FirstFrame final : wal::LogEvents {
     const ClockBehaviour clock;
     NodeEnv env(parts.queue, parts.owner, parts.random, clock);
     wal::Recovery recovery;
-    const Result<std::unique_ptr<wal::Log>> log =
-        wal::Log::open(parts.disk, env, env, env, "log", parts.log, recovery);
+    const Result<std::unique_ptr<wal::Log>> log = wal::Log::open(parts.disk, env, env, env, "log", parts.log, recovery);
     QUORATE_TRY(log);
     (*log)->set_events(this);
     (*log)->append(kRestoredGroup, WriteSeq(1), std::move(ops));
@@ -95,14 +94,15 @@ class FirstFrame final : wal::LogEvents {
 }  // namespace
 
 Result<etcd::backup::ImportStats> restore_node(std::string_view file, const consensus::CoreFactory& factory,
-                                     const consensus::Membership& members, RestoredParts parts) {
+                                               const consensus::Membership& members, RestoredParts parts) {
   const Result<std::string_view> database = database_of(file);
   QUORATE_TRY(database);
   Result<etcd::backup::ImportStats> stats = import_records(*database, parts.records);
   if (!stats) {
     return stats;
   }
-  QUORATE_TRY(FirstFrame().write(parts, group::restored_log(members, factory.state_after_snapshot(group::kRestoredEntry))));
+  QUORATE_TRY(
+      FirstFrame().write(parts, group::restored_log(members, factory.state_after_snapshot(group::kRestoredEntry))));
   return stats;
 }
 

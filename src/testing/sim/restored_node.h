@@ -2,7 +2,7 @@
 // A node's disk and records as `quorate snapshot restore` leaves them: the backup's records, and a log that begins
 // after one entry.
 //
-// To be used before the node's first start. It fails if the file is damaged or lacks a part of the state.
+// Must be used before the node's first start. Fails if the file is damaged or lacks a part of the state.
 
 #include <cstdint>
 #include <string_view>
@@ -19,7 +19,7 @@ namespace quorate::sim {
 inline constexpr GroupId kRestoredGroup{1};
 
 struct RestoredParts {
-  EventQueue& queue;  ///< nothing is scheduled on it
+  EventQueue& queue;  ///< must be empty
   Owner owner;
   Random random;
   const wal::LogOptions& log;
@@ -27,7 +27,8 @@ struct RestoredParts {
   env::MemoryRecords& records;
 };
 
-[[nodiscard]] Result<etcd::backup::ImportStats> restore_node(std::string_view file, const consensus::CoreFactory& factory,
-                                                   const consensus::Membership& members, RestoredParts parts);
+[[nodiscard]] Result<etcd::backup::ImportStats> restore_node(std::string_view file,
+                                                             const consensus::CoreFactory& factory,
+                                                             const consensus::Membership& members, RestoredParts parts);
 
 }  // namespace quorate::sim

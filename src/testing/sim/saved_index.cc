@@ -14,8 +14,9 @@ std::vector<Generation> generations_with_index(env::RecordStore& records, GroupI
   std::vector<Generation> found;
   const auto at = records.scan(group::RecordSpace::first_of(group).view(), group::RecordSpace::after_all(group).view());
   for (; at->valid(); at->next()) {
-    if (ByteView head; static_cast<etcd::store::RecordKind>(at->key()[group::kSpaceBytes]) == etcd::store::RecordKind::meta &&
-                       etcd::store::decode_meta(at->value(), &head) && !head.empty()) {
+    if (ByteView head;
+        static_cast<etcd::store::RecordKind>(at->key()[group::kSpaceBytes]) == etcd::store::RecordKind::meta &&
+        etcd::store::decode_meta(at->value(), &head) && !head.empty()) {
       found.push_back(*group::RecordSpace::generation_of(at->key()));
     }
   }
@@ -70,7 +71,7 @@ void check_saved_index(env::RecordStore& records, Disk& disk, GroupId group, etc
     const auto with = etcd::store::Store::make(group, records, {.saved_index = {.files = &disk}}, observer);
     const auto without = etcd::store::Store::make(group, records, {}, observer);
     if (!without->recover(generation)) {
-      continue;  // the node judges that, if it needs this generation
+      continue;  // the node handles that error if it needs this generation
     }
     const bool is_recovered = with->recover(generation).has_value();
     QUORATE_ASSERT(is_recovered && hash_of_store(*with) == hash_of_store(*without),

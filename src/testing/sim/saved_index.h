@@ -1,6 +1,6 @@
 #pragma once
 // Varies, damages and checks the saved indexes of a node's stores (docs/internals/decisions/saved-index.md).
-// All of it happens at the start of an incarnation, and is an extra (node_settings.h).
+// All of this happens at the start of an incarnation, and only if NodeSettings::options_seed is set.
 
 #include "base/trace.h"
 #include "etcd/store/store.h"
@@ -9,11 +9,11 @@
 
 namespace quorate::sim {
 
-/// Options with which small stores save their index on `disk`. It also draws that disk's speed and faults.
-/// Some incarnations are like a program that has no saved index.
+/// Options with which small stores save their index on `disk`. Also draws that disk's speed and faults. Some
+/// incarnations behave like a binary that does not support the saved index.
 [[nodiscard]] etcd::store::SavedIndexOptions draw_saved_index_options(Disk& disk, Random& random);
 
-/// Removes one file, flips one of its bits, or puts another one in its place.
+/// Removes one file, flips one of its bits, or replaces it with another file.
 void damage_saved_index(Disk& disk, Random& random, TraceSink& traces);
 
 /// Asserts that the group's records give the same state with their saved index as without it.

@@ -1,8 +1,8 @@
 #pragma once
-// The surroundings of simulated machines that run whole nodes: virtual time, their network, their pauses, and the
-// result of the run. A subclass has the machines, numbered from 1.
+// The environment of simulated hosts that run whole nodes: virtual time, the network, pauses, and the result of the
+// run. A subclass owns the hosts, which are numbered from 1.
 //
-// Events of a paused machine wait. Events of an ended process are skipped. The first violation ends the run.
+// Events of a paused host are deferred. Events of a dead process are skipped. The first violation ends the run.
 // Owned by the run.
 
 #include <cstdint>
@@ -27,7 +27,7 @@ class DataCenter : public TraceSink {
   /// Records faults, trace points and the first violation in `result`, which must outlive this. `print` may be empty.
   DataCenter(Duration election_timeout, Print print, Random random, RunResult& result, std::uint32_t hosts);
 
-  /// Carries out events until `done` holds, a violation is found or `time` has passed. True if `done` holds.
+  /// Runs events until `done` holds, a violation is found or `time` has passed. True if `done` holds.
   bool run_until(Duration time, const std::function<bool()>& done);
   void run_for(Duration time) {
     run_until(time, [] { return false; });
@@ -39,7 +39,7 @@ class DataCenter : public TraceSink {
   /// True if log_event() prints.
   [[nodiscard]] bool is_verbose() const { return print_ != nullptr; }
   void log_event(const std::string& what) const;
-  /// The text before the first colon names the check.
+  /// Records a violation. The text before its first colon names the checker.
   void fail(const std::string& violation);
   [[nodiscard]] bool has_failed() const { return !result_.violation.empty(); }
   void trace(const TraceEvent& event) override { ++result_.trace_points[event.name]; }
@@ -53,7 +53,7 @@ class DataCenter : public TraceSink {
   void record_event_totals();
 
  protected:
-  /// True if this incarnation of the machine's process still runs.
+  /// True if this incarnation of the host's process is still running.
   [[nodiscard]] virtual bool runs(Owner process) = 0;
 
   Random random_;
@@ -66,8 +66,8 @@ class DataCenter : public TraceSink {
 
   const Duration election_timeout_;
   const Print print_;
-  std::vector<Instant> paused_until_;  ///< by machine
-  std::uint64_t events_at_once_ = 0;   ///< since virtual time last moved
+  std::vector<Instant> paused_until_;  ///< indexed by host
+  std::uint64_t events_at_once_ = 0;   ///< events since virtual time last advanced
   Hasher hasher_;
 };
 

@@ -159,7 +159,7 @@ void Disk::prepare_async(std::string path, std::uint64_t size, Callback<Status> 
 void Disk::start(Pending pending) {
   const auto spread = static_cast<std::uint64_t>((behaviour.latency_max - behaviour.latency_min).count());
   const Duration latency = behaviour.latency_min + Duration(static_cast<std::int64_t>(random_.between(0, spread)));
-  // The disk completes requests in order, each after its own latency.
+  // The disk completes requests in order, so latencies add up.
   busy_until_ = std::max(busy_until_, queue_.now()) + latency;
   const std::uint64_t number = next_pending_++;
   pending_.emplace(number, std::move(pending));

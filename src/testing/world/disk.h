@@ -1,10 +1,11 @@
 #pragma once
-// A node's simulated disk. It gives the guarantees of POSIX, and after a power loss nothing more.
+// A node's simulated disk. After a power loss it keeps only what POSIX guarantees.
 //
-// Invariants: 1. a process crash keeps everything written, because the page cache survives.
-// 2. a power loss keeps what was synced, any subset of the sectors of unsynced writes (F-D1, F-D2), and any prefix of
-// the unsynced name changes (F-D3).
-// 3. asynchronous calls complete after the drawn latency, in order per disk.
+// Invariants:
+//   1. A process crash keeps everything written, because the page cache survives.
+//   2. A power loss keeps what was synced, any subset of the sectors of unsynced writes (F-D1, F-D2), and any prefix of
+//      the unsynced name changes (F-D3).
+//   3. Asynchronous calls complete after a random latency, in order per disk.
 // Outlives the incarnations of its node. Owned by the simulated cluster.
 
 #include <algorithm>
@@ -22,7 +23,7 @@
 
 namespace quorate::sim {
 
-inline constexpr std::uint64_t kSectorBytes = 512;  ///< written as a whole or not at all
+inline constexpr std::uint64_t kSectorBytes = 512;  ///< written atomically
 
 struct DiskCounters {
   std::uint64_t syncs = 0;
@@ -46,7 +47,7 @@ class Disk : public env::FileSystem {
  public:
   Disk(EventQueue& queue, Random random) : queue_(queue), random_(random) {}
 
-  /// The incarnation that makes the calls from now on.
+  /// Sets the incarnation that owns all later calls.
   void set_owner(Owner owner) { owner_ = owner; }
   void on_process_crash();
   void on_power_loss();
@@ -67,13 +68,13 @@ class Disk : public env::FileSystem {
   /// From now on the disk is full.
   void leave_no_space() { behaviour.capacity_bytes = used_bytes(); }
 
-  /// Ways in which the disk loses bytes that it has confirmed.
+  /// The ways in which the disk can damage synced data.
   enum class Corruption : std::uint8_t {
     flipped_bit,        ///< F-D6
-    lost_write,         ///< F-D7: the old bytes are there again
-    misdirected_write,  ///< F-D8: like lost_write, and the new bytes land at a wrong place
+    lost_write,         ///< F-D7: the old bytes reappear
+    misdirected_write,  ///< F-D8: like lost_write, and the new bytes land at a wrong offset
   };
-  /// Damages confirmed data, whether the node is running or not. `place` selects where. Returns false if there is
+  /// Damages synced data, whether the node is running or not. `place` selects where. Returns false if there is
   /// nothing to damage.
   ///
   /// A lost or misdirected write is one of the last kRememberedWrites durable writes. The last two writes in a
@@ -81,15 +82,15 @@ class Disk : public env::FileSystem {
   /// distinguish a damaged end from one that was never written (docs/internals/formats/log.md, "Damage that cannot be
   /// detected").
   bool corrupt(Corruption how, std::uint64_t place);
-  /// Flips a bit of the byte at `offset`. Like corrupt(), it leaves the last writes alone.
+  /// Flips a bit of the byte at `offset`. Like corrupt(), it never damages the last writes.
   bool flip_bit_at(std::string_view path, std::uint64_t offset);
   /// Reverts the last damage, except where newer writes have replaced it.
   void undo_corruption();
 
   DiskBehaviour behaviour;
   DiskCounters counters;
-  /// If set, the process dies after this many more blocking changes or syncs. Later ones fail and do nothing. So a
-  /// crash can come in the middle of one event; the caller then ends the process.
+  /// If set, the process dies after this many more blocking changes or syncs. Later calls fail and have no effect. This
+  /// simulates a crash in the middle of an event; the caller then ends the process.
   std::optional<std::uint64_t> changes_left;
   bool has_dropped_changes = false;
 
@@ -129,7 +130,7 @@ class Disk : public env::FileSystem {
     Extent extent;
     std::string before;  ///< the bytes that were there before
   };
-  /// A part of a file that no longer holds what was written to it.
+  /// A part of a file that was corrupted.
   struct Change {
     Extent extent;
     std::string before;

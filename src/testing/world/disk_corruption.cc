@@ -1,4 +1,4 @@
-// Faults in which a disk loses bytes that it has confirmed.
+// Faults that damage synced data on a simulated disk.
 
 #include <algorithm>
 #include <utility>
@@ -34,7 +34,7 @@ bool Disk::was_written_last(const Extent& extent) const {
 
 /// Flips a bit of a byte that is not zero. Zeros may never have been written.
 bool Disk::flip_bit(std::uint64_t place) {
-  // Returns the eligible byte with that number, and how many there are.
+  // Returns the eligible byte with the given number. If there is none, returns the number of eligible bytes.
   const auto find = [this](std::uint64_t number) {
     std::uint64_t seen = 0;
     for (const auto& [path, content] : current_) {
@@ -98,7 +98,7 @@ bool Disk::lose_write(std::uint64_t place, bool lands_elsewhere) {
   return true;
 }
 
-/// A place where a write of that size could have landed.
+/// Picks the destination of a misdirected write of that size.
 std::optional<Disk::Extent> Disk::other_place(std::uint64_t size, std::uint64_t place) const {
   for (int i = 0; i < kPlacesTried; ++i, place = place * 31 + 7) {
     const auto& content = std::next(current_.begin(), static_cast<std::ptrdiff_t>(place % current_.size()))->second;
@@ -115,7 +115,7 @@ std::optional<Disk::Extent> Disk::other_place(std::uint64_t size, std::uint64_t 
   return std::nullopt;
 }
 
-/// The page cache has dropped the file's pages, except for those that wait to be written. So reads see the disk.
+/// Overwrites durable bytes. Reads see the change, as if the page cache had evicted the file's clean pages.
 void Disk::change(Extent extent, std::string after) {
   const std::size_t size = extent.to - extent.from;
   after.resize(size, '\0');

@@ -1,4 +1,4 @@
-// A disk loses confirmed data. The last writes are spared, and an operator can restore the data.
+// Tests corruption of synced data. The last writes are never damaged, and the damage can be undone.
 
 #include <algorithm>
 
@@ -14,7 +14,7 @@ class DiskCorruption : public ::testing::Test {
   void on_written(std::uint64_t, Status status) { EXPECT_TRUE(status.has_value()); }
 
  protected:
-  static constexpr std::size_t kHead = 4096;  ///< the head of a file, which is not spared
+  static constexpr std::size_t kHead = 4096;  ///< the file header, whose writes do not count as last writes
   static constexpr std::size_t kBytes = 600;
 
   void SetUp() override {

@@ -1,5 +1,5 @@
 #pragma once
-// Virtual time: events in the order of time, then of scheduling. Nothing happens between events.
+// Virtual time: a queue of events, ordered by time and then by insertion. Nothing happens between events.
 //
 // An event belongs to one incarnation of a node, to any incarnation (a message from the network), or to the simulator
 // itself (node 0). Events of an ended incarnation are skipped, as a dead process gets no completions. Events of a
@@ -14,7 +14,7 @@
 
 namespace quorate::sim {
 
-/// Marks events that remain when an incarnation ends.
+/// Marks events that survive the end of an incarnation.
 inline constexpr std::uint32_t kAnyIncarnation = 0;
 
 /// The owner of an event: a node's number (1...) and its incarnation. Node 0 is the simulator itself.
@@ -51,7 +51,7 @@ class EventQueue {
     ++happened_;
     return event;
   }
-  /// Moves time forward to `at`, unless an event is due before.
+  /// Advances time to `at`. No event may be due before that.
   void advance_to(Instant at) {
     if (at > now_) {
       now_ = at;

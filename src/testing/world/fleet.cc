@@ -9,7 +9,8 @@ Fleet::Fleet(Duration election_timeout, Print print, Random random, RunResult& r
     : DataCenter(election_timeout, std::move(print), random, result, kMaxServers) {}
 
 node::ClusterIdentity Fleet::next_identity(std::span<const NodeId> members, bool is_initial_member) const {
-  node::ClusterIdentity identity{.cluster = ClusterId(1), .self = next_id(), .members = {}, .bootstrapped = is_initial_member};
+  node::ClusterIdentity identity{
+      .cluster = ClusterId(1), .self = next_id(), .members = {}, .bootstrapped = is_initial_member};
   const std::size_t voters = members.size() >= 5 ? 5 : 3;
   for (const NodeId member : members) {
     identity.members.push_back(

@@ -1,6 +1,6 @@
 #pragma once
-// The servers of a run: it starts and ends their processes. A process that does not start, or that stops without a
-// reason, is a violation. A subclass adds the servers of its service, and the checks that watch them.
+// The servers of a run. The fleet starts and ends their processes. It is a violation if a process fails to start or
+// stops unexpectedly. A subclass adds the servers of its service, and the checks on them.
 //
 // Owned by the run.
 
@@ -24,7 +24,8 @@ class Fleet : public DataCenter {
 
   /// The id that the next server gets.
   [[nodiscard]] NodeId next_id() const { return NodeId(servers_.size() + 1); }
-  /// Does nothing if the server runs, or is gone. ErrorCode::corrupt is returned; any other error is a violation.
+  /// Does nothing if the server is running or `is_gone`. Returns ErrorCode::corrupt to the caller; any other error is a
+  /// violation.
   [[nodiscard]] Status try_to_start(Server& server);
   void start(Server& server);
   void end(Server& server, bool loses_power);
@@ -34,7 +35,7 @@ class Fleet : public DataCenter {
   [[nodiscard]] Own& server(NodeId id) const {
     return static_cast<Own&>(*servers_[id.value() - 1]);
   }
-  /// The servers that are not gone, and for which `is` holds.
+  /// The servers that satisfy `is`, excluding removed and lost ones.
   template <class Own = Server>
   [[nodiscard]] std::vector<Own*> servers(const std::function<bool(const std::type_identity_t<Own>&)>& is = {}) const {
     std::vector<Own*> found;
@@ -53,16 +54,16 @@ class Fleet : public DataCenter {
   /// True if each group of the service can lose the data of one replica now.
   [[nodiscard]] virtual bool has_spare_replicas() const = 0;
 
-  // ---- from within a process, so they do not end it at once
+  // ---- called from within a process, so they must not end it immediately
   void on_stopped(Server& server, const Error& reason);
   void on_removed(Server& server);
 
-  /// The server has stopped itself. True if a fault explains it.
+  /// Called when a server stops itself. Returns true if an injected fault explains the stop.
   std::function<bool(Server&, const Error&)> is_expected_stop;
 
  protected:
-  /// The identity of the next server, which must be among `members`. The first three of them vote, or five if there
-  /// are as many.
+  /// The identity of the next server, which must be among `members`. The first three members are voters, or the first
+  /// five if there are at least five.
   [[nodiscard]] node::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_initial_member) const;
   virtual void on_ended(Server& server) = 0;
 

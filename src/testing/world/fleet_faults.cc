@@ -124,7 +124,7 @@ void FleetFaults::inject_after_change(std::uint64_t server) {
 void FleetFaults::count(Fault fault, const Server& victim, Duration lasts) {
   ++fleet_.result().faults[std::to_underlying(fault)];
   fleet_.log_event("FAULT " + std::string(fault_name(fault)) + " of " + victim.name() + " for " +
-              std::to_string(lasts / milliseconds(1)) + " ms");
+                   std::to_string(lasts / milliseconds(1)) + " ms");
 }
 
 void FleetFaults::inject(Fault fault, Server& victim) {

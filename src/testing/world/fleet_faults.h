@@ -1,6 +1,6 @@
 #pragma once
-// The faults of a fleet: a mix drawn from the seed. Each heals by itself. Many come a moment after a delicate change
-// that the service reports. Any number of servers may be down at once.
+// Injects a random mix of faults into a fleet. Each fault heals automatically. Many are injected right after a critical
+// change that the service reports. Any number of servers may be down at once.
 //
 // A server's data is damaged only while all other replicas are intact, so that each committed entry has a good copy.
 // Owned by the run.
@@ -18,15 +18,15 @@ namespace quorate::sim {
 
 class FleetFaults {
  public:
-  /// The faults that can happen.
+  /// The kinds of faults that this class can inject.
   [[nodiscard]] static std::span<const Fault> kinds();
 
   FleetFaults(Fleet& fleet, Random random, bool may_damage);
 
-  /// Faults happen for `time` from now. Then all of them end.
+  /// Injects faults for `time` from now, and then heals all of them.
   void start(Duration time);
   [[nodiscard]] bool have_ended() const { return fleet_.now() > end_; }
-  /// The server has just done a step after which a fault is most likely to show a bug.
+  /// Reports that the server has just taken a step after which a fault is likely to expose a bug.
   void on_change(const Server& server);
   /// Ends the process, and starts a new one after `time`.
   void take_down(Server& server, bool loses_power, Duration time);
@@ -60,7 +60,7 @@ class FleetFaults {
   Duration interval_{};
   std::uint64_t percent_after_change_ = 0;
   Instant end_;
-  std::map<NodeId, ErrorCode> refusals_;  ///< the error that the disk may have given to the server's present process
+  std::map<NodeId, ErrorCode> refusals_;  ///< the disk error that a server's current process may have received
   NodeId damaged_;                        ///< none: all damage is repaired
 };
 

@@ -1,12 +1,13 @@
 #pragma once
-// The content of every replica's log, as its core wrote it, and how much of it is durable. Invariants that compare
-// nodes use it.
+// Tracks the content of every replica's log, as its core wrote it, and how much of it is durable. Invariants that
+// compare nodes use it.
 //
 // It also remembers every value that any replica ever wrote, by index and term.
 //
-// Invariants: 1. a slot is durable if the last write to it is durable.
-// 2. a dead replica keeps what it had; its next incarnation begins with what recovery found.
-// 3. everything at or below `base` is durable in the replica's records.
+// Invariants:
+//   1. A slot is durable if the last write to it is durable.
+//   2. The log of a dead replica is kept; its next incarnation starts with the recovered log.
+//   3. Everything at or below `base` is durable in the replica's records.
 // Owned by a run.
 
 #include <deque>
@@ -42,17 +43,17 @@ class LogTracker {
     return lost_.contains({replica, id.index, id.term}) ||
            (discarded != lost_discarded_.end() && id.index <= discarded->second);
   }
-  /// The last write of the replica's small state, if it is not durable yet; else none.
+  /// The last write of the replica's hard state, if it is not durable yet; else none.
   [[nodiscard]] WriteSeq unsynced_state(const ReplicaId& replica) const;
 
  private:
   struct Slot {
     Term term;           ///< none: a hole
-    WriteSeq write_seq;  ///< the write that put it there; none: recovery found it
+    WriteSeq write_seq;  ///< the write that stored the entry; none for a recovered entry
   };
   struct Log {
     EntryId base;
-    std::deque<Slot> slots;  ///< the first is the one after `base`
+    std::deque<Slot> slots;  ///< starts with the entry after `base`
     WriteSeq state;
     WriteSeq durable;
   };

@@ -35,7 +35,7 @@ void put(Versions& versions, const consensus::Entry& entry) {
   }
 }
 
-/// The log now begins after `id`. Later memberships stay only if `keeps_later` is set.
+/// The log now begins after `id`. Later memberships are kept only if `keeps_later` is set.
 void begin_behind(Versions& versions, EntryId id, const consensus::Membership& membership, bool keeps_later) {
   std::erase_if(versions, [&](const auto& version) { return version.id.index <= id.index || !keeps_later; });
   versions.insert(versions.begin(), {id, membership});
@@ -44,10 +44,10 @@ void begin_behind(Versions& versions, EntryId id, const consensus::Membership& m
 }  // namespace
 
 void MembershipTracker::start(const ReplicaId& replica, const consensus::PersistedState& state,
-                             const consensus::Membership& first) {
+                              const consensus::Membership& first) {
   Versions& versions = logs_[replica];
-  const bool is_founded = state.membership.all_nodes().empty();
-  versions = {{state.discarded, is_founded ? first : state.membership}};
+  const bool is_bootstrapped = state.membership.all_nodes().empty();
+  versions = {{state.discarded, is_bootstrapped ? first : state.membership}};
   for (const consensus::PersistedState::Slot& slot : state.log) {
     if (slot.kind == consensus::EntryKind::configuration) {
       versions.push_back({slot.id, membership_in(slot.payload.view())});
@@ -72,7 +72,7 @@ void MembershipTracker::apply(const consensus::Persist& persist, Versions& versi
 }
 
 std::optional<MembershipTracker::Version> MembershipTracker::new_latest(const ReplicaId& replica,
-                                                                      const consensus::Persist& persist) const {
+                                                                        const consensus::Persist& persist) const {
   const Versions& before = of(replica);
   const LogIndex latest = before.back().id.index;
   const bool may_change = std::ranges::any_of(persist.ops, [latest](const consensus::PersistOp& op) {

@@ -1,8 +1,9 @@
 #pragma once
-// The memberships in every replica's log, as its core wrote them. Invariants of the membership use them.
+// Tracks the memberships in every replica's log, as its core wrote them, for the membership invariants.
 //
-// Invariants: 1. the versions of a replica are ordered by index; the first is the one that its log begins with.
-// 2. a dead replica keeps what it had; its next incarnation begins with what recovery found.
+// Invariants:
+//   1. The versions of a replica are ordered by index; the first is the membership at the start of its log.
+//   2. The versions of a dead replica are kept; its next incarnation starts with the recovered ones.
 // Owned by a run.
 
 #include <map>
@@ -23,18 +24,20 @@ class MembershipTracker {
   };
   using Versions = std::vector<Version>;
 
-  /// `founders`: the membership of an empty log.
+  /// `initial_members` is the membership of an empty log.
   explicit MembershipTracker(consensus::Membership initial_members) : initial_members_(std::move(initial_members)) {}
 
-  void start(const ReplicaId& replica, const consensus::PersistedState& state) { start(replica, state, initial_members_); }
-  /// For a replica whose empty log has other members.
+  void start(const ReplicaId& replica, const consensus::PersistedState& state) {
+    start(replica, state, initial_members_);
+  }
+  /// For a replica whose initial membership is `first` instead.
   void start(const ReplicaId& replica, const consensus::PersistedState& state, const consensus::Membership& first);
   void write(const ReplicaId& replica, const consensus::Persist& persist) { apply(persist, logs_.at(replica)); }
 
   [[nodiscard]] const Versions& of(const ReplicaId& replica) const { return logs_.at(replica); }
   /// The latest membership after that write, if the write changed it.
   [[nodiscard]] std::optional<Version> new_latest(const ReplicaId& replica, const consensus::Persist& persist) const;
-  /// The latest membership at or below `index`, or the one that the log begins with.
+  /// The latest membership at or below `index`, or else the membership at the start of the log.
   [[nodiscard]] const Version& in_force_at(const ReplicaId& replica, LogIndex index) const;
 
  private:

@@ -31,7 +31,7 @@ Buffer flip_one_bit(const Buffer& bytes, Random& random) {
 
 }  // namespace
 
-/// One side's handle; closing it tells the other side.
+/// One end of a connection. Destroying it notifies the peer.
 class SimStream : public env::Stream {
  public:
   SimStream(Network& network, std::uint64_t link, int side) : network_(network), link_(link), side_(side) {}

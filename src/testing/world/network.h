@@ -1,10 +1,11 @@
 #pragma once
-// The simulated network: byte streams between nodes. Chunks are delayed. Faults can lose, repeat or reorder them, or
-// hold them back by a partition, also in one direction only.
+// The simulated network: byte streams between nodes. Chunks are delayed. Faults can drop, duplicate or reorder them, or
+// block them with a partition, which may be one-way.
 //
-// Invariants: 1. a chunk (one send() call) arrives as a whole or not at all.
-// 2. without reordering a stream is FIFO.
-// 3. a process crash resets its streams at the other side; a power loss or partition is silent.
+// Invariants:
+//   1. A chunk (one send() call) arrives as a whole or not at all.
+//   2. Without reordering a stream is FIFO.
+//   3. When a process crashes, its peers see their streams reset; a power loss or partition is silent.
 // Addresses are "nN:port" for node N. A node has one listener. Owned by the simulated cluster.
 
 #include <cstdint>
@@ -37,7 +38,7 @@ struct NetworkBehaviour {
   Duration delay_max = std::chrono::microseconds(500);
   std::uint64_t loss_per_mille = 0;
   std::uint64_t duplicate_per_mille = 0;
-  std::uint64_t reorder_per_mille = 0;  ///< such a chunk gets up to ten times the delay, and later ones may overtake it
+  std::uint64_t reorder_per_mille = 0;  ///< a reordered chunk has ten times the delay, so later chunks may overtake it
   std::uint64_t replay_per_mille = 0;
   std::uint64_t corrupt_per_mille = 0;
 };
@@ -51,7 +52,7 @@ class Network {
   [[nodiscard]] std::unique_ptr<env::Transport> transport(Owner owner);
   [[nodiscard]] static std::string address_of(std::uint32_t node);
 
-  /// From now on nothing goes from `from` to `to`. The other direction still works.
+  /// Drops all traffic from `from` to `to`. The other direction still works.
   void block(std::uint32_t from, std::uint32_t to);
   /// Like block(), but connections stay open, and new ones are accepted.
   void blackhole(std::uint32_t from, std::uint32_t to);

@@ -1,7 +1,7 @@
 #pragma once
-// The data directory of a simulated node. It survives the incarnations.
+// The data directory of a simulated node. It survives restarts.
 //
-// A copy holds what the original holds now, like `cp -a` of a stopped node's directory. Later changes to one do not
+// copy() takes a point-in-time copy, like `cp -a` of a stopped node's directory. Later changes to one do not
 // affect the other.
 // Owned by the node, or by the owner of the copy.
 

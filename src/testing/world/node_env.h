@@ -1,9 +1,10 @@
 #pragma once
 // The environment of one incarnation of a node: clock, event loop and entropy, in virtual time.
 //
-// Invariants: 1. everything scheduled through it ends with it.
-// 2. deferred work runs at the same instant, after what was already due: one simulated loop iteration.
-// 3. the node's clock has its own rate and offset (F-T2).
+// Invariants:
+//   1. All work that is scheduled through it is dropped when the incarnation ends.
+//   2. Deferred work runs at the same instant, after what was already due: one simulated loop iteration.
+//   3. The node's clock has its own rate and offset (F-T2).
 // Owned by the simulated node, one per incarnation.
 
 #include <cstdint>
@@ -24,7 +25,7 @@ struct ClockBehaviour {
   std::int64_t wall_offset_ms = 0;     ///< may jump at any time
 };
 
-/// The wall time of a node whose clock is right.
+/// The wall time of a node whose clock is accurate.
 [[nodiscard]] WallTime wall_time_at(Instant world);
 
 class NodeEnv : public env::Clock, public env::Loop, public env::Entropy {

@@ -80,7 +80,7 @@ auto watch(const Make& make, const ReplicaId& replica, CoreObserver& observer) {
 }  // namespace
 
 consensus::CoreFactory with_observer(const consensus::CoreFactory& factory, const ReplicaId& replica,
-                               CoreObserver& observer) {
+                                     CoreObserver& observer) {
   consensus::CoreFactory result = factory;
   if (factory.keeps_log()) {
     result.make = watch<ObservedLog>(factory.make, replica, observer);

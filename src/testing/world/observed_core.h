@@ -1,6 +1,6 @@
 #pragma once
-// A wrapper around a core. It passes all inputs and effects on unchanged and shows them to an observer. So invariants
-// see what replicas write, reveal and decide before the simulator carries it out.
+// A wrapper around a core. It passes all inputs and effects on unchanged and reports them to an observer. Invariants
+// thus see what replicas write, send and decide before the effects are processed.
 //
 // Owned by the replica's runtime, like the core itself.
 
@@ -32,12 +32,12 @@ class CoreObserver {
   /// Called for each cell that the replica reports as decided, after the effects of the step.
   virtual void on_core_chosen(const ReplicaId& /*replica*/, const consensus::Chosen& /*chosen*/,
                               const consensus::Core& /*core*/) {}
-  /// Every write of the replica up to `write_seq` is durable. The core gets this notice next.
+  /// Every write of the replica up to `write_seq` is durable. Called before the core is notified.
   virtual void on_core_durable(const ReplicaId& replica, WriteSeq write_seq) = 0;
 };
 
 /// A factory like `factory`, whose cores report to `observer`. The observer must outlive the cores.
 [[nodiscard]] consensus::CoreFactory with_observer(const consensus::CoreFactory& factory, const ReplicaId& replica,
-                                             CoreObserver& observer);
+                                                   CoreObserver& observer);
 
 }  // namespace quorate::sim

@@ -1,6 +1,6 @@
 #pragma once
-// The only source of random numbers of a run: a 64-bit seed decides everything. Streams are split off by name, so that
-// one more draw in one place does not change the numbers in another.
+// The only source of random numbers in a run: a 64-bit seed determines everything. Streams are split off by name, so
+// that one more draw in one place does not change the numbers in another.
 
 #include <cstdint>
 #include <string_view>

@@ -1,5 +1,5 @@
 #pragma once
-// The verdict of one run, and what happened in it. Values.
+// The result and statistics of one run. Plain value types.
 
 #include <cstdint>
 #include <map>
@@ -21,8 +21,8 @@ struct RoleChange {
 };
 
 struct RunResult {
-  std::string violation;  ///< empty: clean. Otherwise what was broken, with the id of the invariant or checker
-  /// Names what found the violation: an invariant's ID such as "I-03", or a history checker.
+  std::string violation;  ///< empty if the run is clean; otherwise includes the id of the invariant or checker
+  /// The check that found the violation: an invariant's ID such as "I-03", or a history checker.
   std::string checker;
   std::uint64_t trace_hash = 0;  ///< the hash of all events, and of the replicas and stores at the end
   std::uint64_t events = 0;

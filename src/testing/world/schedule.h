@@ -1,9 +1,10 @@
 #pragma once
 // The faults of a run as a list. Each event can be removed, or given on a command line.
 //
-// Invariants: 1. an event has everything that is needed to repeat it: the node, durations and rates.
-// 2. to_text() and parse_faults() are inverse.
-// Values.
+// Invariants:
+//   1. An event has everything that is needed to reproduce it: the node, durations and rates.
+//   2. to_text() and parse_faults() are inverses.
+// Plain value types.
 
 #include <array>
 #include <cstdint>
@@ -59,7 +60,7 @@ using FaultCounts = std::array<std::uint64_t, kFaultCount>;
 [[nodiscard]] std::string_view fault_name(Fault fault);
 /// True for faults that last for the whole run.
 [[nodiscard]] bool is_ambient(Fault fault);
-/// True for faults that need a log, or what only protocols with a log have: leaders, members, records.
+/// True for faults that need a log, or a feature of log-based protocols: leaders, membership changes, records.
 [[nodiscard]] bool needs_log(Fault fault);
 /// True for faults that destroy durable data.
 [[nodiscard]] bool damages(Fault fault);

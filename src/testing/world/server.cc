@@ -75,7 +75,7 @@ void Server::trace(const TraceEvent& event) {
   fleet_.trace(event);
   if (fleet_.is_verbose()) {
     fleet_.log_event(name() + " trace " + std::string(event.name) + " " + std::to_string(event.a) + " " +
-                std::to_string(event.b));
+                     std::to_string(event.b));
   }
 }
 

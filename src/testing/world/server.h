@@ -1,8 +1,8 @@
 #pragma once
-// One simulated machine with its disk. Its process runs the real node::Node; a subclass brings the records and the
+// One simulated host with its disk. Its process runs the real node::Node; a subclass provides the records and the
 // services.
 //
-// The machine's number is also its id as a member. It is never used for another member.
+// The host's number is also its member id, and is never reused.
 // Owned by the fleet.
 
 #include <cstdint>
@@ -25,7 +25,7 @@ class Server : public node::NodeEvents, public TraceSink {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  /// After an error no process runs.
+  /// Starts a new process. On error, no process is left running.
   [[nodiscard]] Status start();
   /// Ends the process, if one runs.
   void end(bool loses_power);
@@ -35,17 +35,17 @@ class Server : public node::NodeEvents, public TraceSink {
   /// "n2".
   [[nodiscard]] std::string name() const { return "n" + std::to_string(number()); }
   [[nodiscard]] bool is_running() const { return env_ != nullptr; }
-  /// The present process. It changes at each start and each end.
+  /// The current process. It changes at each start and each end.
   [[nodiscard]] Owner process() const { return {number(), incarnations_}; }
   [[nodiscard]] NodeDirectory& directory() { return directory_; }
 
-  /// Only while it runs; likewise the next three.
+  /// This and the next three functions require a running process.
   [[nodiscard]] virtual node::Node& node() const = 0;
   [[nodiscard]] virtual bool is_stopping() const { return node().is_stopping(); }
-  /// The two steps of an orderly stop. The process ends after them.
+  /// The two steps of a graceful stop. The process ends after them.
   virtual void begin_graceful_stop() = 0;
   virtual void shut_down() { node().shut_down(); }
-  /// Sets the delays of the threads that keep the state, for this process and later ones.
+  /// Sets the latencies of the storage threads, for this process and later ones.
   virtual void set_engine(const env::MemoryStoreBehaviour& behaviour) = 0;
   /// Destroys the state of a stopped server, but not its log.
   virtual void lose_records() = 0;
@@ -61,12 +61,12 @@ class Server : public node::NodeEvents, public TraceSink {
   bool is_gone = false;     ///< it was removed or lost, and never starts again
 
  protected:
-  /// Makes, opens and starts the node of a new process.
+  /// Creates, opens and starts the node of a new process.
   [[nodiscard]] virtual Status open() = 0;
-  /// Destroys what open() has made, if anything.
+  /// Destroys what open() has created, if anything.
   virtual void close() = 0;
 
-  /// Adds the identity and the fields of the links.
+  /// Returns `options` with the identity and the peer link settings filled in.
   [[nodiscard]] node::NodeOptions completed(node::NodeOptions options);
   [[nodiscard]] group::Environment environment(env::RecordStore& records);
 
@@ -74,7 +74,7 @@ class Server : public node::NodeEvents, public TraceSink {
   Fleet& fleet_;
   Random random_;
   NodeDirectory directory_;
-  std::unique_ptr<NodeEnv> env_;  ///< null: no process runs; likewise the next
+  std::unique_ptr<NodeEnv> env_;  ///< null while no process runs, as is transport_
   std::unique_ptr<env::Transport> transport_;
 
  private:

@@ -56,14 +56,13 @@ std::string text_of(ByteView acl) {
   return text;
 }
 
-/// Moves `response` past the result of this request. Only the answer has the name of a sequential node.
+/// Moves `response` past the result of this request. Only the response has the name of a sequential node.
 AuditEvent event_of(const WriteRequest& request, std::int32_t result_type, tree::JuteReader& response) {
   AuditEvent event{.operation = name_of(request),
                    .path = std::string(request.is_create() ? response.string() : request.path),
                    .type = type_of(request),
                    .acl = request.operation == Operation::set_acl ? text_of(request.acl) : ""};
-  if (result_type == std::to_underlying(Operation::create2) ||
-      result_type == std::to_underlying(Operation::set_data)) {
+  if (result_type == std::to_underlying(Operation::create2) || result_type == std::to_underlying(Operation::set_data)) {
     static_cast<void>(tree::Stat::read(response));
   }
   return event;

@@ -1,6 +1,6 @@
 #pragma once
-// ZooKeeper's audit log (`audit.enable`): a line for each node that a client changes, on the server to which it is
-// connected. The names are those of https://zookeeper.apache.org/doc/current/zookeeperAuditLogs.html
+// ZooKeeper's audit log (`audit.enable`): a line for each node that a client changes, on the server that the client is
+// connected to. The names are those of https://zookeeper.apache.org/doc/current/zookeeperAuditLogs.html
 //
 // Pure functions.
 
@@ -16,9 +16,9 @@ namespace quorate::zookeeper {
 
 struct AuditEvent {
   std::string_view operation;
-  std::string path{};       ///< empty: a multi that failed, or a change of the members
+  std::string path{};       ///< empty for a failed multi or a reconfig
   std::string_view type{};  ///< the type of a created node
-  std::string acl{};     ///< the access list that `setAcl` sets
+  std::string acl{};        ///< the ACL that `setAcl` sets
   bool has_failed = false;
 };
 
@@ -26,7 +26,7 @@ struct AuditEvent {
 /// nothing.
 [[nodiscard]] std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, tree::ErrorCode error,
                                                    ByteView response);
-/// The names of a client's identities, with commas between them.
+/// The names of a client's identities, separated by commas.
 [[nodiscard]] std::string user_names(const std::vector<tree::Identity>& identities);
 
 }  // namespace quorate::zookeeper

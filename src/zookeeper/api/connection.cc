@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/api/auth/credentials.h"
+#include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/tree/frozen_nodes.h"
 #include "zookeeper/tree/write_request.h"
 
@@ -17,9 +17,9 @@ constexpr std::size_t kHeaderBytes = 8;         // RequestHeader
 constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
 constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45 bytes
 constexpr std::size_t kPasswordBytes = 16;
-constexpr std::size_t kCopyBelow = 2048;  // copying a smaller answer is cheaper than sending it as a part of its own
-constexpr std::size_t kMaxReservedBytes = 4096;    // reserved for answers that have not come yet
-constexpr std::size_t kShortTextBytes = 64U << 10;  // a short answer to a four-letter word
+constexpr std::size_t kCopyBelow = 2048;  // copying a smaller response is cheaper than sending it as a separate chunk
+constexpr std::size_t kMaxReservedBytes = 4096;     // reserved for pending responses
+constexpr std::size_t kShortTextBytes = 64U << 10;  // longer responses to four-letter words count as long texts
 // Above either of these two limits, requests wait in the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
@@ -40,13 +40,13 @@ bool is_about_session(std::int32_t operation) {
   return operation == kPing || operation == std::to_underlying(tree::Operation::close_session);
 }
 
-/// Clients do not repeat `set_watches` after an error, so they would lose their watches.
+/// Clients do not retry `set_watches` after an error, so they would lose their watches.
 bool may_be_refused(std::int32_t operation) {
   return !is_about_session(operation) && operation != std::to_underlying(tree::Operation::set_watches) &&
          operation != std::to_underlying(tree::Operation::set_watches2);
 }
 
-/// Clients expect some errors in their usual work, for example when they try to take a lock.
+/// Clients expect some errors in normal operation, for example when they try to take a lock.
 bool is_failure(tree::ErrorCode error) {
   using enum tree::ErrorCode;
   return error != ok && error != no_node && error != node_exists && error != bad_version && error != not_empty &&
@@ -160,8 +160,8 @@ bool Connection::may_read() const {
   if (is_draining_ || kerberos_xid_ || throttled_ || (state_ != State::fresh && state_ != State::open)) {
     return false;
   }
-  return state_ == State::fresh ||
-         (!service_->is_full() && in_flight_bytes_ < kMaxInFlightBytes && accepts_responses() && !must_wait_for_responses());
+  return state_ == State::fresh || (!service_->is_full() && in_flight_bytes_ < kMaxInFlightBytes &&
+                                    accepts_responses() && !must_wait_for_responses());
 }
 
 bool Connection::must_wait_for_responses() const {
@@ -353,7 +353,7 @@ void Connection::submit(Request request) {
   }
 }
 
-// ---- reports of the service
+// ---- callbacks from the service
 
 void Connection::on_connected(const ZnodeSession& session) {
   state_ = State::open;
@@ -364,7 +364,7 @@ void Connection::on_connected(const ZnodeSession& session) {
 }
 
 void Connection::on_response(const ZnodeResponse& response) {
-  if (response.xid == kPingXid) {  // a ping's answer may overtake other answers
+  if (response.xid == kPingXid) {  // a ping's response may overtake other responses
     const auto ping = std::ranges::find(in_flight_, kPing, &InFlight::operation);
     std::rotate(in_flight_.begin(), ping, ping == in_flight_.end() ? ping : ping + 1);
   }
@@ -461,7 +461,8 @@ void Connection::count_sent(std::size_t bytes) {
 
 void Connection::write_response(std::int32_t xid, std::int64_t zxid, tree::ErrorCode error, const Buffer& body) {
   count_sent(kReplyHeaderBytes + body.size());
-  if (small_.size() == 0) {  // reserves space for the pending answers: they usually follow at once, with similar sizes
+  // Reserve space for the pending responses: they usually follow at once, with similar sizes.
+  if (small_.size() == 0) {
     const std::size_t bytes = sizeof(std::int32_t) + kReplyHeaderBytes + (body.size() < kCopyBelow ? body.size() : 0);
     small_.reserve(std::min(bytes * (in_flight_.size() + 1), kMaxReservedBytes));
   }
@@ -510,7 +511,7 @@ void Connection::continue_long_response() {
     }
     drops_output_ = true;
   } else if (long_responses_.may_make_slice()) {
-    last_heard_ = state_since_ = front_end_.clock_.now();  // the client reads, or waits for this server
+    last_heard_ = state_since_ = front_end_.clock_.now();  // the client is reading, or is waiting for this server
     if (const std::optional<std::size_t> bytes = long_responses_.make_slice()) {
       count_sent(*bytes);
     }
@@ -537,7 +538,7 @@ bool Connection::flush() {
     } else if (state_ == State::open && accepts_responses()) {
       service_->resume();
     }
-    read_frames();  // these frames waited for the answers of this loop iteration
+    read_frames();  // these frames waited for the responses of this loop iteration
     is_calling_ = false;
   }
   if (is_draining_ && state_ != State::closing && in_flight_.empty()) {
@@ -549,7 +550,7 @@ bool Connection::flush() {
   const bool was_full = !accepts_responses();
   write_output();
   if (was_full && accepts_responses()) {
-    output_.request_flush();  // answers may wait in the service
+    output_.request_flush();  // responses may be waiting in the service
   }
   if (!long_responses_.empty()) {
     long_responses_.request_slice();
@@ -558,13 +559,13 @@ bool Connection::flush() {
   return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
 }
 
-/// Returns whether a flush is needed. A flush takes another loop iteration, and a client that has all its answers needs
-/// none.
+/// Returns whether a flush is needed. A flush takes another loop iteration, and a client that has all its responses
+/// needs none.
 bool Connection::on_drained() {
   return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0 || !long_responses_.empty();
 }
 
-// ---- the end
+// ---- closing
 
 void Connection::close_after_output(std::string_view reason, bool lets_client_read) {
   if (service_ != nullptr) {
@@ -605,7 +606,7 @@ bool Connection::check_timeouts(Instant now) {
       ++front_end_.traffic_.expired_without_session;
       has_timed_out_ = true;
       return false;
-    case State::listing: return true;     // does not wait for any client
+    case State::listing: return true;     // a listing does not depend on any client
     case State::connecting: return true;  // the service has a deadline
     case State::open:
       if (!is_reading_ && now - last_heard_ < std::chrono::milliseconds(timeout_ms_) + kMaxPause) {

@@ -1,19 +1,20 @@
 #pragma once
-// One client of ZooKeeper's port: frames in, frames out.
+// One connection to the ZooKeeper client port. It decodes request frames and encodes response frames.
 //
 //   fresh --ConnectRequest--> connecting --on_connected--> open --> closing
-//     +--four-letter word (some through `listing`) or a mistake-------^
+//     +--four-letter word (some through `listing`) or an error--------^
 //
 // Invariants:
 //   1. Nothing is submitted before the session is open. Requests that a client sends right after its ConnectRequest
 //      wait.
-//   2. Answers and events leave in the order in which the service reports them.
-//   3. Bounded memory: above a limit of requests in progress, of their bytes or of unsent answers, nothing more is read
-//      from the client. TCP's flow control then makes the client wait.
-//   4. A client gets the last answer before the connection closes. Bytes that it sends meanwhile are read and dropped:
-//      if they stayed unread, the kernel would reset the connection, and the answer would be lost.
-//   5. While a request waits in the request throttle, all later ones of this client wait for it.
-// Owned by its listener, on the loop. connection_authentication.cc has the logins.
+//   2. Responses and events are sent in the order in which the service reports them.
+//   3. Memory is bounded: reading stops when in-flight requests, their bytes or unsent responses exceed a limit. TCP's
+//      flow control then makes the client wait.
+//   4. A client gets the last response before the connection closes. Bytes that it sends meanwhile are read and
+//      dropped:
+//      if they stayed unread, the kernel would reset the connection, and the response would be lost.
+//   5. While a request waits in the request throttle, all later requests of this client wait behind it.
+// Owned by its listener, on the loop. connection_authentication.cc implements authentication.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,10 +25,10 @@
 #include <vector>
 
 #include "base/fifo.h"
-#include "zookeeper/api/frame_reader.h"
-#include "zookeeper/api/front_end.h"
 #include "zookeeper/api/auth/digest_md5.h"
 #include "zookeeper/api/auth/kerberos.h"
+#include "zookeeper/api/frame_reader.h"
+#include "zookeeper/api/front_end.h"
 #include "zookeeper/api/long_responses.h"
 #include "zookeeper/api/traffic.h"
 #include "zookeeper/service/client.h"
@@ -46,7 +47,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   [[nodiscard]] bool flush() override;
   bool on_drained() override;
   [[nodiscard]] bool check_timeouts(Instant now) override;
-  /// The protocol has no shutdown message. The connection closes after the submitted requests are answered.
+  /// The protocol has no shutdown message. The connection closes after the submitted requests have completed.
   void shut_down() override;
   [[nodiscard]] bool wants_flush() const override { return unwritten_bytes_ > 0; }
   [[nodiscard]] std::size_t held_bytes() const override {
@@ -88,11 +89,11 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   void on_closed(DisconnectReason reason) override;
 
   void read_frames();
-  /// Tells the front end how many requests, and how many bytes of them, this connection holds.
+  /// Updates the frontend's totals with the number and size of the requests that this connection holds.
   void count_held_requests();
-  /// The unanswered requests of all connections, using the current count of this connection.
+  /// The number of outstanding requests on all connections, with this connection's count up to date.
   [[nodiscard]] std::size_t outstanding_requests() const;
-  /// True if this client must wait for an answer before its next request, because all clients together exceed the
+  /// True if this client must wait for a response before its next request, because all clients together exceed the
   /// limit.
   [[nodiscard]] bool must_wait_for_responses() const;
   [[nodiscard]] bool may_read() const;
@@ -101,7 +102,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   void handle_request(const Buffer& frame);
   /// Submits the request, or lets it wait in the request throttle.
   void throttle(Request request);
-  /// Submits the request that waits in the throttle, if its turn has come.
+  /// Submits the request that waits in the throttle, if the throttle now admits it.
   void submit_throttled();
   void drop_throttled();
   [[nodiscard]] bool has_waited_too_long(const Request& request) const;
@@ -139,7 +140,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   [[nodiscard]] std::size_t unsent_bytes() const {
     return unwritten_bytes_ + long_responses_.waiting_bytes() + output_.unsent_bytes();
   }
-  /// Releases the session's connection. The output that waits is still sent, and then the connection closes. `reason`
+  /// Releases the session's connection. Pending output is still sent, and then the connection closes. `reason`
   /// is for metrics.
   void close_after_output(std::string_view reason, bool lets_client_read);
 
@@ -148,12 +149,12 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   const std::uint64_t number_;
   State state_ = State::fresh;
   bool is_reading_ = true;
-  bool is_calling_ = false;        ///< inside receive() or flush(), so that a flush follows anyway
+  bool is_calling_ = false;        ///< inside receive() or flush(), where a flush follows anyway
   bool is_draining_ = false;       ///< after shut_down()
-  bool knows_read_only_ = true;    ///< false for clients of 3.3 and before: their ConnectResponse has one field fewer
+  bool knows_read_only_ = true;    ///< false for 3.3 and older clients, whose ConnectResponse has one field fewer
   bool lets_client_read_ = false;  ///< a closing connection waits until the client closes, or until kLinger has passed
-  bool drops_output_ = false;      ///< too much output waits, or a part of the output is lost
-  bool has_timed_out_ = false;     ///< the server ends the connection, because the client is silent
+  bool drops_output_ = false;      ///< too much output is unsent, or a long response was invalidated
+  bool has_timed_out_ = false;     ///< the server is closing the connection because the client is silent
 
   FrameReader input_;
   std::unique_ptr<Request> throttled_;  ///< not null while the connection is in the queue of the request throttle
@@ -161,22 +162,22 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   Duration throttled_for_{};          ///< how long the requests in input_ have waited for the request throttle
   std::size_t counted_bytes_ = 0;     ///< this connection's share of FrontEnd::held_bytes_
   std::size_t counted_requests_ = 0;  ///< this connection's share of FrontEnd::outstanding_requests_
-  tree::JuteWriter small_;           ///< the end of the output, after `chunks_`
+  tree::JuteWriter small_;            ///< the tail of the output, after `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
   LongResponses long_responses_{output_, front_end_.slices_};  ///< their output is sent before `chunks_`
-  std::unique_ptr<ListedWord> listed_;                     ///< not null in the state `listing`
-  std::size_t long_text_bytes_ = 0;                        ///< this connection's share of FrontEnd::long_text_bytes_
+  std::unique_ptr<ListedWord> listed_;                         ///< not null in the state `listing`
+  std::size_t long_text_bytes_ = 0;  ///< this connection's share of FrontEnd::long_text_bytes_
 
-  ZnodeConnection* service_ = nullptr;  ///< set from the ConnectRequest until the last report
+  ZnodeConnection* service_ = nullptr;  ///< set from the ConnectRequest until the service connection closes
   std::vector<tree::Identity> identities_;
   std::unique_ptr<DigestMd5> sasl_;           ///< set while the client authenticates with DIGEST-MD5
   std::unique_ptr<KerberosLogin> kerberos_;   ///< set while the client authenticates with Kerberos
   std::optional<std::int32_t> kerberos_xid_;  ///< the request that Kerberos is working on
-  Fifo<InFlight> in_flight_;                  ///< in the order of their answers
+  Fifo<InFlight> in_flight_;                  ///< in response order
   std::size_t in_flight_bytes_ = 0;
   Instant last_heard_;
-  Instant state_since_;  ///< when `fresh` or `closing` began, or the time of the last slice of a long answer
+  Instant state_since_;  ///< when `fresh` or `closing` began, or the time of the last slice of a long response
 
   Traffic traffic_;
   std::int64_t session_ = 0;

@@ -1,12 +1,12 @@
-// How the client of a connection proves its identities: auth packets, and SASL with DIGEST-MD5 or Kerberos.
+// Client authentication: auth packets, and SASL with DIGEST-MD5 or Kerberos.
 
 #include <algorithm>
 #include <iterator>
 #include <optional>
 #include <utility>
 
-#include "zookeeper/api/connection.h"
 #include "zookeeper/api/auth/credentials.h"
+#include "zookeeper/api/connection.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -18,7 +18,7 @@ constexpr std::size_t kMaxIdentityBytes = 16U << 10;
 
 }  // namespace
 
-/// Answered at once, before the answers to earlier requests: clients expect it.
+/// Responds at once, ahead of the responses to earlier requests, as clients expect.
 void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
   (void)packet.int32();  // always 0
   const ByteView scheme = packet.string();
@@ -35,7 +35,7 @@ void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
     }
   }
   if (scheme == "x509" && !output_.peer_common_name().empty()) {
-    identity = {.scheme = "x509", .id = std::string(output_.peer_common_name())};  // proved by the handshake
+    identity = {.scheme = "x509", .id = std::string(output_.peer_common_name())};  // verified by the TLS handshake
   }
   if (!packet.ok() || !identity || credentials.size() > kMaxCredentialBytes || !has_room_for(*identity)) {
     ++front_end_.traffic_.failed_authentications;
@@ -58,7 +58,7 @@ void Connection::check_ensemble(std::int32_t xid, ByteView name) {
     return;
   }
   if (config.on_failed_login) {
-    config.on_failed_login(identities_.front().id, "it asks for an ensemble that ensembleAuthName does not name");
+    config.on_failed_login(identities_.front().id, "the requested ensemble is not listed in ensembleAuthName");
   }
   close_after_output("other_ensemble", false);
 }
@@ -71,7 +71,7 @@ void Connection::continue_sasl(std::int32_t xid, tree::JuteReader request) {
   } else if (front_end_.config_.sasl_users) {
     send_sasl_response(xid, continue_digest_md5(token));
   } else {
-    send_sasl_response(xid, {});  // as ZooKeeper answers without SASL: the client goes on without it
+    send_sasl_response(xid, {});  // as in ZooKeeper without SASL: the client continues unauthenticated
   }
 }
 
@@ -89,7 +89,7 @@ SaslStep Connection::continue_digest_md5(ByteView token) {
   return step;
 }
 
-/// Nothing more is read from the client before the end of the step.
+/// Nothing more is read from the client until the step has completed.
 void Connection::continue_kerberos(std::int32_t xid, ByteView token) {
   if (kerberos_ == nullptr) {
     kerberos_ = front_end_.config_.kerberos->begin(Callback<SaslStep>::to<&Connection::on_kerberos_step>(this));
@@ -108,8 +108,8 @@ void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
   send_sasl_response(xid, step);
 }
 
-/// This answer also overtakes the answers to earlier requests. Requests that follow the client's last token wait,
-/// because `kerberos_xid_` stops the reading.
+/// This response also overtakes the responses to earlier requests. Requests that follow the client's last token wait,
+/// because `kerberos_xid_` pauses reading.
 void Connection::send_sasl_response(std::int32_t xid, const SaslStep& step) {
   const FrontEndConfig& config = front_end_.config_;
   if (tree::Identity identity{.scheme = "sasl", .id = step.user}; !step.user.empty() && has_room_for(identity)) {
@@ -130,7 +130,7 @@ void Connection::send_sasl_response(std::int32_t xid, const SaslStep& step) {
   }
   const bool is_required = std::ranges::count(config.required_schemes, "sasl") > 0;
   write_response(xid, 0, is_required ? tree::ErrorCode::authentication_required : tree::ErrorCode::auth_failed,
-               Buffer::adopt(body.take()));
+                 Buffer::adopt(body.take()));
   close_after_output("authentication_failed", true);
 }
 

@@ -1,10 +1,11 @@
 #pragma once
-// ZooKeeper's connection throttle: limits the rate at which clients open or continue sessions.
+// ZooKeeper's connection throttle: limits the rate at which clients open or resume sessions.
 //
 // Each client takes tokens from a bucket. With `freeze_time`, a share of the clients is refused before that. The share
-// rises while the bucket is empty, and falls while it is full. So under lasting overload, refusals are spread evenly.
+// rises while the bucket is empty, and falls while it is full. Under sustained overload, refusals are therefore spread
+// evenly.
 // Otherwise the first clients after each refill would get all tokens.
-// Owned by the front end, on the loop.
+// Owned by the frontend, on the loop.
 
 #include <chrono>
 #include <cstdint>
@@ -17,13 +18,13 @@ namespace quorate::zookeeper {
 struct ConnectionThrottleConfig {
   std::int64_t tokens = 0;  ///< size of the bucket; 0: no limit
   std::int64_t fill_count = 1;
-  std::chrono::milliseconds fill_time{1};     ///< `fill_count` tokens return in this time
-  std::chrono::milliseconds freeze_time{-1};  ///< least time between changes of the refused share; -1: no share
+  std::chrono::milliseconds fill_time{1};     ///< `fill_count` tokens are added per interval
+  std::chrono::milliseconds freeze_time{-1};  ///< minimum time between changes of the refused share; -1: disabled
   double drop_increase = 0.02;
   double drop_decrease = 0.002;
-  double decrease_ratio = 0;               ///< the bucket counts as full if at most this part of it is missing
+  double decrease_ratio = 0;               ///< the bucket counts as full if at most this fraction of it is missing
   std::int64_t global_session_weight = 1;  ///< tokens for a new session
-  std::int64_t renew_session_weight = 1;   ///< tokens to continue a session
+  std::int64_t renew_session_weight = 1;   ///< tokens to resume a session
 };
 
 class ConnectionThrottle {
@@ -32,7 +33,7 @@ class ConnectionThrottle {
 
   /// False if the client must retry later.
   [[nodiscard]] bool admit(bool is_new_session, Instant now);
-  /// The part of the clients that is refused although there are tokens.
+  /// The fraction of clients that are refused even if tokens are available.
   [[nodiscard]] double refused_share() const { return refused_share_; }
 
  private:

@@ -8,7 +8,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// How many of `clients` are admitted, if they come evenly in one second.
+/// How many of `clients` are admitted, if they arrive evenly over one second.
 int admitted(ConnectionThrottle& throttle, int clients, Instant& now) {
   int count = 0;
   for (int i = 0; i < clients; ++i) {
@@ -52,7 +52,7 @@ TEST(ConnectionThrottle, ALastingCrowdIsRefusedBeforeTheBucketIsEmpty) {
     (void)admitted(throttle, 100, now);
   }
   EXPECT_LE(admitted(throttle, 100, now), 11);
-  int in_a_row = 0;  // refused ones
+  int in_a_row = 0;  // consecutive refusals
   int longest = 0;
   for (int i = 0; i < 1000; ++i) {
     now += milliseconds(10);

@@ -1,5 +1,5 @@
 #pragma once
-// A client of the front end without a socket, and a service that the test answers for.
+// Fakes for testing the frontend: a client without a socket, and a service whose responses the test controls.
 
 #include <deque>
 #include <memory>
@@ -18,7 +18,7 @@ struct FakeClock final : env::Clock {
   Instant time{};
 };
 
-/// Keeps what the front end submits.
+/// Records the requests that the frontend submits.
 struct FakeSession final : ZnodeConnection {
   struct Request {
     std::int32_t xid = 0;
@@ -54,7 +54,7 @@ struct FakeSession final : ZnodeConnection {
 
   ZnodeConnect connect;
   std::vector<tree::Identity> identities;
-  ZnodeClient* client = nullptr;  ///< null after its end
+  ZnodeClient* client = nullptr;  ///< null once the connection has closed
   std::deque<Request> requests;
   std::vector<std::int32_t> refused;  ///< their xids
   std::size_t max_pending = 1000;
@@ -66,7 +66,7 @@ struct FakeSession final : ZnodeConnection {
 
 struct FakeService final : ZnodeService {
   ZnodeConnection& connect(const ZnodeConnect& request, std::vector<tree::Identity> identities,
-                                    ZnodeClient& client) override {
+                           ZnodeClient& client) override {
     sessions.push_back(std::make_unique<FakeSession>());
     sessions.back()->connect = request;
     sessions.back()->identities = std::move(identities);
@@ -85,15 +85,13 @@ struct FakeService final : ZnodeService {
     const bool is_first = cursor.next++ == 0;
     return {.entries = watches, .is_first = is_first, .is_last = cursor.next == watch_slices};
   }
-  [[nodiscard]] ZnodeListSlice list_ephemerals(ZnodeListCursor&) const override {
-    return {.entries = ephemerals};
-  }
+  [[nodiscard]] ZnodeListSlice list_ephemerals(ZnodeListCursor&) const override { return {.entries = ephemerals}; }
   [[nodiscard]] std::map<std::string, QuotaReport> report_quotas() const override { return quotas; }
   [[nodiscard]] std::optional<ZnodeNodeReport> report_node(ByteView, ByteView, std::size_t) const override {
     return {};
   }
 
-  // The front end calls nothing below.
+  // The frontend calls none of the following methods.
   [[nodiscard]] group::StateMachine& state_machine() override { std::abort(); }
   [[nodiscard]] group::GroupEvents& events() override { std::abort(); }
   void attach(group::Replica&) override {}
@@ -105,12 +103,12 @@ struct FakeService final : ZnodeService {
 
   std::vector<std::unique_ptr<FakeSession>> sessions;
   ZnodeStats tree{.zxid = 0x1d, .nodes = 5, .is_leader = true, .has_leader = true, .is_serving = true};
-  std::optional<std::string> data;  ///< of every node
+  std::optional<std::string> data;  ///< the data of every node
   std::vector<Callback<group::PinnedRecords>> pins;
   bool is_root_open = false;
   std::vector<ZnodeSessionReport> session_reports;
   std::vector<ZnodePathReport> watches;
-  std::size_t watch_slices = 1;  ///< each has all `watches`
+  std::size_t watch_slices = 1;  ///< each slice contains all `watches`
   std::vector<ZnodePathReport> ephemerals;
   std::map<std::string, QuotaReport> quotas;
 };
@@ -135,7 +133,7 @@ struct FakeServerInfo final : ServerInfo {
   EnsembleStatus members{.voters = 3, .connected = 2, .synced_followers = 1};
 };
 
-/// The other side of a connection.
+/// The client side of a connection.
 class FakeClient final : public rpc::Output {
  public:
   FakeClient(FrontEnd& front_end, FakeClock& clock) : clock_(clock), connection(front_end.accept(*this)) {}
@@ -183,7 +181,7 @@ class FakeClient final : public rpc::Output {
     return out.take();
   }
 
-  /// One frame after the other that the server has sent.
+  /// Removes and returns the next frame that the server has sent.
   std::string next_frame() {
     tree::JuteReader in(received);
     std::string frame(in.string());
@@ -192,7 +190,7 @@ class FakeClient final : public rpc::Output {
   }
 
   std::string received;
-  std::string unread;  ///< waits in the server, because the client does not read
+  std::string unread;  ///< output that is stuck in the server because the client does not read
   std::string_view ended;
   bool reads = true;
   bool is_read = true;

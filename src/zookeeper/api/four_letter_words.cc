@@ -17,7 +17,7 @@ namespace {
 
 using tree::Operation;
 
-/// As Java prints a date: "Wed Dec 23 20:28:31 UTC 2026".
+/// Formats a date as Java does: "Wed Dec 23 20:28:31 UTC 2026".
 std::string as_date(std::int64_t unix_s) {
   const auto time = static_cast<std::time_t>(unix_s);
   std::tm parts{};
@@ -113,7 +113,7 @@ std::string mntr(const ServerReport& server) {
 
 // ---- sessions and watches -------------------------------------------------------------------------------------
 
-/// Lists ids by the time at which they expire. ZooKeeper groups them by ticks, we by seconds.
+/// Lists ids by the time at which they expire. ZooKeeper groups them by tick; this class groups them by second.
 class ExpirySets {
  public:
   explicit ExpirySets(WallTime now) : now_(now) {}
@@ -183,7 +183,7 @@ std::string wchc(const ServerReport& server) { return list_by_session(server.lis
 
 std::string wchp(const ServerReport& server) { return server.listing.by_path + "\n"; }
 
-// ---- the rest -------------------------------------------------------------------------------------------------
+// ---- other words ----------------------------------------------------------------------------------------------
 
 std::string envi(const ServerReport& server) {
   return "Environment:\nzookeeper.version=" + server.version + "\n" + server.info.environment();
@@ -204,7 +204,7 @@ struct Word {
 };
 
 constexpr Word kWords[] = {
-    // Helm charts use this answer as a readiness check before they continue with the next server.
+    // Helm charts use this response as a readiness check before they continue with the next server.
     {"ruok", [](const ServerReport& server) -> std::string { return server.tree.lacks_votes ? "" : "imok"; }, false},
     {"isro",
      [](const ServerReport& server) -> std::string {
@@ -226,7 +226,7 @@ constexpr Word kWords[] = {
     {"wchp", wchp},
     {"crst", [](const ServerReport&) -> std::string { return "Connection stats reset.\n"; }},
     {"srst", [](const ServerReport&) -> std::string { return "Server stats reset.\n"; }},
-    // Answers like a ZooKeeper with digest.enabled=false. Our members compare their states in another way.
+    // Responds like ZooKeeper with digest.enabled=false. Quorate members compare their states in another way.
     {"hash", [](const ServerReport&) -> std::string { return ""; }},
 };
 

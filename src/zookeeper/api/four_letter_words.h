@@ -1,9 +1,8 @@
 #pragma once
-// ZooKeeper's four-letter words: texts about the server for people and monitoring programs. Pure functions. The texts
-// are those of ZooKeeper 3.9.5; docs/zookeeper/monitoring.md names what they leave out.
+// ZooKeeper's four-letter words: plain-text status commands for operators and monitoring tools. Pure functions. The
+// output matches ZooKeeper 3.9.5; docs/zookeeper/monitoring.md lists what it omits.
 //
-// A client sends a word in place of the length of its first frame. An unknown one is answered by closing the
-// connection.
+// A client sends a word in place of the length of its first frame. An unknown word closes the connection.
 
 #include <cstdint>
 #include <string>
@@ -17,20 +16,20 @@ namespace quorate::zookeeper {
 [[nodiscard]] std::string word_of(std::int32_t length);
 
 [[nodiscard]] bool is_known_word(std::string_view word);
-/// True if its text lists all connections, sessions or watches.
+/// True if the word's output lists all connections, sessions or watches.
 [[nodiscard]] bool may_have_long_text(std::string_view word);
 
-/// Why a word is not executed: the text for the client. Empty if it may be executed. `word` must be known.
+/// The rejection message for a word, or empty if the word may be executed. `word` must be known.
 [[nodiscard]] std::string rejection_for_word(std::string_view word, const std::vector<std::string>& allowed,
-                                            bool is_serving);
+                                             bool is_serving);
 
-/// The words `crst`, `srst` and `stmk` also change something: see FrontEnd.
+/// The words `crst`, `srst` and `stmk` also have side effects: see FrontEnd.
 [[nodiscard]] std::string word_response(std::string_view word, const ServerReport& server);
 
 /// "leader", "follower", "standalone" or "read-only".
 [[nodiscard]] std::string_view mode_of(const ServerReport& server, const EnsembleStatus& ensemble);
 
-/// What `cons` calls an operation: "GETD".
+/// The abbreviation of an operation in the output of `cons`, such as "GETD".
 [[nodiscard]] std::string_view short_name_of(std::int32_t operation);
 
 }  // namespace quorate::zookeeper

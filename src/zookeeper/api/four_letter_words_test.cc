@@ -1,4 +1,4 @@
-// The texts of the four-letter words. The expected texts were recorded from ZooKeeper 3.9.5.
+// The output of the four-letter words. The expected output was recorded from ZooKeeper 3.9.5.
 
 #include "zookeeper/api/four_letter_words.h"
 

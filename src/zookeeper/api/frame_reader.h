@@ -1,5 +1,5 @@
 #pragma once
-// Cuts the bytes of a client into frames: a signed 32-bit length, big-endian, and that many bytes.
+// Splits a client's byte stream into frames. A frame is a signed 32-bit big-endian length followed by that many bytes.
 //
 // Invariants:
 //   1. It holds only bytes that have arrived. It never allocates for a length that a client only announced.
@@ -20,7 +20,8 @@ namespace quorate::zookeeper {
 class FrameReader {
  public:
   void add(Buffer bytes);
-  /// The next complete frame without its length. None if more bytes are needed, or the length is not in [0, max_bytes].
+  /// The next complete frame without its length prefix. Returns nothing if more bytes are needed, or the length is not
+  /// in [0, max_bytes].
   [[nodiscard]] std::optional<Buffer> next(std::size_t max_bytes);
 
   /// The length that next() refused. The stream cannot be read any further.
@@ -35,7 +36,7 @@ class FrameReader {
  private:
   [[nodiscard]] ByteView front() const { return chunks_.front().view().substr(taken_of_front_); }
   void drop(std::size_t size);
-  /// The first `size` bytes are a whole frame.
+  /// Removes the first `size` bytes, which must be a complete frame.
   [[nodiscard]] Buffer take(std::size_t size);
 
   Fifo<Buffer> chunks_;

@@ -2,7 +2,7 @@
 // ZooKeeper's client port: creates the protocol handler of each connection, and holds the state that they share. It has
 // no sockets.
 //
-// The service decides everything about requests. This folder knows frames, headers, credentials and four-letter words.
+// The service implements the requests. This folder handles only frames, headers, credentials and four-letter words.
 // Owned by `server`, on the node's loop; outlives its connections.
 
 #include <chrono>
@@ -20,9 +20,9 @@
 #include "env/clock.h"
 #include "net/rpc/server.h"
 #include "zookeeper/api/audit.h"
-#include "zookeeper/api/connection_throttle.h"
 #include "zookeeper/api/auth/digest_md5.h"
 #include "zookeeper/api/auth/kerberos.h"
+#include "zookeeper/api/connection_throttle.h"
 #include "zookeeper/api/queue_slot.h"
 #include "zookeeper/api/request_throttle.h"
 #include "zookeeper/api/server_info.h"
@@ -31,10 +31,10 @@
 
 namespace quorate::zookeeper {
 
-/// A connection that ended because of the bytes that its client sent, or did not read.
+/// A connection that ended because its client sent invalid or excessive data, or did not read its responses.
 struct BrokenConnection {
   std::string_view client;  ///< the client's address and port
-  std::string_view reason;  ///< a constant, for operators
+  std::string_view reason;  ///< a string constant, for operators
   std::int64_t bytes = 0;
   std::size_t limit = 0;
 };
@@ -46,30 +46,30 @@ struct FrontEndConfig {
   /// The limit on bytes in incomplete or waiting frames, for all connections together.
   std::size_t max_held_bytes = 256U << 20;
   /// A client is disconnected if more unsent bytes than this wait for it. This also limits the total size of long
-  /// answers to four-letter words.
+  /// responses to four-letter words.
   std::size_t max_unsent_bytes = 64U << 20;
   std::size_t max_connections_per_address = 60;         ///< 0: no limit
   Duration time_to_connect = std::chrono::seconds(10);  ///< a new connection must send its ConnectRequest in this time
   ConnectionThrottleConfig connection_throttle;
   RequestThrottleConfig request_throttle;
-  /// While more requests than this are unanswered, a client with an unanswered request may not send another. 0: no
+  /// While more requests than this are outstanding, a client with a pending request may not send another. 0: no
   /// limit.
   std::size_t max_outstanding_requests = 0;
-  /// A client that proves one of these identities passes all access lists.
+  /// A client that authenticates as one of these identities bypasses all ACLs.
   std::vector<tree::Identity> super_users;
   /// If not set, clients that try SASL continue without it.
   std::optional<SaslUsers> sasl_users;
-  std::unique_ptr<Kerberos> kerberos;      ///< instead of `sasl_users`; null: clients cannot log in with it
+  std::unique_ptr<Kerberos> kerberos;      ///< instead of `sasl_users`; null: Kerberos is disabled
   bool keeps_failed_sasl_clients = false;  ///< clients whose SASL login fails continue without an identity
-  /// Clients must prove an identity with one of these schemes before their first request. Empty: none.
+  /// Clients must authenticate with one of these schemes before their first request. Empty: not required.
   std::vector<std::string> required_schemes;
   /// A client that asks for another ensemble is disconnected. Empty: any name is accepted. Not set: the scheme
   /// `ensemble` is not supported.
   std::optional<std::vector<std::string>> ensemble_names;
   bool knows_key_scheme = false;                                      ///< see is_multiple_of_key()
-  std::function<void(const BrokenConnection&)> on_broken_connection;  ///< hostile clients cause many calls
+  std::function<void(const BrokenConnection&)> on_broken_connection;  ///< malicious clients can trigger it often
   std::function<void(std::string_view client, std::string_view reason)> on_failed_login;
-  /// A client's write was answered. Null: there is no audit log.
+  /// Called for each change when a client's write completes. Null if the audit log is disabled.
   std::function<void(std::int64_t session, const std::vector<tree::Identity>& identities, std::int64_t zxid,
                      const AuditEvent& event)>
       on_change;
@@ -93,16 +93,16 @@ class FrontEnd {
   [[nodiscard]] ServerReport report_numbers() const;
   /// Up to `max` addresses, sorted, that had a connection refused and are still at their limit.
   [[nodiscard]] std::vector<std::string> refused_addresses(std::size_t max) const;
-  /// A client did not complete its TLS handshake.
+  /// Call it when a client's TLS handshake fails.
   void count_failed_handshake() { ++traffic_.failed_handshakes; }
   void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
   void reset_traffic() { traffic_ = {}; }
   /// Resets the counters of each connection.
   void reset_connections();
-  /// Closes `percentage` percent of the connections, as soon as their requests are answered. The sessions continue, and
-  /// the clients choose another server. Returns the number of these connections.
+  /// Closes `percentage` percent of the connections, as soon as their requests have completed. The sessions continue,
+  /// and the clients choose another server. Returns the number of connections affected.
   std::size_t shed_connections(std::size_t percentage);
-  /// The identities that a client gets by proving `identity`. A super user also gets ("super", "").
+  /// The identities that a client gets by authenticating as `identity`. A super user also gets ("super", "").
   [[nodiscard]] std::vector<tree::Identity> identities_of(tree::Identity identity) const;
 
  private:
@@ -115,7 +115,7 @@ class FrontEnd {
   /// False if the address has too many connections.
   [[nodiscard]] bool add_connection(const std::string& address);
   void remove_connection(const std::string& address);
-  /// The refusal text for a four-letter word that may not be executed now. Empty if it may be executed.
+  /// The rejection message for a four-letter word that may not be executed now. Empty if it may be executed.
   [[nodiscard]] std::string rejection_for(std::string_view word) const;
   /// Executes a four-letter word. `argument`: the eight bytes that follow `stmk`.
   [[nodiscard]] std::string execute_word(std::string_view word, std::string_view argument, Listing listing);
@@ -126,12 +126,12 @@ class FrontEnd {
   const FrontEndConfig config_;
   const Instant began_;
   ServerTraffic traffic_;
-  std::int64_t trace_mask_ = 306;  ///< ZooKeeper's default; without effect here
+  std::int64_t trace_mask_ = 306;  ///< ZooKeeper's default; it has no effect here
   std::size_t held_bytes_ = 0;
   std::size_t outstanding_requests_ = 0;
-  std::size_t long_text_bytes_ = 0;  ///< answers to four-letter words whose connections are still open
+  std::size_t long_text_bytes_ = 0;  ///< size of the long four-letter word responses on open connections
   QueueSlot::Queue slices_;          ///< see LongResponses
-  QueueSlot::Queue listings_;  ///< only the first connection in this queue collects, because a Listing takes memory
+  QueueSlot::Queue listings_;        ///< listings are collected one at a time, because each can be large
   ConnectionThrottle connection_throttle_;
   RequestThrottle request_throttle_;
   std::uint64_t connections_made_ = 0;

@@ -1,4 +1,4 @@
-// ZooKeeper's client port, byte by byte, over a service that the test answers for.
+// ZooKeeper's client port, byte by byte, with a fake service.
 
 #include "zookeeper/api/front_end.h"
 
@@ -164,7 +164,7 @@ TEST_F(FrontEndTest, ALargeResponseIsNotCut) {
   EXPECT_EQ(client->next_frame(), header(1, 1) + large);
 }
 
-/// The service answers with the children of the root: 5 MB.
+/// The service responds with the children of the root: 5 MB.
 class LongListTest : public FrontEndTest {
  protected:
   LongListTest() {
@@ -184,7 +184,7 @@ class LongListTest : public FrontEndTest {
     session().requests.pop_front();
     session().client->on_response({.xid = xid, .zxid = 9, .body = {}, .long_body = list()});
   }
-  /// As the listener does it. Returns the number of flushes.
+  /// Flushes as the listener does. Returns the number of flushes.
   static int flush_while_requested(FakeClient& one) {
     int count = 0;
     for (; std::exchange(one.flushes, 0) > 0 && one.is_open; ++count) {
@@ -268,7 +268,7 @@ TEST_F(FrontEndTest, ALongTextLeavesWholeAndOthersWaitUntilItIsRead) {
   EXPECT_TRUE(client->is_open);
   EXPECT_FALSE(client->is_read) << "the client may have closed its half";
   EXPECT_TRUE(broken.empty());
-  EXPECT_TRUE(send_word("wchc").starts_with("wchc is not executed because other clients still read"));
+  EXPECT_TRUE(send_word("wchc").starts_with("wchc is not executed because other clients are still reading"));
   EXPECT_EQ(send_word("ruok"), "imok");
   client.reset();
   EXPECT_GT(send_word("wchc").size(), 2U << 20);
@@ -360,7 +360,7 @@ TEST_F(FrontEndTest, AFrameAboveTheLimitIsReportedAndEndsTheConnection) {
   client->send_frame(std::string(2001, 'x'));
   EXPECT_EQ(broken, std::vector<std::string>{"10.0.0.7:4711: a request is too long: 2001 of 2000"});
   EXPECT_FALSE(client->is_open);
-  EXPECT_EQ(session().client, nullptr);  // closed towards the service, too
+  EXPECT_EQ(session().client, nullptr);  // the service connection is closed too
 }
 
 TEST_F(FrontEndTest, MalformedBytesAreReported) {
@@ -576,7 +576,7 @@ TEST_F(FrontEndTest, AClientThatFailsWithSaslIsDisconnected) {
   EXPECT_EQ(session().identities.size(), 1U);
 }
 
-/// The test does the work of the thread.
+/// A fake Kerberos: the test performs the worker thread's steps.
 struct FakeKerberos final : Kerberos {
   struct Login final : KerberosLogin {
     explicit Login(FakeKerberos& made_by) : owner(made_by) {}

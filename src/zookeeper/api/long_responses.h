@@ -1,10 +1,10 @@
 #pragma once
-// The answers of one connection that are sent in slices (zookeeper/tree/long_response.h), with the output between them.
+// Sends one connection's long responses in slices (zookeeper/tree/long_response.h), and queues the output between them.
 //
 // Invariants:
-//   1. Frames are sent whole and in order: later answers and events wait for the last slice.
-//   2. A slice is made only if the socket has taken the one before, or most of it.
-//   3. The connections of a port wait in one queue, and each slice gets its own loop iteration. So a ping waits for at
+//   1. Frames are sent whole and in order: later responses and events wait for the last slice.
+//   2. A slice is built only after the socket has accepted most or all of the previous one.
+//   3. The connections of a port wait in one queue, and each slice gets its own loop iteration, so a ping waits for at
 //      most one slice.
 // Owned by a connection, on the loop.
 
@@ -24,20 +24,20 @@ namespace quorate::zookeeper {
 
 class LongResponses {
  public:
-  /// `queue`: the connections of the port that wait to make a slice.
+  /// `queue`: the connections of the port that are waiting to build a slice.
   LongResponses(rpc::Output& output, QueueSlot::Queue& queue) : output_(output), slot_(output, queue) {}
 
   [[nodiscard]] bool empty() const { return responses_.empty(); }
-  /// The size of the other output that waits between the long answers.
+  /// The size of the other output that waits between the long responses.
   [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
-  /// True if the next answer can never be completed.
+  /// True if the next response can never be completed.
   [[nodiscard]] bool is_lost() const;
 
   /// `before`: all output that is not written yet.
   void add(std::vector<Buffer> before, const ZnodeResponse& response);
-  /// Makes a slice, if may_make_slice(). Returns the size of the frame if this was its last slice.
+  /// Builds and sends a slice. Requires may_make_slice(). Returns the size of the frame if this was its last slice.
   [[nodiscard]] std::optional<std::size_t> make_slice();
-  /// Call it at the end of each flush. Another flush follows when the next slice may be made.
+  /// Call it at the end of each flush. Another flush follows when the next slice may be built.
   void request_slice();
   [[nodiscard]] bool may_make_slice() const { return slot_.is_first(); }
 

@@ -1,5 +1,5 @@
 #pragma once
-// Numbers as ZooKeeper's tools expect them. Pure functions.
+// Formats numbers as ZooKeeper's tools expect them. Pure functions.
 
 #include <chrono>
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace quorate::zookeeper {
 
 [[nodiscard]] inline std::string in_hex(std::int64_t value) { return in_hex(static_cast<std::uint64_t>(value)); }
 
-/// With one to four digits after the point, as Java prints a rounded number.
+/// Uses one to four decimal places, as Java prints a rounded number.
 [[nodiscard]] inline std::string as_decimal(double value) {
   char text[32];
   std::snprintf(text, sizeof text, "%.4f", value);

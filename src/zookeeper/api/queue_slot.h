@@ -1,5 +1,5 @@
 #pragma once
-// A connection's place in a queue of connections that work one after the other, each in a loop iteration of its own.
+// A connection's slot in a FIFO queue. The queued connections run one at a time, each in a separate loop iteration.
 //
 // Owned by a connection, on the loop. The queue outlives it.
 

@@ -1,9 +1,9 @@
 #pragma once
-// ZooKeeper's request throttle: how many requests of all clients a server works on at once.
+// ZooKeeper's request throttle: limits how many requests a server processes concurrently, across all clients.
 //
-// Above the limit, connections wait in a queue. Each gives one request to the service when its turn comes.
+// Above the limit, connections wait in a queue. Each submits one request when it reaches the front.
 // Invariant: if the limit allows another request, the first connection in the queue has been asked to flush.
-// Owned by the front end, on the loop.
+// Owned by the frontend, on the loop.
 
 #include <chrono>
 #include <cstddef>
@@ -19,7 +19,7 @@ struct RequestThrottleConfig {
   std::chrono::milliseconds wait_time{0};
 };
 
-/// A connection is identified by its output. `outstanding` is the number of unanswered requests of all clients.
+/// A connection is identified by its output. `outstanding` is the number of pending requests of all clients.
 class RequestThrottle {
  public:
   explicit RequestThrottle(std::size_t max_requests) : max_requests_(max_requests) {}

@@ -1,4 +1,4 @@
-// The request throttle, as several clients of one front end see it.
+// The request throttle, as several clients of one frontend see it.
 
 #include "zookeeper/api/request_throttle.h"
 
@@ -29,7 +29,7 @@ class RequestThrottleTest : public ::testing::Test {
     flush_requested();
   }
 
-  /// In one packet. The xids are 1, 2, 3 ...
+  /// Sends the requests in one packet. The xids are 1, 2, 3 ...
   void send(std::size_t client, std::initializer_list<Operation> operations) {
     std::string bytes;
     std::int32_t xid = 0;
@@ -43,7 +43,7 @@ class RequestThrottleTest : public ::testing::Test {
     service.sessions[client]->respond("");
     flush_requested();
   }
-  /// As the listener does. A connection that nobody wakes stays as it is.
+  /// Like the listener, flushes only the connections that have requested it.
   void flush_requested() {
     for (bool again = true; std::exchange(again, false);) {
       for (const auto& client : clients) {
@@ -54,7 +54,7 @@ class RequestThrottleTest : public ::testing::Test {
       }
     }
   }
-  /// The number of requests that the service has of each client.
+  /// The number of requests pending in the service, per client.
   [[nodiscard]] std::string submitted() const {
     std::string numbers;
     for (const auto& session : service.sessions) {

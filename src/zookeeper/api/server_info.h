@@ -1,5 +1,5 @@
 #pragma once
-// Facts that four-letter words need from the node that owns the port. Called only for the words that need them.
+// Information about the node, for four-letter words. Each method is called only for the words that need it.
 
 #include <cstddef>
 #include <cstdint>
@@ -34,15 +34,15 @@ struct DescriptorCounts {
   std::uint64_t limit = 0;
 };
 
-/// How long work of the node took since its start, in nanoseconds.
+/// Latency histograms since the node started, in nanoseconds.
 struct NodeTimes {
   Histogram log_syncs{kLatencyBounds};
-  Histogram flushes{kLatencyBounds};       ///< flushes of the record store; they stand for ZooKeeper's snapshots
+  Histogram flushes{kLatencyBounds};       ///< flushes of the record store; the equivalent of ZooKeeper's snapshots
   Histogram commits{kFineLatencyBounds};   ///< sampled times from a proposal to its commit, on the leader
   Histogram recovery{kFineLatencyBounds};  ///< time to load the tree from disk; has one value
 };
 
-/// Facts that only the admin server shows.
+/// Information that only the admin server shows.
 struct AdminInfo {
   struct Server {
     std::uint64_t id = 0;
@@ -51,7 +51,7 @@ struct AdminInfo {
     std::string clients;
     bool votes = true;
   };
-  /// An observer that is connected to this server, which leads.
+  /// An observer that is connected to this server while it is the leader.
   struct Observer {
     std::uint64_t id = 0;
     std::string address;                ///< the server's own address, not that of its connection
@@ -75,7 +75,7 @@ class ServerInfo {
   [[nodiscard]] virtual std::string settings() const = 0;
   /// The lines of `envi` after the version.
   [[nodiscard]] virtual std::string environment() const = 0;
-  /// Java's system properties that have a meaning here, one a line, without passwords.
+  /// Java's system properties that apply here, one per line, without passwords.
   [[nodiscard]] virtual std::string system_properties() const = 0;
   [[nodiscard]] virtual DirectorySizes directory_sizes() const = 0;
   [[nodiscard]] virtual DescriptorCounts descriptors() const = 0;

@@ -2,8 +2,8 @@
 
 #include <cmath>
 
-#include "zookeeper/api/number_format.h"
 #include "zookeeper/api/four_letter_words.h"
+#include "zookeeper/api/number_format.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -171,7 +171,7 @@ std::vector<std::pair<std::string_view, std::string>> parts_of(const ServerMetri
     parts.emplace_back("max_", std::to_string(summary.range->second));
   }
   parts.emplace_back("cnt_", std::to_string(summary.values.count()));
-  parts.emplace_back("sum_", std::to_string(std::llround(sum)));  // some tools take only whole numbers
+  parts.emplace_back("sum_", std::to_string(std::llround(sum)));  // some tools accept only integers
   return parts;
 }
 

@@ -2,7 +2,7 @@
 // The metrics of a server under ZooKeeper's names. `mntr`, the admin command `monitor` and Prometheus show the same
 // ones.
 //
-// A metric of ZooKeeper that has no true value here is left out; docs/zookeeper/monitoring.md names those. Pure
+// ZooKeeper metrics that have no meaningful value here are omitted; docs/zookeeper/monitoring.md lists them. Pure
 // functions.
 
 #include <cstdint>
@@ -23,20 +23,20 @@ struct ServerMetric {
     Histogram values;
     double unit = 1;        ///< the number of histogram units in one unit of the metric
     bool has_tail = false;  ///< Prometheus also gets the quantiles 0.9 and 0.99
-    /// The least and the greatest value, if they are known.
+    /// The minimum and maximum, if known.
     std::optional<std::pair<std::int64_t, std::int64_t>> range{};
   };
   std::string_view name;
-  std::variant<std::string, std::int64_t, double, Summary> value;  ///< a text is not for Prometheus
+  std::variant<std::string, std::int64_t, double, Summary> value;  ///< strings are not exported to Prometheus
   bool is_counter = false;
   std::string key{};  ///< the label `key`; empty: none
 };
 
 [[nodiscard]] std::vector<ServerMetric> metrics_of(const ServerReport& server);
 
-/// As `mntr` shows it. Not for summaries.
+/// The value as `mntr` prints it. Must not be called for a summary.
 [[nodiscard]] std::string text_of(const ServerMetric& metric);
-/// The lines that `mntr` has for a summary: the beginning of each name, and its value.
+/// The lines that `mntr` prints for a summary, as pairs of name prefix and value.
 [[nodiscard]] std::vector<std::pair<std::string_view, std::string>> parts_of(const ServerMetric::Summary& summary);
 
 }  // namespace quorate::zookeeper

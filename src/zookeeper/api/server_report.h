@@ -1,5 +1,5 @@
 #pragma once
-// The figures of the client port that four-letter words and metrics show.
+// The statistics of the client port that four-letter words and metrics show.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace quorate::zookeeper {
 /// ZooKeeper's code for opening a session, which no client sends.
 inline constexpr std::int32_t kConnectOperation = -10;
 
-/// The last answer of a connection. The defaults are what ZooKeeper shows before the first answer.
+/// The last response of a connection. The defaults are what ZooKeeper shows before the first response.
 struct LastResponse {
   std::int32_t operation = 0;  ///< 0: none yet
   std::int32_t xid = -1;       ///< the xid of the last request; pings do not count
@@ -27,7 +27,7 @@ struct LastResponse {
 };
 
 struct ConnectionReport {
-  std::uint64_t number = 0;  ///< connections are numbered in the order in which they came
+  std::uint64_t number = 0;  ///< connections are numbered in order of arrival
   std::string remote;
   Traffic traffic{};
   std::size_t pending = 0;

@@ -39,12 +39,12 @@ struct DetailedLatencies : Latencies {
 };
 
 struct Traffic {
-  std::uint64_t received = 0;  ///< requests, also those to connect, and four-letter words
-  std::uint64_t sent = 0;      ///< answers and events
+  std::uint64_t received = 0;  ///< requests, including connect requests and four-letter words
+  std::uint64_t sent = 0;      ///< responses and events
   Latencies latencies{};
 };
 
-/// Since the start of the server, or since the word `srst`.
+/// Totals since the server started, or since the last `srst`.
 struct ServerTraffic : Traffic {
   DetailedLatencies reads;
   DetailedLatencies updates;
@@ -55,17 +55,17 @@ struct ServerTraffic : Traffic {
   std::uint64_t plain_remote_connections = 0;  ///< without TLS, from other machines
   std::uint64_t plain_local_connections = 0;   ///< without TLS, from this machine
   std::uint64_t connect_requests = 0;
-  std::uint64_t continued_sessions = 0;    ///< connect requests that named a session
+  std::uint64_t continued_sessions = 0;    ///< connect requests that resume a session
   std::uint64_t rejected_connections = 0;  ///< connections refused because of a limit
   std::uint64_t dropped_connections = 0;   ///< the client closed them without ending its session
-  std::uint64_t rejected_requests = 0;     ///< requests that were too large, alone or together
+  std::uint64_t rejected_requests = 0;     ///< requests that were too large, individually or in total
   std::uint64_t throttle_waits = 0;        ///< requests that had to wait in the request throttle
   std::uint64_t throttled_requests = 0;    ///< requests that waited too long in the throttle, and failed
   std::uint64_t dropped_requests = 0;      ///< requests whose connection ended while they waited in the throttle
-  std::uint64_t failed_requests = 0;       ///< refused, or lost with the leader; "no node" and the like are answers
+  std::uint64_t failed_requests = 0;       ///< refused, or lost in a failover; excludes "no node" and the like
   std::uint64_t failed_authentications = 0;
   std::uint64_t failed_handshakes = 0;        ///< failed TLS handshakes
-  std::uint64_t expired_without_session = 0;  ///< connections whose client did not say anything
+  std::uint64_t expired_without_session = 0;  ///< connections that timed out before their ConnectRequest
 };
 
 }  // namespace quorate::zookeeper

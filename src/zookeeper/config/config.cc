@@ -18,10 +18,10 @@
 #include "env/posix/data_directory.h"
 #include "server/config/flag_values.h"
 #include "zookeeper/config/java_properties.h"
-#include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/config/limits.h"
 #include "zookeeper/config/security.h"
 #include "zookeeper/config/servers.h"
+#include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/config/shell_script.h"
 #include "zookeeper/config/weights.h"
 
@@ -40,9 +40,9 @@ struct Refused {
 };
 constexpr Refused kRefused[] = {
     {"quorum.auth.enableSasl", "false",
-     "servers prove their identity with certificates here: sslQuorum=true, with ssl.quorum.keyStore.location and "
+     "Quorate members authenticate with certificates: sslQuorum=true, with ssl.quorum.keyStore.location and "
      "ssl.quorum.trustStore.location"},
-    {"DigestAuthenticationProvider.enabled", "true", "the scheme digest is always there"},
+    {"DigestAuthenticationProvider.enabled", "true", "the digest scheme is always enabled"},
 };
 
 /// The peer URL of a standalone server. No other member connects to it.
@@ -69,7 +69,7 @@ bool can_listen_at(const server::Url& url) {
   return is_free;
 }
 
-/// Puts one setting after the other into the options.
+/// Applies the settings to the options, one by one.
 class ZookeeperConfig {
  public:
   ZookeeperConfig(Properties settings, const ZookeeperOptions& options)
@@ -118,7 +118,8 @@ class ZookeeperConfig {
     }
     constexpr std::string_view kAlgorithm = "DigestAuthenticationProvider.digestAlg";
     const std::string algorithm = take(settings_, kAlgorithm).value_or("SHA1");
-    return equals_ignore_case(algorithm, "SHA1") || equals_ignore_case(algorithm, "SHA-1") || equals_ignore_case(algorithm, "SHA")
+    return equals_ignore_case(algorithm, "SHA1") || equals_ignore_case(algorithm, "SHA-1") ||
+                   equals_ignore_case(algorithm, "SHA")
                ? Status()
                : bad_setting(kAlgorithm, algorithm, "only SHA1 is supported");
   }
@@ -140,7 +141,7 @@ class ZookeeperConfig {
     return {};
   }
 
-  /// None if there is no such file.
+  /// Returns nothing if there is no myid file.
   Result<std::optional<std::uint64_t>> read_own_id() const {
     const std::string path = options_.zookeeper.data_dir + "/myid";
     const Result<std::string> text = read_zookeeper_file(path);
@@ -151,7 +152,7 @@ class ZookeeperConfig {
     std::uint64_t id = 0;
     if (words.size() != 1 || !server::is_whole_number(words[0]) ||
         std::from_chars(words[0].data(), words[0].data() + words[0].size(), id).ec != std::errc()) {
-      return fail(ErrorCode::invalid, "'" + path + "' must have one number, the N of this member's line server.N");
+      return fail(ErrorCode::invalid, "'" + path + "' must contain one number: the N of this member's server.N line");
     }
     return id;
   }
@@ -191,8 +192,8 @@ class ZookeeperConfig {
       return {};
     }
     if (!*own_id && servers->size() > 1) {
-      return fail(ErrorCode::invalid,
-                  "'" + options_.zookeeper.data_dir + "/myid' is missing: it has the N of this member's line server.N");
+      return fail(ErrorCode::invalid, "'" + options_.zookeeper.data_dir +
+                                          "/myid' is missing: it must contain the N of this member's server.N line");
     }
     const std::uint64_t id = own_id->value_or(servers->front().id);
     const auto self = std::ranges::find(*servers, id, &ZookeeperServer::id);
@@ -201,7 +202,7 @@ class ZookeeperConfig {
                                           std::to_string(id) + "=HOST:2888:3888");
     }
     if (std::ranges::none_of(*servers, &ZookeeperServer::votes)) {
-      return fail(ErrorCode::invalid, "all servers are observers; at least one must have a vote");
+      return fail(ErrorCode::invalid, "all servers are observers; at least one must be a participant");
     }
     QUORATE_TRY(take_peer_type(self->votes));
     options_.zookeeper.own_id = id;
@@ -234,7 +235,7 @@ class ZookeeperConfig {
     return {};
   }
 
-  /// As in ZooKeeper, the server's line decides. A warning names a type that differs.
+  /// As in ZooKeeper, the server line takes precedence. A conflicting peerType causes a warning.
   Status take_peer_type(bool votes) {
     const auto type = settings_.find("peerType");
     if (type == settings_.end()) {
@@ -376,7 +377,7 @@ class ZookeeperConfig {
   const ZookeeperOptions options_;
 };
 
-/// True if a script has settings of ZooKeeper for the server.
+/// True if a script has ZooKeeper server settings.
 bool has_settings(const std::string& script) {
   constexpr std::string_view kSettings[] = {"-Dzookeeper.", "-Djute.", "-Djava.security.auth.login.config",
                                             "-Djava.security.krb5.conf", "-Dreadonlymode."};
@@ -395,7 +396,8 @@ bool has_settings(const std::string& script) {
   return false;
 }
 
-/// The value that zkServer.sh or bash gives a variable for scripts in `folder`. None if the value is unknown here.
+/// The value that zkServer.sh or bash gives a variable for scripts in `folder`. Returns nothing if the value is unknown
+/// here.
 std::optional<std::string> variable_of_scripts(const std::string& name, const std::string& folder) {
   static constexpr std::string_view kOfBash[] = {"PWD",     "OLDPWD", "UID",    "EUID",     "PPID",
                                                  "GROUPS",  "RANDOM", "OSTYPE", "MACHTYPE", "HOSTTYPE",
@@ -415,7 +417,7 @@ std::optional<std::string> variable_of_scripts(const std::string& name, const st
   return is_known ? std::optional(std::string()) : std::nullopt;
 }
 
-/// A snapshot or a log of ZooKeeper in `directory`; empty: there is none.
+/// The path of a ZooKeeper snapshot or log in `directory`, or empty if there is none.
 std::string find_zookeeper_file(const std::string& directory) {
   std::error_code error;
   const fs::path folder = fs::path(directory) / "version-2";
@@ -511,20 +513,20 @@ Result<std::string> read_java_flags(const std::string& config_file) {
     // the others.
     if (!has_flags || !std::ranges::includes(parse_java_flags(all(before)), parse_java_flags(all(variables)))) {
       return fail(ErrorCode::invalid,
-                  "scripts beside zoo.cfg have settings of ZooKeeper, but are more than assignments, and JVMFLAGS does "
-                  "not have them here; first run: set -a;" +
+                  "scripts next to zoo.cfg have ZooKeeper settings but are more than assignments, and JVMFLAGS does "
+                  "not contain those settings; first run: set -a;" +
                       scripts + " set +a");
     }
     variables = before;
   }
-  return all(variables);  // if a flag is given twice, the last one counts
+  return all(variables);  // if a flag is given twice, the last one wins
 }
 
 Status make_zookeeper_directories(const ZookeeperSettings& zookeeper) {
   for (const std::string& directory : {zookeeper.data_dir, zookeeper.log_dir}) {
     std::error_code error;
     if (!directory.empty() && zookeeper.makes_directories && !fs::create_directories(directory, error) && error) {
-      return fail(ErrorCode::io, "cannot make '" + directory + "': " + error.message());
+      return fail(ErrorCode::io, "cannot create '" + directory + "': " + error.message());
     }
   }
   return {};
@@ -540,7 +542,7 @@ Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::strin
     if (own && !own->has_value()) {
       return fail(ErrorCode::foreign, "'" + directory + "' has the data of a ZooKeeper server (" + found +
                                           "). Nothing was changed. `quorate import zookeeper --zookeeper-config=" +
-                                          zookeeper.config_file + "` takes it over; then start this server again");
+                                          zookeeper.config_file + "` imports it; then start this server again");
     }
   }
   return {};

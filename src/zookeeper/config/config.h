@@ -1,13 +1,13 @@
 #pragma once
 // Starts a member from the configuration of a ZooKeeper server: zoo.cfg, its dynamic file, myid, and the system
-// properties in SERVER_JVMFLAGS and JVMFLAGS. Blocking; only at start.
+// properties in SERVER_JVMFLAGS and JVMFLAGS. Blocking; used only at startup.
 //
 //   clientPort               the port for ZooKeeper's clients
 //   server.N=HOST:2888:3888  the member "server.N"; its peer URL has the first port, the second one stays unused
-//                            an observer is a learner from the first start on
-//   dataDir                  our data is in dataDir/quorate
-// etcd's API gets no port that the file does not name: it is on the unix socket dataDir/etcd.sock, unless a flag says
-// otherwise.
+//                            an observer is bootstrapped as a learner
+//   dataDir                  Quorate's data is in dataDir/quorate
+// No TCP port is opened for the etcd API: it listens on the Unix socket dataDir/etcd.sock, unless a flag overrides
+// that.
 
 #include <string>
 #include <string_view>
@@ -18,13 +18,13 @@
 
 namespace quorate::zookeeper {
 
-/// Puts everything that the file says into `options`. Returns the names of the settings that have no effect here. A
-/// setting is refused if ignoring it would cost security or data.
+/// Applies the file's settings to `options`. Returns the names of the settings that have no effect here. A
+/// setting is refused if ignoring it would weaken security or risk data loss.
 [[nodiscard]] Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file,
                                                                       std::string_view java_flags,
                                                                       const ZookeeperOptions& options);
 
-/// The flags of the JVM in SERVER_JVMFLAGS and JVMFLAGS, for apply_zookeeper_config(). As with zkServer.sh, the scripts
+/// The JVM flags in SERVER_JVMFLAGS and JVMFLAGS, for apply_zookeeper_config(). As with zkServer.sh, the scripts
 /// zookeeper-env.sh and java.env beside zoo.cfg may set them. Fails if such a script has ZooKeeper settings but cannot
 /// be parsed, unless the variables show that it has already run. Otherwise its settings, which often protect the
 /// server, would be silently missing.
@@ -33,7 +33,7 @@ namespace quorate::zookeeper {
 /// Creates `dataDir` and `dataLogDir` with their parent folders, unless `datadir.autocreate` is off.
 [[nodiscard]] Status make_zookeeper_directories(const ZookeeperSettings& zookeeper);
 
-/// Fails if a start in `data_dir` would begin with an empty tree although a ZooKeeper server's data is there.
+/// Fails if the member would start with an empty tree in `data_dir` although ZooKeeper data is present.
 [[nodiscard]] Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::string& data_dir);
 
 }  // namespace quorate::zookeeper

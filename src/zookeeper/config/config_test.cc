@@ -102,7 +102,8 @@ TEST_F(ZookeeperConfigTest, ObserversHaveNoVoteAtFirst) {
   EXPECT_EQ(identity->first_membership().voters.size(), 3U);
   EXPECT_EQ(identity->first_membership().learners, std::vector<NodeId>{identity->self});
   options.member.initial_cluster.back().votes = true;
-  EXPECT_NE(server::identify(options.member)->cluster, identity->cluster) << "members that disagree about it refuse each other";
+  EXPECT_NE(server::identify(options.member)->cluster, identity->cluster)
+      << "members that disagree about it refuse each other";
   read(file + "peerType=participant\n");
   EXPECT_EQ(idle_, std::vector<std::string>{"peerType"});
 }
@@ -141,7 +142,8 @@ TEST_F(ZookeeperConfigTest, OtherGroupsAndWeightsDecideAboutTheTree) {
       "group.1=1:2:3\ngroup.2=4:5:6\ngroup.3=7:8:9\n";
   EXPECT_EQ(server::identify(read(kEnsemble + nine).member)->weights.size(), 9U);
   EXPECT_EQ(server::identify(read(kEnsemble + nine).member)->weights.back().group, 3U);
-  EXPECT_NE(server::identify(read(kEnsemble + heavy).member)->cluster, server::identify(read(kEnsemble).member)->cluster)
+  EXPECT_NE(server::identify(read(kEnsemble + heavy).member)->cluster,
+            server::identify(read(kEnsemble).member)->cluster)
       << "members that disagree about it refuse each other";
   EXPECT_TRUE(refusal(kEnsemble + std::string("weight.3=3\n")).contains("server.3 has more than half of the weight"));
   EXPECT_TRUE(refusal(kEnsemble + std::string("group.1=1\ngroup.2=2:3\nweight.2=0\nweight.3=0\n")) == "accepted")
@@ -443,7 +445,7 @@ TEST_F(ZookeeperConfigTest, MistakesAreNamed) {
   expect(kEnsemble, "there is no line server.4=HOST:2888:3888");
   write("myid", "1");
   expect("clientPort=2181\nserver.1=zoo1:2888\n", "server.1=zoo1:2888: must be like");
-  expect("clientPort=2181\nserver.1=a:2888:3888:observer\n", "at least one must have a vote");
+  expect("clientPort=2181\nserver.1=a:2888:3888:observer\n", "at least one must be a participant");
   expect(std::string(kEnsemble) + "peerType=watcher\n", "peerType=watcher: must be participant or observer");
   expect(std::string(kEnsemble) + "group.1=1:2\n", "server.3 is in no group");
   expect(std::string(kEnsemble) + "weight.2=-1\n", "weight.2=-1: must be a number");

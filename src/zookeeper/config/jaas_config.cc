@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kUser = "user_";
 
-/// A mark such as `{`, a word, or text in quotation marks. At the end of the file: an empty word.
+/// A punctuation mark such as `{`, a word, or a quoted string. An empty word marks the end of the file.
 struct Token {
   std::string text;
   bool is_quoted = false;

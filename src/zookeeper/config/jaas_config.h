@@ -1,19 +1,19 @@
 #pragma once
-// Reads a JAAS file, in which Java programs have logins. ZooKeeper has the users of SASL there:
+// Parses a JAAS file, Java's login configuration. ZooKeeper keeps its SASL users there:
 //
 //   Server {
 //     org.apache.zookeeper.server.auth.DigestLoginModule required
 //     user_alice="her password";
 //   };
 //
-// or the key of the service for Kerberos:
+// or its Kerberos service key:
 //
 //   Server {
 //     com.sun.security.auth.module.Krb5LoginModule required
 //     useKeyTab=true keyTab="/etc/zookeeper.keytab" principal="zookeeper/host@REALM";
 //   };
 //
-// Blocking; only at start.
+// Blocking; used only at startup.
 
 #include <optional>
 #include <string>
@@ -32,10 +32,10 @@ struct KerberosKey {
 /// The content of a section.
 struct JaasSection {
   Properties users;                     ///< passwords by name
-  std::optional<KerberosKey> kerberos;  ///< ZooKeeper then ignores the users
+  std::optional<KerberosKey> kerberos;  ///< if set, ZooKeeper ignores `users`
 };
 
-/// None if there is no such section. An error: the text is malformed, or Kerberos has no file with keys.
+/// Returns nothing if there is no such section. Fails if the text is malformed, or if Kerberos does not use a keytab.
 [[nodiscard]] Result<std::optional<JaasSection>> parse_jaas_config(std::string_view text, std::string_view section);
 
 [[nodiscard]] Result<std::optional<JaasSection>> read_jaas_config(const std::string& path, std::string_view section);

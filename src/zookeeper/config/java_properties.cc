@@ -74,7 +74,7 @@ std::string unescape(std::string_view text) {
   return plain;
 }
 
-/// The place of the first separator that is not escaped.
+/// The position of the first separator that is not escaped.
 std::size_t end_of_key(std::string_view line) {
   std::size_t at = 0;
   while (at < line.size() && std::string_view("=: \t\f").find(line[at]) == std::string_view::npos) {

@@ -9,16 +9,16 @@
 
 namespace quorate::zookeeper {
 
-/// Sorted; if a key appears twice, the last value counts. Spaces around keys and values are removed, as ZooKeeper does.
+/// Sorted; if a key appears twice, the last value wins. Spaces around keys and values are removed, as ZooKeeper does.
 using Properties = std::map<std::string, std::string, std::less<>>;
 
-/// Knows comments (# and !), the separators `=`, `:` and space, continued lines, and escapes with a backslash.
+/// Supports comments (# and !), the separators `=`, `:` and space, continued lines, and backslash escapes.
 [[nodiscard]] Properties parse_properties(std::string_view text);
 
 /// The properties in the flags of a Java program: "-Dname=value -Xmx1g".
 [[nodiscard]] Properties parse_java_flags(std::string_view flags);
 
-/// A whole number as Integer.decode() takes it: 10, 0x10, #10 or 010. None if it is something else.
+/// Parses an integer like Integer.decode(): 10, 0x10, #10 or 010. Returns nothing for any other text.
 [[nodiscard]] std::optional<std::int64_t> java_integer(std::string_view text);
 
 }  // namespace quorate::zookeeper

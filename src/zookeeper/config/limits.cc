@@ -12,7 +12,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::uint32_t kMaxRequestBytes = 12U << 20;  // a message between members has at most 16 MiB
+constexpr std::uint32_t kMaxRequestBytes = 12U << 20;  // a peer message is at most 16 MiB
 
 void take_containers(Properties& settings, ZookeeperSettings& zookeeper) {
   const auto name = [](std::string_view key) { return std::string(kContainerPrefix).append(key); };
@@ -62,8 +62,8 @@ void take_outstanding_limit(Properties& settings, const ZookeeperOptions& option
   std::int64_t limit = 0;
   take_property(settings, "globalOutstandingLimit", limit, 1);
   const auto voters = std::ranges::count(options.server.member.initial_cluster, true, &server::InitialMember::votes);
-  const auto self =
-      std::ranges::find(options.server.member.initial_cluster, options.server.member.name, &server::InitialMember::name);
+  const auto self = std::ranges::find(options.server.member.initial_cluster, options.server.member.name,
+                                      &server::InitialMember::name);
   if (limit != 0 && voters > 2 && self != options.server.member.initial_cluster.end() && self->votes) {
     limit = std::max<std::int64_t>(1, limit / (voters - 1));
   }

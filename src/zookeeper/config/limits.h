@@ -1,7 +1,7 @@
 #pragma once
 // The limits in a zoo.cfg that protect a server from its clients.
 //
-// Blocking functions; only at start.
+// Blocking; used only at startup.
 
 #include "base/result.h"
 #include "zookeeper/config/java_properties.h"
@@ -9,7 +9,7 @@
 
 namespace quorate::zookeeper {
 
-/// Takes the settings out, and puts them into `options`, which must have the servers already.
+/// Moves the limits from `settings` into `options`. The server list in `options` must already be set.
 [[nodiscard]] Status apply_zookeeper_limits(Properties& settings, const ZookeeperOptions& options);
 
 }  // namespace quorate::zookeeper

@@ -39,12 +39,12 @@ Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wa
     if (!wanted.empty() && wanted != protocol->name()) {
       return fail(ErrorCode::foreign, "--zookeeper-consensus=" + std::string(wanted) +
                                           ": ZooKeeper's tree on this member runs " + std::string(protocol->name()) +
-                                          " and keeps it; leave the flag out");
+                                          " and cannot change it; omit the flag");
     }
     return protocol;
   }
   return fail(ErrorCode::foreign,
-              "ZooKeeper's tree on this member runs a protocol that this program does not have; use the program that "
+              "ZooKeeper's tree on this member runs a protocol that this binary does not support; use the binary that "
               "made it");
 }
 
@@ -66,9 +66,9 @@ Status check_weights_fit(const consensus::Protocol& protocol, const server::Clus
   for (const consensus::Protocol* one : protocols::ordered()) {
     others += one->cores.supports_weights ? (others.empty() ? "" : " or ") + std::string(one->name()) : "";
   }
-  return fail(ErrorCode::invalid, "zoo.cfg has group.N or weight.N, and ZooKeeper's tree runs " +
-                                      std::string(protocol.name()) +
-                                      ", which decides only by majorities; it needs --zookeeper-consensus=" + others);
+  return fail(ErrorCode::invalid,
+              "zoo.cfg has group.N or weight.N, and ZooKeeper's tree runs " + std::string(protocol.name()) +
+                  ", which supports only majority quorums; it needs --zookeeper-consensus=" + others);
 }
 
 }  // namespace quorate::zookeeper

@@ -1,9 +1,9 @@
 #pragma once
-// The consensus protocol of ZooKeeper's tree. It need not be that of etcd's API, and never changes once the tree
+// The consensus protocol of ZooKeeper's tree. It may differ from that of the etcd API, and never changes once the tree
 // exists.
 //
-// The id of the tree's group tells its protocol. So members whose flags differ never exchange messages of two
-// protocols, and no protocol reads what another one has stored. Pure functions.
+// The id of the tree's group encodes its protocol. Members with different flags therefore never mix messages of two
+// protocols, and no protocol reads another's stored data. Pure functions.
 
 #include <span>
 #include <string_view>
@@ -17,20 +17,19 @@
 namespace quorate::zookeeper {
 
 [[nodiscard]] GroupId zookeeper_group_of(const consensus::Protocol& protocol);
-/// True for the trees of all protocols, also unknown ones.
+/// True for a tree's group under any protocol, including unknown ones.
 [[nodiscard]] bool is_zookeeper_group(GroupId group);
 
-/// `wanted`: the value of --zookeeper-consensus, or empty. `stored`: the groups of which this member has data. If
-/// `wanted` is empty, the result is the protocol of the existing tree, or else ZooKeeper's own. ErrorCode::foreign: the
-/// tree has another protocol.
-/// ErrorCode::invalid: no protocol with a log has that name.
+/// `wanted`: the value of --zookeeper-consensus, or empty. `stored`: the groups for which this member has data. If
+/// `wanted` is empty, the result is the protocol of the existing tree, or else ZAB. Fails with `foreign` if the tree
+/// uses another protocol, and with `invalid` if no log-based protocol has that name.
 [[nodiscard]] Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wanted,
                                                                            std::span<const GroupId> stored);
 
-/// The names and advice for the health of the tree in that group, also if it is not hosted.
+/// The names and hints for health reports about the tree in `group`. Works even if this node does not host the tree.
 [[nodiscard]] health::ServiceReport zookeeper_health(GroupId group);
 
-/// ErrorCode::invalid: zoo.cfg has groups and weights, and the protocol decides only by majorities.
+/// Fails with `invalid` if zoo.cfg has groups or weights, but the protocol supports only majority quorums.
 [[nodiscard]] Status check_weights_fit(const consensus::Protocol& protocol, const server::ClusterIdentity& identity);
 
 }  // namespace quorate::zookeeper

@@ -32,11 +32,12 @@ void add_super_user(const ZookeeperOptions& options, std::string scheme, std::op
   }
 }
 
-/// The stores and the versions of TLS. `prefix`: "ssl." for clients, "ssl.quorum." for servers.
+/// Takes the key store, the cipher suites and the TLS versions. `prefix`: "ssl." for clients, "ssl.quorum." for
+/// servers.
 Status take_tls(Properties& settings, const std::string& prefix, tls::Settings& tls) {
   QUORATE_TRY(take_store(settings, prefix + "keyStore.", tls.cert_file, tls.key_password));
   tls.key_file = tls.cert_file;    // both kinds of stores have the key, too
-  tls.common_name_is_host = true;  // keytool makes certificates without other names
+  tls.common_name_is_host = true;  // keytool creates certificates without SANs
   tls.cipher_suites = copies_of(split_items(take(settings, prefix + "ciphersuites").value_or("")));
   const std::string versions =
       take(settings, prefix + "enabledProtocols").value_or(take(settings, prefix + "protocol").value_or(""));
@@ -59,7 +60,7 @@ Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options
     options.zookeeper.secure_listen = server::Url{"https", host, port};
   }
   QUORATE_TRY(refuse_property(settings, "ssl.ocsp",
-                              "OCSP is not supported; revoked certificates may be in a file: --client-crl-file"));
+                              "OCSP is not supported; use a certificate revocation list: --client-crl-file"));
   tls::Settings& tls = options.zookeeper.tls;
   QUORATE_TRY(take_tls(settings, "ssl.", tls));
   if (tls.cert_file.empty()) {
@@ -86,7 +87,7 @@ Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options
   return {};
 }
 
-/// Both sides of a link always show a certificate, as by default in ZooKeeper.
+/// Peer connections always use mutual TLS, which is ZooKeeper's default.
 Status set_tls_for_servers(Properties& settings, const ZookeeperOptions& options) {
   ZookeeperSettings& zookeeper = options.zookeeper;
   QUORATE_TRY(take_switch(settings, "sslQuorum", zookeeper.encrypts_member_links));
@@ -108,7 +109,7 @@ Status set_tls_for_servers(Properties& settings, const ZookeeperOptions& options
   tls.member_exceptions = "ssl.quorum.clientHostnameVerification=false";
   take_property(settings, "ssl.quorum.crl", zookeeper.needs_member_crl);
   QUORATE_TRY(refuse_property(settings, "ssl.quorum.ocsp",
-                              "OCSP is not supported; revoked certificates may be in a file: --peer-crl-file"));
+                              "OCSP is not supported; use a certificate revocation list: --peer-crl-file"));
   if (const auto asks = settings.find("ssl.quorum.clientAuth");
       asks != settings.end() && equals_ignore_case(asks->second, "need")) {
     settings.erase(asks);

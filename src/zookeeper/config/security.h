@@ -1,14 +1,14 @@
 #pragma once
-// The settings of a zoo.cfg that say who may connect: TLS, users of SASL, super users.
+// The settings of a zoo.cfg that control access: TLS, SASL users and super users.
 //
-// Blocking; only at start.
+// Blocking; used only at startup.
 
 #include "zookeeper/config/java_properties.h"
 #include "zookeeper/config/settings.h"
 
 namespace quorate::zookeeper {
 
-/// Takes these settings out of `settings`, and puts them into `options`.
+/// Moves these settings from `settings` into `options`.
 [[nodiscard]] Status apply_zookeeper_security(Properties& settings, const ZookeeperOptions& options);
 
 }  // namespace quorate::zookeeper

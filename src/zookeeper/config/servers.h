@@ -19,9 +19,9 @@ struct ZookeeperServer {
   std::uint16_t election_port = 0;
   bool votes = true;  ///< false: an observer
   std::uint64_t weight_group = 0;
-  std::uint32_t weight = 0;           ///< 0: majorities decide
-  std::optional<server::Url> clients;         ///< where its clients connect, if the line has it
-  std::optional<server::Url> secure_clients;  ///< where its clients connect with TLS
+  std::uint32_t weight = 0;                   ///< 0 with majority quorums
+  std::optional<server::Url> clients;         ///< the client address, if the line has one
+  std::optional<server::Url> secure_clients;  ///< the TLS client address
 };
 
 /// `key`: "server.N".

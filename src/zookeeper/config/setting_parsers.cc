@@ -38,8 +38,7 @@ Status take_switch(Properties& settings, std::string_view key, bool& to) {
   return {};
 }
 
-void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t min,
-                   std::int64_t max) {
+void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t min, std::int64_t max) {
   const auto found = settings.find(key);
   const std::optional<std::int64_t> number = found == settings.end() ? std::nullopt : java_integer(found->second);
   if (number && *number >= min && *number <= max) {

@@ -1,7 +1,8 @@
 #pragma once
-// Takes settings out of a zoo.cfg, one after the other. The rest has no effect here, and a warning names it.
+// Helpers that parse a zoo.cfg setting and remove it from the map. Settings that remain have no effect, and are listed
+// in a warning.
 //
-// Blocking functions; only at start.
+// Blocking; used only at startup.
 
 #include <charconv>
 #include <cstdint>
@@ -14,7 +15,7 @@
 
 namespace quorate::zookeeper {
 
-// System properties that do not begin with "zookeeper.". The first two name Java's logins and krb5.conf.
+// System properties that do not begin with "zookeeper.". The first two name the JAAS file and krb5.conf.
 inline constexpr std::string_view kJaasFile = "java.security.auth.login.config";
 inline constexpr std::string_view kKerberosFile = "java.security.krb5.conf";
 inline constexpr std::string_view kReadOnlyMode = "readonlymode.enabled";
@@ -24,7 +25,7 @@ inline constexpr std::string_view kContainerPrefix = "znode.container.";
 
 [[nodiscard]] std::unexpected<Error> bad_setting(std::string_view key, std::string_view value, std::string_view reason);
 
-/// None if not set, or set to nothing.
+/// Returns nothing if the key is unset or empty.
 [[nodiscard]] std::optional<std::string> take(Properties& settings, std::string_view key);
 
 /// Takes a setting that must be `true` or `false`, as in ZooKeeper.

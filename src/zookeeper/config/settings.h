@@ -1,5 +1,5 @@
 #pragma once
-// How a member serves ZooKeeper's clients. Names, meanings and defaults are those of ZooKeeper's settings.
+// The settings of a member's ZooKeeper service. Names, meanings and defaults are those of ZooKeeper's settings.
 
 #include <chrono>
 #include <cstdint>
@@ -19,7 +19,7 @@ struct ZookeeperSettings {
   std::optional<server::Url> secure_listen;  ///< like `listen`, for the client port with TLS
   tls::Settings tls;  ///< for secure_listen; if it has no certificate, the settings of the server's client port apply
   std::optional<server::Url> admin_listen;  ///< where ZooKeeper's admin server listens
-  std::string consensus;            ///< empty: the protocol of the existing tree, or else the default
+  std::string consensus;                    ///< empty: the protocol of the existing tree, or else the default
   std::vector<std::string> allowed_words = {"srvr"};
   std::uint32_t connections_per_address = 60;  ///< 0: no limit
   bool linearizable_reads = false;
@@ -29,13 +29,13 @@ struct ZookeeperSettings {
   std::chrono::milliseconds min_session_timeout = 2 * tick_time;
   std::chrono::milliseconds max_session_timeout = 20 * tick_time;
   std::chrono::milliseconds time_to_connect = std::chrono::seconds(10);  ///< `nio.sessionlessCnxnTimeout`
-  std::uint32_t max_connections = 20'000;                                ///< `maxCnxns`, of all clients
+  std::uint32_t max_connections = 20'000;                                ///< `maxCnxns`, across all clients
   std::uint32_t max_request_bytes = 0xfffff;                             ///< `jute.maxbuffer`
-  /// This server's part of `globalOutstandingLimit`; 0: no limit. The memory for requests is limited anyway.
+  /// This server's share of `globalOutstandingLimit`; 0: no limit. The memory for requests is limited anyway.
   std::size_t max_outstanding_requests = 0;
   ConnectionThrottleConfig connection_throttle;
   RequestThrottleConfig request_throttle;
-  /// Identities that may do everything: ("digest", "user:hash"), ("x509", subject of a certificate) or ("sasl", user).
+  /// Identities that bypass all ACLs: ("digest", "user:hash"), ("x509", subject of a certificate) or ("sasl", user).
   std::vector<tree::Identity> super_users;
   std::string jaas_section = "Server";  ///< `sasl.serverconfig`, in the JAAS file
   std::string super_password;  ///< `SASLAuthenticationProvider.superPassword`; overrides that of the JAAS user `super`
@@ -52,7 +52,7 @@ struct ZookeeperSettings {
   bool skips_acl = false;
 
   bool writes_audit_log = false;  ///< `audit.enable`
-  // When containers without children are deleted: `znode.container.*`, flags of the JVM.
+  // The deletion of empty containers: the JVM flags `znode.container.*`.
   std::chrono::milliseconds container_interval = std::chrono::minutes(1);
   std::uint32_t containers_per_minute = 10'000;
   std::chrono::milliseconds unused_container_time{};  ///< 0: containers that never had a child are kept
@@ -69,18 +69,18 @@ struct ZookeeperSettings {
   bool accepts_both_member_links = false;  ///< `portUnification`: with and without TLS
   bool needs_member_crl = false;           ///< `ssl.quorum.crl`
   bool needs_client_crl = false;           ///< `ssl.crl`
-  bool unifies_ports = false;     ///< `client.portUnification`: the port without TLS takes clients with TLS, too
-  bool makes_directories = true;  ///< `datadir.autocreate`
-  std::string data_dir;           ///< where ZooKeeper has its data; ours is below it
-  std::string log_dir;            ///< like `data_dir`, for transaction logs; empty: use `data_dir`
-  std::uint64_t own_id = 0;       ///< `myid`
-  std::string dynamic_file;       ///< `dynamicConfigFile`; empty: there is none
-  std::string init_limit;         ///< `conf` shows this field and the next two
+  bool unifies_ports = false;              ///< `client.portUnification`: the plaintext port also accepts TLS
+  bool makes_directories = true;           ///< `datadir.autocreate`
+  std::string data_dir;                    ///< ZooKeeper's dataDir; Quorate uses a subdirectory
+  std::string log_dir;                     ///< like `data_dir`, for transaction logs; empty: use `data_dir`
+  std::uint64_t own_id = 0;                ///< `myid`
+  std::string dynamic_file;                ///< `dynamicConfigFile`; empty: there is none
+  std::string init_limit;                  ///< `conf` shows this field and the next two
   std::string sync_limit;
   std::uint16_t election_port = 0;
-  std::string kerberos_config;            ///< `java.security.krb5.conf`; empty: the system's
+  std::string kerberos_config;            ///< `java.security.krb5.conf`; empty: the system default
   std::vector<std::string> server_lines;  ///< "server.1=host:2888:3888", sorted by id
-  /// "name=value": what Java's system properties would be, without passwords.
+  /// "name=value": the equivalent Java system properties, without passwords.
   std::vector<std::string> java_properties;
 };
 

@@ -137,7 +137,7 @@ class Script {
     }
   }
 
-  std::string_view text_;  ///< the text that is not read yet
+  std::string_view text_;  ///< the text that has not been parsed yet
   ShellVariables variables_;
   const std::function<std::optional<std::string>(const std::string&)>& outer_;
   bool is_known_ = true;  ///< false: the script does something that this class does not understand

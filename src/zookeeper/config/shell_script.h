@@ -1,7 +1,7 @@
 #pragma once
 // Reads the variables that a simple shell script sets, such as ZooKeeper's java.env, without a shell.
 //
-// It knows assignments, also after `export`, with quotes, continued lines, comments, and $NAME, ${NAME} and
+// It supports assignments (with or without `export`), quotes, continued lines, comments, and $NAME, ${NAME} and
 // ${NAME:-word}. Pure functions.
 
 #include <functional>

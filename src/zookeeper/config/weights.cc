@@ -14,7 +14,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::size_t kMaxTried = 16;  // the most voters for which all subsets are tried
+constexpr std::size_t kMaxTried = 16;  // maximum number of voters for which all subsets are checked
 
 /// Calls `visit` with each part of "1:2:3".
 template <class Visit>
@@ -56,7 +56,7 @@ bool mean_majorities(std::vector<quorum::VoterWeight> weights) {
   return true;
 }
 
-/// `weights` are those of the nodes 1, 2, ..., which have these names.
+/// Fails if a single server is a quorum. `weights` and `names` belong to the nodes 1, 2, ...
 Status refuse_sole_quorum(std::vector<quorum::VoterWeight> weights, const std::vector<std::string>& names) {
   std::vector<NodeId> voters;
   for (const quorum::VoterWeight& one : weights) {
@@ -67,8 +67,8 @@ Status refuse_sole_quorum(std::vector<quorum::VoterWeight> weights, const std::v
   return voters.size() < 2 || sole.is_none()
              ? Status()
              : fail(ErrorCode::invalid, "server." + names[sole.value() - 1] +
-                                            " has more than half of the weight in most groups, so it would decide "
-                                            "alone, and with its disk all writes could be lost; give the others more "
+                                            " has more than half of the weight in most groups, so it would be a quorum "
+                                            "alone, and losing its disk could lose all writes; give the others more "
                                             "weight");
 }
 

@@ -9,8 +9,9 @@
 
 namespace quorate::zookeeper {
 
-/// Takes the lines out of `settings`, and gives the servers their groups and weights. They stay 0 if the lines mean
-/// that a majority decides. A server with weight 0 loses its vote, because in ZooKeeper it counts for no quorum either.
+/// Removes the lines from `settings`, and sets the servers' groups and weights. These stay 0 if the lines are
+/// equivalent to majority quorums. A server with weight 0 loses its vote, because it counts toward no quorum in
+/// ZooKeeper either.
 [[nodiscard]] Status take_weights(Properties& settings, std::span<ZookeeperServer> servers);
 
 }  // namespace quorate::zookeeper

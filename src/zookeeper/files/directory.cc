@@ -35,7 +35,7 @@ struct Unusable {
 
 std::string shown_zxid(std::int64_t zxid) { return "0x" + hex(static_cast<std::uint64_t>(zxid)); }
 
-/// The files `prefix`.N, in the order of N.
+/// The files `prefix`.N, sorted by N.
 std::vector<DataFile> files_of(const std::string& folder, std::string_view prefix) {
   std::vector<DataFile> files;
   std::error_code error;
@@ -55,7 +55,7 @@ std::vector<DataFile> files_of(const std::string& folder, std::string_view prefi
   return files;
 }
 
-/// A process that has a file of the folder open. Empty if this user can see no such process.
+/// The id of a process that has a file in the folder open. Empty if no such process is visible to this user.
 std::string process_using(const std::string& folder) {
   std::error_code error;
   const std::string inside = fs::canonical(folder, error).string() + "/";
@@ -88,10 +88,11 @@ class Reader {
     QUORATE_TRY(read_newest_snapshot(logs));
     result_.has_log = !logs.empty();
     if (!result_.has_log && is_of_server()) {
-      return fail(ErrorCode::invalid, "'" + log_folder_ +
-                                          "' has no log of ZooKeeper (log.N): it is in the server's dataLogDir "
-                                          "(--zookeeper-log-dir), or copy it into this folder. To go back to the "
-                                          "snapshot, copy only that file to another folder");
+      return fail(ErrorCode::invalid,
+                  "'" + log_folder_ +
+                      "' has no ZooKeeper log (log.N): specify the server's dataLogDir "
+                      "(--zookeeper-log-dir), or copy the log into this folder. To restore only the "
+                      "snapshot, copy only that file to another folder");
     }
     // Each log file has the transactions up to the start of the next file.
     const auto behind =
@@ -106,7 +107,7 @@ class Reader {
     }
     if (!result_.state->is_complete()) {
       return fail(ErrorCode::corrupt, "'" + result_.snapshot +
-                                          "' has nodes without access lists, and the log does not "
+                                          "' has nodes without ACLs, and the log does not "
                                           "have them either: import the data of another server");
     }
     if (!result_.has_log) {
@@ -121,14 +122,14 @@ class Reader {
       return fail(ErrorCode::corrupt,
                   new_epoch_ +
                       "a new epoch begins, and transactions before it may be missing: ZooKeeper logged "
-                      "another digest of the tree. Is a log file missing?");
+                      "a different digest of the tree. Is a log file missing?");
     }
     return {};
   }
 
  private:
-  /// True if a server wrote these files, so that a log must exist somewhere. A backup is a single snapshot with a zxid
-  /// above 0.
+  /// True if a server wrote these files, in which case a log must exist somewhere. A backup is a single snapshot with a
+  /// zxid above 0.
   [[nodiscard]] bool is_of_server() const {
     std::error_code error;
     const std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
@@ -136,12 +137,11 @@ class Reader {
            snapshots.front().zxid == 0;
   }
 
-  /// ZooKeeper keeps working while it writes a snapshot, so nodes may have later zxids than the file's name.
+  /// ZooKeeper's snapshots are fuzzy, so nodes may have later zxids than the file's name.
   void include_later_changes() {
     const tree::NodeTable& nodes = result_.state->tree.nodes();
     files::visit_nodes(result_.state->tree, [&](const std::string&, tree::NodeIndex node) {
-      result_.state->zxid =
-          std::max({result_.state->zxid, nodes.history(node).mzxid, nodes.extra(node).pzxid});
+      result_.state->zxid = std::max({result_.state->zxid, nodes.history(node).mzxid, nodes.extra(node).pzxid});
     });
   }
 
@@ -158,14 +158,14 @@ class Reader {
       if (read.error().code != ErrorCode::corrupt) {
         return name_file(snapshots.back().path, read.error());
       }
-      unusable_.push_back({snapshots.back(), read.error()});  // ZooKeeper also takes an older one then
+      unusable_.push_back({snapshots.back(), read.error()});  // ZooKeeper also falls back to an older one
     }
     result_.state = std::make_unique<files::ServerState>();
     if (!logs.empty() && (logs.front().zxid & kCounterMask) == 1 && logs.front().zxid >> kEpochShift <= 1) {
       return {};  // the log has everything
     }
     return unusable_.empty()
-               ? fail(ErrorCode::invalid, "'" + folder_ + "' has no snapshot of ZooKeeper: name the server's dataDir")
+               ? fail(ErrorCode::invalid, "'" + folder_ + "' has no ZooKeeper snapshot: specify the server's dataDir")
                : name_file(unusable_.front().file.path, unusable_.front().reason);
   }
 
@@ -222,7 +222,7 @@ class Reader {
   const std::string folder_;
   const std::string log_folder_;
   std::vector<Unusable> unusable_;
-  /// File and offset where the last epoch began; zxids cannot reveal missing transactions before that place.
+  /// File and offset where the last epoch began; zxids cannot reveal missing transactions before that point.
   std::string new_epoch_;
 };
 
@@ -237,10 +237,10 @@ Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, con
   const std::string log_folder = log_dir.empty() ? folder : folder_in(log_dir);
   for (const std::string& used : {folder, log_folder}) {
     if (!fs::is_directory(used, error)) {
-      return fail(ErrorCode::invalid, "'" + used + "' is no directory");
+      return fail(ErrorCode::invalid, "'" + used + "' is not a directory");
     }
     if (const std::string process = process_using(used); !process.empty()) {
-      return fail(ErrorCode::invalid, "ZooKeeper still runs on '" + used + "' (process " + process +
+      return fail(ErrorCode::invalid, "ZooKeeper is still running on '" + used + "' (process " + process +
                                           "): stop all servers of the ensemble first");
     }
   }
@@ -260,7 +260,7 @@ Status check_equally_new(const ZookeeperDirectory& chosen, const std::vector<Zoo
     if (other.state->zxid == chosen.state->zxid && other.digest != chosen.digest) {
       return fail(ErrorCode::corrupt, "'" + chosen.path + "' and '" + other.path + "' have different trees at zxid " +
                                           shown_zxid(chosen.state->zxid) +
-                                          ". Is a log file missing? Name only the directories that are complete");
+                                          ". Is a log file missing? Specify only complete directories");
     }
   }
   return {};

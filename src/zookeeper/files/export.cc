@@ -18,8 +18,8 @@
 #include "env/posix/loop.h"
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
-#include "server/data/wal_directory.h"
 #include "server/data/dry_run_file_system.h"
+#include "server/data/wal_directory.h"
 #include "wal/log.h"
 #include "zookeeper/config/protocol.h"
 #include "zookeeper/files/format/server_state.h"
@@ -31,7 +31,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Nobody waits for replies here.
+/// An observer that ignores all events.
 class NoClients final : public tree::StoreObserver {
  public:
   bool wants_reply(const group::RequestOrigin&) const override { return false; }
@@ -54,7 +54,7 @@ Result<ClusterId> check_directory(const std::string& path) {
   const Result<std::optional<posix::StoredIdentity>> identity = posix::DataDirectory::look(path);
   QUORATE_TRY(identity);
   if (!*identity) {
-    return fail(ErrorCode::invalid, "'" + path + "' is no data directory of a member");
+    return fail(ErrorCode::invalid, "'" + path + "' is not a member's data directory");
   }
   const Result<std::string> user = posix::DataDirectory::process_using(path);
   QUORATE_TRY(user);
@@ -82,20 +82,20 @@ Result<TreeLog> read_tree_log(const std::string& named) {
   server::DryRunFileSystem unchanged(**files);
   posix::SystemEntropy entropy;
   wal::Recovery recovery;
-  const Result<std::unique_ptr<wal::Log>> log =
-      wal::Log::open(unchanged, **loop, **loop, entropy, "log", {}, recovery);
+  const Result<std::unique_ptr<wal::Log>> log = wal::Log::open(unchanged, **loop, **loop, entropy, "log", {}, recovery);
   QUORATE_TRY(log);
   const auto tree = std::ranges::find_if(recovery.groups, is_zookeeper_group, &wal::RecoveredGroup::group);
   if (tree == recovery.groups.end()) {
-    return fail(ErrorCode::not_found, "'" + path + "' has no tree of ZooKeeper");
+    return fail(ErrorCode::not_found, "'" + path + "' has no ZooKeeper tree");
   }
   if (tree->log_lost || !tree->unreadable.empty()) {
-    return fail(ErrorCode::corrupt, "the log of '" + path + "' is damaged: name the data directory of another member");
+    return fail(ErrorCode::corrupt,
+                "the log of '" + path + "' is damaged: specify the data directory of another member");
   }
   return TreeLog{path, *cluster, std::move(*tree)};
 }
 
-/// The state after the whole log, in an engine that stays open.
+/// A stopped member's tree with its whole log applied. Keeps the storage engine open.
 class StoppedTree {
  public:
   explicit StoppedTree(TreeLog log) : log_(std::move(log)) {}
@@ -105,7 +105,9 @@ class StoppedTree {
     QUORATE_TRY(loop);
     loop_ = std::move(*loop);
     env::EngineHooks hooks;
-    hooks.post = [task_runner = loop_->shared_task_runner()](std::function<void()> work) { task_runner->post(std::move(work)); };
+    hooks.post = [task_runner = loop_->shared_task_runner()](std::function<void()> work) {
+      task_runner->post(std::move(work));
+    };
     hooks.failed = [](const Error&) {};  // nothing is written
     Result<std::unique_ptr<env::RecordStore>> records =
         env::open_rocksdb_store(log_.path + "/engine", {}, std::move(hooks));
@@ -142,7 +144,7 @@ class StoppedTree {
   std::unique_ptr<tree::Store> store_;
 };
 
-/// The file appears complete, or not at all.
+/// Writes the file atomically.
 Status write_file(const std::string& path, const files::SnapshotContent& content) {
   const std::string unfinished = path + ".unfinished";
   const auto failed = [&] { return std::unexpected(posix::system_error("write '" + path + "'", errno)); };
@@ -172,7 +174,7 @@ Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, 
   const std::string folder = target + "/version-2";
   std::error_code error;
   if (fs::exists(folder, error) && !fs::is_empty(folder, error)) {
-    return fail(ErrorCode::already_exists, "'" + folder + "' has data: name an empty dataDir");
+    return fail(ErrorCode::already_exists, "'" + folder + "' is not empty: specify an empty dataDir");
   }
   std::vector<TreeLog> logs;
   for (const std::string& path : directories) {

@@ -1,7 +1,7 @@
 #pragma once
-// Writes the tree of stopped members as a snapshot from which ZooKeeper starts.
+// Exports the tree of a stopped cluster as a snapshot from which ZooKeeper can start.
 //
-// The members' log is applied up to its end, as after a start. The members' data is not changed. For `quorate export
+// The whole log is applied first, as after a restart. The members' data is not changed. For `quorate export
 // zookeeper`; blocking.
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 namespace quorate::zookeeper {
 
 struct ExportedTree {
-  std::string source;  ///< the data directory with the newest log
+  std::string source;  ///< the data directory with the most up-to-date log
   std::string file;    ///< the snapshot
   std::uint64_t nodes = 0;
   std::uint64_t ephemerals = 0;
@@ -23,8 +23,9 @@ struct ExportedTree {
   std::int64_t digest = 0;  ///< see files::digest_of()
 };
 
-/// `directories` belong to members of one cluster. Only the newest log is sure to have every acknowledged write.
-/// `target`: ZooKeeper's new dataDir. ErrorCode::already_exists: it has data.
+/// `directories` belong to members of one cluster. Only the most up-to-date log is guaranteed to have every
+/// acknowledged write.
+/// `target`: ZooKeeper's new dataDir. Fails with `already_exists` if it contains data.
 [[nodiscard]] Result<ExportedTree> export_zookeeper(std::span<const std::string> directories,
                                                     const std::string& target);
 

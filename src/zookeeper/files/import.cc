@@ -21,8 +21,8 @@ std::uint64_t hash_of(const files::ServerState& state) {
   return hasher.value();
 }
 
-/// Each leader of ZooKeeper writes /zookeeper/config with its own time, and not through the log. So servers may differ
-/// there, and Quorate writes its own text.
+/// Each ZooKeeper leader writes /zookeeper/config with its own timestamp, bypassing the log, so the node may differ
+/// between servers. Clears it; Quorate later writes its own content.
 void forget_config(tree::Tree& tree) {
   tree::NodeImage image = tree.image(tree.nodes().find(tree::kConfigPath));
   image.mzxid = image.mtime_ms = 0;
@@ -59,7 +59,7 @@ Result<ImportedMember> import_zookeeper(const ImportTarget& target, files::Serve
         [&sink](Buffer key, Buffer value) { return sink.put(std::move(key), std::move(value)); });
   };
   const server::NewGroup groups[] = {{node::kFirstGroup, plan->protocol, target.write_first_group},
-                             {tree, *protocol, write_tree, {}, plan->identity.weights}};
+                                     {tree, *protocol, write_tree, {}, plan->identity.weights}};
   const Result<ClusterId> cluster = server::create_member(*plan, groups);
   QUORATE_TRY(cluster);
   return ImportedMember{*cluster, plan->identity.self};

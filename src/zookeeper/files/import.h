@@ -1,7 +1,7 @@
 #pragma once
-// Creates the data directory of one member of a new cluster, whose tree begins as that of a ZooKeeper server.
+// Creates the data directory of one member of a new cluster, with the tree imported from a ZooKeeper server.
 //
-// Members that import the same state begin the same cluster: see server/data/new_member.h. For `quorate import
+// Members that import the same state bootstrap the same cluster: see server/data/new_member.h. For `quorate import
 // zookeeper`; blocking.
 
 #include <functional>
@@ -22,12 +22,12 @@ struct ImportedMember {
 
 struct ImportTarget {
   const server::MemberOptions& member;  ///< with all defaults filled in
-  std::string consensus;        ///< the tree's consensus protocol; empty: the default
-  /// Writes the empty state of the group that keeps the cluster's members.
+  std::string consensus;                ///< the tree's consensus protocol; empty: the default
+  /// Writes the empty state of the membership group.
   std::function<Status(group::RecordSink&)> write_first_group;
 };
 
-/// ErrorCode::already_exists: the data directory is not empty.
+/// Fails with `already_exists` if the data directory is not empty.
 [[nodiscard]] Result<ImportedMember> import_zookeeper(const ImportTarget& target, files::ServerState& state);
 
 }  // namespace quorate::zookeeper

@@ -1,8 +1,8 @@
 #pragma once
-// Reads a snapshot of a ZooKeeper server from the disk, also a compressed one (zookeeper.snapshot.compression.method).
+// Reads a ZooKeeper snapshot file from disk. It may be compressed (zookeeper.snapshot.compression.method).
 //
-// As in ZooKeeper, the end of the file's name says how it is compressed: `.gz`, `.snappy` or not at all.
-// Invariant: only a small part of the file is in memory at a time. Blocks; for commands, not for a node's loop.
+// As in ZooKeeper, the file extension selects the compression: `.gz`, `.snappy` or none.
+// Invariant: only a small part of the file is in memory at a time. Blocking; for CLI commands, not for a node's loop.
 
 #include <string>
 
@@ -11,7 +11,7 @@
 
 namespace quorate::zookeeper {
 
-/// Errors: io if the file cannot be opened; corrupt if it is damaged or incomplete. Their texts do not name the file.
+/// Errors: io if the file cannot be opened; corrupt if it is damaged or incomplete. The messages omit the file name.
 [[nodiscard]] Status read_zookeeper_snapshot(const std::string& path, files::ServerState& state);
 
 }  // namespace quorate::zookeeper

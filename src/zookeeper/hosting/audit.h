@@ -9,10 +9,10 @@
 
 namespace quorate::zookeeper {
 
-/// Writes one line with ZooKeeper's fields, except the empty ones. The zxid is our own addition: without it, equal
-/// lines would be left out as repetitions. `who`: the identities of the client, its address first; empty: the server
+/// Writes one line with ZooKeeper's fields, except the empty ones. Quorate adds the zxid, because identical lines would
+/// otherwise be suppressed as repeats. `identities`: the client's identities, its address first; empty for the server
 /// itself.
-void write_audit_line(server::EventLog& log, std::int64_t session, const std::vector<tree::Identity>& identities, std::int64_t zxid,
-                      const AuditEvent& event);
+void write_audit_line(server::EventLog& log, std::int64_t session, const std::vector<tree::Identity>& identities,
+                      std::int64_t zxid, const AuditEvent& event);
 
 }  // namespace quorate::zookeeper

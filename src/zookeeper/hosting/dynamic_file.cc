@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "zookeeper/config/java_properties.h"
-#include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/config/servers.h"
+#include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/tree/path.h"
 
 namespace quorate::zookeeper {
@@ -38,8 +38,7 @@ std::string with_role(std::string_view value, bool votes) {
 
 }  // namespace
 
-std::string with_servers(std::string_view file, const Ensemble& before, const Ensemble& now,
-                         std::uint64_t own_id) {
+std::string with_servers(std::string_view file, const Ensemble& before, const Ensemble& now, std::uint64_t own_id) {
   const auto key_of = [](const EnsembleServer& server) { return "server." + std::to_string(server.id); };
   const Properties lines = parse_properties(file);
   Properties after = lines;
@@ -57,8 +56,8 @@ std::string with_servers(std::string_view file, const Ensemble& before, const En
     return line != lines.end() && !has_line(server) && !line->second.starts_with("0.0.0.0:") &&
            !line->second.starts_with("[::]:");
   };
-  // The data may be a copy, which has the servers of another ensemble. The file must not lead to those. One matching
-  // line proves nothing: that server may have joined the copies.
+  // The data may have been copied from another ensemble, whose servers must not be written to the file. One matching
+  // line proves nothing, because that server may have moved to the copied ensemble.
   const bool is_same_ensemble =
       std::ranges::any_of(now.servers, has_line) && std::ranges::none_of(now.servers, has_other_address);
   for (const EnsembleServer& server : now.servers) {
@@ -91,13 +90,13 @@ std::string with_servers(std::string_view file, const Ensemble& before, const En
   return text;
 }
 
-DynamicFile::DynamicFile(const ZookeeperSettings& settings, const ZnodeService& tree,
-                         posix::EventLoop& loop, server::EventLog& log)
+DynamicFile::DynamicFile(const ZookeeperSettings& settings, const ZnodeService& tree, posix::EventLoop& loop,
+                         server::EventLog& log)
     : settings_(settings), tree_(tree), loop_(loop), log_(log) {
   compare(0);
 }
 
-/// A server that is catching up passes through old server lists. These must not reach the file.
+/// A server that is catching up replays old server lists, which must not be written to the file.
 void DynamicFile::compare(std::uint64_t) {
   timer_.arm(loop_.now() + kDynamicFileInterval);
   const std::optional<ZnodeNodeReport> config = tree_.report_node(tree::kConfigPath, "", 0);
@@ -107,9 +106,9 @@ void DynamicFile::compare(std::uint64_t) {
   const Ensemble before = Ensemble::parse(std::exchange(written_, config->data));
   const Ensemble now = Ensemble::parse(written_);
   if (const Status done = now.servers.empty() ? Status() : write(before, now); !done) {
-    log_.warn("the dynamic file cannot get the present servers",
+    log_.warn("cannot update the dynamic configuration file",
               {{"error", done.error().text},
-               {"next", "let this server write to its folder; until then edit it after each reconfig"}});
+               {"next", "make its directory writable for this server; until then, edit the file after each reconfig"}});
   }
 }
 

@@ -1,8 +1,8 @@
 #pragma once
-// Writes each change of /zookeeper/config into ZooKeeper's `dynamicConfigFile`. The next start reads the servers there,
-// and so do the probes of operators for Kubernetes.
+// Writes each change of /zookeeper/config into ZooKeeper's `dynamicConfigFile`. The server reads its server list from
+// that file at startup, and so do the probes of Kubernetes operators.
 //
-// The file is replaced as a whole and keeps its name, so zoo.cfg stays as it is.
+// The file is replaced atomically and keeps its name, so zoo.cfg stays as it is.
 // Owned by the service, on the node's loop. It writes the file on the loop, but only when the servers change.
 
 #include <cstdint>
@@ -18,11 +18,12 @@
 
 namespace quorate::zookeeper {
 
-/// The content of `file` after the servers have changed from `before` to `now`. Other lines stay, because an operator
-/// may have written them. A line keeps the parts that an Ensemble does not hold: more addresses, and a port for TLS.
+/// The content of `file` after the servers have changed from `before` to `now`. Other lines are kept, because an
+/// operator may have written them. A line keeps the parts that an Ensemble does not hold: additional addresses and the
+/// TLS port.
 /// This server's line always keeps its address: the server listens there, and cannot start without the line.
-[[nodiscard]] std::string with_servers(std::string_view file, const Ensemble& before,
-                                       const Ensemble& now, std::uint64_t own_id);
+[[nodiscard]] std::string with_servers(std::string_view file, const Ensemble& before, const Ensemble& now,
+                                       std::uint64_t own_id);
 
 class DynamicFile {
  public:

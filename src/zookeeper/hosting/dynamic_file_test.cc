@@ -13,8 +13,7 @@ std::string file_after(std::string_view file, std::string_view config) {
 TEST(dynamic_file, keeps_what_an_operator_has_written) {
   const std::string file =
       "server.1=a:2888:3888:participant\nserver.2=new:2888:3888:participant\nserver.3=c:2888:3888\n";
-  const auto servers =
-      Ensemble::parse("server.1=a:2888:3888:participant\nserver.2=old:2888:3888:participant\n");
+  const auto servers = Ensemble::parse("server.1=a:2888:3888:participant\nserver.2=old:2888:3888:participant\n");
   EXPECT_EQ(with_servers(file, {}, servers, 1), file) << "after a start";
   EXPECT_EQ(with_servers(file, servers, servers, 1), file);
 }

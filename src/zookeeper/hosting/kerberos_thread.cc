@@ -7,15 +7,15 @@
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::size_t kJobBytes = 1024;  // about what a waiting step needs besides its token
+constexpr std::size_t kJobBytes = 1024;  // approximate memory of a queued step, excluding its token
 
 /// Exists until the thread has finished its last step, even if the connection ends earlier.
 struct OneLogin {
   OneLogin(std::shared_ptr<const kerberos::ServiceKey> key, Callback<SaslStep> callback)
       : login(std::move(key)), done(callback) {}
 
-  kerberos::Login login;               ///< used only by the thread
-  Callback<SaslStep> done;  ///< used only on the loop; none: the connection has ended
+  kerberos::Login login;    ///< used only by the thread
+  Callback<SaslStep> done;  ///< used only on the loop; empty once the connection has closed
   std::atomic<bool> is_abandoned = false;
 };
 

@@ -1,11 +1,11 @@
 #pragma once
-// Logins of ZooKeeper's clients with Kerberos, on a thread of their own.
+// Runs Kerberos logins of ZooKeeper clients on a dedicated thread.
 //
 // Invariants:
 //   1. The loop never waits for a login, and at most kMaxWaitingBytes of tokens wait for the thread. The thread skips
 //      clients that have disconnected.
-//   2. Clients log in one after the other, in the order in which they ask.
-// Owned by the port for ZooKeeper's clients, on the loop; outlives its connections.
+//   2. Login steps run one at a time, in order of arrival.
+// Owned by the ZooKeeper frontend, on the loop; outlives its connections.
 
 #include <cstddef>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 // ZooKeeper's metrics for Prometheus, with the names, types and labels of ZooKeeper's PrometheusMetricsProvider, so
-// that its dashboards and alerts go on working.
+// that its dashboards and alerts keep working.
 //
 // Owned by ZookeeperService, on the loop.
 

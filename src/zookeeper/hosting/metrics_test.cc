@@ -56,7 +56,7 @@ TEST(RecentValuesTest, QuantilesForgetWhatIsLongAgo) {
   EXPECT_GE(add_and_read(milliseconds(100)), 64);
   EXPECT_LE(add_and_read(milliseconds(1)), 1);
   EXPECT_LE(add_and_read(milliseconds(1)), 1);
-  times = Histogram(kFineLatencyBounds);  // as after the word `srst`
+  times = Histogram(kFineLatencyBounds);  // as after `srst`
   EXPECT_GE(add_and_read(milliseconds(100)), 64);
 }
 

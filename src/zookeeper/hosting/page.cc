@@ -9,7 +9,7 @@ namespace quorate::zookeeper {
 namespace {
 
 constexpr std::size_t kMaxChildren = 100;
-constexpr std::size_t kMaxDataBytes = 16384;  // the rest is left out
+constexpr std::size_t kMaxDataBytes = 16384;  // longer data is truncated
 
 std::string_view error_word(tree::ErrorCode error) {
   return error == tree::ErrorCode::ok ? "" : error == tree::ErrorCode::no_auth ? "no_auth" : "no_node";

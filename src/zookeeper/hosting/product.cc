@@ -28,8 +28,10 @@ class ZookeeperProduct final : public server::Product {
  public:
   [[nodiscard]] server::Flags flags(server::ServerOptions& server) override;
   [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& log) override;
-  [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all, server::EventLog& log) override;
-  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(const server::ServiceContext& context) override;
+  [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all,
+                               server::EventLog& log) override;
+  [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(
+      const server::ServiceContext& context) override;
   [[nodiscard]] bool is_wanted() const override { return settings_.listen || settings_.secure_listen; }
   [[nodiscard]] std::optional<health::ServiceReport> describe(GroupId group) const override {
     return is_zookeeper_group(group) ? std::optional(zookeeper_health(group)) : std::nullopt;
@@ -56,35 +58,39 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
   };
   return {
       server::Flag{"zookeeper-listen", "",
-           "HOST:PORT for clients of ZooKeeper, the same choice on all members; Quorate's own flag",
-           set_address("http", settings_.listen)},
+                   "HOST:PORT for ZooKeeper clients; set it on all members or on none; Quorate's own flag",
+                   set_address("http", settings_.listen)},
       server::Flag{"zookeeper-secure-listen", "",
-           "a further HOST:PORT for clients of ZooKeeper, with TLS; needs --cert-file; Quorate's own flag",
-           set_address("https", settings_.secure_listen)},
-      server::Flag{"zookeeper-admin-listen", "",
-           "HOST:PORT for ZooKeeper's admin server, which answers everybody; Quorate's own flag",
-           set_address("http", settings_.admin_listen)},
+                   "an additional HOST:PORT for ZooKeeper clients, with TLS; requires --cert-file; Quorate's own flag",
+                   set_address("https", settings_.secure_listen)},
+      server::Flag{
+          "zookeeper-admin-listen", "",
+          "HOST:PORT for ZooKeeper's admin server, most of whose commands need no authentication; Quorate's own flag",
+          set_address("http", settings_.admin_listen)},
       server::flag("zookeeper-consensus", "zab",
-           "the protocol of ZooKeeper's tree, which cannot be changed later; Quorate's own flag", settings_.consensus),
-      server::flag("zookeeper-4lw-whitelist", "srvr",
-           "four-letter words that its clients may send, separated by commas; `*`: all; Quorate's own flag",
-           settings_.allowed_words),
+                   "the consensus protocol of the ZooKeeper tree, which cannot be changed later; Quorate's own flag",
+                   settings_.consensus),
+      server::flag(
+          "zookeeper-4lw-whitelist", "srvr",
+          "four-letter words that ZooKeeper clients may send, separated by commas; `*`: all; Quorate's own flag",
+          settings_.allowed_words),
       server::Flag{"zookeeper-reads", "local",
-           "local: a server answers from its own copy, which may be a moment old; linearizable: each read sees every "
-           "write that was answered before; Quorate's own flag",
-           set_reads}
+                   "local: a server reads from its own replica, which may be stale; linearizable: each read sees every "
+                   "previously acknowledged write; Quorate's own flag",
+                   set_reads}
           .one_of({"local", "linearizable"}, "must be local or linearizable"),
       server::flag("zookeeper-jaas-file", "",
-           "a JAAS file for SASL: the users of ZooKeeper's clients, or the server's key for Kerberos; Quorate's own "
-           "flag",
-           settings_.jaas_file),
+                   "a JAAS file for SASL: the ZooKeeper users, or the server's Kerberos key; Quorate's own "
+                   "flag",
+                   settings_.jaas_file),
       server::flag("zookeeper-max-client-cnxns", "60",
-           "most connections of ZooKeeper's clients from one address; 0: no limit; Quorate's own flag",
-           settings_.connections_per_address),
+                   "maximum number of ZooKeeper client connections from one address; 0: no limit; Quorate's own flag",
+                   settings_.connections_per_address),
       server::Flag{"zookeeper-config", "",
-           "the zoo.cfg of a ZooKeeper server, whose settings this member takes over; other flags have priority; "
-           "Quorate's own flag",
-           read_file, server::FlagType::text, server::FlagEffect::supported, /*is_common=*/false, /*is_preset=*/true},
+                   "the zoo.cfg of a ZooKeeper server, whose settings this member uses; other flags take precedence; "
+                   "Quorate's own flag",
+                   read_file, server::FlagType::text, server::FlagEffect::supported, /*is_common=*/false,
+                   /*is_preset=*/true},
   };
 }
 
@@ -104,12 +110,13 @@ Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLo
   return {};
 }
 
-Status ZookeeperProduct::prepare(const server::ServerOptions& server, std::span<server::Product* const> /*all*/, server::EventLog& log) {
+Status ZookeeperProduct::prepare(const server::ServerOptions& server, std::span<server::Product* const> /*all*/,
+                                 server::EventLog& log) {
   if (!idle_settings_.empty()) {
-    log.warn("settings of ZooKeeper without effect here", {{"settings", join(idle_settings_, ", ")}});
+    log.warn("ignoring ZooKeeper settings that have no effect", {{"settings", join(idle_settings_, ", ")}});
   }
   if (settings_.needs_member_crl && server.peers.tls.settings.crl_file.empty()) {
-    return fail(ErrorCode::invalid, "ssl.quorum.crl=true needs a file with revoked certificates: --peer-crl-file");
+    return fail(ErrorCode::invalid, "ssl.quorum.crl=true requires a certificate revocation list: --peer-crl-file");
   }
   QUORATE_TRY(check_zookeeper_data(settings_, server.member.data_dir));
   return make_zookeeper_directories(settings_);

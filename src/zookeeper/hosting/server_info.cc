@@ -32,8 +32,8 @@ EnsembleStatus ZookeeperServerInfo::ensemble() const {
   const group::Replica& replica = context_.node.host().replica(group_);
   const consensus::Membership& members = status.membership;
   EnsembleStatus ensemble{.voters = members.voters.size(),
-                               .observers = members.learners.size(),
-                               .votes = members.is_voter(context_.node.identity().self)};
+                          .observers = members.learners.size(),
+                          .votes = members.is_voter(context_.node.identity().self)};
   for (const consensus::MemberProgress& member : replica.progress()) {
     if (!replica.linked_since(member.node)) {
       continue;
@@ -134,31 +134,30 @@ DirectorySizes ZookeeperServerInfo::directory_sizes() const {
 
 NodeTimes ZookeeperServerInfo::times() const {
   NodeTimes times{.log_syncs = context_.resources.files->write_times().syncs,
-                             .flushes = context_.node.host().flush_times(),
-                             .commits = context_.node.host().put_stages(group_).commit_times()};
+                  .flushes = context_.node.host().flush_times(),
+                  .commits = context_.node.host().put_stages(group_).commit_times()};
   times.recovery.add(recovery_);
   return times;
 }
 
 AdminInfo ZookeeperServerInfo::admin() const {
   const consensus::CoreStatus status = context_.node.host().status(group_);
-  AdminInfo info{.own_id = settings_.own_id,
-                              .votes = status.membership.is_voter(context_.node.identity().self)};
+  AdminInfo info{.own_id = settings_.own_id, .votes = status.membership.is_voter(context_.node.identity().self)};
   for (const std::string& line : settings_.server_lines) {
     info.server_lines += line + "\n";
   }
   for (const EnsembleServer& server : servers().servers) {
     info.servers.push_back({.id = server.id,
-                             .address = server.address,
-                             .election = election_address(server),
-                             .clients = server.clients,
-                             .votes = server.is_voter});
+                            .address = server.address,
+                            .election = election_address(server),
+                            .clients = server.clients,
+                            .votes = server.is_voter});
   }
   for (const consensus::MemberUrls& member : context_.node.host().replica(group_).member_urls()) {
     const std::string address = member_address(member.urls);
     const auto server = std::ranges::find(info.servers, address, &AdminInfo::Server::address);
     if (server != info.servers.end()) {
-      server->votes = status.membership.is_voter(member.node);  // perhaps promoted a moment ago
+      server->votes = status.membership.is_voter(member.node);  // it may have just been promoted
       info.own_id = member.node == context_.node.identity().self ? server->id : info.own_id;
     }
     if (member.node == status.leader) {
@@ -189,9 +188,9 @@ void ZookeeperServerInfo::add_observers(AdminInfo& info, const consensus::CoreSt
     const auto server = std::ranges::find(info.servers, address, &AdminInfo::Server::address);
     const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(clock.now() - *linked);
     info.observers.push_back({.id = server == info.servers.end() ? 0 : server->id,
-                               .address = address,
-                               .connected_ms = clock.wall().unix_ms - age.count(),
-                               .missing_entries = status.last.value() - std::min(status.last, member.match).value()});
+                              .address = address,
+                              .connected_ms = clock.wall().unix_ms - age.count(),
+                              .missing_entries = status.last.value() - std::min(status.last, member.match).value()});
   }
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// The facts about the node that ZooKeeper's four-letter words show.
+// The node information that ZooKeeper's four-letter words show.
 //
 // Owned by ZookeeperService, on the loop.
 
@@ -18,7 +18,7 @@ class ZookeeperServerInfo final : public ServerInfo {
  public:
   /// `group`: the group of `tree`. `recovery`: how long it took to load the tree from disk.
   ZookeeperServerInfo(const server::ServiceContext& context, const ZookeeperSettings& settings, GroupId group,
-                 const ZnodeService& tree, Duration recovery)
+                      const ZnodeService& tree, Duration recovery)
       : context_(context), settings_(settings), group_(group), tree_(tree), recovery_(recovery) {}
 
   [[nodiscard]] EnsembleStatus ensemble() const override;

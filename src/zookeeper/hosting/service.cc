@@ -10,8 +10,8 @@
 #include "env/posix/tcp_transport.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_port.h"
-#include "server/listen/unimplemented_handler.h"
 #include "server/listen/tls_setup.h"
+#include "server/listen/unimplemented_handler.h"
 #include "server/logging/log_rate_limiter.h"
 #include "server/members/server_file_bootstrap.h"
 #include "zookeeper/api/admin/server.h"
@@ -22,10 +22,10 @@
 #include "zookeeper/config/servers.h"
 #include "zookeeper/hosting/audit.h"
 #include "zookeeper/hosting/dynamic_file.h"
-#include "zookeeper/hosting/server_info.h"
 #include "zookeeper/hosting/kerberos_thread.h"
 #include "zookeeper/hosting/metrics.h"
 #include "zookeeper/hosting/page.h"
+#include "zookeeper/hosting/server_info.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -34,11 +34,11 @@ namespace {
 constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-11 20:18 UTC";
 
 ZnodeConfig znode_config_of(const server::ServiceContext& context, const ZookeeperSettings& settings,
-                                     const service::GroupContext& place) {
+                            const service::GroupContext& place) {
   ZnodeConfig config;
   config.max_deferred_saves = 32;  // batches are 10 to 50 ms apart
   static_cast<service::ServiceConfig&>(config) = place.config;
-  // Space for the identities that go with each write; see zookeeper/api/connection.cc.
+  // Space for the identities that each write carries; see zookeeper/api/connection_authentication.cc.
   constexpr std::size_t kIdentities = 64U << 10;
   config.max_request_bytes = settings.max_request_bytes + kIdentities;
   config.min_session_timeout = settings.min_session_timeout;
@@ -51,11 +51,11 @@ ZnodeConfig znode_config_of(const server::ServiceContext& context, const Zookeep
   config.enforces_quota = settings.enforces_quota;
   config.skips_acl = settings.skips_acl;
   if (settings.serves_read_only) {
-    config.read_only_after = std::max<Duration>(std::chrono::seconds(2), settings.tick_time);  // as ZooKeeper
+    config.read_only_after = std::max<Duration>(std::chrono::seconds(2), settings.tick_time);  // as in ZooKeeper
   }
   config.linearizable_reads = settings.linearizable_reads;
   config.lists_single_server = !settings.allows_standalone;
-  config.announces_client_address = settings.data_dir.empty();  // else zoo.cfg decides
+  config.announces_client_address = settings.data_dir.empty();  // otherwise zoo.cfg determines it
   if (settings.writes_audit_log) {
     config.on_ephemeral_deleted = [&log = context.log](std::int64_t session, std::int64_t zxid, ByteView path) {
       write_audit_line(log, session, {}, zxid,
@@ -64,11 +64,10 @@ ZnodeConfig znode_config_of(const server::ServiceContext& context, const Zookeep
   }
   config.on_quota_exceeded = [&context, lines = server::LogRateLimiter(1)](const tree::ExceededQuota& quota) mutable {
     if (const std::optional<std::uint64_t> suppressed = lines.admit(context.resources.loop->now())) {
-      context.log.warn("a quota of ZooKeeper's tree is exceeded",
-                       {{"znode", quota.path},
-                        {"usage", tree::Quotas::usage_text(quota.usage)},
-                        {"soft-limit", tree::Quotas::usage_text(quota.limit)},
-                        {"left-out", std::to_string(*suppressed)}});
+      context.log.warn("a ZooKeeper soft quota is exceeded", {{"znode", quota.path},
+                                                              {"usage", tree::Quotas::usage_text(quota.usage)},
+                                                              {"soft-limit", tree::Quotas::usage_text(quota.limit)},
+                                                              {"left-out", std::to_string(*suppressed)}});
     }
   };
   return config;
@@ -76,7 +75,8 @@ ZnodeConfig znode_config_of(const server::ServiceContext& context, const Zookeep
 
 /// The N in the member's published name, server.N. Before the member's first start, N comes from the line with its
 /// address.
-std::optional<std::uint64_t> find_server_id(const server::ServiceContext& context, NodeId member, const std::string& address) {
+std::optional<std::uint64_t> find_server_id(const server::ServiceContext& context, NodeId member,
+                                            const std::string& address) {
   constexpr std::string_view kPrefix = "server.";
   std::string name = member == context.node.identity().self
                          ? context.member.name
@@ -108,14 +108,14 @@ struct ZookeeperService::FrontEnd {
   const ZookeeperServerInfo info;
   posix::EventLoop& loop;
   zookeeper::FrontEnd protocol;
-  std::unique_ptr<tls::TlsTransport> tls;  ///< outlives the connections; null: there is no port with TLS
+  std::unique_ptr<tls::TlsTransport> tls;  ///< outlives the connections; null if there is no TLS port
   server::ClientListener clients;
   std::unique_ptr<posix::TcpTransport> transport;  ///< null: accepts no more connections
   ZookeeperMetrics metrics;
   server::UnimplementedHandler no_grpc;
-  std::unique_ptr<AdminServer> admin;  ///< null, like its port: there is none
+  std::unique_ptr<AdminServer> admin;  ///< null, like admin_port, if the admin server is disabled
   std::unique_ptr<server::ClientPort> admin_port;
-  std::unique_ptr<DynamicFile> dynamic_file;  ///< null: there is none, or clients cannot change the servers
+  std::unique_ptr<DynamicFile> dynamic_file;  ///< null if there is no dynamic file, or reconfig is disabled
 };
 
 ZookeeperService::ZookeeperService(const server::ServiceContext& context, const ZookeeperSettings& settings)
@@ -156,7 +156,7 @@ Status ZookeeperService::open() {
   config.client_address = (settings_.listen ? settings_.listen : settings_.secure_listen)->address();
   tree_ = ZnodeService::make(config, place);
   if (!context_.node.identity().weights.empty()) {
-    context_.log.info("ZooKeeper's tree was founded with weights",
+    context_.log.info("the ZooKeeper tree was bootstrapped with weights",
                       {{"weights", server::weights_text(context_.node.identity())}});
   }
   const Instant began = context_.resources.loop->now();
@@ -192,12 +192,10 @@ Status ZookeeperService::listen() {
   };
   if (settings_.writes_audit_log) {
     config.on_change = [this](std::int64_t session, const std::vector<tree::Identity>& who, std::int64_t zxid,
-                              const AuditEvent& event) {
-      write_audit_line(context_.log, session, who, zxid, event);
-    };
+                              const AuditEvent& event) { write_audit_line(context_.log, session, who, zxid, event); };
   }
   config.on_too_many_connections = [this](std::string_view address, std::size_t limit) {
-    context_.log.warn("too many connections of ZooKeeper clients from one address; further ones are closed",
+    context_.log.warn("too many ZooKeeper client connections from one address; closing new ones",
                       {{"address", std::string(address)},
                        {"limit", std::to_string(limit)},
                        {"next", "--zookeeper-max-client-cnxns, or maxClientCnxns in zoo.cfg"}});
@@ -263,10 +261,10 @@ Status ZookeeperService::read_sasl_config(FrontEndConfig& config) {
       return fail(rules.error().code, "security.auth_to_local: " + rules.error().text);
     }
     KerberosNames names{.removes_host = settings_.removes_kerberos_host,
-                                   .removes_realm = settings_.removes_kerberos_realm,
-                                   .rules = std::move(*rules)};
-    config.kerberos =
-        std::make_unique<KerberosThread>(std::move(*opened), std::move(names), context_.resources.loop->shared_task_runner());
+                        .removes_realm = settings_.removes_kerberos_realm,
+                        .rules = std::move(*rules)};
+    config.kerberos = std::make_unique<KerberosThread>(std::move(*opened), std::move(names),
+                                                       context_.resources.loop->shared_task_runner());
   }
   return {};
 }
@@ -274,8 +272,8 @@ Status ZookeeperService::read_sasl_config(FrontEndConfig& config) {
 Status ZookeeperService::open_admin_server(const server::Url& place) {
   FrontEnd& front_end = *front_end_;
   posix::EventLoop& loop = *context_.resources.loop;
-  front_end.admin = std::make_unique<AdminServer>(front_end.protocol, *tree_, loop, loop,
-                                                             settings_.admin_url, settings_.sends_snapshots);
+  front_end.admin = std::make_unique<AdminServer>(front_end.protocol, *tree_, loop, loop, settings_.admin_url,
+                                                  settings_.sends_snapshots);
   front_end.admin_port = std::make_unique<server::ClientPort>(context_, front_end.no_grpc, *front_end.admin);
   return front_end.admin_port->listen_for_monitoring({place}, *front_end.admin);
 }
@@ -288,17 +286,17 @@ Status ZookeeperService::open_tls() {
     settings.crl_file = context_.clients.tls.settings.crl_file;
   }
   if (settings_.needs_client_crl && settings.crl_file.empty()) {
-    return fail(ErrorCode::invalid, "ssl.crl=true needs a file with revoked certificates: --client-crl-file");
+    return fail(ErrorCode::invalid, "ssl.crl=true requires a certificate revocation list: --client-crl-file");
   }
   if (!settings.has_certificate()) {
     return fail(ErrorCode::invalid, "--zookeeper-secure-listen needs a certificate: --cert-file and --key-file");
   }
   Result<std::unique_ptr<tls::TlsTransport>> tls =
       server::add_tls(settings, *context_.resources.loop, *front_end_->transport, context_.log,
-              "rejected connection of a ZooKeeper client", [this] {
-                front_end_->clients.count_rejected_handshake();
-                front_end_->protocol.count_failed_handshake();
-              });
+                      "rejected connection of a ZooKeeper client", [this] {
+                        front_end_->clients.count_rejected_handshake();
+                        front_end_->protocol.count_failed_handshake();
+                      });
   QUORATE_TRY(tls);
   front_end_->tls = std::move(*tls);
   return {};
@@ -319,7 +317,7 @@ bool ZookeeperService::has_clients() const { return front_end_->clients.connecti
 
 void ZookeeperService::close() { front_end_.reset(); }
 
-/// The page has no login for clients of ZooKeeper. So it shows only what everybody may see.
+/// The web UI has no ZooKeeper authentication, so it shows only world-readable znodes.
 void ZookeeperService::add_ui_handlers(ui::ApiHandlers& parts) const {
   if (settings_.listen && settings_.required_schemes.empty()) {
     parts["znode"] = [this](const ui::ApiRequest& api_request) { return describe_znode(*tree_, api_request); };
@@ -348,14 +346,14 @@ health::ServiceReport ZookeeperService::health() const {
   return report;
 }
 
-/// Only the last client of each reason has a time series, so hostile clients cannot make the page long.
+/// Only the last client of each reason has a time series, so malicious clients cannot inflate /metrics.
 void ZookeeperService::add_broken_connections(server::Metrics& metrics) const {
   for (const auto& [reason, broken] : broken_) {
     const server::Metrics::Labels labels{{"reason", std::string(reason)}};
     metrics.counter("quorate_zookeeper_broken_connections_total",
-                    "Connections of ZooKeeper clients that ended because of the bytes that they sent, or did not read.",
+                    "ZooKeeper client connections that ended because of invalid or excessive input, or unread output.",
                     static_cast<double>(broken.count), labels);
-    metrics.gauge("quorate_zookeeper_broken_connection_bytes", "The size that the last such connection had asked for.",
+    metrics.gauge("quorate_zookeeper_broken_connection_bytes", "The size in bytes that ended the last such connection.",
                   static_cast<double>(broken.last_bytes), {labels.front(), {"client", broken.last_client}});
     metrics.gauge("quorate_zookeeper_broken_connection_limit_bytes", "The limit for that size.",
                   static_cast<double>(broken.limit), labels);
@@ -365,37 +363,36 @@ void ZookeeperService::add_broken_connections(server::Metrics& metrics) const {
 void ZookeeperService::add_load(std::vector<server::ServiceLoad>& services) const {
   const ServerReport report = front_end_->protocol.report_numbers();
   server::ServiceLoad load{.name = name(),
-                   .protocol = protocol_,
-                   .requests = report.traffic.latencies.count,
-                   .errors = report.traffic.failed_requests,
-                   .own = {{"watches", report.tree.watches}},
-                   .shared = {{"sessions", report.tree.sessions}, {"znodes", report.tree.nodes - 1}}};
+                           .protocol = protocol_,
+                           .requests = report.traffic.latencies.count,
+                           .errors = report.traffic.failed_requests,
+                           .own = {{"watches", report.tree.watches}},
+                           .shared = {{"sessions", report.tree.sessions}, {"znodes", report.tree.nodes - 1}}};
   load.add_latencies(report.traffic.reads.times);
   load.add_latencies(report.traffic.updates.times);
   services.push_back(std::move(load));
 }
 
 void ZookeeperService::add_metrics(server::Metrics& metrics) const {
-  front_end_->metrics.add(metrics, metrics_of(front_end_->protocol.report_numbers()),
-                          context_.resources.loop->now());
+  front_end_->metrics.add(metrics, metrics_of(front_end_->protocol.report_numbers()), context_.resources.loop->now());
   const ZnodeStats tree = tree_->stats();
   const server::ClientListener& clients = front_end_->clients;
   metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",
                 static_cast<double>(clients.connection_count()), {{"service", "zookeeper"}});
   for (const auto& [reason, count] : clients.ended_connections()) {
     metrics.counter("quorate_zookeeper_connections_ended_total",
-                    "Connections of ZooKeeper clients that this server ended, by reason.", static_cast<double>(count),
+                    "ZooKeeper client connections closed by this server, by reason.", static_cast<double>(count),
                     {{"reason", std::string(reason)}});
   }
   add_broken_connections(metrics);
-  metrics.gauge("quorate_zookeeper_voters", "Members that vote for ZooKeeper's tree; etcd's API has the same.",
+  metrics.gauge("quorate_zookeeper_voters", "Voting members of the ZooKeeper tree; the same as for the etcd API.",
                 static_cast<double>(context_.node.host().status(group_).membership.voters.size()));
-  metrics.gauge("quorate_zookeeper_znodes", "Nodes of ZooKeeper's tree.", static_cast<double>(tree.nodes - 1));
+  metrics.gauge("quorate_zookeeper_znodes", "Znodes in the ZooKeeper tree.", static_cast<double>(tree.nodes - 1));
   metrics.gauge("quorate_zookeeper_sessions", "Sessions of ZooKeeper clients on all servers.",
                 static_cast<double>(tree.sessions));
   metrics.gauge("quorate_zookeeper_watches", "Watches of this server's ZooKeeper clients.",
                 static_cast<double>(tree.watches));
-  metrics.gauge("quorate_zookeeper_pending_requests", "Requests of ZooKeeper clients that wait for an answer.",
+  metrics.gauge("quorate_zookeeper_pending_requests", "Pending requests of ZooKeeper clients.",
                 static_cast<double>(tree.pending));
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// ZooKeeper's API on a node: a tree of znodes in a group of its own, and the port for its clients.
+// ZooKeeper's API on a node: a tree of znodes in a dedicated group, and its client port.
 //
 // Only with --zookeeper-listen. Owned by the node, on its loop.
 
@@ -22,7 +22,7 @@ struct FrontEndConfig;
 
 class ZookeeperService final : public server::HostedService {
  public:
-  /// `settings` outlive the service.
+  /// `settings` must outlive the service.
   ZookeeperService(const server::ServiceContext& context, const ZookeeperSettings& settings);
   ~ZookeeperService() override;
   ZookeeperService(const ZookeeperService&) = delete;
@@ -47,12 +47,12 @@ class ZookeeperService final : public server::HostedService {
   /// The connections that ended for one reason: see BrokenConnection.
   struct BrokenConnections {
     std::uint64_t count = 0;
-    std::string last_client;  ///< without the port, so that one client makes one time series
+    std::string last_client;  ///< without the port, so that each client has a single time series
     std::int64_t last_bytes = 0;
     std::size_t limit = 0;
   };
 
-  /// Reads who may log in with SASL.
+  /// Reads the SASL users and the Kerberos key from the JAAS file.
   [[nodiscard]] Status read_sasl_config(FrontEndConfig& config);
   [[nodiscard]] Status open_tls();
   [[nodiscard]] Status open_admin_server(const server::Url& place);
@@ -65,7 +65,7 @@ class ZookeeperService final : public server::HostedService {
   quorum::PhaseSizes quorum_sizes_;
   Duration recovery_{};  ///< how long it took to load the tree from disk
   posix::SystemEntropy entropy_;
-  std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; must outlive the front end, which adds to it
+  std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; must outlive the frontend, which adds to it
   std::unique_ptr<ZnodeService> tree_;
   std::unique_ptr<FrontEnd> front_end_;
 };

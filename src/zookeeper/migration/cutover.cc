@@ -14,19 +14,19 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr auto kTimeout = std::chrono::seconds(15);
 constexpr auto kPollInterval = std::chrono::milliseconds(5);
-constexpr int kCounts = 5;  // connections come and go while they are counted
-// Time for the connections that carried the members' answers to end.
+constexpr int kCounts = 5;  // attempts, because connections open and close while they are counted
+// Time for the connections that carried the members' responses to close.
 constexpr auto kConnectionsEnd = std::chrono::seconds(2);
 
-/// The command's side of the agreement in migrator.h.
-class Takeover {
+/// The operator's side of the cutover protocol in migrator.h.
+class Cutover {
  public:
-  Takeover(EnsembleClient& link, const std::vector<std::string>& servers)
+  Cutover(EnsembleClient& link, const std::vector<std::string>& servers)
       : link_(link),
         servers_(servers),
         number_(std::to_string(std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1))) {}
 
-  /// Tells the members, and waits until all of them have answered with `response`.
+  /// Sends a command to the members, and waits until all of them have replied with `response`.
   Status order(std::string_view word, std::string_view response) {
     QUORATE_TRY(link_.put(kRoot, std::string(word) + " " + number_));
     const Clock::time_point begin = Clock::now();
@@ -61,12 +61,12 @@ class Takeover {
       }
       std::this_thread::sleep_for(kPollInterval);
     }
-    return fail(ErrorCode::io, "no answer from " + silent +
-                                   ". A member that does not exist any more has a node below " + std::string(kRoot) +
+    return fail(ErrorCode::io, "no response from " + silent +
+                                   ". If a member no longer exists, delete its znode below " + std::string(kRoot) +
                                    ": delete it");
   }
 
-  /// ErrorCode::busy: an old server has clients that did not come through the members.
+  /// Fails with `busy` if an old server has clients that bypass the members' relays.
   Status check_clients() {
     const Clock::time_point begin = Clock::now();
     Status alone = look_for_clients();
@@ -77,9 +77,9 @@ class Takeover {
     return alone;
   }
 
-  /// Gives the final order, unless a member has given up since `stop`.
+  /// Sends the final command, unless a member has aborted since `stop`.
   [[nodiscard]] Status take() { return link_.replace(kRoot, "stop " + number_, "take " + number_); }
-  /// Opens a new link, because the server that this command used may be gone.
+  /// Aborts the cutover. Opens a new connection, because the server used so far may be down.
   [[nodiscard]] Status resume(std::vector<std::string> servers) const {
     Result<EnsembleClient> link = EnsembleClient::open(servers);
     return link ? link->put(kRoot, "go " + number_) : std::unexpected(link.error());
@@ -93,7 +93,7 @@ class Takeover {
       QUORATE_TRY(all);
       if (*all > known) {
         return fail(ErrorCode::busy, std::to_string(*all - known) + " clients are still connected to " + server +
-                                         " itself: change their connect strings first");
+                                         " directly: change their connect strings first");
       }
     }
     return {};
@@ -117,29 +117,29 @@ Result<std::string> take_over(std::vector<std::string> servers) {
                 "no member follows this ensemble: start `quorate import zookeeper --from` on each "
                 "of them first");
   }
-  Takeover takeover(*link, servers);
+  Cutover cutover(*link, servers);
   Status alone = fail(ErrorCode::busy, "");
   for (int i = 0; i < kCounts && !alone && alone.error().code == ErrorCode::busy; ++i) {
-    QUORATE_TRY(takeover.order("count", "counted"));
-    alone = takeover.check_clients();
+    QUORATE_TRY(cutover.order("count", "counted"));
+    alone = cutover.check_clients();
   }
   QUORATE_TRY(alone);
   const Clock::time_point begin = Clock::now();
-  Status stopped = takeover.order("stop", "stopped");
+  Status stopped = cutover.order("stop", "stopped");
   if (stopped) {
-    stopped = takeover.check_clients();  // only this command may still be connected
+    stopped = cutover.check_clients();  // only this command may still be connected
   }
   if (!stopped) {
-    QUORATE_TRY(takeover.resume(servers));
-    return fail(stopped.error().code, stopped.error().text + ". Clients go on with the old ensemble");
+    QUORATE_TRY(cutover.resume(servers));
+    return fail(stopped.error().code, stopped.error().text + ". Clients continue to use the old ensemble");
   }
-  if (const Status taken = takeover.take(); !taken) {
+  if (const Status taken = cutover.take(); !taken) {
     return fail(taken.error().code,
-                taken.error().text + ": the members may have given up. See what they print before you try again");
+                taken.error().text + ": the members may have aborted the cutover. Check their output before you retry");
   }
   return "every member has the last transaction, " +
          std::to_string((Clock::now() - begin) / std::chrono::milliseconds(1)) +
-         " ms after clients began to wait. Start the members with `quorate serve` now, and stop the old servers";
+         " ms after clients were paused. Start the members with `quorate serve` now, and stop the old servers";
 }
 
 }  // namespace quorate::zookeeper::migration

@@ -34,7 +34,7 @@ std::string receive_all(const client::Socket& socket) {
 }  // namespace
 
 Result<EnsembleClient> EnsembleClient::open(std::vector<std::string>& servers) {
-  Error reason{ErrorCode::io, "no server is named"};
+  Error reason{ErrorCode::io, "no server specified"};
   for (auto server = servers.begin(); server != servers.end(); ++server) {
     Result<client::Socket> socket = connect(*server);
     if (!socket) {
@@ -88,7 +88,7 @@ Result<std::string> EnsembleClient::receive() {
   const std::string head = exactly(4);
   const std::int32_t size = tree::JuteReader(head).int32();
   std::string frame = size > 0 ? exactly(static_cast<std::size_t>(size)) : std::string();
-  return frame.empty() ? Result<std::string>(fail(ErrorCode::io, server_ + " does not answer"))
+  return frame.empty() ? Result<std::string>(fail(ErrorCode::io, server_ + " does not respond"))
                        : Result<std::string>(std::move(frame));
 }
 
@@ -111,9 +111,10 @@ namespace {
 
 Status refused(std::string_view what, std::string_view path, std::int32_t error) {
   const std::string reason = error == std::to_underlying(tree::ErrorCode::no_auth)
-                              ? "NoAuth. Create /quorate-move yourself, with all permissions for world:anyone"
-                              : "error " + std::to_string(error);
-  return fail(ErrorCode::invalid, "ZooKeeper refuses to " + std::string(what) + " " + std::string(path) + ": " + reason);
+                                 ? "NoAuth. Create /quorate-move yourself, with all permissions for world:anyone"
+                                 : "error " + std::to_string(error);
+  return fail(ErrorCode::invalid,
+              "ZooKeeper refuses to " + std::string(what) + " " + std::string(path) + ": " + reason);
 }
 
 }  // namespace
@@ -194,15 +195,16 @@ Status EnsembleClient::replace(std::string_view path, std::string_view before, s
 
 Result<std::size_t> connections_of(const std::string& server) {
   const Result<client::Socket> socket = connect(server);
-  if (!socket && !socket.error().text.contains("nobody listens there")) {
-    return fail(ErrorCode::io, socket.error().text + ": if it is down for good, leave it out of --from");
+  if (!socket && !socket.error().text.contains("connection refused")) {
+    return fail(ErrorCode::io, socket.error().text + ": if it is permanently down, remove it from --from");
   }
   if (!socket) {
     return 0;
   }
   const std::string text = socket->send_all("srvr") ? receive_all(*socket) : "";
   if (text.empty()) {
-    return fail(ErrorCode::io, server + " runs but does not answer, so it may have clients: try again, or stop it");
+    return fail(ErrorCode::io,
+                server + " is running but does not respond, so it may have clients: try again, or stop it");
   }
   constexpr std::string_view kLabel = "Connections: ";
   const std::size_t found = text.find(kLabel);
@@ -210,7 +212,7 @@ Result<std::size_t> connections_of(const std::string& server) {
     return text.contains("not currently serving")
                ? Result<std::size_t>(0)
                : fail(ErrorCode::invalid, server +
-                                              " does not tell its connections: srvr must be in its "
+                                              " does not report its connections: srvr must be in its "
                                               "4lw.commands.whitelist");
   }
   std::size_t count = 0;

@@ -1,7 +1,7 @@
 #pragma once
-// A client of the old ensemble, which reads and writes a few nodes there. Each call waits for its answer.
+// A client of the old ensemble, which reads and writes a few nodes there. All calls block.
 //
-// Owned by its user; one thread.
+// Not thread-safe.
 
 #include <chrono>
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace quorate::zookeeper::migration {
 
 class EnsembleClient {
  public:
-  /// Opens a session with the first of the servers ("HOST:PORT") that answers, and moves that one to the front.
+  /// Opens a session with the first of the servers ("HOST:PORT") that responds, and moves that one to the front.
   [[nodiscard]] static Result<EnsembleClient> open(std::vector<std::string>& servers);
   /// Ends the session.
   ~EnsembleClient();
@@ -28,7 +28,7 @@ class EnsembleClient {
   [[nodiscard]] Result<std::vector<std::string>> children(std::string_view path);
   /// Creates the node, or replaces its data.
   [[nodiscard]] Status put(std::string_view path, std::string_view data);
-  /// Replaces the data if it still is `before`. ErrorCode::busy: it is not.
+  /// Replaces the data if it still equals `before`; otherwise fails with `busy`.
   [[nodiscard]] Status replace(std::string_view path, std::string_view before, std::string_view data);
   [[nodiscard]] const std::string& server() const { return server_; }
 
@@ -47,11 +47,11 @@ class EnsembleClient {
   std::int32_t last_xid_ = 0;
 };
 
-/// The number of connections that a server reports (`srvr`), without the one that asks; 0 if it does not serve. Fails
-/// if the server cannot be reached.
+/// The number of connections that a server reports (`srvr`), excluding the one used for this query; 0 if it is not
+/// serving. Fails if the server cannot be reached.
 [[nodiscard]] Result<std::size_t> connections_of(const std::string& server);
 
-/// Where the ensemble's servers listen for each other, "HOST:PORT", from /zookeeper/config. Empty for a server alone.
+/// The quorum addresses ("HOST:PORT") of the ensemble's servers, from /zookeeper/config. Empty for a standalone server.
 [[nodiscard]] std::vector<std::string> quorum_addresses(std::string_view config);
 
 }  // namespace quorate::zookeeper::migration

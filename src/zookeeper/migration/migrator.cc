@@ -11,10 +11,10 @@ namespace quorate::zookeeper::migration {
 namespace {
 
 constexpr Duration kBetweenLeaders = std::chrono::milliseconds(300);
-constexpr Duration kResponseTimeout = std::chrono::seconds(2);   // for requests already sent to an old server
-constexpr Duration kOrderTimeout = std::chrono::seconds(10);   // for the order that follows "stop"
-constexpr Duration kLeaderTimeout = std::chrono::seconds(20);  // the leader sends a ping twice in each tick
-constexpr Duration kLookInterval = std::chrono::milliseconds(5);
+constexpr Duration kResponseTimeout = std::chrono::seconds(2);  // for requests already sent to an old server
+constexpr Duration kCommandTimeout = std::chrono::seconds(10);  // for the command that follows "stop"
+constexpr Duration kLeaderTimeout = std::chrono::seconds(20);   // the leader pings twice per tick
+constexpr Duration kCheckInterval = std::chrono::milliseconds(5);
 
 std::string data_of(const tree::Tree& tree, std::string_view path) {
   const tree::NodeIndex node = tree.nodes().find(path);
@@ -26,20 +26,20 @@ std::int64_t observer_id(std::string_view name) {
   return 1000 + static_cast<std::int64_t>(std::hash<std::string_view>()(name) % 1'000'000'000);
 }
 
-/// Refuses now what the import would refuse after the takeover.
+/// Fails early on a state that the import would reject after the cutover.
 Status check_movable(const files::ServerState& state) {
   if (data_of(state.tree, kRoot).starts_with("take ")) {
-    return fail(ErrorCode::invalid, "the takeover of this ensemble has happened already. If it has not, delete " +
-                                        std::string(kRoot) + " and all below it");
+    return fail(ErrorCode::invalid, "the cutover of this ensemble has already happened. If it has not, delete " +
+                                        std::string(kRoot) + " and all its children");
   }
   if (data_of(state.tree, tree::kConfigPath).contains("server.255=")) {
-    return fail(ErrorCode::invalid, "the sessions of server.255 cannot be taken over: give it another number first");
+    return fail(ErrorCode::invalid, "the sessions of server.255 cannot be migrated: give it another id first");
   }
   return state.check_sessions();
 }
 
-/// Removes the takeover's own nodes and session from the state.
-void forget_takeover(files::ServerState& state, std::int64_t session) {
+/// Removes the migration's own znodes and session from the state.
+void forget_cutover(files::ServerState& state, std::int64_t session) {
   state.sessions.erase(session);
   std::vector<tree::NodeIndex> nodes{state.tree.nodes().find(kRoot)};
   for (std::size_t i = 0; i < nodes.size(); ++i) {
@@ -85,8 +85,9 @@ void Migrator::connect(std::uint64_t) {
     if (config) {
       leaders_ = quorum_addresses(config->value_or(""));
       if (leaders_.empty()) {
-        end(fail(ErrorCode::invalid, link->server() + " is a server alone, which nobody can follow: stop it, and name "
-                                                      "its dataDir"));
+        end(fail(ErrorCode::invalid, link->server() +
+                                         " is a standalone server, which cannot be followed: stop it, and import "
+                                         "its dataDir"));
         return;
       }
     } else if (std::exchange(reason_, config.error().text) != config.error().text) {
@@ -102,7 +103,7 @@ void Migrator::connect(std::uint64_t) {
   learner_.connect(leader);
 }
 
-/// Only the leader listens at its quorum port. So most connection attempts end at once.
+/// Only the leader listens on its quorum port, so most connection attempts fail at once.
 void Migrator::on_ended(const std::string& reason) {
   if (is_stopped_ && command_.starts_with("stop ")) {
     options_.say("lost the old ensemble: " + reason);
@@ -116,7 +117,7 @@ void Migrator::on_synced() {
                std::to_string(state.sessions.size()) + " sessions");
   if (is_stopped_ && data_of(state.tree, kRoot).starts_with("take ")) {
     end(fail(ErrorCode::io,
-             "the connection to the old ensemble was lost at the moment of the takeover. If the other "
+             "the connection to the old ensemble was lost during the cutover. If the other "
              "members have their data, start them, and add this one with `quorate member add`"));
     return;
   }
@@ -143,7 +144,7 @@ void Migrator::on_transaction(const tree::Transaction& transaction) {
   poll_command();
   if (is_stopped_ && command_.starts_with("take ")) {
     learner_.leave();  // later transactions may differ between the members
-    forget_takeover(learner_.state(), transaction.session);
+    forget_cutover(learner_.state(), transaction.session);
     end({});
   }
 }
@@ -172,23 +173,23 @@ void Migrator::wait_for_responses(std::uint64_t) {
     return;
   }
   if (!relay_.is_quiet() && loop_.now() - stopped_ < kResponseTimeout) {
-    static_cast<void>(loop_.arm(loop_.now() + kLookInterval, Callback<>::to<&Migrator::wait_for_responses>(this)));
+    static_cast<void>(loop_.arm(loop_.now() + kCheckInterval, Callback<>::to<&Migrator::wait_for_responses>(this)));
     return;
   }
   relay_.leave_servers();
   is_stopped_ = true;
   static_cast<void>(respond("stopped"));
-  static_cast<void>(loop_.arm(stopped_ + kOrderTimeout, Callback<>::to<&Migrator::give_up>(this)));
+  static_cast<void>(loop_.arm(stopped_ + kCommandTimeout, Callback<>::to<&Migrator::give_up>(this)));
 }
 
 void Migrator::give_up(std::uint64_t) {
-  if (!command_.starts_with("stop ") || loop_.now() - stopped_ < kOrderTimeout) {
+  if (!command_.starts_with("stop ") || loop_.now() - stopped_ < kCommandTimeout) {
     return;
   }
   const std::string go = "go " + command_.substr(command_.find(' ') + 1);
   Result<EnsembleClient> link = EnsembleClient::open(servers_);
   const Status said = link ? link->replace(kRoot, command_, go) : std::unexpected(link.error());
-  if (!said && said.error().code != ErrorCode::busy) {  // `busy` means that another order is coming
+  if (!said && said.error().code != ErrorCode::busy) {  // `busy` means that another command is on its way
     static_cast<void>(loop_.arm(loop_.now() + kBetweenLeaders, Callback<>::to<&Migrator::give_up>(this)));
   }
 }
@@ -201,7 +202,7 @@ void Migrator::watch_leader(std::uint64_t) {
   static_cast<void>(loop_.arm(loop_.now() + kLeaderTimeout, Callback<>::to<&Migrator::watch_leader>(this)));
 }
 
-/// "WORD N MEMBERS SERVER=CONNECTIONS ..."
+/// The response has the form "WORD N MEMBERS SERVER=CONNECTIONS ..."
 Status Migrator::respond(std::string_view word) {
   const std::size_t space = command_.find(' ');
   std::string text = std::string(word) + " " + (space == std::string::npos ? "0" : command_.substr(space + 1)) + " " +

@@ -1,17 +1,18 @@
 #pragma once
-// One new member before the takeover: follows the old ensemble, and passes its clients on to it.
+// A new member during a live migration. Until the cutover, it follows the old ensemble and relays clients to it.
 //
-// The members and the operator's command agree through nodes of the old ensemble, because all see their changes in the
-// same order. The node kRoot has the operator's latest order, and each member answers in a child with its name:
+// The members and the operator's CLI coordinate through znodes in the old ensemble, because they all see changes in the
+// same order. The znode kRoot holds the operator's latest command, and each member responds in a child named after it:
 //
-//   count N   members: "counted N ..." with their connections to the old servers
-//   stop N    members hold all requests back, wait for the answers to earlier ones, and leave the servers: "stopped N"
-//   take N    the last transaction. Every member ends with the same tree, and with no client's write after it.
-//   go N      the takeover was given up: members pass requests on again
+//   count N   members respond "counted N ..." with their connection counts for the old servers
+//   stop N    members hold back new requests, drain pending ones, disconnect from the servers, and respond "stopped N"
+//   take N    the last transaction. Every member ends with the same tree, and no client write follows it.
+//   go N      the cutover was aborted: members resume relaying requests
 //
-// A member gives up by itself if nothing follows "stop N" for some seconds. So "take N" only replaces "stop N".
+// A member aborts the cutover if no command follows "stop N" within a few seconds. "take N" is therefore a conditional
+// write that can replace only "stop N".
 //
-// Owned by one command, on its loop.
+// Owned by one CLI command, on its loop.
 
 #include <cstdint>
 #include <functional>
@@ -32,7 +33,7 @@ inline constexpr std::string_view kRoot = "/quorate-move";
 
 struct MigratorOptions {
   std::vector<std::string> servers;  ///< client ports of the old ensemble, "HOST:PORT"
-  std::string listen;                ///< where clients connect already; empty: nowhere
+  std::string listen;                ///< the relay's listen address; empty: no relay
   std::string name;                  ///< this member's name
   std::size_t members = 1;           ///< the size of the new cluster
   std::function<void(const std::string&)> say;
@@ -47,7 +48,7 @@ class Migrator final : private files::LearnerEvents {
  public:
   Migrator(posix::EventLoop& loop, env::Transport& transport, MigratorOptions options);
 
-  /// Returns after the takeover. An error: this member cannot take part in it any more.
+  /// Returns after the cutover, or with an error if this member can no longer take part in it.
   [[nodiscard]] Result<CutoverResult> run();
 
  private:
@@ -57,10 +58,10 @@ class Migrator final : private files::LearnerEvents {
   void on_ended(const std::string& reason) override;
 
   void connect(std::uint64_t);
-  /// Follows the order in kRoot if it has changed.
+  /// Acts on the command in kRoot if it has changed.
   void poll_command();
   void wait_for_responses(std::uint64_t);
-  /// Called if no order has followed "stop" in time.
+  /// Called if no command has followed "stop" in time.
   void give_up(std::uint64_t);
   void watch_leader(std::uint64_t);
   [[nodiscard]] Status respond(std::string_view word);
@@ -71,19 +72,19 @@ class Migrator final : private files::LearnerEvents {
   env::Transport& transport_;
   Relay relay_;
   files::Learner learner_;
-  std::vector<std::string> servers_;  ///< the server that answered last is at the front
+  std::vector<std::string> servers_;  ///< the server that responded last is at the front
   std::vector<std::string> leaders_;  ///< addresses to try; the last is next
   std::uint64_t heard_ = 0;           ///< Learner::received() at the last check
-  std::string reason_;                   ///< the last error, kept so that it is reported only once
-  std::string command_;                 ///< the operator's latest order
+  std::string reason_;                ///< the last error, kept so that it is reported only once
+  std::string command_;               ///< the operator's latest command
   bool is_listening_ = false;
-  bool is_stopped_ = false;  ///< all clients wait
+  bool is_stopped_ = false;  ///< all client requests are held back
   Instant stopped_;
   Status outcome_;
 };
 
-/// Executes the operator's command: see above. `members`: the number of members that the new cluster will have. Returns
-/// a text for the operator. ErrorCode::busy: clients are still connected to an old server; nothing has changed.
+/// Performs the cutover, using the protocol above. Returns a message for the operator. Fails with `busy`, and changes
+/// nothing, if clients are still connected directly to an old server.
 [[nodiscard]] Result<std::string> take_over(std::vector<std::string> servers);
 
 }  // namespace quorate::zookeeper::migration

@@ -9,8 +9,9 @@ namespace quorate::zookeeper::migration {
 namespace {
 
 constexpr std::size_t kMaxUnsentBytes = 8U << 20;
-constexpr std::int32_t kEventXid = -1;         // marks a message that answers no request
-constexpr std::int32_t kLetters = 0x41000000;  // from this value on, the first four bytes are a word, not a length
+constexpr std::int32_t kEventXid = -1;  // marks a watch event, which is not a response
+// From this value on, the first four bytes are a four-letter word, not a length.
+constexpr std::int32_t kLetters = 0x41000000;
 
 struct Frames {
   std::size_t bytes = 0;
@@ -18,7 +19,7 @@ struct Frames {
   std::size_t events = 0;
 };
 
-/// The whole frames at the front of `bytes`.
+/// The complete frames at the front of `bytes`.
 Frames whole_frames(ByteView bytes) {
   Frames frames;
   while (true) {
@@ -53,7 +54,7 @@ class Relay::Client {
     }
   }
 
-  /// Passes whole requests on, if that is allowed.
+  /// Forwards the complete requests, if the server connection is open and the relay is not stopped.
   void pass_requests() {
     if (!is_open_ || relay_.is_stopped_) {
       return;
@@ -71,7 +72,7 @@ class Relay::Client {
     }
   }
 
-  /// Ends both connections, and destroys this object.
+  /// Closes both connections, and destroys this object.
   void end() {
     const auto self = std::ranges::find(relay_.clients_, this, &std::unique_ptr<Client>::get);
     relay_.clients_.erase(self);
@@ -150,8 +151,8 @@ class Relay::Client {
   bool is_first_ = true;
   bool is_word_ = false;  ///< the client sent one of the four-letter words, which have no frames
   std::size_t outstanding_ = 0;
-  std::string requests_;  ///< requests that are not passed on yet
-  std::string responses_;   ///< the start of an incomplete answer
+  std::string requests_;   ///< requests that have not been forwarded yet
+  std::string responses_;  ///< the start of an incomplete response
 };
 
 Relay::Relay(env::Transport& transport, std::vector<std::string> servers)
@@ -173,7 +174,7 @@ bool Relay::is_quiet() const {
 }
 
 void Relay::leave_servers() {
-  // The relay cannot move a client to another server connection. The client must reconnect by itself.
+  // The relay cannot move a client to another server connection. The client must reconnect.
   std::erase_if(clients_, [](const std::unique_ptr<Client>& client) { return client->server() != nullptr; });
 }
 

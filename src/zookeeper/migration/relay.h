@@ -1,11 +1,13 @@
 #pragma once
-// Passes the connections of ZooKeeper's clients on to the old ensemble, until Quorate takes over.
+// Relays ZooKeeper client connections to the old ensemble until the cutover.
 //
-// Clients use the new addresses already, while the old servers still do the work. So the relay can stop all requests
-// for a moment, and knows which ones have their answers.
-// Invariants: 1. after stop(), no further request reaches the old servers.
-//             2. once is_quiet(), every request that has reached them was answered, and its client has the answer.
-// Owned by the follower, on the loop.
+// Clients already use the new addresses while the old servers still serve them. The relay can therefore pause all
+// requests briefly, and knows which ones have completed.
+//
+// Invariants:
+//   1. After stop(), no further request reaches the old servers.
+//   2. Once is_quiet(), every request that reached them has completed, and its response has been sent to the client.
+// Owned by the Migrator, on the loop.
 
 #include <cstdint>
 #include <list>
@@ -30,7 +32,7 @@ class Relay final : public env::AcceptEvents {
 
   void stop();
   [[nodiscard]] bool is_quiet() const;
-  /// After stop(): ends all connections to the old servers. The clients connect again, and wait here.
+  /// Call it after stop(). Closes all connections to the old servers; the clients reconnect and wait in the relay.
   void leave_servers();
   void resume();
 

@@ -1,16 +1,16 @@
 #pragma once
-// The interface for the front end of ZooKeeper's clients: one ZnodeConnection for each TCP connection.
+// The interface that the client-facing frontend uses: one ZnodeConnection for each TCP connection.
 //
-// The front end checks frames, reads headers and authenticates. A request is its operation and the bytes after its
-// RequestHeader, unchanged. An answer has the fields of the ReplyHeader and the bytes after it.
+// The frontend checks frames, reads headers and authenticates. A request is its operation and the bytes after its
+// RequestHeader, unchanged. A response has the fields of the ReplyHeader and the bytes after it.
 //
 // Invariants, for one connection:
-//   1. Answers come in the order of the requests, but a ping may be answered earlier. Each request is executed in that
-//      order: a read sees the writes before it, and not those after it.
-//   2. An event is reported before the answer to any read that can show its change, and before the answer to the write
-//      that caused it. Events come in the order of their zxids.
+//   1. Responses are delivered in request order, except that a ping may complete earlier. Requests also take effect in
+//      that order: a read sees the writes before it, and not those after it.
+//   2. An event is reported before the response to any read that can observe its change, and before the response to the
+//      write that caused it. Events are delivered in zxid order.
 //   3. After on_closed(), and after close(), nothing is reported.
-// Calls of ZnodeClient may come inside calls of ZnodeConnection, except for connect() and close().
+// ZnodeClient may be called from inside any ZnodeConnection method, but not from inside connect() or close().
 // Owned by the service, on the node's loop.
 
 #include <cstdint>
@@ -33,7 +33,7 @@ namespace quorate::zookeeper {
 struct ZnodeConnect {
   std::int64_t last_zxid_seen = 0;
   std::int32_t timeout_ms = 0;
-  std::int64_t session = 0;       ///< 0: a new one
+  std::int64_t session = 0;       ///< 0: create a new session
   std::string password;           ///< 16 bytes; ignored for a new session
   bool may_be_read_only = false;  ///< the client also accepts a read-only server
 };
@@ -51,8 +51,8 @@ struct ZnodeResponse {
   std::int64_t zxid = 0;  ///< the zxid of the write, or of the state that was read
   tree::ErrorCode error = tree::ErrorCode::ok;
   Buffer body;  ///< empty if there is an error
-  /// Replaces `body` if the body is long. It carries its own error code. It shows the state at `zxid`, however late it
-  /// is read.
+  /// Replaces `body` if the body is long. It carries its own error code. It shows the state at `zxid`, no matter when
+  /// it is read.
   std::shared_ptr<tree::LongResponse> long_body{};
 };
 
@@ -62,29 +62,30 @@ struct ZnodeEvent {
   std::string_view path;  ///< valid only during the call
 };
 
-/// Why a connection must be closed, after everything that was reported before.
+/// The reason to close a connection. Everything that was reported earlier must be sent first.
 enum class DisconnectReason : std::uint8_t {
   /// The session does not exist, or the password is wrong. If on_connected() was not called: send the ConnectResponse
   /// with zeros, and let the client read it. Otherwise just close.
   session_expired,
-  session_closed,  ///< the client asked for it; the answer was reported
-  session_moved,   ///< the client has connected again, here or to another server
+  session_closed,  ///< the client closed the session; the response has been reported
+  session_moved,   ///< the client has reconnected, here or to another server
   /// The client has seen later changes than this server. Close without a response: the client tries another one.
   behind,
-  /// No leader, too slow or shutting down. Requests without an answer may have been executed. Close without a response.
+  /// The server has no leader, is too slow or is shutting down. Pending requests may have been applied. Close without a
+  /// response.
   unavailable,
-  refused,  ///< the last answer was an error after which ZooKeeper closes the connection
+  refused,  ///< the last response was an error after which ZooKeeper closes the connection
 };
 
-/// Implemented by the front end.
+/// Implemented by the frontend.
 class ZnodeClient {
  public:
   virtual ~ZnodeClient() = default;
-  /// The session is open. Comes once, before everything else but on_closed().
+  /// The session is open. Called once, before any other callback except on_closed().
   virtual void on_connected(const ZnodeSession& session) = 0;
   virtual void on_response(const ZnodeResponse& response) = 0;
   /// False if the client reads so slowly that its read requests should wait. Call ZnodeConnection::resume() when it is
-  /// true again. Events and the answers to writes are reported anyway.
+  /// true again. Events and the responses to writes are reported anyway.
   [[nodiscard]] virtual bool accepts_responses() const = 0;
   virtual void on_event(const ZnodeEvent& event) = 0;
   /// The last call. The service has released the connection: do not use it again, not even for close().
@@ -95,15 +96,17 @@ class ZnodeConnection {
  public:
   virtual ~ZnodeConnection() = default;
 
-  /// The identities that the client has proved, with its address ("ip", ...) as the first element. They count for all
-  /// later requests, and for events from now on.
+  /// Sets the client's authenticated identities, with its address ("ip", ...) as the first element. They apply to all
+  /// later requests and events.
   virtual void set_identities(std::vector<tree::Identity> identities) = 0;
 
-  /// Call it only after on_connected(). Every operation but `auth` and `sasl` is allowed, known or not; `ping` too.
+  /// Call it only after on_connected(). Accepts every operation except `auth` and `sasl`, including `ping` and unknown
+  /// ones.
   /// `body` is what follows the RequestHeader.
   virtual void submit(std::int32_t xid, std::int32_t operation, Buffer body) = 0;
 
-  /// In place of submit(): the request is not executed. It gets this error, after the answers to earlier requests.
+  /// An alternative to submit() that rejects the request. The client gets this error after the responses to earlier
+  /// requests.
   virtual void refuse(std::int32_t xid, tree::ErrorCode error) = 0;
 
   /// Reports that the client is alive, for a message that is not submitted, such as an auth packet. submit() does this
@@ -113,14 +116,14 @@ class ZnodeConnection {
   /// See ZnodeClient::accepts_responses().
   virtual void resume() = 0;
 
-  /// If true, stop reading from the client until the next on_response(), then ask again. Only a connection with
-  /// unanswered requests is full.
+  /// If true, stop reading from the client until the next on_response(), then check again. Only a connection with
+  /// pending requests can be full.
   [[nodiscard]] virtual bool is_full() const = 0;
-  /// Requests without an answer.
+  /// The number of pending requests.
   [[nodiscard]] virtual std::size_t pending() const = 0;
 
-  /// The TCP connection is gone. The session continues until its timeout. Submitted requests may still be executed.
-  /// Releases this object; allowed inside any call of ZnodeClient but on_closed().
+  /// Call it when the TCP connection has closed. The session lasts until its timeout, and submitted requests may still
+  /// be applied. Releases this object. May be called from any ZnodeClient callback except on_closed().
   virtual void close() = 0;
 };
 

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "zookeeper/service/connection_parts.h"
+#include "zookeeper/service/connection_context.h"
 #include "zookeeper/service/session_timeout.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/write.h"
@@ -19,16 +19,16 @@ using tree::Operation;
 
 namespace {
 
-/// A write waits if more reads than this are before it: see ClientConnection::must_wait().
+/// A write waits if more reads than this precede it: see ClientConnection::must_wait().
 constexpr std::size_t kManyReads = 32;
 // Above this many held-back bytes, reads wait until the leader has confirmed the session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;
-// The limit on held-back bytes with events, which cannot wait.
+// The hard limit on held-back bytes, which is needed because events cannot wait.
 constexpr std::size_t kMaxHeldBytes = 64U << 20;
 
 }  // namespace
 
-ClientConnection::ClientConnection(const ConnectionParts& node, std::uint64_t number, const ZnodeConnect& request,
+ClientConnection::ClientConnection(const ConnectionContext& node, std::uint64_t number, const ZnodeConnect& request,
                                    std::string password, const std::vector<tree::Identity>& identities,
                                    ZnodeClient& client)
     : node_(node),
@@ -84,7 +84,7 @@ ClientConnection::Kind ClientConnection::kind_of(std::int32_t operation) const {
   }
   if (operation == std::to_underlying(Operation::reconfigure)) {
     return node_.tree.config().members != nullptr ? Kind::reconfiguration
-                                                  : Kind::write;  // refused, but it takes a zxid
+                                                  : Kind::write;  // refused, but it consumes a zxid
   }
   const bool is_linearizable = node_.tree.config().linearizable_reads && tree::is_read(operation);
   return is_linearizable || operation == std::to_underlying(Operation::sync) ? Kind::sync : Kind::local;
@@ -98,7 +98,7 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   touch();
   if (operation == std::to_underlying(Operation::ping) &&
       std::ranges::any_of(operations_, &ClientRequest::changes_members)) {
-    respond(xid, node_.tree.store().zxid(), ErrorCode::ok);  // otherwise the client would give the connection up
+    respond(xid, node_.tree.store().zxid(), ErrorCode::ok);  // otherwise the client would drop the connection
     return;
   }
   operations_.push_back({.xid = xid, .operation = operation, .kind = kind_of(operation), .body = std::move(body)});
@@ -176,7 +176,8 @@ void ClientConnection::send_waiting() {
 
 /// A read may wait only if none of the client's writes is in the log. Otherwise it could see a later write.
 bool ClientConnection::must_wait() {
-  return in_log_ == 0 && (held_bytes_ > kManyHeldBytes || !client_->accepts_responses() || !node_.reads.has_time(number_));
+  return in_log_ == 0 &&
+         (held_bytes_ > kManyHeldBytes || !client_->accepts_responses() || !node_.reads.has_time(number_));
 }
 
 void ClientConnection::run() {
@@ -223,10 +224,11 @@ void ClientConnection::on_write_done(std::optional<AppliedWrite> applied) {
     return;
   }
   if (reply.error == ErrorCode::session_expired || reply.error == ErrorCode::session_moved) {
-    end(reply.error == ErrorCode::session_expired ? DisconnectReason::session_expired : DisconnectReason::session_moved);
+    end(reply.error == ErrorCode::session_expired ? DisconnectReason::session_expired
+                                                  : DisconnectReason::session_moved);
     return;
   }
-  QUORATE_ASSERT(request == operations_.begin(), "a client's writes are executed in their order", ticket);
+  QUORATE_ASSERT(request == operations_.begin(), "a client's writes are applied in order", ticket);
   const ClientRequest done = std::move(operations_.front());
   operations_.pop_front();
   count_in_log(-1);
@@ -284,15 +286,15 @@ bool ClientConnection::is_full() const {
 // ---- to the client --------------------------------------------------------------------------------------------
 
 void ClientConnection::respond(std::int32_t xid, std::int64_t zxid, ErrorCode error, Buffer body,
-                              std::shared_ptr<tree::LongResponse> long_body) {
+                               std::shared_ptr<tree::LongResponse> long_body) {
   if (client_ == nullptr) {
     return;
   }
   ZnodeResponse response{.xid = xid,
-                     .zxid = zxid,
-                     .error = error,
-                     .body = error == ErrorCode::ok ? std::move(body) : Buffer(),
-                     .long_body = std::move(long_body)};
+                         .zxid = zxid,
+                         .error = error,
+                         .body = error == ErrorCode::ok ? std::move(body) : Buffer(),
+                         .long_body = std::move(long_body)};
   if (held_.empty() && is_confirmed()) {
     client_->on_response(response);
     return;
@@ -320,7 +322,7 @@ void ClientConnection::report(EventType type, std::int64_t zxid, ByteView path) 
 }
 
 std::size_t ClientConnection::Held::bytes() const {
-  constexpr std::size_t kLongResponseBytes = 1U << 20;  // a long answer may keep this much of the tree's old state
+  constexpr std::size_t kLongResponseBytes = 1U << 20;  // a long response may pin this much of the tree's old state
   return (response.long_body ? kLongResponseBytes : response.body.size()) + path.size() + sizeof(Held);
 }
 
@@ -350,7 +352,7 @@ void ClientConnection::release_held() {
   }
 }
 
-// ---- the session's time ---------------------------------------------------------------------------------------
+// ---- session renewal ------------------------------------------------------------------------------------------
 
 bool ClientConnection::is_confirmed() const {
   return node_.tree.now() - confirmed_ <= timeout_ / 2 || QUORATE_INJECTED_BUG(znode_responds_when_cut_off);
@@ -401,7 +403,7 @@ void ClientConnection::on_renewed(const service::Response& response) {
   run();
 }
 
-// ---- the end --------------------------------------------------------------------------------------------------
+// ---- closing --------------------------------------------------------------------------------------------------
 
 void ClientConnection::end(DisconnectReason reason) {
   if (ZnodeClient* const client = client_; client != nullptr) {

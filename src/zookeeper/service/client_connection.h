@@ -1,22 +1,23 @@
 #pragma once
-// One client's connection: the order of its requests, answers and events.
+// One client's connection. It keeps the client's requests, responses and events in order.
 //
 // Writes go into the log at the end of the loop iteration, as a batch if there are several. Everything else is executed
-// here as soon as all requests before it are done. The store executes a client's writes in their order (znode/store.h),
+// here as soon as all requests before it are done. The store applies a client's writes in order (tree/store.h),
 // so when it reports one, all requests before that write are done too.
 //
-//   get a | set a=1 | get a | set a=2       The second get runs inside the execution of "a=1".
+//   get a | set a=1 | get a | set a=2       The second get runs while "a=1" is being applied.
 //
-// Writes wait for an earlier sync. Otherwise a read between the two would see the later write. They also wait for
-// many reads, and for a read that waits for a slow client. If a write reaches the leader out of order, it changes
-// nothing. It is sent again, with all later writes, when the earlier requests are done. Pings are the only requests
-// that do not wait for a `reconfig`, which may take longer than the client's timeout.
+// Writes wait for an earlier sync. Otherwise a read between the two would see the later write. Writes also wait behind
+// a long run of reads, and behind a read that is blocked by a slow client. If a write reaches the leader out of order,
+// it changes nothing. It is sent again, with all later writes, when the earlier requests are done. Pings are the only
+// requests that do not wait for a `reconfig`, which may take longer than the client's timeout.
 //
 // Invariants:
 //   1. The invariants of client.h.
-//   2. Answers and events are held back, in order, if the leader has not confirmed the session for half of its timeout.
-//      ZooKeeper's clients assume that their session is valid for 2/3 of the timeout after the last message. So they
-//      stop before the leader lets it expire, even if this node is cut off.
+//   2. Responses and events are held back, in order, if the leader has not confirmed the session for half of its
+//      timeout.
+//      ZooKeeper clients assume that their session is valid for 2/3 of the timeout after the last message. They
+//      therefore stop using it before the leader expires it, even if this node is partitioned.
 // Owned by the service, on the loop. client_reads.cc executes the reads.
 
 #include <cstdint>
@@ -36,32 +37,32 @@
 
 namespace quorate::zookeeper {
 
-struct ConnectionParts;
+struct ConnectionContext;
 
-/// A request of a client that has no answer yet.
+/// A pending client request.
 struct ClientRequest {
-  /// `sync`: a request that waits for a read round. If reads are linearizable, each read is one.
+  /// `sync`: a request that waits for a ReadIndex. With linearizable reads, every read has this kind.
   enum class Kind : std::uint8_t { write, sync, reconfiguration, local };
 
   std::int32_t xid = 0;
   std::int32_t operation = 0;
   Kind kind = Kind::local;
-  bool is_done = false;        ///< a sync or a reconfiguration that has ended
+  bool is_done = false;        ///< set when a sync or a reconfiguration has completed
   std::uint64_t sequence = 0;  ///< only for a write
-  Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch share one ticket
+  Ticket ticket = 0;           ///< 0: not submitted, or completed; the writes of a batch share one ticket
   Buffer body;
-  tree::ErrorCode error = tree::ErrorCode::ok;  ///< set for a refused request, or a reconfiguration that has ended
+  tree::ErrorCode error = tree::ErrorCode::ok;    ///< set for a refused request, or a completed reconfiguration
   std::shared_ptr<const std::string> identities;  ///< the client's identities when this write was checked
 
   [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
-  /// True if later requests must wait until this one has ended.
+  /// True if later requests must wait until this one has completed.
   [[nodiscard]] bool holds_back() const { return (kind == Kind::sync && !is_done) || changes_members(); }
 };
 
 class ClientConnection final : public ZnodeConnection {
  public:
-  ClientConnection(const ConnectionParts& node, std::uint64_t number, const ZnodeConnect& request, std::string password,
-                   const std::vector<tree::Identity>& identities, ZnodeClient& client);
+  ClientConnection(const ConnectionContext& node, std::uint64_t number, const ZnodeConnect& request,
+                   std::string password, const std::vector<tree::Identity>& identities, ZnodeClient& client);
 
   // ZnodeConnection
   void set_identities(std::vector<tree::Identity> identities) override;
@@ -78,7 +79,7 @@ class ClientConnection final : public ZnodeConnection {
     Ticket ticket = 0;  ///< identifies the write's command
     tree::Reply reply;
   };
-  /// Called when a write or the connect command has ended. Without a result, the connection ends.
+  /// Called when a write or the connect command has completed. If there is no result, the connection is closed.
   void on_write_done(std::optional<AppliedWrite> applied);
   /// Tells the client that its session is open.
   void complete_connect();
@@ -90,12 +91,12 @@ class ClientConnection final : public ZnodeConnection {
   void end(DisconnectReason reason);
 
   [[nodiscard]] std::int64_t session() const { return session_; }  ///< 0 until it is connected
-  /// True if the client's own request ends the session.
+  /// True if the client's close_session request is in progress.
   [[nodiscard]] bool is_closing_session() const;
 
  private:
   using Kind = ClientRequest::Kind;
-  /// An answer or an event that is held back.
+  /// A response or an event that is held back.
   struct Held {
     ZnodeResponse response;
     std::optional<ZnodeEvent> event;
@@ -105,25 +106,25 @@ class ClientConnection final : public ZnodeConnection {
   };
 
   static constexpr int kRenewalsPerTimeout = 6;
-  /// The ticket of a write in collected_. No request of the engine has it.
+  /// The placeholder ticket for writes in collected_. The request engine never issues it.
   static constexpr Ticket kCollected = UINT64_MAX;
 
   void on_connected(const tree::Reply& reply);
   void on_synced(const service::Response& response);
   [[nodiscard]] Kind kind_of(std::int32_t operation) const;
   void send(ClientRequest& write);
-  /// Gives the writes of this loop iteration to the log.
+  /// Proposes the writes collected in this loop iteration.
   void send_collected();
   void count_in_log(std::int64_t more);
-  /// Sends the writes that wait, up to the first sync.
+  /// Sends the queued writes, up to the first sync.
   void send_waiting();
-  /// True if the next read must wait until the client has taken answers, or other clients had their turn.
+  /// True if the next read must wait for the client to consume its responses, or must yield to other clients.
   [[nodiscard]] bool must_wait();
   /// Executes the requests that need not wait for an earlier one.
   void run();
   void execute(const ClientRequest& request);
   void respond(std::int32_t xid, std::int64_t zxid, tree::ErrorCode error, Buffer body = {},
-              std::shared_ptr<tree::LongResponse> long_body = {});
+               std::shared_ptr<tree::LongResponse> long_body = {});
   void report(tree::EventType type, std::int64_t zxid, ByteView path);
 
   void read(const ClientRequest& request);
@@ -141,7 +142,7 @@ class ClientConnection final : public ZnodeConnection {
   void release_held();
   void leave();
 
-  const ConnectionParts& node_;
+  const ConnectionContext& node_;
   const std::uint64_t number_;
   ZnodeClient* client_;                            ///< null: the connection has ended
   std::shared_ptr<const std::string> identities_;  ///< never null; see tree::Caller
@@ -158,12 +159,12 @@ class ClientConnection final : public ZnodeConnection {
   std::uint64_t last_sequence_ = 0;
   std::size_t syncs_ = 0;    ///< requests in operations_ that hold others back
   std::size_t unsent_ = 0;   ///< number of writes that are not sent yet
-  std::size_t in_log_ = 0;   ///< number of all other writes, including the collected ones
+  std::size_t in_log_ = 0;   ///< number of writes in flight, including the collected ones
   bool is_waiting_ = false;  ///< the first request is a read that must_wait()
   bool is_running_ = false;
 
-  Instant heard_;      ///< when the client's last message came
-  Instant requested_;      ///< when the last renewal began
+  Instant heard_;      ///< when the client's last message arrived
+  Instant requested_;  ///< when the last renewal began
   Instant confirmed_;  ///< when the last successful renewal began
   Ticket renewal_ = 0;
   bool is_renewal_due_ = false;  ///< renew_if_due() will be called

@@ -1,4 +1,4 @@
-// How a client's writes get into the log.
+// How a client's writes are batched and appended to the log.
 
 #include <random>
 
@@ -10,14 +10,14 @@
 namespace quorate::zookeeper {
 namespace {
 
-/// Sets the root `count` times. Each write needs the version that the one before it made, from `version` on.
+/// Sets the root `count` times. Each write expects the version that the previous one produced, starting at `version`.
 void set_root(test::TestClient& client, int count, int version = 0, const std::string& data = "x") {
   for (int i = 0; i < count; ++i) {
     client.submit(tree::Operation::set_data, tree::test::set_data_body("/", data, version + i));
   }
 }
 
-/// The number of writes that succeed, and of the entries that they take.
+/// The number of successful writes, and the number of log entries that they use.
 std::pair<std::size_t, std::size_t> writes_and_entries(test::TestClient& client) {
   const std::size_t before = client.cluster.log.size();
   const auto is_ok = [](const std::string& response) { return response.starts_with("ok"); };
@@ -114,7 +114,7 @@ TEST(znode_batches, keep_the_order_of_writes_when_some_are_sent_again) {
       set_root(client, count, std::exchange(version, version + count));
       cluster.pass(test::Cluster::kHop);
       if (random() % 5 == 0) {
-        cluster.elect(1 + random() % 2);  // the server sends again what the last leader has dropped
+        cluster.elect(1 + random() % 2);  // the server resends the writes that the previous leader dropped
       }
     }
     cluster.settle();
@@ -156,7 +156,7 @@ TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_mea
   ZnodeConfig config;
   config.min_session_timeout = std::chrono::milliseconds(100);
   test::Cluster cluster(config);
-  cluster[1].is_cut_off = true;  // it appends the command, but executes it late
+  cluster[1].is_cut_off = true;  // it appends the command, but applies it late
   test::TestClient client(cluster, 1, {.timeout_ms = 1000});
   cluster.pass(std::chrono::milliseconds(600));
   cluster[1].is_cut_off = false;
@@ -166,7 +166,7 @@ TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_mea
   EXPECT_EQ(client.closed, DisconnectReason::unavailable);
 }
 
-// The engine reports a time-out at the end of the loop iteration. Entries may be applied before that.
+// The engine reports a timeout at the end of the loop iteration. Entries may be applied before that.
 TEST(znode_writes, a_later_write_does_not_complete_after_an_earlier_one_has_timed_out) {
   test::Cluster cluster;
   test::TestClient client(cluster, 1, {.timeout_ms = 40'000});
@@ -179,7 +179,8 @@ TEST(znode_writes, a_later_write_does_not_complete_after_an_earlier_one_has_time
     test::Node& node;
   } catch_up{node};
   node.is_cut_off = true;
-  node.service->propose(encode(tree::ToolCommand{}), Instant::max(), service::ResponseCallback::to<&CatchUp::on_time_out>(&catch_up));
+  node.service->propose(encode(tree::ToolCommand{}), Instant::max(),
+                        service::ResponseCallback::to<&CatchUp::on_time_out>(&catch_up));
   client.set("/", "1");
   cluster.pass(std::chrono::seconds(1));
   client.set("/", "2");

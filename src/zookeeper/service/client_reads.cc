@@ -1,12 +1,12 @@
-// The requests of a client that its node answers without the log: reads, and requests about watches.
+// The client requests that a node serves locally, without the log: reads and watch operations.
 
 #include <utility>
 
 #include "zookeeper/service/client_connection.h"
-#include "zookeeper/service/connection_parts.h"
+#include "zookeeper/service/connection_context.h"
 #include "zookeeper/service/missed_events.h"
-#include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/clickhouse_keeper.h"
+#include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/path.h"
 #include "zookeeper/tree/read.h"
 
@@ -60,7 +60,7 @@ void ClientConnection::read(const ClientRequest& request) {
       execute_read(node_.tree.store().tree(), operation, request.body.view(),
                    tree::Caller(*identities_, node_.tree.config().skips_acl), session_, read_errors_);
   if (operation == Operation::get_data && tree::keeper_node(tree::JuteReader(request.body.view()).string())) {
-    read_errors_ = tree::ReadErrors::as_keeper;  // ClickHouse asks for this node first, and no other client does
+    read_errors_ = tree::ReadErrors::as_keeper;  // ClickHouse reads this node first, and no other client does
   }
   constexpr std::size_t kNodesAUnit = 16;
   constexpr std::size_t kBytesAUnit = 4096;
@@ -71,7 +71,7 @@ void ClientConnection::read(const ClientRequest& request) {
     watch(result.path, is_of_data ? WatchKind::data : WatchKind::children);
   }
   respond(request.xid, node_.tree.store().zxid(), result.error, Buffer::adopt(std::move(result.body)),
-         std::move(result.long_body));
+          std::move(result.long_body));
 }
 
 void ClientConnection::watch(ByteView path, WatchKind kind) {
@@ -126,8 +126,7 @@ void ClientConnection::check_or_remove_watches(const ClientRequest& request) {
 
 void ClientConnection::set_watches(const ClientRequest& request) {
   const bool is_well_formed = restore_watches(
-      node_.tree.store().tree(), request.body.view(),
-      request.operation == std::to_underlying(Operation::set_watches2),
+      node_.tree.store().tree(), request.body.view(), request.operation == std::to_underlying(Operation::set_watches2),
       [this](EventType event, ByteView path) { report(event, -1, path); },
       [this](ByteView path, WatchKind kind) { watch(path, kind); });
   respond(request.xid, node_.tree.store().zxid(), is_well_formed ? ErrorCode::ok : ErrorCode::marshalling_error);

@@ -14,10 +14,10 @@ namespace {
 
 /// Larger batches would save hardly any more time.
 constexpr std::size_t kMaxBatchBytes = 64U << 10;
-constexpr std::size_t kFieldBytes = 40;  // the most bytes that a batch adds to a request or to the identities
+constexpr std::size_t kFieldBytes = 40;  // maximum encoding overhead per request, or for the identities
 
-/// False for short requests that can change many bytes of records. Batching them could overload the engine, which gets
-/// all records of an entry at once.
+/// False for short requests that can change many bytes of records. Batching them could overload the storage engine,
+/// which receives all records of an entry at once.
 bool may_share_entry(std::int32_t operation) {
   return operation != std::to_underlying(Operation::set_acl) &&
          operation != std::to_underlying(Operation::erase_recursive);
@@ -43,7 +43,8 @@ bool ClientWrites::is_busy() const {
 
 Ticket ClientWrites::connect(std::uint64_t connection, const tree::ConnectCommand& command) {
   if (tree_.lacks_votes()) {
-    return tree_.engine().refuse(service::Outcome::catching_up, {}, service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));
+    return tree_.engine().refuse(service::Outcome::catching_up, {},
+                                 service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));
   }
   return submit(connection, CommandKind::connect, encode(command));
 }
@@ -67,7 +68,7 @@ std::size_t ClientWrites::batch_size(std::span<ClientRequest* const> writes) con
   for (; size < writes.size() && may_share_entry(first.operation); ++size) {
     const ClientRequest& next = *writes[size];
     bytes += kFieldBytes + next.body.size();
-    const bool follows = next.sequence == first.sequence + size;  // writes that are sent again may have gaps
+    const bool follows = next.sequence == first.sequence + size;  // resent writes may have gaps
     if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > max_bytes) {
       break;
     }
@@ -80,11 +81,11 @@ Ticket ClientWrites::send_batch(const Sender& sender, std::span<ClientRequest* c
   if (writes.size() == 1) {
     return submit(sender.connection, CommandKind::write,
                   encode(tree::WriteCommand{.session = sender.session,
-                                             .connect_index = sender.connect_index,
-                                             .sequence = first.sequence,
-                                             .identities = *first.identities,
-                                             .operation = first.operation,
-                                             .body = first.body.view()}));
+                                            .connect_index = sender.connect_index,
+                                            .sequence = first.sequence,
+                                            .identities = *first.identities,
+                                            .operation = first.operation,
+                                            .body = first.body.view()}));
   }
   codec::Writer encoded;
   // Writes are usually of similar size.
@@ -94,10 +95,10 @@ Ticket ClientWrites::send_batch(const Sender& sender, std::span<ClientRequest* c
   }
   return submit(sender.connection, CommandKind::write_batch,
                 encode(tree::WriteBatchCommand{.session = sender.session,
-                                                .connect_index = sender.connect_index,
-                                                .sequence = first.sequence,
-                                                .identities = *first.identities,
-                                                .writes = encoded.view()}));
+                                               .connect_index = sender.connect_index,
+                                               .sequence = first.sequence,
+                                               .identities = *first.identities,
+                                               .writes = encoded.view()}));
 }
 
 Ticket ClientWrites::submit(std::uint64_t connection, CommandKind kind, Buffer command) {
@@ -108,8 +109,9 @@ Ticket ClientWrites::submit(std::uint64_t connection, CommandKind kind, Buffer c
     tree_.context().trace(service::TracePoint::writes_batched, command.size());
   }
   const Instant deadline = kind == CommandKind::connect ? tree_.now() + tree_.config().time_to_connect : Instant::max();
-  const Ticket ticket = tree_.engine().write(std::to_underlying(kind), std::move(command), deadline,
-                                             service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));
+  const Ticket ticket =
+      tree_.engine().write(std::to_underlying(kind), std::move(command), deadline,
+                           service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));
   sent_.push_back({ticket, connection});
   return ticket;
 }
@@ -127,7 +129,7 @@ bool ClientWrites::take_reply(const group::RequestOrigin& origin, tree::Reply& r
   const std::uint64_t connection = reply.is_last ? std::exchange(sent->connection, 0) : sent->connection;
   service::Request* const request = tree_.engine().on_applied(origin);
   if (request == nullptr) {
-    complete(connection, std::nullopt);  // the request has timed out, so the store has made no body for the reply
+    complete(connection, std::nullopt);  // the request has timed out, so the store did not build the reply body
     return true;
   }
   if (reply.is_last) {
@@ -137,7 +139,8 @@ bool ClientWrites::take_reply(const group::RequestOrigin& origin, tree::Reply& r
   return true;
 }
 
-/// The engine answers at the end of the loop iteration. A success needs no action, because take_reply() has handled it.
+/// The request engine responds at the end of the loop iteration. A success needs no action, because take_reply() has
+/// handled it.
 void ClientWrites::on_response(std::uint64_t connection, const service::Response& response) {
   if (response.outcome != service::Outcome::ok) {
     complete(connection, std::nullopt);

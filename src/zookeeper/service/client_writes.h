@@ -1,10 +1,10 @@
 #pragma once
-// The writes of this node's clients on their way through the log. The writes that one client sends in a loop iteration
-// share a command, within limits: docs/internals/decisions/write-batches.md says why.
+// Tracks the in-flight writes of this node's clients. The writes that one client sends in a loop iteration
+// share a command, within limits: docs/internals/decisions/write-batches.md explains why.
 //
-// Invariant: every write ends in complete(), which calls ClientConnection::on_write_done(). That call gets the store's
-// reply, inside the write's execution. It gets no reply if the engine has given up the command. So a connection never
-// gets the reply to a write while an earlier write was executed without one.
+// Invariant: every write ends in complete(), which calls ClientConnection::on_write_done(). That call receives the
+// store's reply while the write is being applied, or no reply if the request engine has abandoned the command. A
+// connection therefore never receives a reply after it has missed the reply to an earlier write.
 // Owned by the service, on the loop.
 
 #include <cstdint>
@@ -34,13 +34,13 @@ class ClientWrites {
   [[nodiscard]] Ticket connect(std::uint64_t connection, const tree::ConnectCommand& command);
   /// Sends the writes in as few commands as possible, and sets their tickets.
   void send(const Sender& sender, std::span<ClientRequest* const> writes);
-  /// Call it when the store has executed a write. Takes `reply` and returns true if a client of this node sent the
+  /// Call it when the store has applied a write. Takes `reply` and returns true if a client of this node sent the
   /// write.
   [[nodiscard]] bool take_reply(const group::RequestOrigin& origin, tree::Reply& reply);
 
-  /// True if all members can execute tree::CommandKind::write_batch.
+  /// True if all members can apply tree::CommandKind::write_batch.
   [[nodiscard]] bool allows_batches() const;
-  /// Adds `more`, which may be negative, to the number of writes on their way through the log.
+  /// Adds `more`, which may be negative, to the number of writes in flight.
   void count(std::int64_t more) { in_log_ += more; }
   /// True if the load exceeds half of any of the engine's limits. At the full limit the engine refuses a write, which
   /// ends the client's connection.
@@ -49,10 +49,10 @@ class ClientWrites {
  private:
   struct Sent {
     Ticket ticket = 0;
-    std::uint64_t connection = 0;  ///< 0: all its writes are done
+    std::uint64_t connection = 0;  ///< 0: all its writes have completed
   };
 
-  /// How many of `writes`, from the first one on, can share a command. At least one.
+  /// How many of `writes`, starting with the first, can share a command. At least one.
   [[nodiscard]] std::size_t batch_size(std::span<ClientRequest* const> writes) const;
   [[nodiscard]] Ticket send_batch(const Sender& sender, std::span<ClientRequest* const> writes);
   [[nodiscard]] Ticket submit(std::uint64_t connection, tree::CommandKind kind, Buffer command);
@@ -62,7 +62,7 @@ class ClientWrites {
   ReplicatedTree& tree_;
   const ConnectionTable& table_;
   std::deque<Sent> sent_;    ///< sorted by ticket; includes every command that the engine still has
-  std::int64_t in_log_ = 0;  ///< a batch is one request of the engine, but each of its writes counts here
+  std::int64_t in_log_ = 0;  ///< a batch is one engine request, but each of its writes counts here
 };
 
 }  // namespace quorate::zookeeper

@@ -1,6 +1,6 @@
 #pragma once
-// For the tests of this folder: services of several nodes. Instead of consensus there is a log that the test controls:
-// the leader, the committed entries and the links.
+// A test cluster of znode services. There is no consensus: the test controls the leader, the committed entries and the
+// links.
 //
 // Time passes only in pass(). A message between services takes kHop; an entry is applied 2 x kHop after its proposal.
 
@@ -29,7 +29,7 @@ class NoTraces final : public TraceSink {
   void trace(const TraceEvent&) override {}
 };
 
-/// The loop's time, with a time of day that passes too.
+/// The loop's clock, plus a wall clock that advances with it.
 class DayClock final : public env::Clock {
  public:
   explicit DayClock(const env::Clock& loop) : loop_(loop) {}
@@ -160,10 +160,10 @@ class Cluster {
   NoTraces traces;
   NodeId leader;
   Term term;
-  Version version = kNextVersion - 1;     ///< the cluster's
-  std::uint64_t work_units = UINT64_MAX;  ///< of one call of StateMachine::apply()
+  Version version = kNextVersion - 1;     ///< the cluster version
+  std::uint64_t work_units = UINT64_MAX;  ///< the budget for one call of StateMachine::apply()
   int pauses = 0;
-  bool drops_proposals = false;  ///< as a core that is about to lose its leadership
+  bool drops_proposals = false;  ///< like a core that is about to lose its leadership
   std::vector<Flight> flights;
   std::vector<std::pair<NodeId, RequestId>> reads;
   std::vector<Entry> log;
@@ -242,7 +242,7 @@ inline void Node::apply_committed(std::uint64_t) {
   }
 }
 
-/// A client that writes down what it hears, in short words: "ok 3", "-101 4", "deleted /a", "closed 2".
+/// A client that records what it receives as short strings: "ok 3", "-101 4", "deleted /a", "closed 2".
 class TestClient final : public ZnodeClient {
  public:
   TestClient(Cluster& the_cluster, std::uint64_t node, ZnodeConnect request = {.timeout_ms = 6000})

@@ -15,11 +15,11 @@ namespace {
 
 constexpr Duration kCompareInterval = std::chrono::milliseconds(300);
 constexpr Duration kFirstInterval = std::chrono::milliseconds(20);  // the interval until /zookeeper/config is complete
-/// After this time, clients are served even if /zookeeper/config is incomplete. A hung member must not keep them out.
+/// After this time, clients are served even if /zookeeper/config is incomplete. A hung member must not lock them out.
 constexpr Duration kLongestWait = std::chrono::seconds(3);
 constexpr Duration kConfigWriteTimeout = std::chrono::seconds(2);
 
-/// True if `own` is 0.0.0.0 with the port of `known`. Then `known` is more exact: a client may have given it to
+/// True if `own` is 0.0.0.0 with the port of `known`. Then `known` is more specific: a client may have set it with
 /// `reconfig`.
 bool has_same_port(std::string_view known, std::string_view own) {
   constexpr std::string_view kEverywhere = "0.0.0.0";
@@ -87,7 +87,7 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
     if (status.membership.contains(member.node)) {
       const std::string address = member_address(member.urls);
       if (std::ranges::count(wanted, address, &EnsembleMember::address) != 0) {
-        return std::nullopt;  // a lost member leaves in a moment, and its successor is there already
+        return std::nullopt;  // a lost member is about to be removed, and its replacement has already joined
       }
       wanted.push_back({address, status.membership.is_voter(member.node),
                         config_.find_server_id ? config_.find_server_id(member.node, address) : std::nullopt});
@@ -109,7 +109,7 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
       if (server.clients.empty() && known != config_.client_addresses.end()) {
         server.clients = known->second;
       }
-      // A line that is written stays, because `reconfig` may have changed it after the file was read.
+      // An existing line is kept, because `reconfig` may have changed it after the file was read.
       const auto port = config_.election_ports.find(server.address);
       if (port != config_.election_ports.end() &&
           std::ranges::count(present.servers, server.address, &EnsembleServer::address) == 0) {
@@ -140,10 +140,10 @@ void ConfigNode::compare(std::uint64_t) {
   body.string(tree::kConfigPath);
   body.buffer(next->text());
   body.int32(store_.tree().nodes().history(node).version);
-  static_cast<void>(
-      engine_.write(std::to_underlying(tree::CommandKind::tool),
-                    encode(tree::ToolCommand{std::to_underlying(tree::Operation::set_data), body.view()}),
-                    context_.clock.now() + kConfigWriteTimeout, service::ResponseCallback::to<&ConfigNode::on_written>(this)));
+  static_cast<void>(engine_.write(std::to_underlying(tree::CommandKind::tool),
+                                  encode(tree::ToolCommand{std::to_underlying(tree::Operation::set_data), body.view()}),
+                                  context_.clock.now() + kConfigWriteTimeout,
+                                  service::ResponseCallback::to<&ConfigNode::on_written>(this)));
 }
 
 void ConfigNode::on_written(std::uint64_t, const service::Response& /*response*/) {

@@ -1,11 +1,12 @@
 #pragma once
 // Keeps /zookeeper/config up to date, through the log: see ensemble.h.
 //
-// The leader writes the list of members. Only a member itself knows where it serves clients. It adds that address to
-// its own line if ZnodeConfig::announces_client_address says so, or if other lines have such an address.
-// Each writes only over the version that it has read, so nothing is lost if two write at once.
+// The leader writes the member list. Only a member itself knows its client address. It adds that address to its own
+// line if ZnodeConfig::announces_client_address is set, or if other lines have such an address.
+// Every write is conditional on the version that was read, so concurrent updates are not lost.
 //
-// Clients such as Curator read the node at once. So the first clients of a server wait until it is complete.
+// Clients such as Curator read the node right after they connect, so the first clients of a server wait until it is
+// complete.
 //
 // This class does nothing without ZnodeConfig::client_address. As in a standalone ZooKeeper, the node is empty in a
 // cluster of one, unless ZnodeConfig::lists_single_server is set.
@@ -24,9 +25,9 @@ namespace quorate::zookeeper {
 
 class ConfigNode {
  public:
-  /// `on_complete` is called when clients need not wait any more.
-  ConfigNode(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store, const ZnodeConfig& config,
-             Callback<> on_complete)
+  /// `on_complete` is called when clients no longer need to wait.
+  ConfigNode(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store,
+             const ZnodeConfig& config, Callback<> on_complete)
       : context_(context), engine_(engine), store_(store), config_(config), on_complete_(on_complete) {}
 
   /// Call it after the replica was attached.
@@ -34,19 +35,20 @@ class ConfigNode {
   void shut_down() { timer_.cancel(); }
   /// Call it when the leader or the members have changed.
   void check();
-  /// Call it when a client's session is open, so that this server has caught up. If it returns true, `on_complete` is
-  /// called later.
+  /// Call it when a client's session is open, which implies that this server has caught up. If it returns true,
+  /// `on_complete` is called later.
   [[nodiscard]] bool must_client_wait();
 
  private:
   void compare_after(Duration time) { timer_.arm(context_.clock.now() + time); }
   [[nodiscard]] Ensemble written() const;
-  /// True if the node lists all members. If it lists client addresses, it must have that of every running member.
+  /// True if the node lists all members. If it lists client addresses, it must include one for every running member.
   [[nodiscard]] bool is_complete() const;
   [[nodiscard]] bool needs_addresses(const Ensemble& ensemble) const;
   void compare(std::uint64_t);
   void on_written(std::uint64_t, const service::Response& response);
-  /// The new content in place of `present`. Nothing if `present` is right, or if another member must write.
+  /// The content that should replace `present`. Returns nothing if `present` is correct, or if another member must
+  /// write the change.
   [[nodiscard]] std::optional<Ensemble> correct(const Ensemble& present) const;
 
   service::EngineContext& context_;

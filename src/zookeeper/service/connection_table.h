@@ -2,8 +2,8 @@
 // The connections of this node's clients, by number and by session.
 //
 // Invariants:
-//   1. A number is used once. A call for a connection that has ended does nothing.
-//   2. A connection that has ended is destroyed at the end of the loop iteration, so it may end inside its own calls.
+//   1. Connection numbers are never reused. A call for a closed connection does nothing.
+//   2. A closed connection is destroyed at the end of the loop iteration, so it can safely close itself.
 // Owned by the service, on the loop.
 
 #include <cstdint>
@@ -30,7 +30,7 @@ class ConnectionTable {
     return *(read_only_[number] = std::move(connection));
   }
   void set_session(std::uint64_t number, std::int64_t session) { sessions_[session] = number; }
-  /// The connection has ended.
+  /// Call it when the connection has closed.
   void release(std::uint64_t number);
   void end_read_only();
   void end_all(DisconnectReason reason);
@@ -45,7 +45,7 @@ class ConnectionTable {
   }
   /// The number of connections with an open session.
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
-  /// The number of requests without an answer.
+  /// The number of pending requests.
   [[nodiscard]] std::size_t pending() const;
 
   /// A callback to a method of a connection. It may outlive the connection.
@@ -56,7 +56,7 @@ class ConnectionTable {
   /// Empties `waiting`, and calls the method of each connection in it.
   void wake(std::vector<std::uint64_t>& waiting, void (ClientConnection::*method)()) const;
 
-  /// The connection waits for the ConfigNode. complete_deferred_connects() calls its ClientConnection::complete_connect().
+  /// Defers the connection's complete_connect() until the ConfigNode calls complete_deferred_connects().
   void defer_connect(std::uint64_t number) { deferred_connects_.push_back(number); }
   void complete_deferred_connects(std::uint64_t) { wake(deferred_connects_, &ClientConnection::complete_connect); }
 

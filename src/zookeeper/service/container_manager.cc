@@ -53,9 +53,10 @@ void ContainerManager::clean(std::uint64_t) {
   for (const std::string& path : find_ended()) {
     tree::JuteWriter body;
     body.string(path);
-    engine_.write_internal(std::to_underlying(tree::CommandKind::tool),
-                      encode(tree::ToolCommand{std::to_underlying(tree::Operation::delete_container), body.view()}),
-                      service::ResponseCallback::to<&ContainerManager::on_deleted>(this));
+    engine_.write_internal(
+        std::to_underlying(tree::CommandKind::tool),
+        encode(tree::ToolCommand{std::to_underlying(tree::Operation::delete_container), body.view()}),
+        service::ResponseCallback::to<&ContainerManager::on_deleted>(this));
   }
   check();
 }

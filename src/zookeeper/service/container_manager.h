@@ -1,5 +1,5 @@
 #pragma once
-// Deletes containers without children and nodes whose time to live has ended, as ZooKeeper's ContainerManager does: on
+// Deletes empty containers and expired TTL nodes, as ZooKeeper's ContainerManager does: on
 // the leader, once a minute, through the log.
 //
 // Invariant: its timer runs only on the leader, and only while there are such nodes.
@@ -18,7 +18,8 @@ namespace quorate::zookeeper {
 
 class ContainerManager {
  public:
-  ContainerManager(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store, const ZnodeConfig& config)
+  ContainerManager(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store,
+                   const ZnodeConfig& config)
       : context_(context), engine_(engine), store_(store), config_(config) {}
 
   /// Call it when the tree or the leader has changed.

@@ -1,12 +1,12 @@
 #pragma once
 // The content of /zookeeper/config: the servers as ZooKeeper writes them, one line each.
 //
-//   server.<id>=<host>:<port of members>:<another port>:<participant|observer>;<client host>:<client port>
+//   server.<id>=<host>:<peer port>:<election port>:<participant|observer>;<client host>:<client port>
 //   group.<group>=<id>:<id>, and weight.<id>=<weight>, only if the voters have weights (consensus/quorum/weights.h)
 //   version=<hexadecimal>
 //
-// Clients such as Curator find the servers there. ZooKeeper's members need two ports, which must differ, or its clients
-// cannot read the line. Ours have one; the second number is that of zoo.cfg or `reconfig`, or else the next port.
+// Clients such as Curator find the servers there. They can parse a line only if it has two different ports. Quorate
+// uses only the first. The second comes from zoo.cfg or `reconfig`, and defaults to the first plus one.
 // Pure.
 
 #include <cstdint>
@@ -24,28 +24,28 @@ struct EnsembleServer {
   std::uint64_t id = 0;  ///< small, as in ZooKeeper
   std::string address;   ///< host:port at which other members reach this one
   bool is_voter = true;
-  std::string clients{};      ///< where it serves clients: host:port; empty: not known yet
+  std::string clients{};      ///< the client address, host:port; empty if not known yet
   std::string second_port{};  ///< empty: the port after the first one
   std::uint64_t group = 0;    ///< the group in which the server's weight counts
-  std::uint32_t weight = 0;   ///< 0: an observer, or majorities decide
+  std::uint32_t weight = 0;   ///< 0 for an observer, or with majority quorums
   friend bool operator==(const EnsembleServer&, const EnsembleServer&) = default;
 };
 
 struct Ensemble {
-  std::vector<EnsembleServer> servers;  ///< by id
+  std::vector<EnsembleServer> servers;  ///< sorted by id
   std::int64_t version = 0;
 
-  /// Ignores lines that it cannot read.
+  /// Ignores lines that it cannot parse.
   [[nodiscard]] static Ensemble parse(ByteView text);
   [[nodiscard]] std::string text() const;
 };
 
 /// A member of the cluster.
 struct EnsembleMember {
-  std::string address;  ///< for other members: host:port
+  std::string address;  ///< the peer address, host:port
   bool is_voter = true;
   std::optional<std::uint64_t> id{};  ///< set if an operator has chosen one
-  std::uint64_t group = 0;            ///< as in EnsembleServer, like `weight`
+  std::uint64_t group = 0;            ///< for `group` and `weight`, see EnsembleServer
   std::uint32_t weight = 0;
 };
 

@@ -5,7 +5,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-// As ZooKeeper 3.9 writes it, but for the second ports.
+// As ZooKeeper 3.9 writes it, except for the election ports.
 constexpr std::string_view kText =
     "server.1=10.0.0.1:2380:2381:participant;10.0.0.1:2181\n"
     "server.2=[fd00::2]:2380:2381:participant;0.0.0.0:2181\n"

@@ -1,5 +1,6 @@
 #pragma once
-// Measures how long this server knew a leader, and led itself, for ZooKeeper's metrics about elections.
+// Measures how long this server was without a leader, and how long it has been the leader, for ZooKeeper's election
+// metrics.
 //
 // Owned by the service, on the loop.
 
@@ -12,21 +13,21 @@
 
 namespace quorate::zookeeper {
 
-/// Since the start of the server. The histograms have nanoseconds.
+/// Totals since the server started. The histograms are in nanoseconds.
 struct LeadershipStats {
-  std::uint64_t losses = 1;                   ///< how often no leader was known; the start is one of them
-  Histogram elections{kFineLatencyBounds};    ///< how long no leader was known; 0: the next one was known at once
-  Histogram outages{kFineLatencyBounds};      ///< like `elections`, without the one at the start
+  std::uint64_t losses = 1;                   ///< periods without a known leader, including startup
+  Histogram elections{kFineLatencyBounds};    ///< time without a known leader; 0 for a direct change
+  Histogram outages{kFineLatencyBounds};      ///< like `elections`, excluding the one at startup
   Histogram own_outages{kFineLatencyBounds};  ///< the outages that ended because this server became leader
   std::uint64_t commits = 0;  ///< log entries that this server proposed as leader, and that are committed
-  Duration leads_for{};       ///< 0: it does not lead
+  Duration leads_for{};       ///< 0 if this server is not the leader
 };
 
 class LeadershipTracker {
  public:
   explicit LeadershipTracker(Instant began) : lost_(began) {}
 
-  /// Call it whenever the leader may have changed. `last` and `committed` are indexes of the log.
+  /// Call it whenever the leader may have changed. `last` and `committed` are log indexes.
   void update(const service::Leadership& leadership, LogIndex last, LogIndex committed, Instant now);
   [[nodiscard]] LeadershipStats stats(LogIndex committed, Instant now) const;
 

@@ -1,8 +1,8 @@
 #pragma once
-// The events that a client missed while it was not connected: it sends its watches again, with the last zxid that it
-// saw.
+// The events that a client missed while it was disconnected. On reconnecting, it resends its watches with the last zxid
+// that it saw.
 //
-// Pure; shared by connections that may write and those that may only read.
+// Pure; shared by read-write and read-only connections.
 
 #include <cstddef>
 #include <cstdint>
@@ -42,8 +42,7 @@ template <class Missed, class Watch>
     if (node == tree::kNoNode) {
       return EventType::deleted;
     }
-    const bool has_changed =
-        tree.nodes().history(node).mzxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_watch);
+    const bool has_changed = tree.nodes().history(node).mzxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_watch);
     return has_changed ? std::optional(EventType::data_changed) : std::nullopt;
   });
   each(WatchKind::data, [&](tree::NodeIndex node) {

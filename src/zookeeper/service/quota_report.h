@@ -9,7 +9,7 @@
 
 namespace quorate::zookeeper {
 
-/// Sums over all quotas at or below one top-level node. A limit that a quota does not have counts as -1.
+/// Sums over all quotas at or below one top-level node. An unset limit counts as -1.
 struct QuotaReport {
   std::int64_t count_limit = 0;
   std::int64_t bytes_limit = 0;
@@ -17,7 +17,7 @@ struct QuotaReport {
   std::int64_t bytes = 0;
 };
 
-/// By the name of the top-level node, without a slash.
+/// Keyed by the name of the top-level node, without a slash.
 [[nodiscard]] std::map<std::string, QuotaReport> report_quotas(const tree::Tree& tree);
 
 }  // namespace quorate::zookeeper

@@ -1,7 +1,7 @@
 #pragma once
 // Decides when connections may read the tree: not in the middle of a transaction, and not for too long at once.
 //
-// Invariant: a connection that was stopped here gets a call of ClientConnection::resume().
+// Invariant: every connection that is paused here is later resumed with ClientConnection::resume().
 // Owned by the service, on the loop.
 
 #include <cstdint>
@@ -17,7 +17,7 @@ class ReadGate {
  public:
   ReadGate(const ReplicatedTree& tree, const ConnectionTable& table) : tree_(tree), table_(table) {}
 
-  /// False while the store executes a transaction in several steps.
+  /// False while the store applies a transaction in several steps.
   [[nodiscard]] bool may_read(std::uint64_t connection) {
     if (tree_.store().is_readable()) {
       return true;
@@ -25,7 +25,7 @@ class ReadGate {
     paused_.push_back(connection);
     return false;
   }
-  /// False after reads that took long. The connection goes on in the next loop iteration.
+  /// False if the read budget is used up. The connection resumes in the next loop iteration.
   [[nodiscard]] bool has_time(std::uint64_t connection) {
     if (work_ < kWorkAtOnce) {
       return true;
@@ -38,11 +38,11 @@ class ReadGate {
   }
   /// Counts the work of a read, in units of group::Work.
   void count(std::uint64_t work) { work_ += work; }
-  /// Call it when the store has executed a transaction completely.
+  /// Call it when the store has finished applying a transaction.
   void resume() { table_.wake(paused_, &ClientConnection::resume); }
 
  private:
-  static constexpr std::uint64_t kWorkAtOnce = 20'000;  // some 10 ms
+  static constexpr std::uint64_t kWorkAtOnce = 20'000;  // about 10 ms
 
   void on_next_iteration(std::uint64_t) {
     work_ = 0;

@@ -12,9 +12,9 @@ namespace quorate::zookeeper {
 using tree::ErrorCode;
 using tree::Operation;
 
-ReadOnlyConnection::ReadOnlyConnection(service::EngineContext& context, const tree::Store& store, bool skips_acl, ZnodeSession session,
-                                       const std::vector<tree::Identity>& identities, ZnodeClient& client,
-                                       Callback<> released)
+ReadOnlyConnection::ReadOnlyConnection(service::EngineContext& context, const tree::Store& store, bool skips_acl,
+                                       ZnodeSession session, const std::vector<tree::Identity>& identities,
+                                       ZnodeClient& client, Callback<> released)
     : context_(context),
       store_(store),
       skips_acl_(skips_acl),
@@ -45,14 +45,14 @@ void ReadOnlyConnection::submit(std::int32_t xid, std::int32_t operation, Buffer
   }
   tree::ReadResult result = execute(operation, body.view());
   if (client_ == nullptr) {
-    return;  // ended by an event
+    return;  // an event callback closed the connection
   }
   const bool is_refused = result.error == ErrorCode::unimplemented;
   client_->on_response({.xid = xid,
-                      .zxid = is_refused ? -1 : store_.zxid(),
-                      .error = result.error,
-                      .body = result.error == ErrorCode::ok ? Buffer::adopt(std::move(result.body)) : Buffer(),
-                      .long_body = std::move(result.long_body)});
+                        .zxid = is_refused ? -1 : store_.zxid(),
+                        .error = result.error,
+                        .body = result.error == ErrorCode::ok ? Buffer::adopt(std::move(result.body)) : Buffer(),
+                        .long_body = std::move(result.long_body)});
   if (is_refused || operation == std::to_underlying(Operation::close_session)) {
     end(is_refused ? DisconnectReason::refused : DisconnectReason::session_closed);
   }
@@ -86,7 +86,7 @@ tree::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView bo
   }
 }
 
-/// The missed events must be sent now. The client records the answer's zxid as seen, so it would not ask for them
+/// The missed events must be sent now. The client records the response's zxid as seen, so it would not ask for them
 /// again.
 tree::ReadResult ReadOnlyConnection::report_missed(ByteView watches, bool has_persistent) const {
   const bool is_well_formed = restore_watches(

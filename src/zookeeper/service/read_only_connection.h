@@ -1,9 +1,10 @@
 #pragma once
-// A client on a server without a leader: it may read what the server has, and must not write.
+// A client connection to a server without a leader. The client can read the server's local state, but cannot write.
 //
-// A new session exists only here. An existing session stays valid. When there is a leader again, the connection ends at
-// the client's next request or ping, and the client connects again with its session. Until then nothing changes, so
-// there are no watches. But a client learns what it missed before. Owned by the service, on the loop.
+// A new session exists only on this server. An existing session stays valid. When there is a leader again, the
+// connection ends at the client's next request or ping, and the client reconnects with its session. Until then the tree
+// cannot change, so no watches are set. The client still receives the events that it missed earlier.
+// Owned by the service, on the loop.
 
 #include <string>
 #include <vector>
@@ -18,7 +19,7 @@ namespace quorate::zookeeper {
 
 class ReadOnlyConnection final : public ZnodeConnection {
  public:
-  /// `released` is called once, when the connection has ended. It must not destroy this object at once.
+  /// `released` is called once, when the connection has ended. It must not destroy this object synchronously.
   ReadOnlyConnection(service::EngineContext& context, const tree::Store& store, bool skips_acl, ZnodeSession session,
                      const std::vector<tree::Identity>& identities, ZnodeClient& client, Callback<> released);
 

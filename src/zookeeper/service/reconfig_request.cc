@@ -10,7 +10,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-/// Calls `visit` for each part that is not empty, without spaces around it.
+/// Calls `visit` for each non-empty part, with surrounding whitespace trimmed.
 template <class Visit>
 void for_each_part(std::string_view text, std::string_view separators, const Visit& visit) {
   while (!text.empty()) {
@@ -80,7 +80,7 @@ bool is_leaving(const ReconfigRequest& request, std::uint64_t id) {
   return is_named;
 }
 
-/// True if most voters run, and are not among `moved`.
+/// True if a majority of the voters are running and not in `moved`.
 bool majority_stays(std::span<const PresentMember> members, const std::vector<NodeId>& moved) {
   const auto voters = std::ranges::count(members, true, &PresentMember::will_vote);
   const auto staying = std::ranges::count_if(members, [&moved](const PresentMember& one) {
@@ -132,10 +132,10 @@ std::optional<std::vector<EnsembleServer>> wanted_servers(const ReconfigRequest&
 }
 
 std::expected<std::vector<service::MemberChange>, tree::ErrorCode> changes_to(std::span<const EnsembleServer> wanted,
-                                                                      const ReconfigRequest& request,
-                                                                      const Ensemble& present,
-                                                                      std::span<const PresentMember> members,
-                                                                      bool is_leader) {
+                                                                              const ReconfigRequest& request,
+                                                                              const Ensemble& present,
+                                                                              std::span<const PresentMember> members,
+                                                                              bool is_leader) {
   using Kind = service::MemberChange::Kind;
   const bool uses_tls = std::ranges::any_of(members, [](const auto& one) { return one.urls.starts_with("https:"); });
   const auto is_wanted = [wanted](std::string_view address) {
@@ -148,7 +148,7 @@ std::expected<std::vector<service::MemberChange>, tree::ErrorCode> changes_to(st
     const service::MemberChange addition = {.kind = server.is_voter ? Kind::add : Kind::add_learner, .urls = urls};
     const PresentMember* member = find_member(members, server.address);
     auto before = std::ranges::find(present.servers, server.address, &EnsembleServer::address);
-    if (member != nullptr && is_leaving(request, server.id)) {  // an empty server takes its place
+    if (member != nullptr && is_leaving(request, server.id)) {  // a new member replaces it
       changes.insert(changes.begin(), {.kind = Kind::remove, .node = member->node});
       changes.push_back(addition);
       continue;

@@ -1,4 +1,4 @@
-// Requests of `reconfig` become changes of members.
+// Translation of `reconfig` requests into membership changes.
 
 #include "zookeeper/service/reconfig_request.h"
 
@@ -18,20 +18,20 @@ const std::vector<PresentMember> kThreeVoters = {
     {NodeId(11), "http://a:2888"}, {NodeId(12), "http://b:2888"}, {NodeId(13), "http://c:2888"}};
 
 std::vector<service::MemberChange> changes(const ReconfigRequest& request,
-                                  const std::vector<PresentMember>& members = kMembers) {
+                                           const std::vector<PresentMember>& members = kMembers) {
   return changes_to(wanted_servers(request, kPresent, 2).value(), request, kPresent, members, true).value();
 }
 
 tree::ErrorCode refusal(const ReconfigRequest& request, const std::vector<PresentMember>& members = kMembers,
-                         bool is_leader = true) {
+                        bool is_leader = true) {
   const auto planned = changes_to(wanted_servers(request, kPresent, 2).value(), request, kPresent, members, is_leader);
   return planned ? tree::ErrorCode::ok : planned.error();
 }
 
 TEST(reconfig_request, adds_first_and_removes_then) {
   const std::vector<service::MemberChange> wanted = {{.kind = Kind::add_learner, .urls = "http://[::1]:1"},
-                                            {.kind = Kind::add, .urls = "http://d:2888"},
-                                            {.kind = Kind::remove, .node = NodeId(12)}};
+                                                     {.kind = Kind::add, .urls = "http://d:2888"},
+                                                     {.kind = Kind::remove, .node = NodeId(12)}};
   EXPECT_EQ(changes({.joining = "server.5=d:2888:3888;2181, server.4=[::1]:1:2:observer;[::1]:3", .leaving = "2"}),
             wanted);
   EXPECT_EQ(changes({.all = "server.1=a:2888:3888:participant;2181\nserver.3=c:2888:3888:observer;2181\n"
@@ -42,15 +42,15 @@ TEST(reconfig_request, adds_first_and_removes_then) {
 TEST(reconfig_request, an_observer_may_become_a_voter) {
   EXPECT_EQ(changes({.joining = "server.3=c:2888:3888:participant;2181"}),
             (std::vector<service::MemberChange>{{.kind = Kind::promote, .node = NodeId(13)}}));
-  EXPECT_EQ(refusal({.joining = "server.4=d:1:2;3,server.1=a:2888:3888:observer;2181"}),
-            tree::ErrorCode::bad_arguments)
+  EXPECT_EQ(refusal({.joining = "server.4=d:1:2;3,server.1=a:2888:3888:observer;2181"}), tree::ErrorCode::bad_arguments)
       << "but not the other way";
 }
 
 TEST(reconfig_request, a_new_participant_that_catches_up_needs_no_second_request) {
   std::vector<PresentMember> members = kMembers;
   members[2].will_vote = true;
-  EXPECT_EQ(changes({.joining = "server.3=c:2888:3888:participant;2181"}, members), std::vector<service::MemberChange>());
+  EXPECT_EQ(changes({.joining = "server.3=c:2888:3888:participant;2181"}, members),
+            std::vector<service::MemberChange>());
 }
 
 TEST(reconfig_request, a_server_with_a_new_address_stays_the_same_member) {
@@ -58,7 +58,7 @@ TEST(reconfig_request, a_server_with_a_new_address_stays_the_same_member) {
             (std::vector<service::MemberChange>{{.kind = Kind::update, .node = NodeId(12), .urls = "http://e:2888"}}));
   EXPECT_EQ(changes({.joining = "server.3=e:2888:3888;2181"}),
             (std::vector<service::MemberChange>{{.kind = Kind::update, .node = NodeId(13), .urls = "http://e:2888"},
-                                       {.kind = Kind::promote, .node = NodeId(13)}}));
+                                                {.kind = Kind::promote, .node = NodeId(13)}}));
 }
 
 TEST(reconfig_request, most_voters_must_run_and_keep_their_address) {
@@ -88,7 +88,7 @@ TEST(reconfig_request, a_new_server_may_take_the_number_of_another_one) {
 TEST(reconfig_request, a_server_that_leaves_and_joins_at_once_is_replaced) {
   EXPECT_EQ(changes({.joining = "server.2=b:2888:3888;2181", .leaving = "2"}, kThreeVoters),
             (std::vector<service::MemberChange>{{.kind = Kind::remove, .node = NodeId(12)},
-                                       {.kind = Kind::add, .urls = "http://b:2888"}}));
+                                                {.kind = Kind::add, .urls = "http://b:2888"}}));
 }
 
 TEST(reconfig_request, a_server_keeps_its_port_for_clients) {

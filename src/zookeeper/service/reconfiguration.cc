@@ -14,9 +14,9 @@ using tree::ErrorCode;
 
 constexpr Duration kReconfigurationTimeout = std::chrono::seconds(20);
 constexpr Duration kRetryInterval = std::chrono::milliseconds(100);
-/// Members that have just started count as steady after some seconds.
+/// Members that have just started are considered healthy only after a few seconds.
 constexpr Duration kTimeToGetSteady = std::chrono::seconds(8);
-/// A server that runs connects again in this time.
+/// A running server reconnects within this time.
 constexpr Duration kTimeToConnect = std::chrono::seconds(3);
 
 /// The error for a failed change. Nothing if the change may have happened.
@@ -56,8 +56,8 @@ void Reconfiguration::shut_down() {
 void Reconfiguration::begin() {
   deadline_ = context_.clock.now() + kReconfigurationTimeout;
   has_changed_ = false;
-  static_cast<void>(
-      engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, deadline_, service::ResponseCallback::to<&Reconfiguration::on_fresh>(this)));
+  static_cast<void>(engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, deadline_,
+                                         service::ResponseCallback::to<&Reconfiguration::on_fresh>(this)));
 }
 
 void Reconfiguration::on_fresh(std::uint64_t, const service::Response& response) {
@@ -96,12 +96,14 @@ void Reconfiguration::consider() {
 }
 
 bool Reconfiguration::replaces_lost_server() const {
-  const auto removes = [](const service::MemberChange& change) { return change.kind == service::MemberChange::Kind::remove; };
+  const auto removes = [](const service::MemberChange& change) {
+    return change.kind == service::MemberChange::Kind::remove;
+  };
   return !changes_.empty() && removes(changes_.front()) && !std::ranges::all_of(changes_, removes);
 }
 
-/// False if servers have just started or joined, and ConfigNode has not written them yet. A change of the old list
-/// would remove the new ones.
+/// False if servers have just started or joined, and ConfigNode has not written them yet. A change based on the old
+/// list would remove the new servers.
 bool Reconfiguration::knows_all_members() const {
   const tree::NodeTable& nodes = store_.tree().nodes();
   const Ensemble written = Ensemble::parse(nodes.data(nodes.find(tree::kConfigPath)).value_or(ByteView()));
@@ -115,10 +117,11 @@ std::vector<PresentMember> Reconfiguration::present_members() const {
   const consensus::Membership cluster = members_->status().membership;
   std::vector<PresentMember> members;
   for (const consensus::MemberUrls& one : members_->urls()) {
-    members.push_back({.node = one.node,
-                       .urls = one.urls,
-                       .will_vote = one.will_vote || cluster.is_voter(one.node),
-                       .is_running = one.node == context_.self || context_.replica->linked_since(one.node).has_value()});
+    members.push_back(
+        {.node = one.node,
+         .urls = one.urls,
+         .will_vote = one.will_vote || cluster.is_voter(one.node),
+         .is_running = one.node == context_.self || context_.replica->linked_since(one.node).has_value()});
   }
   return members;
 }
@@ -140,7 +143,7 @@ ErrorCode Reconfiguration::check(const PendingRequest& requested) {
   }
   const std::optional<std::vector<EnsembleServer>> wanted = wanted_servers(*request, present, fewest_voters_);
   if (!wanted || !context_.replica->status().membership.weights.empty()) {
-    return ErrorCode::bad_arguments;  // ZooKeeper has no such changes of servers with weights either
+    return ErrorCode::bad_arguments;  // ZooKeeper does not support such changes with weights either
   }
   const auto changes = changes_to(*wanted, *request, present, present_members(), context_.leadership.is_leader());
   if (!changes) {
@@ -166,7 +169,8 @@ void Reconfiguration::continue_changes() {
     write_text();
     return;
   }
-  changing_ = members_->change(changes_.front(), deadline_, service::ResponseCallback::to<&Reconfiguration::on_changed>(this));
+  changing_ =
+      members_->change(changes_.front(), deadline_, service::ResponseCallback::to<&Reconfiguration::on_changed>(this));
 }
 
 void Reconfiguration::on_changed(std::uint64_t, const service::Response& response) {
@@ -178,10 +182,10 @@ void Reconfiguration::on_changed(std::uint64_t, const service::Response& respons
     return;
   }
   const Instant now = context_.clock.now();
-  const bool may_be_too_early =
-      response.outcome == service::Outcome::unhealthy_cluster || response.outcome == service::Outcome::not_enough_started;
+  const bool may_be_too_early = response.outcome == service::Outcome::unhealthy_cluster ||
+                                response.outcome == service::Outcome::not_enough_started;
   if (may_be_too_early && now < deadline_ - kReconfigurationTimeout + kTimeToGetSteady) {
-    // If no change is done yet, the plan is made again, because a server may have connected meanwhile.
+    // If no change is done yet, the changes are planned again, because a server may have connected meanwhile.
     retry_later(has_changed_ ? &Reconfiguration::continue_changes : &Reconfiguration::consider);
     return;
   }
@@ -206,17 +210,16 @@ void Reconfiguration::write_text() {
   for (const consensus::MemberUrls& member : members_->urls()) {
     const auto server = std::ranges::find(next.servers, member_address(member.urls), &EnsembleServer::address);
     if (server != next.servers.end()) {
-      server->is_voter = members.is_voter(member.node);  // a new one first catches up
+      server->is_voter = members.is_voter(member.node);  // a new voter must catch up first
     }
   }
   tree::JuteWriter body;
   body.string(tree::kConfigPath);
   body.buffer(next.text());
   body.int32(store_.tree().nodes().history(node).version);
-  static_cast<void>(
-      engine_.write(std::to_underlying(tree::CommandKind::tool),
-                    encode(tree::ToolCommand{std::to_underlying(tree::Operation::set_data), body.view()}), deadline_,
-                    service::ResponseCallback::to<&Reconfiguration::on_written>(this)));
+  static_cast<void>(engine_.write(std::to_underlying(tree::CommandKind::tool),
+                                  encode(tree::ToolCommand{std::to_underlying(tree::Operation::set_data), body.view()}),
+                                  deadline_, service::ResponseCallback::to<&Reconfiguration::on_written>(this)));
 }
 
 void Reconfiguration::on_written(std::uint64_t, const service::Response& response) {

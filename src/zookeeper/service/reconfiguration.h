@@ -1,10 +1,9 @@
 #pragma once
-// Serves ZooKeeper's `reconfig`: it changes the members of the cluster, as `quorate member` does.
+// Serves ZooKeeper's `reconfig`: it changes the cluster membership, as `quorate member` does.
 //
-//   read round -> checks -> one change of the members after the other -> the tree has them -> /zookeeper/config ->
-//   answer
+//   ReadIndex -> validate -> change members one at a time -> wait for the tree's group -> /zookeeper/config -> respond
 //
-// The requests of this node's clients wait for each other. If a change is refused, those before it remain.
+// A node serves one request at a time. If a change is refused, the earlier changes are not rolled back.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -31,7 +30,8 @@ class Reconfiguration {
   using End = std::function<void(std::uint64_t connection, const Result& result)>;
 
   /// If `config.members` is null, submit() must not be called.
-  Reconfiguration(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store, const ZnodeConfig& config, End end)
+  Reconfiguration(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store,
+                  const ZnodeConfig& config, End end)
       : context_(context),
         engine_(engine),
         store_(store),
@@ -60,11 +60,11 @@ class Reconfiguration {
   [[nodiscard]] std::vector<PresentMember> present_members() const;
   /// Also fills `wanted_` and `changes_`.
   [[nodiscard]] tree::ErrorCode check(const PendingRequest& requested);
-  /// True if a server that is not connected must be replaced by another one.
+  /// True if the planned changes replace a disconnected server.
   [[nodiscard]] bool replaces_lost_server() const;
   void continue_changes();
   void on_changed(std::uint64_t, const service::Response& response);
-  /// Writes the servers as the client named them, when the tree has the members of the cluster.
+  /// Writes the requested server list to /zookeeper/config, once the tree's group has the same members as the cluster.
   void write_text();
   void on_written(std::uint64_t, const service::Response& response);
   void retry_later(Step step);
@@ -78,12 +78,12 @@ class Reconfiguration {
   const std::size_t fewest_voters_;  ///< as in ZooKeeper
   const bool skips_acl_;
   const End end_;
-  std::deque<PendingRequest> waiting_;  ///< the first one is served
+  std::deque<PendingRequest> waiting_;  ///< the first one is in progress
   Instant deadline_;
   std::vector<EnsembleServer> wanted_;
   std::deque<service::MemberChange> changes_;  ///< not done yet
-  bool has_changed_ = false;          ///< the first change is done
-  std::vector<NodeId> promoted_;  ///< members that get a vote in the tree's group soon after their vote in the cluster
+  bool has_changed_ = false;                   ///< the first change is done
+  std::vector<NodeId> promoted_;  ///< promoted members; they become voters in the tree's group slightly later
   Ticket changing_ = 0;
   Step retried_step_ = nullptr;
   env::Timer timer_{context_.loop, Callback<>::to<&Reconfiguration::on_retry>(this)};

@@ -1,6 +1,6 @@
 #pragma once
-// Lets the connections of a node renew their sessions together. Most messages of clients are pings of quiet sessions.
-// Their renewals then share a message to the leader, and its read round.
+// Batches the session renewals of a node's connections. Most client messages are pings from idle sessions. Batched
+// renewals share one message to the leader and one ReadIndex.
 //
 // Owned by the service, on the loop.
 
@@ -16,7 +16,8 @@ namespace quorate::zookeeper {
 
 class RenewalTimer {
  public:
-  RenewalTimer(const service::EngineContext& context, const ConnectionTable& table) : context_(context), table_(table) {}
+  RenewalTimer(const service::EngineContext& context, const ConnectionTable& table)
+      : context_(context), table_(table) {}
 
   /// Calls ClientConnection::renew_if_due() soon.
   void add(std::uint64_t connection) {

@@ -15,7 +15,7 @@ using tree::LeaderFlags;
 
 namespace {
 
-/// The error, then the response.
+/// Encodes the error code, followed by the response body.
 Buffer tool_reply(tree::ErrorCode error, ByteView body) {
   tree::JuteWriter out;
   out.int32(std::to_underlying(error));
@@ -25,11 +25,11 @@ Buffer tool_reply(tree::ErrorCode error, ByteView body) {
 
 }  // namespace
 
-ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context, tree::StoreObserver& observer,
-                               Callback<> group_changed)
+ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context,
+                               tree::StoreObserver& observer, Callback<> group_changed)
     : config_(config),
       context_(config, context.group, context.self, context.incarnation, context.clock, context.loop, context.traces,
-             *this),
+               *this),
       engine_(context_),
       store_(context.group, context.records, observer, config.version, config.hash_key, config.max_deferred_saves),
       group_changed_(group_changed) {}
@@ -91,7 +91,8 @@ void ReplicatedTree::on_saved(std::int64_t zxid) {
 
 void ReplicatedTree::respond_to_tool(const group::RequestOrigin& origin, const tree::Reply& reply) {
   if (service::Request* const request = engine_.on_applied(origin)) {
-    engine_.complete(*request, service::Response{.revision = revision(), .body = tool_reply(reply.error, reply.body.view())});
+    engine_.complete(*request,
+                     service::Response{.revision = revision(), .body = tool_reply(reply.error, reply.body.view())});
   }
 }
 
@@ -123,7 +124,7 @@ void ReplicatedTree::resume_queries() {
   }
 }
 
-// ---- decisions of the leader ----------------------------------------------------------------------------------
+// ---- leader flags ---------------------------------------------------------------------------------------------
 
 /// In ZooKeeper's metrics each write is a proposal.
 void ReplicatedTree::count_proposal(std::uint8_t kind, ByteView request) const {

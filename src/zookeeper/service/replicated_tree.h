@@ -1,6 +1,6 @@
 #pragma once
-// The store of znodes on top of the request engine, without clients. It tells the engine how sessions expire and what
-// the leader decides, and it serves the commands and queries of tools (ZnodeService::execute() and read()).
+// The znode store on top of the request engine, without client connections. It provides the engine with session expiry
+// and the leader flags, and it serves tool commands and queries (ZnodeService::propose() and read()).
 //
 // Owned by the service, on the loop.
 
@@ -33,18 +33,18 @@ class ReplicatedTree final : private service::ServiceState {
 
   /// See service::NodeGroups::lacks_votes().
   [[nodiscard]] bool lacks_votes() const;
-  /// True if there has been no leader for so long that clients may read without one.
+  /// True if there has been no leader for long enough to accept read-only clients.
   [[nodiscard]] bool is_read_only() const;
-  /// The statistics, without the figures of connections and watches.
+  /// The statistics, except for those of connections and watches.
   [[nodiscard]] ZnodeStats stats() const;
 
-  /// Counts a reply of the store, whoever has asked.
+  /// Counts a reply of the store, whichever node the request came from.
   void count_reply(const tree::Reply& reply) {
     additional_commits_ += !reply.is_last && context_.leadership.is_leader() ? 1 : 0;
   }
-  /// Answers a command of a tool or of the service itself, if it came from this node.
+  /// Responds to a tool command or an internal command, if it came from this node.
   void respond_to_tool(const group::RequestOrigin& origin, const tree::Reply& reply);
-  /// The store has executed a transaction completely: serves the queries that waited for that.
+  /// Serves the paused queries. Call it when the store has finished applying a transaction.
   void resume_queries();
   /// See tree::StoreObserver::on_saved().
   void on_saved(std::int64_t zxid);
@@ -56,7 +56,8 @@ class ReplicatedTree final : private service::ServiceState {
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
     return tree::first_version_of(kind);
   }
-  /// See ClientWrites::is_busy(). A refused write would end the connection: ZooKeeper's clients expect no "try again".
+  /// See ClientWrites::is_busy(). A refused write would end the connection: ZooKeeper clients do not expect a "try
+  /// again" error.
   [[nodiscard]] bool slows_clients() const override { return true; }
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   void on_group_changed() override;
@@ -76,11 +77,11 @@ class ReplicatedTree final : private service::ServiceState {
   tree::Store store_;
   const Callback<> group_changed_;
   std::vector<Ticket> paused_queries_;
-  Instant attached_;  ///< when the service began
+  Instant attached_;  ///< when the service started
   // For stats().
-  mutable SizeRange proposals_;  ///< counted where the leader decides
+  mutable SizeRange proposals_;  ///< counted in decide(), on the leader
   mutable std::uint64_t proposed_ = 0;
-  std::uint64_t additional_commits_ = 0;  ///< writes executed while this node led, except the first of each batch
+  std::uint64_t additional_commits_ = 0;  ///< writes applied as leader, beyond the first of each batch
   LeadershipTracker leadership_tracker_{Instant()};
   SavedState saved_;
 };

@@ -1,4 +1,4 @@
-// Each condition of the service's rules for rights, quotas and expiry, with a case on either side of it.
+// Boundary tests for the service's rules on permissions, quotas and expiry: each condition is tested from both sides.
 
 #include <gtest/gtest.h>
 
@@ -38,7 +38,7 @@ class ServiceRules : public ::testing::Test {
   std::optional<test::TestClient> client;
 };
 
-// ---- rights
+// ---- permissions
 
 TEST_F(ServiceRules, AnEventNeedsThePermissionToReadTheNodeThatItNames) {
   begin();

@@ -27,9 +27,8 @@ ZnodeListSlice next_slice(ZnodeListCursor& cursor, std::size_t end, const Visit&
   return slice;
 }
 
-/// The first names that follow `after`, sorted. A node may have a million children, so they are not all copied.
-std::vector<std::string> first_children(const tree::Tree& tree, tree::NodeIndex node, ByteView after,
-                                        std::size_t max) {
+/// The first `max` child names after `after`, sorted. A node may have a million children, so they are not all copied.
+std::vector<std::string> first_children(const tree::Tree& tree, tree::NodeIndex node, ByteView after, std::size_t max) {
   std::vector<ByteView> names;
   const auto keep_first = [&names, max] {
     std::ranges::sort(names);

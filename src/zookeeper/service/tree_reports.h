@@ -1,6 +1,6 @@
 #pragma once
-// Reports about the tree and its watches for operators: four-letter words, the admin server and the cluster's page.
-// ZnodeService describes them. Pure functions.
+// Reports about the tree and its watches for operators: four-letter words, the admin server and the web UI. They are
+// documented in ZnodeService. Pure functions.
 
 #include <optional>
 

@@ -1,7 +1,7 @@
 #pragma once
-// Removes the watches of connections that have ended. One connection may have millions, so this takes slices.
+// Removes the watches of closed connections. One connection may have millions, so they are removed in slices.
 //
-// Invariant: a watch that waits for its removal has no connection, so its events go nowhere.
+// Invariant: a watch that awaits removal has no connection, so its events are dropped.
 // Owned by the service, on the loop.
 
 #include <cstdint>

@@ -146,8 +146,8 @@ void WatchTable::fire(const tree::Change& change, std::vector<Event>& events) {
     take(path, std::to_underlying(WatchKind::children), watchers);  // one event for both kinds of watches
   }
   const tree::EventType type = change.kind == Kind::created  ? tree::EventType::created
-                                : change.kind == Kind::erased ? tree::EventType::deleted
-                                                              : tree::EventType::data_changed;
+                               : change.kind == Kind::erased ? tree::EventType::deleted
+                                                             : tree::EventType::data_changed;
   notify(watchers, type, path, change.acl);
   if (change.kind != Kind::data_set) {
     watchers.clear();

@@ -1,12 +1,12 @@
 #pragma once
 // The watches of all connections of this node, by path.
 //
-// Standard watches end with their first event. A watch belongs to a connection, not to a session: a client that
+// Standard watches fire only once. A watch belongs to a connection, not to a session: a client that
 // reconnects sends its watches again (setWatches).
 //
 // Invariants:
-//   1. A connection gets at most one event of each type for a path and a change, whatever watches it has there.
-//   2. Events of one change have ZooKeeper's order: the node itself, then its parent.
+//   1. A connection gets at most one event of each type per path and change, however many of its watches match.
+//   2. Events of one change follow ZooKeeper's order: the node itself, then its parent.
 // Owned by the service, on the loop.
 
 #include <cstdint>
@@ -42,7 +42,7 @@ class WatchTable {
   struct Event {
     Watcher watcher = 0;
     tree::EventType type{};
-    ByteView path;               ///< points into the change
+    ByteView path;        ///< points into the change
     tree::AclId acl = 0;  ///< a client that may not read this node does not get the event
   };
 
@@ -59,7 +59,7 @@ class WatchTable {
   /// The memory that the watches of all connections need.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-  /// Appends the events of one change, and removes the standard watches that it ends.
+  /// Appends the events of one change, and removes the standard watches that it triggers.
   void fire(const tree::Change& change, std::vector<Event>& events);
 
   /// A path stays in its bucket until the number of buckets changes.
@@ -81,14 +81,14 @@ class WatchTable {
     Watcher watcher = 0;
     WatchKinds kinds = 0;
   };
-  using Watches = std::vector<Watch>;  ///< by watcher
+  using Watches = std::vector<Watch>;  ///< sorted by watcher
   struct Own {
     std::unordered_set<const std::string*> paths;  ///< keys of paths_
     std::size_t bytes = 0;
   };
   using Paths = std::unordered_map<std::string, Watches, KeyedHash, std::equal_to<>>;
 
-  /// Appends the watchers of `path` that have one of `kinds`, and takes the standard ones from them.
+  /// Appends the watchers of `path` that have one of `kinds`, and removes the matching standard watches.
   void take(ByteView path, WatchKinds kinds, std::vector<Watcher>& watchers);
   /// Call it when the watcher has no watch left at `path`, which must be the key stored in paths_.
   void forget(Watcher watcher, const std::string& path);
@@ -97,7 +97,7 @@ class WatchTable {
   std::unordered_map<Watcher, Own> by_watcher_;
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;
-  std::size_t recursive_ = 0;  ///< counts recursive watches; if 0, ancestors need no look-up
+  std::size_t recursive_ = 0;  ///< counts recursive watches; if 0, ancestors need no lookup
 };
 
 }  // namespace quorate::zookeeper

@@ -18,7 +18,7 @@
 namespace quorate::zookeeper {
 
 struct ZnodeConfig : service::ServiceConfig {
-  env::Entropy* entropy = nullptr;  ///< needed; makes the passwords of sessions, which nobody may guess
+  env::Entropy* entropy = nullptr;  ///< required; generates the session passwords, which must be unguessable
   /// Key for hashing names and paths; a server uses a random one, because clients choose the names.
   HashKey hash_key{};
   /// Clients get a session timeout between these two.
@@ -31,38 +31,38 @@ struct ZnodeConfig : service::ServiceConfig {
   Duration read_only_after = Duration::max();
   /// Where this server's clients connect, "host:port", for /zookeeper/config. If empty, that node stays as it is.
   std::string client_address{};
-  /// If false, /zookeeper/config gets this address only if it has those of other servers. As soon as that node has any
-  /// address, clients such as Curator use only the servers in it.
+  /// If false, this address is added to /zookeeper/config only if other servers' addresses are listed there. Once that
+  /// node lists any client address, clients such as Curator use only the listed servers.
   bool announces_client_address = true;
   /// Returns ZooKeeper's server id of the member with this address, for /zookeeper/config. If the function is null or
   /// returns nothing, the member keeps its id or gets a free one.
   std::function<std::optional<std::uint64_t>(NodeId member, const std::string& address)> find_server_id{};
-  /// The client addresses from the server lines, by peer address. So /zookeeper/config has them before those servers
-  /// run.
+  /// The client addresses from the server lines, by peer address. This lets /zookeeper/config list them before those
+  /// servers start.
   std::map<std::string, std::string, std::less<>> client_addresses{};
   /// The election ports from the server lines, by peer address. They only appear in /zookeeper/config.
   std::map<std::string, std::string, std::less<>> election_ports{};
-  /// ZooKeeper's standaloneEnabled=false: /zookeeper/config also lists a single server. So `reconfig` can grow a
+  /// ZooKeeper's standaloneEnabled=false: /zookeeper/config also lists a single server, so `reconfig` can grow a
   /// cluster of one, or shrink a cluster to one.
   bool lists_single_server = false;
-  std::size_t max_pending_per_connection = 1000;      ///< see ZnodeConnection::is_full()
-  Duration container_check_interval = std::chrono::minutes(1);  ///< time between searches for containers without children
-  std::size_t max_deleted_containers = 10'000;                   ///< the most nodes that one search deletes
+  std::size_t max_pending_per_connection = 1000;                ///< see ZnodeConnection::is_full()
+  Duration container_check_interval = std::chrono::minutes(1);  ///< time between scans for empty containers
+  std::size_t max_deleted_containers = 10'000;                  ///< maximum deletions per scan
   std::chrono::milliseconds unused_container_time{};  ///< lifetime of a container that never had a child; 0: no limit
-  /// Each read of a client waits for a read round, as `sync` does. So it sees every write that was answered before.
+  /// Each client read waits for a ReadIndex, as `sync` does, so it sees every previously acknowledged write.
   bool linearizable_reads = false;
-  /// While the same nodes change again and again, the tree leaves out so many batches for the engine in a row. The log
-  /// has those changes, and the engine then gets each record only once.
+  /// How many consecutive writes to the storage engine the store may skip while the same nodes change repeatedly. The
+  /// changes are in the log, and each record is then written only once.
   std::uint32_t max_deferred_saves = 0;
-  /// Carries out `reconfig`; null if that is disabled.
+  /// Performs the membership changes of `reconfig`; null if that is disabled.
   service::ClusterMembers* members = nullptr;
-  /// ZooKeeper's extendedTypesEnabled, enforceQuota and skipACL. The leader's values count, for all servers.
+  /// ZooKeeper's extendedTypesEnabled, enforceQuota and skipACL. The leader's values apply to all servers.
   bool allows_ttl = true;
   bool enforces_quota = false;
   bool skips_acl = false;
   /// Called when a node was deleted because its session ended. May be null.
   std::function<void(std::int64_t session, std::int64_t zxid, ByteView path)> on_ephemeral_deleted{};
-  /// A subtree has passed the soft limit of its quota. Called only on the leader.
+  /// Called on the leader when a subtree exceeds its soft quota.
   std::function<void(const tree::ExceededQuota&)> on_quota_exceeded{};
 };
 

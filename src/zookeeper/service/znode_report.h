@@ -1,5 +1,5 @@
 #pragma once
-// Data about sessions, watches and the tree, for ZooKeeper's four-letter words and the page of a cluster. Values.
+// Data about sessions, watches and the tree, for ZooKeeper's four-letter words and the web UI. Values.
 
 #include <algorithm>
 #include <chrono>
@@ -15,7 +15,7 @@
 
 namespace quorate::zookeeper {
 
-/// Sizes of messages, in bytes; -1: none yet.
+/// Message sizes, in bytes; -1: none yet.
 struct SizeRange {
   std::int64_t last = -1;
   std::int64_t min = -1;
@@ -28,9 +28,9 @@ struct SizeRange {
   }
 };
 
-/// The last state that this server can read after a restart without the log, as from a snapshot of ZooKeeper.
+/// The latest state that is durable in the storage engine. It is the equivalent of ZooKeeper's latest snapshot.
 struct SavedState {
-  std::int64_t zxid = -1;    ///< -1: none since the start
+  std::int64_t zxid = -1;    ///< -1: none since startup
   std::int64_t unix_s = -1;  ///< when it became durable
 };
 
@@ -70,19 +70,19 @@ struct ZnodeListCursor {
   std::size_t table_size = 0;
 };
 
-/// Some thousand entries of such a walk, in no order. A path is in only one slice.
+/// A few thousand entries of such a walk, unordered. A path appears in only one slice.
 struct ZnodeListSlice {
   std::vector<ZnodePathReport> entries{};
   bool is_first = true;  ///< also true if the table has grown and the walk restarts: drop earlier slices
   bool is_last = true;
 };
 
-/// A node of the tree, as a client without any proved identity sees it.
+/// A node of the tree, as an unauthenticated client sees it.
 struct ZnodeNodeReport {
   tree::ErrorCode error = tree::ErrorCode::ok;  ///< with an error, all other fields are empty
   tree::Stat stat;
   std::string data;
-  std::vector<std::string> children;  ///< some names, sorted
+  std::vector<std::string> children;  ///< one page of names, sorted
 };
 
 }  // namespace quorate::zookeeper

@@ -1,5 +1,5 @@
-// The implementation of znode_service.h. It connects the parts of the service (README.md), opens connections, and gives
-// the events of the store to the parts that need them.
+// The implementation of znode_service.h. It wires the service's components together (README.md), opens connections, and
+// dispatches the store's events.
 
 #include "zookeeper/service/znode_service.h"
 
@@ -10,7 +10,7 @@
 
 #include "base/injected_bug.h"
 #include "service/next_version_mark.h"
-#include "zookeeper/service/connection_parts.h"
+#include "zookeeper/service/connection_context.h"
 #include "zookeeper/service/container_manager.h"
 #include "zookeeper/service/session_timeout.h"
 #include "zookeeper/service/tree_reports.h"
@@ -34,7 +34,8 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
     return tree_.engine().write(std::to_underlying(tree::CommandKind::tool), std::move(command), deadline, to);
   }
   Ticket read(Buffer query, Instant deadline, service::ResponseCallback to) override {
-    return tree_.engine().read(0, std::move(query), service::RequestEngine::ReadConsistency::linearizable, deadline, to);
+    return tree_.engine().read(0, std::move(query), service::RequestEngine::ReadConsistency::linearizable, deadline,
+                               to);
   }
   Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) override {
     return tree_.engine().change_members(std::move(change), deadline, to);
@@ -51,11 +52,11 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   [[nodiscard]] bool has_root(const std::vector<tree::Identity>& identities) const override;
   [[nodiscard]] std::optional<std::string> data_of(ByteView path) const override;
   [[nodiscard]] std::vector<ZnodeSessionReport> report_sessions() const override;
-  ZnodeListSlice list_watches(ZnodeListCursor& context) const override {
-    return zookeeper::list_watches(watches_, table_, context);
+  ZnodeListSlice list_watches(ZnodeListCursor& cursor) const override {
+    return zookeeper::list_watches(watches_, table_, cursor);
   }
-  ZnodeListSlice list_ephemerals(ZnodeListCursor& context) const override {
-    return zookeeper::list_ephemerals(store_.tree().nodes(), context);
+  ZnodeListSlice list_ephemerals(ZnodeListCursor& cursor) const override {
+    return zookeeper::list_ephemerals(store_.tree().nodes(), cursor);
   }
   [[nodiscard]] std::map<std::string, QuotaReport> report_quotas() const override {
     return store_.is_readable() ? zookeeper::report_quotas(store_.tree()) : std::map<std::string, QuotaReport>();
@@ -100,10 +101,11 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   ConfigNode config_node_{tree_.context(), tree_.engine(), store_, config_,
                           Callback<>::to<&ConnectionTable::complete_deferred_connects>(&table_)};
   Reconfiguration reconfiguration_;
-  service::NextVersionMark mark_{tree_.context(), tree_.engine(), std::to_underlying(tree::CommandKind::next_version_mark)};
+  service::NextVersionMark mark_{tree_.context(), tree_.engine(),
+                                 std::to_underlying(tree::CommandKind::next_version_mark)};
   WatchRemoval watch_removal_{watches_, tree_.context().clock, tree_.context().loop};
-  const ConnectionParts shared_{tree_,    table_,         writes_,      reads_,          renewals_,
-                                watches_, watch_removal_, config_node_, reconfiguration_};
+  const ConnectionContext shared_{tree_,    table_,         writes_,      reads_,          renewals_,
+                                  watches_, watch_removal_, config_node_, reconfiguration_};
   std::vector<WatchTable::Event> fired_;  ///< a member so that its memory is reused
   WatcherCounts watchers_;
 };
@@ -183,7 +185,7 @@ ZnodeConnection* ZnodeServiceImpl::connect_read_only(const ZnodeConnect& request
                                  Callback<>::to<&ConnectionTable::release>(&table_, number)));
 }
 
-/// The password is random. ZooKeeper computes it from the session id, which everybody can see.
+/// The password is random. ZooKeeper computes it from the session id, which is public.
 std::string ZnodeServiceImpl::new_password() const {
   std::string password;
   while (password.size() < tree::kPasswordBytes) {
@@ -288,7 +290,7 @@ void ZnodeServiceImpl::on_reply(const group::RequestOrigin& origin, tree::Reply 
   }
 }
 
-/// Clients here may have missed events and answers. They connect again, and their setWatches finds what they missed.
+/// Clients here may have missed events and responses. They reconnect, and their setWatches finds what they missed.
 void ZnodeServiceImpl::on_replaced() {
   tree_.engine().on_state_replaced();
   table_.end_all(DisconnectReason::unavailable);

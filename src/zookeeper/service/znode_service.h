@@ -1,5 +1,5 @@
 #pragma once
-// The interface for front ends of a replicated tree of znodes, on any node of its group. See client.h.
+// The replicated znode tree as its frontends see it, on any node of its group. See client.h.
 //
 // Owned by `server` or `sim`, on the node's loop.
 
@@ -20,9 +20,9 @@
 
 namespace quorate::zookeeper {
 
-/// Figures for ZooKeeper's four-letter words and metrics.
+/// Statistics for ZooKeeper's four-letter words and metrics.
 struct ZnodeStats {
-  std::int64_t zxid = 0;  ///< the zxid of the last change that was executed here
+  std::int64_t zxid = 0;  ///< the zxid of the last change applied on this node
   std::uint64_t nodes = 0;
   std::uint64_t ephemerals = 0;
   std::uint64_t sessions = 0;  ///< sessions on all servers
@@ -30,38 +30,38 @@ struct ZnodeStats {
   std::uint64_t connections = 0;  ///< connections with an open session
   std::uint64_t watches = 0;
   std::uint64_t watched_paths = 0;
-  std::uint64_t pending = 0;  ///< requests without an answer
+  std::uint64_t pending = 0;  ///< pending requests
   /// Sizes of the commands that this node proposed as leader; a batch counts as its separate writes.
   SizeRange proposals;
   std::uint64_t proposed = 0;          ///< the number of those proposals
-  std::uint64_t expired_sessions = 0;  ///< sessions that this node has ended as leader
+  std::uint64_t expired_sessions = 0;  ///< sessions that this node has expired as leader
   std::uint64_t sent_snapshots = 0;    ///< snapshots sent to members that were far behind
   LeadershipStats leadership;
   SavedState saved;
   WatcherCounts watchers;  ///< counts the events for this node's clients
   bool is_leader = false;
   bool has_leader = false;
-  bool is_serving = false;    ///< false also while this member catches up and sends new clients away
-  bool is_read_only = false;  ///< takes clients although it has no leader
+  bool is_serving = false;    ///< false also while this member catches up and rejects new clients
+  bool is_read_only = false;  ///< accepts clients although it has no leader
   bool lacks_votes = false;   ///< see NodeGroups::lacks_votes()
 };
 
 class ZnodeService : public service::ReplicatedService {
  public:
-  /// `place.config` is not used.
-  [[nodiscard]] static std::unique_ptr<ZnodeService> make(const ZnodeConfig& config, const service::GroupContext& context);
+  /// `context.config` is not used.
+  [[nodiscard]] static std::unique_ptr<ZnodeService> make(const ZnodeConfig& config,
+                                                          const service::GroupContext& context);
 
-  /// Opens a session or continues one, for `client`, which must live until on_closed() or close(). Never reports inside
-  /// this call. `identities`: see ZnodeConnection::set_identities().
+  /// Opens a session or resumes one for `client`, which must stay valid until on_closed() or close(). Never calls
+  /// `client` synchronously. `identities`: see ZnodeConnection::set_identities().
   virtual ZnodeConnection& connect(const ZnodeConnect& request, std::vector<tree::Identity> identities,
                                    ZnodeClient& client) = 0;
 
   // For tools, which have no session (tree::ToolCommand).
-  /// Executes `command` on every replica. On any node. The answer has the reply, and as its revision the log index of
-  /// the command. A time-out means that the command may still be executed.
+  /// Proposes `command`; may be called on any node. The response contains the reply, and its revision is the command's
+  /// log index. After a timeout, the command may still be applied.
   virtual Ticket propose(Buffer command, Instant deadline, service::ResponseCallback to) = 0;
-  /// Answers `query` from a state that has everything that was committed before this call. The answer's revision is the
-  /// log index up to which the state was executed.
+  /// Serves `query` as a linearizable read. The response's revision is the applied index.
   virtual Ticket read(Buffer query, Instant deadline, service::ResponseCallback to) = 0;
 
   [[nodiscard]] virtual ZnodeStats stats() const = 0;
@@ -70,20 +70,20 @@ class ZnodeService : public service::ReplicatedService {
   virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
   /// True if a client with these identities has all permissions on the root.
   [[nodiscard]] virtual bool has_root(const std::vector<tree::Identity>& identities) const = 0;
-  /// The data of a node, whatever its access list says. Nothing if there is no such node, or its data is null.
+  /// The data of a node, regardless of its ACL. Nothing if there is no such node, or its data is null.
   [[nodiscard]] virtual std::optional<std::string> data_of(ByteView path) const = 0;
 
   // Reports for operators. They copy all their data, so they are slow if there is much of it.
   /// The sessions of all servers, by id.
   [[nodiscard]] virtual std::vector<ZnodeSessionReport> report_sessions() const = 0;
-  /// The quotas by top-level node. Empty while a change is half executed.
+  /// The quotas by top-level node. Empty while a transaction is partly applied.
   [[nodiscard]] virtual std::map<std::string, QuotaReport> report_quotas() const = 0;
   /// The next slice of this server's watches. As in ZooKeeper, watches that are only for children are left out.
-  [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListCursor& context) const = 0;
+  [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListCursor& cursor) const = 0;
   /// The next slice of the ephemeral nodes of all sessions.
-  [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListCursor& context) const = 0;
+  [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListCursor& cursor) const = 0;
   /// The part of a node that every client may read, whatever its address, with the first `max` children after the
-  /// name `after`. Nothing if a change is half executed: then ask again.
+  /// name `after`. Nothing while a transaction is partly applied; retry in that case.
   [[nodiscard]] virtual std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,
                                                                    std::size_t max) const = 0;
 };

@@ -25,12 +25,13 @@ bool exists(Cluster& cluster, std::uint64_t node, ByteView path) {
     }
     bool found = false;
   } requested;
-  cluster[node].service->read(query, Instant::max(), service::ResponseCallback::to<&Submitted::on_response>(&requested));
+  cluster[node].service->read(query, Instant::max(),
+                              service::ResponseCallback::to<&Submitted::on_response>(&requested));
   cluster.settle();
   return requested.found;
 }
 
-/// The client lives on: it sends a ping each second.
+/// Keeps the session alive with one ping per second.
 void live(Cluster& cluster, TestClient& client, seconds time) {
   for (seconds passed(0); passed < time && client.connection != nullptr; ++passed) {
     client.ping();
@@ -101,7 +102,7 @@ TEST(znode_service, uses_a_new_command_only_when_all_members_know_it) {
 TEST(znode_service, reports_to_everybody_only_what_everybody_may_read) {
   Cluster cluster;
   TestClient client(cluster, 1);
-  const tree::Acl own = {{.permissions = 31, .grantee = {"ip", "127.0.0.1"}}};  // of the test's clients
+  const tree::Acl own = {{.permissions = 31, .grantee = {"ip", "127.0.0.1"}}};  // the test clients' address
   client.create({.path = "/a", .data = "1"});
   for (const char* path : {"/a/z", "/a/x", "/a/y"}) {
     client.create({.path = path});
@@ -178,7 +179,7 @@ TEST(znode_service, lists_each_watch_and_ephemeral_node_once_while_more_come) {
       if (slice.is_last) {
         break;
       }
-      make(slices == 0 ? 40 : 0);  // the table of watches grows
+      make(slices == 0 ? 40 : 0);  // the watch table grows
     }
     EXPECT_TRUE(std::ranges::is_permutation(listed, made));
   }

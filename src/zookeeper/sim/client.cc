@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view kLock = "/lock";
 constexpr std::string_view kQueue = "/queue";
 constexpr std::string_view kPairs = "/pairs";
-constexpr std::string_view kGuarded = "/guarded";  ///< this node's access list lets no client write
+constexpr std::string_view kGuarded = "/guarded";  ///< this node's ACL lets no client write
 constexpr std::string_view kLimited = "/limited";  ///< this node has a quota
 constexpr std::string_view kQuota = "/zookeeper/quota/limited";
 
@@ -179,10 +179,12 @@ void ZnodeTestClient::do_something() {
         }
         break;
       case 7:
-        send_request(Purpose::number, zookeeper::tree::Operation::create, create_body(std::string(kQueue) + "/n-", kEphemeralSequential));
+        send_request(Purpose::number, zookeeper::tree::Operation::create,
+                     create_body(std::string(kQueue) + "/n-", kEphemeralSequential));
         break;
       case 8:
-        send_request(Purpose::pair, zookeeper::tree::Operation::multi, pair_body(std::string(kPairs) + "/" + std::to_string(session_.id)));
+        send_request(Purpose::pair, zookeeper::tree::Operation::multi,
+                     pair_body(std::string(kPairs) + "/" + std::to_string(session_.id)));
         break;
       case 9: send_request(Purpose::pairs, zookeeper::tree::Operation::get_children, path_body(kPairs, false)); break;
       case 10:
@@ -195,7 +197,7 @@ void ZnodeTestClient::do_something() {
         if (knows_own_node_) {
           ++submitted_;
           send_request(Purpose::set_own, zookeeper::tree::Operation::set_data,
-              set_body(own_path(), std::to_string(submitted_), submitted_ - 1));
+                       set_body(own_path(), std::to_string(submitted_), submitted_ - 1));
         }
         break;
     }
@@ -213,11 +215,12 @@ void ZnodeTestClient::write_by_flags() {
 }
 
 void ZnodeTestClient::make_flags_matter() {
-  send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(kGuarded, kPersistent, "0", {"ip", "10.0.0.9"}));
+  send_request(Purpose::other, zookeeper::tree::Operation::create,
+               create_body(kGuarded, kPersistent, "0", {"ip", "10.0.0.9"}));
   send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(kLimited, kPersistent));
   send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(kQuota, kPersistent));
   send_request(Purpose::other, zookeeper::tree::Operation::create,
-      create_body(std::string(kQuota) + "/zookeeper_limits", kPersistent, "countHardLimit=3"));
+               create_body(std::string(kQuota) + "/zookeeper_limits", kPersistent, "countHardLimit=3"));
 }
 
 void ZnodeTestClient::on_response(const zookeeper::ZnodeResponse& response) {
@@ -289,7 +292,7 @@ void ZnodeTestClient::on_response(const zookeeper::ZnodeResponse& response) {
   }
 }
 
-/// After a reconnection, a prefix of the unanswered writes may have been executed.
+/// After a reconnection, a prefix of the pending writes may have been applied.
 void ZnodeTestClient::on_own_node(const zookeeper::ZnodeResponse& response) {
   if (response.error == zookeeper::tree::ErrorCode::no_node) {
     if (has_own_node_) {
@@ -345,7 +348,7 @@ void ZnodeTestClient::on_pairs(const zookeeper::ZnodeResponse& response) {
   }
 }
 
-/// As in ZooKeeper's clients, only answers count for the last zxid: the other events of this change may be lost.
+/// As in ZooKeeper's clients, only responses advance the last zxid, because other events of this change may be lost.
 void ZnodeTestClient::on_event(const zookeeper::ZnodeEvent& event) {
   if (is_deaf_) {
     return;
@@ -368,9 +371,10 @@ void ZnodeTestClient::check_watches(const std::string& wrong) {
 
 void ZnodeTestClient::on_lock_owner(const zookeeper::ZnodeResponse& response) {
   zookeeper::tree::JuteReader in(response.body.view());
-  const bool is_own = response.error == zookeeper::tree::ErrorCode::ok && zookeeper::tree::Stat::read(in).ephemeral_owner == session_.id;
+  const bool is_own = response.error == zookeeper::tree::ErrorCode::ok &&
+                      zookeeper::tree::Stat::read(in).ephemeral_owner == session_.id;
   if (is_own && !has_lock_) {
-    take_lock();  // the answer to an earlier request was lost
+    take_lock();  // the response to an earlier request was lost
   }
   has_lock_ = is_own;
   knows_lock_ = true;

@@ -1,8 +1,8 @@
 #pragma once
-// A client of ZooKeeper's tree in the simulator. It behaves as ZooKeeper's own: it sends pings, gives up a silent
-// connection, connects to another server with its session, and sets its watches again.
+// A simulated ZooKeeper client. Like the real client, it sends pings, drops a silent connection, resumes its session on
+// another server, and restores its watches.
 //
-// It checks what it sees: see testing/runs/znode_run.h. Owned by the run.
+// It checks its observations against the invariants in testing/runs/znode_run.h. Owned by the run.
 
 #include <cstdint>
 #include <deque>
@@ -19,7 +19,7 @@
 
 namespace quorate::sim {
 
-/// Everything that the clients of a run have seen, taken together.
+/// The combined observations of all clients in a run.
 struct ZnodeHistory {
   std::int64_t newest_zxid = 0;
   std::map<std::int64_t, std::int64_t> zxid_of_number;  ///< for sequential nodes: the zxid of each number
@@ -32,7 +32,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
     ZnodeHistory& history;
     /// `invariant`: such as "ZK-1".
     std::function<void(std::string_view invariant, const std::string& what)> fail;
-    /// The client has got the lock.
+    /// Called when the client has acquired the lock.
     std::function<void(const ZnodeTestClient& holder)> on_lock;
   };
 
@@ -43,7 +43,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   void calm_down();
   /// Closes the connection, and never connects again.
   void stop();
-  /// The server process that the client is connected to has ended.
+  /// Call it when a server process has ended. Drops the connection if it was to that server.
   void on_process_ended(std::uint32_t node);
 
   [[nodiscard]] bool believes_in_lock() const;
@@ -52,7 +52,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   [[nodiscard]] std::uint64_t completed() const { return completed_; }
   [[nodiscard]] std::uint64_t sessions_lost() const { return sessions_lost_; }
   [[nodiscard]] std::uint64_t events() const { return events_; }
-  [[nodiscard]] std::uint64_t read_only() const { return read_only_; }  ///< answers of servers without a leader
+  [[nodiscard]] std::uint64_t read_only() const { return read_only_; }  ///< responses from read-only servers
   [[nodiscard]] std::uint64_t locks() const { return locks_; }
 
   // zookeeper::ZnodeClient
@@ -72,7 +72,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
     number,  ///< a sequential node
     pair,    ///< two ephemeral nodes at once
     pairs,
-    watched,  ///< a request of the watcher
+    watched,  ///< a request from the ZnodeWatcher
     lock,
     unlock,
     lock_owner,
@@ -91,7 +91,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   void disconnect();
   void send_request(Purpose what, zookeeper::tree::Operation operation, std::string body);
   void do_something();
-  /// A write whose result depends on the flags of the leader.
+  /// A write whose result depends on the leader flags.
   void write_by_flags();
   void make_flags_matter();
   void on_own_node(const zookeeper::ZnodeResponse& response);
@@ -119,24 +119,24 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   bool is_connected_ = false;
   bool is_deaf_ = false;       ///< the connection is breaking: what the server sends is lost
   bool is_read_only_ = false;  ///< the server has no leader
-  bool is_slow_ = false;       ///< the client reads no answers for a moment
+  bool is_slow_ = false;       ///< the client has briefly stopped reading responses
   zookeeper::ZnodeSession session_;
-  Instant heard_;  ///< when the connection began or last received something
-  Instant last_heard_;   ///< when a server that is not read-only last sent something
+  Instant heard_;       ///< when the connection began or last received something
+  Instant last_heard_;  ///< when a server that is not read-only last sent something
   Instant sent_;
   std::deque<Request> requested_;
-  std::int64_t zxid_ = 0;        ///< the zxid of the last answer
+  std::int64_t zxid_ = 0;        ///< the zxid of the last response
   std::int64_t event_zxid_ = 0;  ///< the zxid of the last event on this connection
 
   // The data of the client's own node is the number of writes to it, which is also the node's version.
   bool has_own_node_ = false;
   bool knows_own_node_ = false;
   std::int32_t written_ = 0;    ///< number of acknowledged writes
-  std::int32_t submitted_ = 0;  ///< number of writes that may have been executed
+  std::int32_t submitted_ = 0;  ///< number of writes that may have been applied
 
   ZnodeWatcher watcher_;
   bool has_lock_ = false;
-  bool knows_lock_ = false;  ///< false after a reconnection: an answer may have been lost, so the client must ask
+  bool knows_lock_ = false;  ///< false after a reconnection: a response may have been lost, so the client must ask
   std::uint64_t acknowledged_ = 0;
   std::uint64_t completed_ = 0;
   std::uint64_t sessions_lost_ = 0;

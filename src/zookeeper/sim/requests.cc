@@ -14,7 +14,8 @@ std::string path_body(std::string_view path, std::optional<bool> watch) {
   return out.take();
 }
 
-std::string create_body(std::string_view path, std::int32_t mode, std::string_view data, const zookeeper::tree::Identity& owner) {
+std::string create_body(std::string_view path, std::int32_t mode, std::string_view data,
+                        const zookeeper::tree::Identity& owner) {
   zookeeper::tree::JuteWriter out;
   out.string(path);
   out.buffer(data);

@@ -1,5 +1,5 @@
 #pragma once
-// The requests of the simulator's clients to ZooKeeper's tree: what follows the RequestHeader.
+// Builds request bodies (the bytes after the RequestHeader) for the simulator's ZooKeeper clients.
 //
 // Pure functions.
 
@@ -22,7 +22,7 @@ inline constexpr std::int32_t kEphemeralSequential = 3;
 [[nodiscard]] std::string path_body(std::string_view path, std::optional<bool> watch = std::nullopt);
 [[nodiscard]] std::string create_body(std::string_view path, std::int32_t mode, std::string_view data = "0",
                                       const zookeeper::tree::Identity& owner = {"world", "anyone"});
-/// A node with a time to live of one second.
+/// Creates a node with a TTL of one second.
 [[nodiscard]] std::string create_ttl_body(std::string_view path);
 [[nodiscard]] std::string set_body(std::string_view path, std::string_view data, std::int32_t version);
 [[nodiscard]] std::string delete_body(std::string_view path);

@@ -193,9 +193,9 @@ bool ZnodeWatcher::on_change(const std::string& path, Part part, const zookeeper
     return false;
   }
   if ((is_exact || is_created || event.type == zookeeper::tree::EventType::deleted) && covers(path, part)) {
-    one.seen = is_created                                ? Version{event.zxid, 0}
+    one.seen = is_created                                          ? Version{event.zxid, 0}
                : event.type == zookeeper::tree::EventType::deleted ? Version()
-                                                         : Version{event.zxid, one.seen.number + 1};
+                                                                   : Version{event.zxid, one.seen.number + 1};
     one.knowledge = Knowledge::exact;
   } else if (is_exact) {
     one.knowledge = Knowledge::outdated;
@@ -204,8 +204,8 @@ bool ZnodeWatcher::on_change(const std::string& path, Part part, const zookeeper
 }
 
 bool ZnodeWatcher::on_missed(Node& node, zookeeper::tree::EventType type) {
-  const bool is_of_children =
-      type == zookeeper::tree::EventType::children_changed || (type == zookeeper::tree::EventType::deleted && !node.data.has_watch);
+  const bool is_of_children = type == zookeeper::tree::EventType::children_changed ||
+                              (type == zookeeper::tree::EventType::deleted && !node.data.has_watch);
   WatchedPart& part = is_of_children ? node.children : node.data;
   part.knowledge = Knowledge::outdated;
   return std::exchange(part.has_watch, false) && (type == zookeeper::tree::EventType::created) == (part.seen.zxid == 0);

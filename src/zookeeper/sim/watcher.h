@@ -1,10 +1,10 @@
 #pragma once
-// The part of a simulated ZooKeeper client that watches. It uses all kinds of watches on a few nodes that all clients
+// The watch checker of a simulated ZooKeeper client. It uses all kinds of watches on a few nodes that all clients
 // change, and sets them again after a reconnection, as ZooKeeper's clients do.
 //
-// A node has two parts: its data with its existence, and its children. While a watch covers a part, the client knows
-// its version exactly, because each event is the change of one version. So the next read shows each event that was
-// lost, came twice, or came after the data.
+// A node has two parts: its data (including whether it exists), and its children. While a watch covers a part, the
+// client knows its version exactly, because each event advances the version by one. The next read therefore reveals any
+// event that was lost, duplicated, or delivered after the data.
 //
 //   read: data version 3 | event: data changed | read: data version 4      correct
 //   read: data version 3 | read: data version 4                            the event was lost, or is late
@@ -30,14 +30,15 @@ namespace quorate::sim {
 
 class ZnodeWatcher {
  public:
-  /// Returns a random read. Unless `only_reads`, it may also be a watch or a write. on_response() must get its answer.
+  /// Returns a random read. Unless `only_reads`, it may also be a watch or a write. on_response() must get its
+  /// response.
   [[nodiscard]] std::pair<zookeeper::tree::Operation, std::string> next_request(Random& random, bool only_reads);
 
-  // These return an empty text, or what was wrong.
+  // These return a description of the violation, or an empty string.
   [[nodiscard]] std::string on_response(const zookeeper::ZnodeResponse& response);
   [[nodiscard]] std::string on_event(const zookeeper::ZnodeEvent& event);
 
-  /// The client has a new connection. Returns a setWatches2 for it. `since`: the last zxid that the client saw.
+  /// Call it after reconnecting. Returns the setWatches2 request to send. `since`: the last zxid that the client saw.
   [[nodiscard]] std::string reconnect(std::int64_t since);
   /// Call it when the client's session has ended, which ends its watches too.
   void forget() { nodes_.clear(); }
@@ -51,12 +52,12 @@ class ZnodeWatcher {
   enum class Knowledge : std::uint8_t {
     nothing,
     exact,
-    outdated,  ///< an event has told of a change
+    outdated,  ///< an event has reported a change
   };
   struct WatchedPart {
     Version seen;
     Knowledge knowledge = Knowledge::nothing;
-    bool has_watch = false;  ///< a standard watch, which ends with its first event
+    bool has_watch = false;  ///< a standard watch, which fires only once
   };
   struct Node {
     WatchedPart data;
@@ -75,9 +76,9 @@ class ZnodeWatcher {
   [[nodiscard]] bool covers(std::string_view path, Part part) const;
   [[nodiscard]] std::string on_read(const Request& request, const std::optional<zookeeper::tree::Stat>& stat);
   [[nodiscard]] std::string on_removed(const Request& request, bool was_there);
-  /// False if the event cannot follow what the client knows.
+  /// False if the event contradicts the client's known state.
   [[nodiscard]] bool on_change(const std::string& path, Part part, const zookeeper::ZnodeEvent& event);
-  /// Like on_change(), for an event that setWatches2 found.
+  /// Like on_change(), for an event that setWatches2 triggered.
   [[nodiscard]] static bool on_missed(Node& node, zookeeper::tree::EventType type);
 
   std::map<std::string, Node, std::less<>> nodes_;

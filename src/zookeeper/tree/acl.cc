@@ -38,7 +38,7 @@ bool is_principal(ByteView id) {
          (std::ranges::count(id.substr(0, at), '/') <= 1 && id.find_first_of("/@", at + 1) == ByteView::npos);
 }
 
-/// True if "auth" may stand for this identity. An IP address does not qualify, because it can change.
+/// True if "auth" expands to this identity. An IP address does not qualify, because it can change.
 bool is_lasting(const Identity& identity) { return identity.scheme != kIp && identity.scheme != kSuper; }
 
 }  // namespace

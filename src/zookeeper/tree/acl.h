@@ -1,5 +1,5 @@
 #pragma once
-// Access control lists, with ZooKeeper's rules. Many nodes have the same list, so each list is stored once.
+// Access control lists (ACLs), with ZooKeeper's rules. Many nodes have the same list, so each list is stored once.
 //
 // Invariants of AclTable:
 //   1. Equal lists have one id.
@@ -33,8 +33,8 @@ struct AclEntry {
 using Acl = std::vector<AclEntry>;
 
 using AclId = std::uint32_t;
-inline constexpr AclId kOpenAcl = 0;      ///< everybody may do everything
-inline constexpr AclId kReadOnlyAcl = 1;  ///< everybody may read
+inline constexpr AclId kOpenAcl = 0;      ///< grants all permissions to everyone
+inline constexpr AclId kReadOnlyAcl = 1;  ///< grants read permission to everyone
 
 class AclTable {
  public:
@@ -43,7 +43,7 @@ class AclTable {
   [[nodiscard]] AclId use(const Acl& list);
   void use_again(AclId id) { ++lists_[id].users; }
   void release(AclId id);
-  /// Forgets lists without users.
+  /// Frees the lists that are no longer referenced.
   void sweep();
   [[nodiscard]] const Acl& list(AclId id) const { return lists_[id].list; }
   /// The size of the encoded list.
@@ -57,22 +57,22 @@ class AclTable {
   };
   std::vector<Shared> lists_;
   std::unordered_map<std::string, AclId, KeyedHash> ids_;  ///< by encode_acl()
-  std::vector<AclId> unused_;  ///< lists whose last user left; they may have been used again since
+  std::vector<AclId> unused_;  ///< lists whose use count reached 0; they may have been reused since
   std::vector<AclId> free_;
 };
 
-/// The client that a request comes from. Its identities are decoded only when an access list needs them.
+/// The client that a request comes from. Its identities are decoded only when an ACL needs them.
 class Caller {
  public:
-  /// `identities`: see encode(). It must live as long as the caller.
+  /// `identities`: see encode(). It must outlive this object.
   explicit Caller(ByteView identities, bool skips_checks = false) : encoded_(identities), skips_checks_(skips_checks) {}
   /// A jute vector of Id records.
   [[nodiscard]] static std::string encode(const std::vector<Identity>& identities);
 
   [[nodiscard]] const std::vector<Identity>& identities() const;
   [[nodiscard]] bool may(Permission permission, const Acl& list) const;
-  /// Checks a list in `table`. Caches the answer, because one request may ask thousands of times. So this Caller
-  /// must not be used after the table's next sweep().
+  /// Checks a list in `table`. Caches the result, because one request may check thousands of nodes. This Caller
+  /// therefore must not be used after the table's next sweep().
   [[nodiscard]] bool may(Permission permission, AclId list, const AclTable& table) const;
   [[nodiscard]] ByteView encoded() const { return encoded_; }
   [[nodiscard]] bool skips_checks() const { return skips_checks_; }
@@ -91,19 +91,19 @@ class Caller {
   mutable std::map<std::pair<AclId, Permission>, bool> responses_;
 };
 
-/// A jute vector of ACL records from the front of `in`. The caller checks in.ok().
+/// Reads a jute vector of ACL records from the front of `in`. The caller checks in.ok().
 [[nodiscard]] Acl take_acl(JuteReader& in);
 /// Decodes a jute vector of ACL records. Returns nothing if it is malformed.
 [[nodiscard]] std::optional<Acl> decode_acl(ByteView bytes);
 [[nodiscard]] std::string encode_acl(const Acl& list);
 
-/// The list that is stored if the caller asks for `list`: without duplicates, with the caller's identities in place of
-/// "auth". An empty result means ErrorCode::invalid_acl.
+/// Returns the form of `list` that is stored: duplicates are removed, and "auth" is replaced by the caller's
+/// identities. An empty result means ErrorCode::invalid_acl.
 [[nodiscard]] std::optional<Acl> resolve_acl(const Acl& list, const Caller& caller);
-/// The size of the resolved list, with duplicates. Stops counting above `max`. `list`: see encode_acl().
+/// The size of the resolved list, including duplicates. Stops counting above `max`. `list`: see encode_acl().
 [[nodiscard]] std::size_t resolved_bytes(ByteView list, const Caller& caller, std::size_t max);
 /// True if the list has a malformed Kerberos principal or certificate subject. resolve_acl() accepts such names,
-/// because existing logs have them. `list`: see encode_acl().
+/// because existing logs contain them. `list`: see encode_acl().
 [[nodiscard]] bool has_malformed_name(ByteView list);
 
 /// The list as a caller without `admin` may see it: without password hashes.

@@ -5,12 +5,12 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// The highest bit of the first byte is the first feature. There are: filtered lists, multiRead, the checks, create if
+/// The highest bit of the first byte is the first feature. Supported: filtered lists, multiRead, the checks, create if
 /// not exists, recursive deletion, persistent watches, create2, deletion if exists, lists with data, recursive lists.
-/// Missing: watches inside multiRead, nodes with a time to live (they may be switched off), the size of requests.
+/// Not advertised: watches inside multiRead, TTL nodes (they may be disabled), the request size limit.
 constexpr std::string_view kFeatures = "\xFB\xF0";
 
-/// Whole paths, level by level, without the node itself. Nodes without read permission are left out with all below.
+/// Lists the full paths of all descendants, breadth first. Skips unreadable nodes and their subtrees.
 ReadResult list_recursive(const Tree& tree, NodeIndex node, std::uint32_t limit, const Caller& caller) {
   struct Found {
     NodeIndex node = kNoNode;

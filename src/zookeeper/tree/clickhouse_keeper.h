@@ -1,5 +1,5 @@
 #pragma once
-// The reads that ClickHouse Keeper has beside those of ZooKeeper, and the nodes that tell clients what it can do.
+// The read operations that ClickHouse Keeper adds to ZooKeeper's, and the nodes that advertise its features.
 //
 // Source: ClickHouse's ZooKeeperCommon.cpp, KeeperStorage.cpp and KeeperFeatureFlags.h. Pure functions.
 
@@ -15,20 +15,20 @@
 
 namespace quorate::zookeeper::tree {
 
-/// The fields of a list request after its path and its watch.
+/// The fields of a list request after the path and the watch flag.
 struct KeeperList {
   enum class Filter : std::uint8_t { all = 0, persistent = 1, ephemeral = 2 };
   Filter filter = Filter::all;
   bool with_stats = false;
   bool with_data = false;
-  std::uint32_t limit = 0;  ///< only of `list_recursive`
+  std::uint32_t limit = 0;  ///< only for `list_recursive`
 
   [[nodiscard]] static KeeperList read(Operation operation, JuteReader& in);
 };
 
 /// `node` must exist, and the caller must be allowed to read it. The result may have gaps. A gap fails with no_auth if
-/// it would show more than the name of a child that the caller may not read. A recursive list above kMaxReadBytes fails
-/// with bad_arguments.
+/// it would reveal more than the name of a child that the caller may not read. A recursive list above kMaxReadBytes
+/// fails with bad_arguments.
 [[nodiscard]] ReadResult list_as_keeper(const Tree& tree, Operation operation, NodeIndex node, const KeeperList& list,
                                         const Caller& caller);
 

@@ -1,6 +1,6 @@
 #pragma once
 // The commands of the znode store, after the header of group/state_machine/command.h. docs/internals/formats/znode.md
-// describes the bytes.
+// describes the format.
 //
 // Views point into the decoded bytes. Values.
 
@@ -15,20 +15,20 @@
 
 namespace quorate::zookeeper::tree {
 
-/// An operation that a later version adds needs a kind of its own: an older program executes an unknown operation as an
-/// error, but stops at an unknown kind.
+/// An operation added in a later version needs a new kind: an older binary applies an unknown operation as an error,
+/// but stops at an unknown kind.
 enum class CommandKind : std::uint8_t {
-  connect = 1,  ///< opens a session, or continues it on another connection
+  connect = 1,  ///< opens a session, or resumes it on another connection
   write = 2,    ///< a client's request
-  expire = 3,   ///< ends a session whose client was silent; counts only in the term of the leader that decided it
-  tool = 4,     ///< a request of the node or its tools: without a session, and with all permissions
+  expire = 3,   ///< expires a session; valid only in the term of the leader that proposed it
+  tool = 4,     ///< an internal or tool request: it has no session and all permissions
   // since kNextVersion
-  next_version_mark = 5,  ///< empty, takes a zxid; stands for the commands of the next version, in tests of upgrades
+  next_version_mark = 5,  ///< empty, consumes a zxid; represents the next version's commands in upgrade tests
   // since version 2
-  write_batch = 6,  ///< several requests of one client
+  write_batch = 6,  ///< several writes from one client
 };
 
-/// The first version that can execute commands of this kind. Nothing: no version that this program knows.
+/// The first version that can apply commands of this kind, or nothing if the kind is unknown.
 [[nodiscard]] constexpr std::optional<Version> first_version_of(std::uint8_t kind) {
   switch (static_cast<CommandKind>(kind)) {
     case CommandKind::connect:
@@ -41,19 +41,19 @@ enum class CommandKind : std::uint8_t {
   return std::nullopt;
 }
 
-/// As group::decode_command; also fails on an unknown kind. `runs_as`: the version that this node runs as.
+/// Like group::decode_command, but also fails on an unknown kind. `runs_as`: the version that this node runs as.
 [[nodiscard]] Result<group::Command> decode_command(ByteView bytes, Version runs_as);
 
 inline constexpr std::size_t kPasswordBytes = 16;
 
 struct ConnectCommand {
-  std::int64_t session = 0;  ///< 0: a new one
+  std::int64_t session = 0;  ///< 0: create a new session
   std::int32_t timeout_ms = 0;
   ByteView password;  ///< kPasswordBytes
 };
 
-/// `attachment`: the log index of the connect command that connected the client. Together with `sequence`, which counts
-/// the writes of that connection from 1, it keeps the order of a client's writes: see store.h.
+/// `connect_index` is the log index of the client's connect command. `sequence` numbers the writes of that connection
+/// from 1. Together they preserve the order of a client's writes: see store.h.
 struct WriteCommand {
   std::int64_t session = 0;
   std::uint64_t connect_index = 0;
@@ -70,7 +70,7 @@ struct WriteBatchCommand {
   std::uint64_t connect_index = 0;
   std::uint64_t sequence = 0;  ///< the sequence number of the first write
   ByteView identities;
-  ByteView writes;  ///< made with append_write(); at least one
+  ByteView writes;  ///< built with append_write(); at least one
 
   /// Removes the first write. `writes` must not be empty.
   [[nodiscard]] WriteCommand take_first();
@@ -81,10 +81,10 @@ void append_write(codec::Writer& writes, std::int32_t operation, ByteView body);
 
 struct ExpireCommand {
   std::int64_t session = 0;
-  std::uint64_t connect_index = 0;  ///< if the session has a later attachment, the client has reconnected
+  std::uint64_t connect_index = 0;  ///< if the session has a later connect index, the client has reconnected
 };
 
-/// A request without a client session, from ZnodeService::apply() or read(). Access lists do not apply.
+/// A request without a client session, from ZnodeService::propose() or read(). ACLs are not checked.
 struct ToolCommand {
   std::int32_t operation = 0;
   ByteView body;
@@ -96,7 +96,7 @@ struct ToolCommand {
 [[nodiscard]] Buffer encode(const ExpireCommand& command);
 [[nodiscard]] Buffer encode(const ToolCommand& command);
 
-// Nothing if malformed.
+// These return nothing if the input is malformed.
 [[nodiscard]] std::optional<ConnectCommand> decode_connect(ByteView bytes);
 [[nodiscard]] std::optional<WriteCommand> decode_write(ByteView bytes);
 [[nodiscard]] std::optional<WriteBatchCommand> decode_write_batch(ByteView bytes);

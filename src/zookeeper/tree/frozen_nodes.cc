@@ -28,8 +28,7 @@ void FrozenNodes::charge(std::size_t bytes) {
   FrozenReaders& readers = *tree_.frozen_readers();
   bytes_ += bytes;
   readers.bytes_ += bytes;
-  if (readers.bytes_ >
-      (bytes_ > FrozenReaders::kFewBytes ? FrozenReaders::kMaxBytes : FrozenReaders::kMaxBytesOfAll)) {
+  if (readers.bytes_ > (bytes_ > FrozenReaders::kFewBytes ? FrozenReaders::kMaxBytes : FrozenReaders::kMaxBytesOfAll)) {
     is_lost_ = true;
     links_ = decltype(links_)();
     contents_ = decltype(contents_)();

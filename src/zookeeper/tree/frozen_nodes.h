@@ -1,13 +1,12 @@
 #pragma once
-// Chosen parts of the tree as they were at one moment, for an answer that is made in slices while the tree changes.
+// A point-in-time view of selected parts of the tree, for a response that is built in slices while the tree changes.
 //
-// Nothing is copied at first. Before the tree changes a chosen node, it saves the old values here (copy on write). New
-// nodes come to the front of their lists, so a walk from the old first node never meets them.
+// Nothing is copied at first. Before the tree changes a frozen node, it saves the old values here (copy on write). New
+// nodes are inserted at the front of their lists, so a walk from the old first node never reaches them.
 //
 // Invariants:
-//   1. Unless is_lost(), the chosen parts read as they did when they were chosen.
-//   2. The saved values of all readers have a limit. Above the limit, a reader with many saved values becomes invalid
-//      (is_lost()).
+//   1. Unless is_lost(), the frozen parts keep the values that they had when they were frozen.
+//   2. All readers share a memory limit. Above it, a reader with many saved values is invalidated (is_lost()).
 // Owned by a LongResponse, on the loop.
 
 #include <cstddef>
@@ -31,7 +30,7 @@ class FrozenNodes {
     content,         ///< the content of one node
     child_names,     ///< the names of a parent's children
     child_contents,  ///< the contents of a parent's children
-    owned_paths,     ///< the paths that a session owns; a reader has either these or names
+    owned_paths,     ///< the paths that a session owns; a reader cannot freeze both these and child_names
   };
   /// An element of a list. The view is valid until the next call.
   struct Link {
@@ -49,17 +48,17 @@ class FrozenNodes {
   FrozenNodes(const FrozenNodes&) = delete;
   FrozenNodes& operator=(const FrozenNodes&) = delete;
 
-  /// Keeps a part as it is now. Must not be called inside a transaction. `id`: the node or the session.
+  /// Freezes a part in its current state. Must not be called inside a transaction. `id`: the node or the session.
   void freeze(Part part, std::int64_t id);
   /// Counts the owner's memory against the limit.
   void charge(std::size_t bytes);
-  /// True if too much has changed, or a snapshot has replaced the tree. Nothing may be read then.
+  /// True if too much has changed, or a snapshot has replaced the tree. The view must not be read after that.
   [[nodiscard]] bool is_lost() const { return is_lost_ || (!keys_.empty() && readers_.expired()); }
 
   [[nodiscard]] Link child(NodeIndex node) const;
   [[nodiscard]] Link owned(NodeIndex node);
   [[nodiscard]] Content content(NodeIndex node) const;
-  /// Use the result only until the tree changes, because a Caller caches its answers.
+  /// The result is valid only until the tree changes, because a Caller caches its permission checks.
   [[nodiscard]] Caller caller() const { return Caller(identities_, skips_checks_); }
   [[nodiscard]] bool is_readable(NodeIndex node, const Caller& caller) const;
 
@@ -76,7 +75,7 @@ class FrozenNodes {
     bool is_readable = false;
   };
 
-  /// Only the first call for a node counts.
+  /// Only the first call for a node has an effect.
   void save(Part part, NodeIndex node);
 
   const Tree& tree_;
@@ -92,15 +91,15 @@ class FrozenNodes {
   bool is_lost_ = false;
 };
 
-/// The FrozenNodes of one tree, by the parts that they keep. Owned by the tree.
+/// The FrozenNodes of one tree, indexed by the parts that they freeze. Owned by the tree.
 class FrozenReaders {
  public:
   static constexpr std::size_t kMaxBytes = 256U << 20;
-  static constexpr std::size_t kFewBytes = 1U << 20;  ///< a reader with fewer bytes is lost only above kMaxBytesOfAll
+  static constexpr std::size_t kFewBytes = 1U << 20;  ///< smaller readers are invalidated only above kMaxBytesOfAll
   static constexpr std::size_t kMaxBytesOfAll = kMaxBytes + kMaxBytes / 4;
 
   [[nodiscard]] bool empty() const { return by_part_.empty(); }
-  /// The stat, the data or the access list of the node is about to change.
+  /// The stat, the data or the ACL of the node is about to change.
   void before_change(const NodeTable& nodes, NodeIndex node);
   void before_removal(const NodeTable& nodes, NodeIndex node);
 

@@ -1,5 +1,5 @@
 #pragma once
-// IP addresses in access lists: "10.1.0.0/16", "fe80::/10".
+// IP addresses in ACLs: "10.1.0.0/16", "fe80::/10".
 //
 // Pure.
 

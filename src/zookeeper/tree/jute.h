@@ -1,10 +1,12 @@
 #pragma once
 // Jute, the encoding of ZooKeeper's client protocol: big-endian fields in order, without tags or padding. Strings,
-// buffers and vectors have a signed 32-bit length before them, and -1 means null.
+// buffers and vectors are prefixed with a signed 32-bit length, and -1 means null.
 //
-// The reader is for untrusted bytes. Invariants: 1. it never reads outside the view. 2. after the first failure every
-// read returns zero or nothing, so a caller can read a whole record and check ok() once. 3. it allocates nothing; views
-// point into the source. 4. a vector's count never exceeds what the remaining bytes can hold.
+// The reader is safe for untrusted input. Invariants:
+//   1. It never reads outside the view.
+//   2. After the first failure every read returns zero or nothing, so a caller can check ok() once per record.
+//   3. It allocates nothing; views point into the source.
+//   4. A vector's count never exceeds what the remaining bytes can hold.
 // Values, owned by one function.
 
 #include <array>
@@ -25,10 +27,10 @@ class JuteReader {
   explicit JuteReader(ByteView bytes) : bytes_(bytes) {}
 
   [[nodiscard]] bool ok() const { return ok_; }
-  /// A record may end before its last fields (an old client) or be followed by others (a new one).
+  /// A record may lack its last fields (from an older client) or have extra fields (from a newer one).
   [[nodiscard]] bool at_end() const { return bytes_.empty(); }
   [[nodiscard]] std::size_t remaining() const { return bytes_.size(); }
-  /// The bytes that were not read yet.
+  /// The bytes that have not been read yet.
   [[nodiscard]] ByteView rest() const { return bytes_; }
   /// Marks the reader as failed, when the caller finds a value out of range.
   void set_failed() {
@@ -52,7 +54,7 @@ class JuteReader {
     }
     return take(static_cast<std::size_t>(size));
   }
-  /// Null reads as empty: no field of a request distinguishes them.
+  /// Null reads as empty: no request field distinguishes them.
   [[nodiscard]] ByteView string() { return buffer().value_or(ByteView()); }
   /// The count of a vector whose elements take at least `min_element_bytes` each. Null reads as 0.
   [[nodiscard]] std::size_t count(std::size_t min_element_bytes) {
@@ -86,17 +88,17 @@ class JuteReader {
   bool ok_ = true;
 };
 
-/// Appends to its own string. A JuteReader reads the fields that it wrote.
+/// Appends jute fields to a string that it owns.
 class JuteWriter {
  public:
   void reserve(std::size_t size) { out_.reserve(size); }
-  /// Keeps the memory.
+  /// Keeps the allocated capacity.
   void clear() { out_.clear(); }
 
   void boolean(bool value) { out_.push_back(value ? '\1' : '\0'); }
   void int32(std::int32_t value) { integers(value); }
   void int64(std::int64_t value) { integers(value); }
-  /// Several fields at once, each with the size of its type.
+  /// Writes several fields at once, each with the size of its type.
   template <class... Integers>
   void integers(Integers... values) {
     std::array<char, (sizeof(Integers) + ...)> raw;
@@ -115,7 +117,7 @@ class JuteWriter {
   void string(ByteView value) { buffer(value); }
   /// The count of a vector; its elements follow.
   void count(std::size_t count) { int32(static_cast<std::int32_t>(count)); }
-  /// Bytes that are encoded already.
+  /// Appends bytes that are already encoded.
   void encoded(ByteView bytes) { out_.append(bytes); }
   /// Overwrites the field at `offset`, for lengths that are known only at the end.
   void patch_int32(std::size_t offset, std::int32_t value) {

@@ -1,4 +1,4 @@
-// ZooKeeper's encoding: the bytes that its clients send, and hostile ones.
+// ZooKeeper's encoding: input from real clients, and malicious input.
 
 #include "zookeeper/tree/jute.h"
 

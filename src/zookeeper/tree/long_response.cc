@@ -7,9 +7,9 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-// One list may have all nodes of the tree. A multiRead must not ask for such a list again and again.
+// One list may contain every node of the tree. A multiRead must not request such a list many times.
 constexpr std::uint64_t kVisitsOfAnyResponse = 1'000'000;
-constexpr std::uint64_t kWalksOfOneList = 4;  // for rights, names, data and stats
+constexpr std::uint64_t kWalksOfOneList = 4;  // for permissions, names, data and stats
 
 }  // namespace
 
@@ -34,7 +34,7 @@ void LongResponse::freeze() {
 }
 
 void LongResponse::measure() {
-  constexpr std::size_t kMaxBytes = INT32_MAX - 16;  // a frame also has the ReplyHeader
+  constexpr std::size_t kMaxBytes = INT32_MAX - 16;  // a frame also contains the ReplyHeader
   JuteWriter out;
   is_measured_ = walk(out);
   size_bytes_ += out.size();

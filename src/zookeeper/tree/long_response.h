@@ -1,13 +1,13 @@
 #pragma once
-// The answer to a read that is too long for one step. It is made in slices, as fast as the client reads.
+// A read response that is too long to build at once. It is built in slices, as fast as the client reads.
 //
-// A read writes the short fields at once, and leaves gaps for lists and large data. The size of an answer comes before
-// its first byte, so the gaps are walked twice: to measure them, and to fill them.
+// A read writes the short fields at once, and leaves gaps for lists and large data. A response is prefixed with its
+// size, so the gaps are walked twice: first to measure them, then to fill them.
 //
 // Invariants:
-//   1. All slices together are the answer in the state in which the read was executed (frozen_nodes.h).
-//   2. One call looks at some thousand nodes, or copies about kSliceBytes and the data of one node.
-// Owned by the sender of the answer, on the loop.
+//   1. Together, the slices reflect the state at the time when the read was executed (frozen_nodes.h).
+//   2. One call visits a few thousand nodes, or copies about kSliceBytes plus the data of one node.
+// Owned by the sender of the response, on the loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,33 +25,33 @@ class LongResponse {
  public:
   static constexpr std::size_t kSliceBytes = 512U << 10;
 
-  /// `gaps` are places in `bytes`, in order. Call freeze() before the tree changes.
+  /// `gaps` refer to offsets in `bytes`, in ascending order. Call freeze() before the tree changes.
   LongResponse(const Tree& tree, const Caller& caller, std::string bytes, std::vector<Gap> gaps);
   void freeze();
 
-  /// See FrozenNodes::is_lost(). Nothing else may be called then.
+  /// See FrozenNodes::is_lost(). If true, no other method may be called.
   [[nodiscard]] bool is_lost() const { return nodes_.is_lost(); }
-  /// Works for one slice. Call it until is_measured().
+  /// Measures the next slice. Call it until is_measured().
   void measure();
   [[nodiscard]] bool is_measured() const { return is_measured_; }
-  /// Valid once is_measured(). no_auth: see Gap::Kind::check. bad_arguments: the answer is too large for a frame, or a
-  /// multiRead walks too many nodes.
+  /// Valid once is_measured(). no_auth: see Gap::Kind::check. bad_arguments: the response is too large for a frame, or
+  /// a multiRead walks too many nodes.
   [[nodiscard]] ErrorCode error() const { return error_; }
   /// Valid once is_measured(); 0 if there is an error.
   [[nodiscard]] std::size_t size_bytes() const { return size_bytes_; }
   /// The next slice, which may be empty. Call it until is_read().
   [[nodiscard]] std::string read();
   [[nodiscard]] bool is_read() const { return is_measured_ && read_bytes_ == size_bytes_; }
-  /// All that is left, at once.
+  /// Returns all remaining slices at once.
   [[nodiscard]] std::string read_all();
-  /// Nodes that were looked at so far.
+  /// The number of nodes visited so far.
   [[nodiscard]] std::uint64_t visited() const { return visited_; }
 
  private:
-  /// Writes the next slice. True at the end of the answer.
+  /// Writes the next slice. True at the end of the response.
   [[nodiscard]] bool walk(JuteWriter& out);
   void begin_gap(JuteWriter& out);
-  /// Writes next_ if it belongs to the list, and goes to its successor. Returns the bytes that were looked at.
+  /// Writes next_ if it belongs to the list, and advances to its successor. Returns the bytes examined.
   [[nodiscard]] std::size_t visit(Gap& gap, const Caller& caller, JuteWriter& out);
   void end_gap(JuteWriter& out);
 
@@ -59,7 +59,7 @@ class LongResponse {
   const std::string bytes_;
   std::vector<Gap> gaps_;
   const std::uint64_t max_visited_;  ///< the limit on nodes visited while measuring
-  // The place of the walk.
+  // The position of the walk.
   std::size_t offset_ = 0;  ///< position in bytes_
   std::size_t gap_ = 0;
   std::optional<NodeIndex> next_;  ///< the next node in that gap; none before the gap begins

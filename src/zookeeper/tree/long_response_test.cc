@@ -19,7 +19,7 @@ class LongResponseTest : public ::testing::Test {
     const NodeIndex parent = tree->nodes().find(path.substr(0, path.rfind('/')));
     return tree->create(parent, path, data, tree->acls().use(test::kOpen), owner, {++zxid, 0});
   }
-  /// Children of /d, every second one of kOwner. Returns their names, sorted.
+  /// Creates children of /d; kOwner owns every second one. Returns their names, sorted.
   std::vector<std::string> fill(int count, std::size_t name_bytes) {
     create("/d");
     std::vector<std::string> names;

@@ -14,14 +14,13 @@ namespace quorate::zookeeper::tree {
 /// The part after the last '/'.
 [[nodiscard]] ByteView name_of(ByteView path);
 
-/// True if a node may have this path. ZooKeeper's rule for characters is about UTF-16 units, so there are none above
-/// U+FFFF.
+/// True if a node may have this path. ZooKeeper validates UTF-16 code units, so characters above U+FFFF are invalid.
 [[nodiscard]] bool is_valid_path(ByteView path);
 
-/// True for a path with a parent and without zero bytes: what ZooKeeper checks before it looks for the parent.
+/// True if the path has a parent and no NUL bytes. ZooKeeper checks this before it looks up the parent.
 [[nodiscard]] bool has_parent(ByteView path);
 
-/// The nodes that exist from the beginning and cannot be deleted.
+/// True for the built-in nodes, which cannot be deleted.
 [[nodiscard]] bool is_permanent(ByteView path);
 
 inline constexpr std::string_view kQuotaRoot = "/zookeeper/quota";

@@ -1,5 +1,5 @@
 #pragma once
-// The numbers of ZooKeeper's client protocol, and the records that more than one folder needs.
+// The constants of ZooKeeper's client protocol, and the records that more than one folder needs.
 //
 // Source: ZooKeeper 3.9's KeeperException, ZooDefs and WatcherEvent. Values.
 
@@ -9,7 +9,7 @@
 
 namespace quorate::zookeeper::tree {
 
-/// The type of a request. Any other number is answered with `unimplemented`.
+/// The type of a request. Any other value fails with `unimplemented`.
 enum class Operation : std::int32_t {
   close_session = -11,
   error = -1,  ///< only in the response to a multi
@@ -23,10 +23,10 @@ enum class Operation : std::int32_t {
   get_children = 8,
   sync = 9,
   ping = 11,
-  get_children2 = 12,  ///< getChildren2
-  check = 13,                   ///< only inside a multi
+  get_children2 = 12,
+  check = 13,  ///< only inside a multi
   multi = 14,
-  create2 = 15,  ///< create2
+  create2 = 15,
   reconfigure = 16,
   check_watches = 17,
   remove_watches = 18,
@@ -39,7 +39,7 @@ enum class Operation : std::int32_t {
   sasl = 102,
   get_ephemerals = 103,
   get_all_children_number = 104,
-  set_watches2 = 105,  ///< setWatches2
+  set_watches2 = 105,
   add_watch = 106,
   who_am_i = 107,
   // Operations of ClickHouse Keeper.
@@ -59,7 +59,7 @@ enum class ErrorCode : std::int32_t {
   marshalling_error = -5,
   unimplemented = -6,
   bad_arguments = -8,
-  new_config_no_quorum = -13,  ///< too few servers of a wanted configuration are there
+  new_config_no_quorum = -13,  ///< too few servers of the new configuration are reachable
   no_node = -101,
   no_auth = -102,
   bad_version = -103,
@@ -85,7 +85,7 @@ enum class EventType : std::int32_t {
   children_changed = 4,
 };
 
-/// An identity of a client, such as ("ip", "10.0.0.7") or ("digest", "user:hash"). ("super", "") may do anything.
+/// A client identity, such as ("ip", "10.0.0.7") or ("digest", "user:hash"). ("super", "") has all permissions.
 struct Identity {
   std::string scheme;
   std::string id;

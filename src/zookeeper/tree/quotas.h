@@ -1,9 +1,9 @@
 #pragma once
 // Quotas of subtrees. Their limits are ordinary nodes below /zookeeper/quota.
 //
-// Invariant: a quota counts everything from its own node down, so that it has the same count after a restart. Only the
-// nearest quota limits a node.
-// Owned by the tree, which tells it about every change.
+// Invariant: a quota counts its whole subtree, so that the count is the same after a restart. Only the nearest quota is
+// enforced for a node.
+// Owned by the tree, which notifies it of every change.
 
 #include <cstdint>
 #include <map>
@@ -13,7 +13,7 @@
 
 namespace quorate::zookeeper::tree {
 
-/// How many nodes, and how many bytes of data.
+/// The node count and data size of a subtree.
 struct Usage {
   std::int64_t count = 0;
   std::int64_t bytes = 0;
@@ -23,11 +23,11 @@ struct Usage {
 struct QuotaLimits {
   Usage hard{-1, -1};
   Usage soft{-1, -1};  ///< exceeding these limits is only logged
-  /// Reads "count=5,bytes=-1=;byteHardLimit=100;countHardLimit=-1". Unknown keys are ignored.
+  /// Parses "count=5,bytes=-1=;byteHardLimit=100;countHardLimit=-1". Unknown keys are ignored.
   [[nodiscard]] static QuotaLimits parse(ByteView text);
 };
 
-/// A subtree that has passed a soft limit.
+/// A subtree that has exceeded a soft limit.
 struct ExceededQuota {
   std::string path;
   Usage usage;
@@ -46,7 +46,7 @@ class Quotas {
     }
   };
 
-  /// The path whose quota has its limits in the node `path`; empty: `path` is not a node with limits. /zookeeper has no
+  /// If `path` is a limits node, returns the path that its quota applies to; otherwise empty. /zookeeper cannot have a
   /// quota.
   [[nodiscard]] static ByteView target_of_limits(ByteView path);
   [[nodiscard]] static ByteView target_of_usage(ByteView path);
@@ -56,7 +56,7 @@ class Quotas {
   [[nodiscard]] bool empty() const { return quotas_.empty(); }
   [[nodiscard]] const std::map<std::string, Quota, std::less<>>& all() const { return quotas_; }
   [[nodiscard]] Quota* find(ByteView target);
-  /// The quota of `path` itself or of the nearest node above it; null: none.
+  /// The quota of `path` itself or of its nearest ancestor that has one; null if there is none.
   [[nodiscard]] std::pair<const std::string, Quota>* nearest(ByteView path);
   Quota& add(ByteView target) { return quotas_[std::string(target)]; }
   void remove(ByteView target) { quotas_.erase(std::string(target)); }

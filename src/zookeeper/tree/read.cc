@@ -6,15 +6,15 @@
 #include <utility>
 #include <vector>
 
-#include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/clickhouse_keeper.h"
+#include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/long_response.h"
 #include "zookeeper/tree/write_request.h"
 
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// How much a request may still copy at once. The rest becomes gaps.
+/// How much more a request may copy immediately. Anything beyond that becomes a gap.
 struct Budget {
   std::size_t names = 8192;
   std::size_t bytes = 1U << 20;
@@ -53,7 +53,7 @@ void write_acl(const Tree& tree, NodeIndex node, const Caller& caller, JuteWrite
   out.encoded(encode_acl(tree.allows(caller, Permission::admin, node) ? list : hide_passwords(list)));
 }
 
-/// The response for a node that exists and that the caller may read.
+/// Writes the response for a node that exists and that the caller may read.
 void write_node(const Tree& tree, Operation operation, NodeIndex node, const Caller& caller, Budget& budget,
                 ReadResult& result) {
   JuteWriter out;
@@ -110,7 +110,7 @@ bool is_allowed_in_multi_read(Operation operation) {
   return has_watch(operation) || operation == Operation::list_recursive;
 }
 
-/// A read of one path. Its result may have gaps.
+/// Reads one path. The result may have gaps.
 ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const Caller& caller, std::int64_t session,
                     Budget& budget) {
   JuteReader in(body);

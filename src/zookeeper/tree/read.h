@@ -1,5 +1,5 @@
 #pragma once
-// Answers clients' reads from the tree. Watches are not set here.
+// Serves client reads from the tree. Watches are not set here.
 //
 // Pure functions.
 
@@ -19,10 +19,11 @@ namespace quorate::zookeeper::tree {
 
 class LongResponse;
 
-/// The limit for the parts of an answer that are made at once: a recursive list, and the short fields of a multiRead.
+/// The size limit for the parts of a response that are built at once: a recursive list, and the short fields of a
+/// multiRead.
 inline constexpr std::size_t kMaxReadBytes = 16U << 20;
 
-/// A part of an answer that may be long. A LongResponse fills it.
+/// A part of a response that may be long. A LongResponse fills it.
 struct Gap {
   static constexpr std::size_t kBytes = 256;  ///< memory for one gap, including its entries in tables
   enum class Kind : std::uint8_t {
@@ -30,9 +31,10 @@ struct Gap {
     names,  ///< this kind and the next two are vectors with one element for each child
     stats,
     child_data,
-    paths,  ///< a vector of a session's nodes that begin with `text`
-    check,  ///< If the caller may not read all children, `text` replaces what is checked. Without a text, the read
-            ///< fails.
+    paths,  ///< a vector of the session's ephemeral paths that start with `text`
+    /// A permission check. If the caller may not read every child, `text` replaces the checked part of the body. If
+    /// `text` is empty, the whole read fails.
+    check,
   };
   Kind kind = Kind::data;
   std::size_t at = 0;                  ///< offset in the body
@@ -40,9 +42,9 @@ struct Gap {
   NodeIndex first = kNoNode;           ///< the first of the gap's nodes
   std::optional<bool> is_ephemeral{};  ///< lists only ephemeral (true) or only other (false) children; none: all
   std::string text{};
-  std::size_t checked_bytes = 0;  ///< checked bytes of the body, from `at` on
+  std::size_t checked_bytes = 0;  ///< length of the checked part, starting at `at`
   std::size_t checked_gaps = 0;   ///< how many of the following gaps are in the checked part
-  // Known when the answer is measured.
+  // Set when the response is measured.
   std::uint32_t count = 0;
   bool is_refused = false;
 };
@@ -52,16 +54,16 @@ struct ReadResult {
   std::string body{};  ///< as on the wire, after the header
   ByteView path{};     ///< points into the request
   bool wants_watch = false;
-  std::uint64_t visited = 0;                ///< nodes that were looked at and are not in the body
-  std::vector<Gap> gaps{};                  ///< in `body`; none in a result of execute_read()
+  std::uint64_t visited = 0;                  ///< nodes that were visited but are not in the body
+  std::vector<Gap> gaps{};                    ///< in `body`; none in a result of execute_read()
   std::shared_ptr<LongResponse> long_body{};  ///< replaces `body`; it may still fail with an error
 };
 
-/// How a multiRead says that one of its reads has failed. ZooKeeper's clients expect a record of the error. ClickHouse
-/// expects the failed operation without a response, as from its Keeper.
+/// How a multiRead reports a failed read. ZooKeeper clients expect an error record. ClickHouse expects the header of
+/// the failed operation without a body, as Keeper sends it.
 enum class ReadErrors : std::uint8_t { as_zookeeper, as_keeper };
 
-/// True for what execute_read() can answer.
+/// True for the operations that execute_read() supports.
 [[nodiscard]] bool is_read(std::int32_t operation);
 
 /// Must not be called inside a transaction.

@@ -1,8 +1,7 @@
 #pragma once
-// The records of the znode store. docs/internals/formats/znode.md describes their bytes.
+// The records of the znode store. docs/internals/formats/znode.md describes their format.
 //
-// A key is the kind of the record, then a path or a session's id. Parents come before their children in the order of
-// keys. Values.
+// A key is the record kind followed by a path or a session id. Parents sort before their children. Values.
 
 #include <array>
 #include <cstdint>
@@ -25,7 +24,7 @@ enum class RecordKind : char { state = 1, node = 2, children = 3, session = 4 };
 
 struct Session {
   std::uint64_t connect_index = 0;  ///< log index of its last connect command
-  std::uint64_t sequence = 0;    ///< the sequence number of the last write that was executed since then
+  std::uint64_t sequence = 0;       ///< sequence number of the last write applied since then
   std::int32_t timeout_ms = 0;
   std::array<char, kPasswordBytes> password{};
   friend bool operator==(const Session&, const Session&) = default;
@@ -46,10 +45,10 @@ struct StateRecord {
 [[nodiscard]] std::string encode(const ChildrenImage& children);
 [[nodiscard]] std::string encode(const Session& session);
 
-// False if damaged, or written by a newer program. `unknown`, if given, is set to a critical field of a later version.
+// These return false if the record is corrupt or was written by a newer binary. If the record has an unknown critical
+// field, it is reported in `unknown`, unless that is null.
 [[nodiscard]] bool decode(ByteView bytes, StateRecord& state, codec::UnknownField* unknown = nullptr);
-[[nodiscard]] bool decode(ByteView bytes, NodeImage& image, AclTable& acl,
-                          codec::UnknownField* unknown = nullptr);
+[[nodiscard]] bool decode(ByteView bytes, NodeImage& image, AclTable& acl, codec::UnknownField* unknown = nullptr);
 [[nodiscard]] bool decode(ByteView bytes, ChildrenImage& children, codec::UnknownField* unknown = nullptr);
 [[nodiscard]] bool decode(ByteView bytes, Session& session, codec::UnknownField* unknown = nullptr);
 

@@ -12,7 +12,7 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-constexpr std::int32_t kNotCounted = -1;  // old logs do not have the counter of the parent
+constexpr std::int32_t kNotCounted = -1;  // old logs do not record the parent's cversion
 
 /// The operations of one transaction.
 class Replay {
@@ -63,7 +63,7 @@ class Replay {
     if (const NodeIndex node = tree_.nodes().find(path); node == kNoNode) {
       static_cast<void>(tree_.create(parent, path, data, tree_.acls().use(acl), owner, stamp_));
     } else if (tree_.nodes().history(node).czxid == stamp_.zxid) {
-      // A snapshot may have the node without its access list. If the list changed later, later transactions set it
+      // A snapshot may contain the node without its ACL. If the list changed later, later transactions set it
       // again.
       const std::int32_t version = tree_.image(node).aversion;
       tree_.set_acl(node, tree_.acls().use(acl));
@@ -123,7 +123,7 @@ class Replay {
     }
     if (!in.ok() || std::ranges::any_of(
                         parts, [](const auto& part) { return part.first == std::to_underlying(Operation::error); })) {
-      return in.ok();  // one operation failed, so none was executed
+      return in.ok();  // one operation failed, so none was applied
     }
     return std::ranges::all_of(parts, [this](const auto& part) {
       JuteReader body(part.second);

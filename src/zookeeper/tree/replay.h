@@ -1,10 +1,12 @@
 #pragma once
 // Applies transactions as ZooKeeper logs them and sends them between its servers.
 //
-// Such a transaction says what to change, and not what a client asked for: nothing is checked.
-// Invariants: 1. the tree may already have effects of the transaction and of later ones, because ZooKeeper's snapshots
-//                are taken while it works. After the last of them the tree is that of ZooKeeper (DataTree.processTxn).
-//             2. the changes are in Tree::changes(), as for requests of clients.
+// Such a transaction describes the resulting change, not the client's request, so nothing is validated.
+//
+// Invariants:
+//   1. The tree may already reflect this transaction and later ones, because ZooKeeper's snapshots are fuzzy. After the
+//      last transaction, the tree equals ZooKeeper's (DataTree.processTxn).
+//   2. Changes are recorded in Tree::changes(), as for client requests.
 // Pure functions.
 
 #include <cstdint>
@@ -19,7 +21,7 @@ struct Transaction {
   static constexpr std::int32_t kCreateSession = -10;
 
   std::int64_t session = 0;
-  std::int32_t cxid = 0;  ///< the client's number of the request
+  std::int32_t cxid = 0;  ///< the client's request id
   std::int64_t zxid = 0;
   std::int64_t time_ms = 0;
   std::int32_t type = 0;  ///< an Operation, or kCreateSession
@@ -32,7 +34,7 @@ struct LoggedDigest {
   std::int64_t value = 0;
 };
 
-/// Nothing if malformed.
+/// Returns nothing if the input is malformed.
 [[nodiscard]] std::optional<Transaction> decode_transaction(ByteView bytes);
 
 /// The caller must track sessions: see opened_timeout_ms(). Returns false if the transaction is malformed, or has a

@@ -1,9 +1,9 @@
 #pragma once
-// Memory for the bodies of replies. Most are short and are released before the next one is written. Then the next one
-// gets the same memory, which is still in the processor's cache.
+// A reusable buffer for reply bodies. Most bodies are short and are released before the next one is written. The next
+// body then reuses the same memory, which is still in the CPU cache.
 //
-// Invariant: bytes that a Buffer refers to are never written again.
-// Owned by the store. Its Buffers stay on the loop.
+// Invariant: bytes that a Buffer refers to are never overwritten.
+// Owned by the store. Its Buffers must not leave the loop's thread.
 
 #include <cstddef>
 #include <memory>

@@ -1,5 +1,5 @@
 #pragma once
-// Builds clients' requests for tests, and reads the responses.
+// Builds client requests for tests, and parses the responses.
 
 #include <algorithm>
 #include <optional>

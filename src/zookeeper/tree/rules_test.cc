@@ -1,4 +1,4 @@
-// Each condition of the rules for rights, quotas and times to live, with a case on either side of it.
+// Boundary tests for the rules on permissions, quotas and TTLs: each condition is tested from both sides.
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@ namespace {
 
 class TreeRules : public ::testing::Test {
  protected:
-  /// A list that gives everybody all permissions but these.
+  /// An ACL that grants everyone all permissions except these.
   static Acl without(std::uint32_t permissions) { return {{31 & ~permissions, {"world", "anyone"}}}; }
   static Acl without(Permission permission) { return without(std::to_underlying(permission)); }
   static Acl only(Permission permission) { return without(~std::to_underlying(permission)); }
@@ -19,7 +19,7 @@ class TreeRules : public ::testing::Test {
   ErrorCode write(Operation operation, ByteView body) { return world.write(client, operation, body, decided).error; }
   ErrorCode create(const test::Creation& creation) { return world.create(client, creation, decided).error; }
   ErrorCode set(ByteView path, ByteView data) { return write(Operation::set_data, test::set_data_body(path, data)); }
-  /// As the leader does it, without checks of rights.
+  /// Like the leader's own requests, this skips permission checks.
   ErrorCode tool(Operation operation, ByteView body) {
     return world.apply(CommandKind::tool, encode(ToolCommand{std::to_underlying(operation), body})).error;
   }
@@ -40,7 +40,7 @@ class TreeRules : public ::testing::Test {
   std::uint64_t decided = std::to_underlying(LeaderFlags::allows_ttl) | std::to_underlying(LeaderFlags::enforces_quota);
 };
 
-// ---- rights
+// ---- permissions
 
 TEST_F(TreeRules, EachWriteNeedsOnePermissionOnOneNode) {
   struct Case {
@@ -150,12 +150,12 @@ TEST_F(TreeRules, AListNamesOnlyIdentitiesThatCanBeProved) {
     EXPECT_TRUE(is_valid(grantee)) << grantee.scheme;
   }
   for (const Identity& grantee : std::vector<Identity>{{"world", "alice"},
-                                                   {"digest", "a"},
-                                                   {"digest", "a:b:c"},
-                                                   {"ip", "a"},
-                                                   {"sasl", ""},
-                                                   {"super", "a"},
-                                                   {"auth", ""}}) {
+                                                       {"digest", "a"},
+                                                       {"digest", "a:b:c"},
+                                                       {"ip", "a"},
+                                                       {"sasl", ""},
+                                                       {"super", "a"},
+                                                       {"auth", ""}}) {
     EXPECT_FALSE(is_valid(grantee)) << grantee.scheme << ":" << grantee.id;
   }
   EXPECT_FALSE(resolve_acl({}, Caller(anonymous)));

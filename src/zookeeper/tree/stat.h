@@ -39,8 +39,8 @@ struct Stat {
     return stat;
   }
   void write(JuteWriter& out) const {
-    out.integers(czxid, mzxid, ctime_ms, mtime_ms, version, cversion, aversion,
-                 ephemeral_owner, data_length, child_count, pzxid);
+    out.integers(czxid, mzxid, ctime_ms, mtime_ms, version, cversion, aversion, ephemeral_owner, data_length,
+                 child_count, pzxid);
   }
 };
 

@@ -19,8 +19,8 @@ bool has_decided(const group::CommandHeader& header, LeaderFlags what) {
 
 }  // namespace
 
-Store::Store(GroupId group, env::RecordStore& records, StoreObserver& observer, Version runs_as,
-             HashKey hash_key, std::uint32_t max_deferred_saves)
+Store::Store(GroupId group, env::RecordStore& records, StoreObserver& observer, Version runs_as, HashKey hash_key,
+             std::uint32_t max_deferred_saves)
     : group_(group),
       records_(records),
       observer_(observer),
@@ -39,7 +39,7 @@ const Session* Store::find_session(std::int64_t id) const {
 // ---- commands -------------------------------------------------------------------------------------------------
 
 group::WorkStatus Store::apply(const EntryId& id, const Buffer& bytes, group::Work& work, Callback<> /*ready*/) {
-  QUORATE_ASSERT(id.index > live_->index, "an entry is executed once", id.index, live_->index);
+  QUORATE_ASSERT(id.index > live_->index, "an entry is applied once", id.index, live_->index);
   const LogIndex before = std::exchange(live_->index, id.index);
   do {
     if (!closing_) {
@@ -99,8 +99,8 @@ std::int64_t Store::take_zxid(Term term) {
 }
 
 std::int64_t Store::new_session(const EntryId& id, NodeId origin) const {
-  // As in ZooKeeper, the highest byte names the server. It never equals the byte that marks containers and TTL nodes. A
-  // log index is unique, but imported sessions may already have the same id.
+  // As in ZooKeeper, the highest byte identifies the server. It never equals the byte that marks containers and TTL
+  // nodes. A log index is unique, but imported sessions may already have the same id.
   constexpr int kServerShift = 56;
   constexpr std::uint64_t kServers = 127;
   auto session = static_cast<std::int64_t>((origin.value() % kServers + 1) << kServerShift | id.index.value());
@@ -198,7 +198,8 @@ void Store::expire(const group::Command& command, const EntryId& id) {
   const bool is_silent = session != nullptr && session->connect_index == request->connect_index;
   if ((is_silent && command.header.decided == id.term.value()) ||
       (session != nullptr && QUORATE_INJECTED_BUG(znode_expires_returned_session))) {
-    closing_ = ClosingSession{request->session, {next_zxid(id.term), command.header.time.unix_ms}, command.header.request};
+    closing_ =
+        ClosingSession{request->session, {next_zxid(id.term), command.header.time.unix_ms}, command.header.request};
     return;
   }
   report_reply(command.header.request, {.zxid = live_->zxid});
@@ -291,7 +292,7 @@ bool Store::defer_step() {
   return is_busy && unsaved_.is_repetitive() && ++deferred_saves_ <= max_deferred_saves_;
 }
 
-/// The latest entries are usually not durable yet. So a step that ends now may stay here until a later call.
+/// Only steps whose entries are durable in the log are collected. A step that ends now usually waits for a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !defer_step()) {
     end_step();
@@ -386,14 +387,14 @@ Status Store::restore(ByteView key, ByteView value) {
       return {};
     }
   }
-  constexpr unsigned char kFirstOptional = 0x80;  // later versions use these kinds for records that this one may ignore
+  constexpr unsigned char kFirstOptional = 0x80;  // kinds from here on are optional records of later versions
   return static_cast<unsigned char>(key.front()) >= kFirstOptional ? Status() : damaged("an unknown kind");
 }
 
 Result<LogIndex> Store::finish_restore() {
   if (!restored_->has_record) {
     return fail(quorate::ErrorCode::corrupt, "the records of group " + std::to_string(group_.value()) +
-                                                 " are no tree of znodes: the record of the state is missing");
+                                                 " are not a znode tree: the state record is missing");
   }
   restored_->tree.finish_restore();
   return restored_->index;

@@ -2,15 +2,15 @@
 // The replicated state behind ZooKeeper's API: the tree of znodes, and the clients' sessions.
 //
 // Invariants:
-//   1. Zxids always rise, and within a term they rise by one. The first zxid of a term has the term in its upper half,
-//      as in ZooKeeper. If its lower half is used up, it simply continues: no election is needed.
-//   2. A client's write is executed only if it comes from the session's latest connection, and directly follows the
-//      client's previous write. Otherwise it changes nothing and takes no zxid. So the order of a client's writes holds
-//      even if they were forwarded to different leaders.
+//   1. Zxids always increase, by one within a term. The first zxid of a term has the term in its upper half,
+//      as in ZooKeeper. If the lower half overflows, it carries into the upper half; no election is needed.
+//   2. A client's write is applied only if it comes from the session's latest connection, and directly follows the
+//      client's previous write. Otherwise it changes nothing and consumes no zxid. This preserves the order of a
+//      client's writes even if they were forwarded to different leaders.
 //   3. Ephemeral nodes are deleted by the entry that ends their session. If there are many, several calls of apply()
 //      delete them. In between, is_readable() is false.
-//   4. Each write of a batch is a transaction of its own, with its own zxid and reply. apply() may pause between two
-//      of them, and the tree may be read then. The engine gets only whole entries.
+//   4. Each write of a batch is a separate transaction, with its own zxid and reply. apply() may pause between two
+//      of them, and the tree may be read then. The storage engine receives only whole entries.
 // Owned by the service, on the loop.
 
 #include <cstdint>
@@ -38,31 +38,31 @@ namespace quorate::zookeeper::tree {
 struct Reply {
   ErrorCode error = ErrorCode::ok;
   std::int64_t zxid = 0;         ///< the zxid of the last change
-  bool is_out_of_order = false;  ///< an earlier write of the client is missing: nothing was done
+  bool is_out_of_order = false;  ///< rejected because the client's previous write is missing
   Buffer body{};                 ///< as on the wire, after the header
   std::int64_t session = 0;      ///< set by a connect command that succeeded
   bool is_last = true;           ///< false: the command is a batch, and further replies follow
 };
 
-/// Receives the effects of an executed command, on every replica, in the order of these functions. Called inside
-/// apply(), when a whole transaction is in the tree.
+/// Receives the effects of an applied command on every replica, in the order in which the methods are declared. Called
+/// inside apply(), after a whole transaction has been applied to the tree.
 class StoreObserver {
  public:
   virtual ~StoreObserver() = default;
   /// False if on_reply() would ignore the body of the reply to this request.
   [[nodiscard]] virtual bool wants_reply(const group::RequestOrigin& origin) const = 0;
 
-  /// The changes of one zxid. Their access ids are valid during the call.
+  /// The changes of one zxid. Their ACL ids are valid during the call.
   virtual void on_changes(std::int64_t zxid, std::span<const Change> changes) = 0;
-  /// A change has made a subtree larger than its soft limit.
+  /// A change has made a subtree exceed its soft quota.
   virtual void on_quota_exceeded(const ExceededQuota& /*quota*/) {}
-  /// A session was opened, or continued on another connection.
+  /// A session was opened, or resumed on another connection.
   virtual void on_session_connected(std::int64_t id, const Session& session) = 0;
   virtual void on_session_ended(std::int64_t id) = 0;
   virtual void on_reply(const group::RequestOrigin& origin, Reply reply) = 0;
   /// A snapshot replaced the state.
   virtual void on_replaced() = 0;
-  /// The state of this transaction is durable without the log. Not called inside apply().
+  /// The state up to this zxid is durable in the storage engine. Not called inside apply().
   virtual void on_saved(std::int64_t /*zxid*/) {}
 };
 
@@ -76,16 +76,16 @@ class Store final : public group::StateMachine {
   [[nodiscard]] std::int64_t zxid() const { return live_->zxid; }
   [[nodiscard]] const std::map<std::int64_t, Session>& sessions() const { return live_->sessions; }
   [[nodiscard]] const Session* find_session(std::int64_t id) const;
-  /// The session that the present entry ends; 0: none.
+  /// The session that the current entry is closing, or 0.
   [[nodiscard]] std::int64_t closing_session() const { return closing_ ? closing_->session : 0; }
 
-  /// False while the tree has only a part of a transaction.
+  /// False while a transaction is only partly applied.
   [[nodiscard]] bool is_readable() const { return !closing_.has_value(); }
 
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
-                                       Callback<> ready) override;
+                                        Callback<> ready) override;
   [[nodiscard]] bool is_applying() const override { return closing_.has_value() || batch_.has_value(); }
   [[nodiscard]] std::uint64_t additional_writes() const override { return additional_writes_; }
   void skip(LogIndex index) override { live_->index = index; }
@@ -104,26 +104,27 @@ class Store final : public group::StateMachine {
     explicit State(HashKey hash_key) : tree(hash_key) {}
     Tree tree;
     std::map<std::int64_t, Session> sessions;
-    std::pair<const std::int64_t, Session>* last_writer = nullptr;  ///< in `sessions`; saves the search in a batch
+    /// In `sessions`; avoids repeated lookups in a batch.
+    std::pair<const std::int64_t, Session>* last_writer = nullptr;
     std::int64_t zxid = 0;
     LogIndex index;
     Generation generation;
     bool has_record = false;  ///< used only during a restore: the state record was found
   };
-  /// The session that the present entry ends, while its nodes are deleted.
+  /// The session that the current entry is closing, while its ephemeral nodes are being deleted.
   struct ClosingSession {
     std::int64_t session = 0;
     Stamp stamp;
     group::RequestOrigin origin;
   };
-  /// The writes of the present entry that have not begun.
+  /// The remaining writes of the current entry.
   struct Batch {
-    Buffer bytes;  ///< owns the views of `rest`
+    Buffer bytes;  ///< owns the memory that `rest` points into
     group::CommandHeader header;
     WriteBatchCommand rest;
   };
 
-  /// Executes the next transaction of the entry. If it ends a session, it only sets closing_.
+  /// Applies the next transaction of the entry. For one that closes a session, it only sets closing_.
   void begin_transaction(const Buffer& bytes, const EntryId& id, group::Work& work);
   void begin(const Buffer& bytes, const EntryId& id);
   void connect(const group::Command& command, const EntryId& id);
@@ -137,7 +138,7 @@ class Store final : public group::StateMachine {
   /// Changes the tree, and returns the reply.
   [[nodiscard]] Reply change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
                              const group::CommandHeader& header, const EntryId& id);
-  /// False if nodes are left.
+  /// Returns false if nodes remain.
   [[nodiscard]] bool erase_ephemerals(group::Work& work);
   void finish_closing_session();
   [[nodiscard]] std::int64_t new_session(const EntryId& id, NodeId origin) const;
@@ -149,9 +150,10 @@ class Store final : public group::StateMachine {
   /// Reports the changes to the observer and to unsaved_.
   void report_changes(std::int64_t zxid);
   void end_step();
-  /// Ends the step if it is full, so that no step keeps the loop busy for long. Called after each entry.
+  /// Ends the open step (see unsaved_records.h) if it is full, so that no step blocks the loop for long. Called after
+  /// each entry.
   void end_full_step();
-  /// True if the open step should take more entries, because they will probably change the same records.
+  /// True if the open step should include more entries, because they will probably change the same records.
   [[nodiscard]] bool defer_step();
 
   const GroupId group_;
@@ -168,10 +170,10 @@ class Store final : public group::StateMachine {
   ReplyWriter replies_;
   UnsavedRecords unsaved_;
   LogIndex step_end_;                    ///< log index of the last step in unsaved_
-  std::uint32_t deferred_saves_ = 0;            ///< how often collect() has left the open step open
-  LogIndex deferred_at_;                  ///< the applied index when it last did so
-  LogIndex collected_;                   ///< log index of the last step that the engine got
-  std::deque<StateRecord> unconfirmed_;  ///< the ends of steps that the engine may not have made durable yet
+  std::uint32_t deferred_saves_ = 0;     ///< how often collect() has deferred the open step
+  LogIndex deferred_at_;                 ///< the applied index at the last such attempt
+  LogIndex collected_;                   ///< log index of the last step passed to the storage engine
+  std::deque<StateRecord> unconfirmed_;  ///< the final states of collected steps that may not be durable yet
 };
 
 }  // namespace quorate::zookeeper::tree

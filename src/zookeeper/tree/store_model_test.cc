@@ -1,6 +1,6 @@
 // Runs random commands against a naive model: a map from paths to nodes, and a copy of it for each multi. Compares
-// errors, names, stats, data and events. Now and then the store starts again from the engine's records, or is replaced
-// by a snapshot (E-02).
+// errors, names, stats, data and events. Occasionally the store restarts from the storage engine's records, or is
+// replaced by a snapshot (E-02).
 #include <map>
 #include <random>
 
@@ -24,7 +24,7 @@ struct ModelNode {
   bool is_container = false;
 };
 
-/// Knows only open access lists and valid paths; the scenarios in store_test.cc have the others.
+/// Models only open ACLs and valid paths; store_test.cc covers the rest.
 class Model {
  public:
   Model() {
@@ -191,7 +191,7 @@ class RandomRun {
     ASSERT_EQ(world_.store->tree().nodes().data_bytes(), bytes);
   }
 
-  /// The log is not durable up to its end.
+  /// The tail of the log is not durable.
   void save_some() { world_.save(LogIndex(world_.log.size() - below(20))); }
   void restart() {
     save_some();
@@ -199,7 +199,7 @@ class RandomRun {
     world_.restart();
     ASSERT_EQ(world_.hash(), hash);
   }
-  /// The state becomes that of a snapshot of itself, as after a transfer from another node.
+  /// Restores the store from its own snapshot, as after a transfer from another node.
   void replace() {
     world_.save(world_.store->applied());
     const std::uint64_t hash = world_.hash();
@@ -240,7 +240,7 @@ class RandomRun {
   }
   std::int32_t version() { return below(3) == 0 ? static_cast<std::int32_t>(below(3)) : -1; }
 
-  /// A random request, and what the model does with it.
+  /// A random request, and its effect on the model.
   Made make(const Client& client, Stamp stamp, Model& model) {
     const std::string where = path();
     const std::int32_t expected = version();

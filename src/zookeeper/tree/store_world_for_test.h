@@ -1,5 +1,5 @@
 #pragma once
-// The environment of the store's tests: an engine in memory, a log, and an observer that writes everything down.
+// The fixture for the store's tests: an in-memory storage engine, a log, and an observer that records everything.
 
 #include <memory>
 #include <optional>
@@ -59,26 +59,25 @@ class World final : public StoreObserver {
     return std::exchange(reply, {});
   }
   Client connect(std::int64_t session = 0) {
-    const Reply opened = apply(
-        CommandKind::connect, encode(ConnectCommand{.session = session, .timeout_ms = 10'000, .password = kPassword}));
+    const Reply opened = apply(CommandKind::connect,
+                               encode(ConnectCommand{.session = session, .timeout_ms = 10'000, .password = kPassword}));
     EXPECT_EQ(opened.error, ErrorCode::ok);
     return {.session = opened.session, .connect_index = log.size()};
   }
   Reply write(Client& client, Operation operation, ByteView body, std::uint64_t decided = 1) {
     return apply(CommandKind::write,
-                   encode(WriteCommand{.session = client.session,
-                                       .connect_index = client.connect_index,
-                                       .sequence = ++client.sequence,
-                                       .identities = client.identities,
-                                       .operation = std::to_underlying(operation),
-                                       .body = body}),
-                   decided);
-  }
-  Reply create(Client& client, const Creation& creation, std::uint64_t decided = 1) {
-    return write(client, creation.ttl_ms ? Operation::create_ttl : Operation::create2, create_body(creation),
+                 encode(WriteCommand{.session = client.session,
+                                     .connect_index = client.connect_index,
+                                     .sequence = ++client.sequence,
+                                     .identities = client.identities,
+                                     .operation = std::to_underlying(operation),
+                                     .body = body}),
                  decided);
   }
-  /// The name that a create request was answered with, or its error.
+  Reply create(Client& client, const Creation& creation, std::uint64_t decided = 1) {
+    return write(client, creation.ttl_ms ? Operation::create_ttl : Operation::create2, create_body(creation), decided);
+  }
+  /// The path that a create request returned, or its error code.
   std::string created(Client& client, const Creation& creation) {
     const Reply made = create(client, creation);
     JuteReader in(made.body.view());
@@ -101,7 +100,7 @@ class World final : public StoreObserver {
     return hasher.value();
   }
 
-  /// Gives the engine everything up to `durable`.
+  /// Writes everything to the storage engine, up to `durable`.
   void save(LogIndex durable) {
     for (bool has_more = true; has_more;) {
       env::RecordBatch batch;
@@ -110,7 +109,7 @@ class World final : public StoreObserver {
       EXPECT_TRUE(records.write(std::move(batch)).has_value());
     }
   }
-  /// A new store with the engine's records executes the rest of the log.
+  /// Recovers a new store from the storage engine, and applies the rest of the log.
   void restart() {
     store = std::make_unique<Store>(GroupId(1), records, *this, version);
     const Result<LogIndex> recovered = store->recover(generation);
@@ -144,7 +143,7 @@ class World final : public StoreObserver {
     EntryId id;
     Buffer command;
   };
-  const Version version;  ///< as which the store runs
+  const Version version;  ///< the version that the store runs as
   fakes::TestLoop loop;
   fakes::TestEntropy entropy{1};
   env::MemoryRecords memory;
@@ -153,13 +152,13 @@ class World final : public StoreObserver {
   std::unique_ptr<Store> store;
   std::vector<Entry> log;
   Term term{1};
-  std::optional<std::int64_t> fixed_time_ms;  ///< of all entries; nothing: each has another time
-  std::uint64_t work_units = UINT64_MAX;      ///< of one call of Store::apply()
+  std::optional<std::int64_t> fixed_time_ms;  ///< the time of all entries; if unset, each has its own
+  std::uint64_t work_units = UINT64_MAX;      ///< the budget for one call of Store::apply()
   bool crashes_when_paused = false;
   int pauses = 0;
-  std::uint64_t spent = 0;  ///< units of the last call
+  std::uint64_t spent = 0;  ///< work units spent by the last call
   Reply reply;
-  std::vector<Reply> replies;  ///< all so far
+  std::vector<Reply> replies;  ///< all replies so far
   std::int64_t saved_zxid = -1;
   std::vector<std::string> events;
   std::int64_t connected = 0;

@@ -9,7 +9,7 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// All containers share one list, and all nodes with a time to live share another.
+/// All containers share one list, and all TTL nodes share another.
 std::int64_t list_of(std::int64_t owner) {
   return (owner & Tree::kTimeToLive) == Tree::kTimeToLive ? Tree::kTimeToLive : owner;
 }
@@ -124,8 +124,8 @@ void Tree::before_change(NodeIndex node) {
   }
 }
 
-NodeIndex Tree::create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AclId acl,
-                       std::int64_t owner, Stamp stamp) {
+NodeIndex Tree::create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AclId acl, std::int64_t owner,
+                       Stamp stamp) {
   const ChildrenImage before = children(parent);
   if (undo_) {
     undo_->push_back({.kind = Change::Kind::created, .path = std::string(path), .siblings = before});
@@ -178,7 +178,7 @@ void Tree::set_data(NodeIndex index, ByteView path, std::optional<ByteView> data
 }
 
 void Tree::set_acl(NodeIndex index, AclId acl) {
-  QUORATE_ASSERT(!undo_, "a multi never changes access lists", index);
+  QUORATE_ASSERT(!undo_, "a multi never changes ACLs", index);
   before_change(index);
   Node& node = nodes_.at(index);
   acls_.release(std::exchange(node.acl, acl));
@@ -227,7 +227,7 @@ void Tree::roll_back() {
         account(undo.path, {0, more});
         break;
       }
-      case Change::Kind::acl_set: QUORATE_UNREACHABLE("see set_access()");
+      case Change::Kind::acl_set: QUORATE_UNREACHABLE("see set_acl()");
     }
   }
   undo_.reset();
@@ -456,7 +456,7 @@ void Tree::finish_restore() {
 }
 
 void Tree::hash_into(Hasher& hasher) const {
-  // The order of siblings differs between a tree that was restored and one that was not. So their hashes are added up.
+  // A restore changes the order of siblings, so the node hashes are summed to make the result order-independent.
   struct Hashed {
     NodeIndex node = kNoNode;
     std::uint64_t path = 0;

@@ -2,10 +2,10 @@
 // The tree of znodes and what each change does to it: stats, owners, quotas. The rules for clients are in write.cc.
 //
 // Invariants:
-//   1. Equal changes in equal order give equal trees, whatever the indexes of the nodes are.
+//   1. The same changes in the same order produce equal trees, regardless of node indexes.
 //   2. roll_back() undoes everything since begin().
-//   3. changes() has all changes since the last finish(), in order.
-//   4. The FrozenReaders hear of each change before it happens.
+//   3. changes() returns all changes since the last finish(), in order.
+//   4. The FrozenReaders are notified of each change before it happens.
 // Owned by the store.
 
 #include <cstdint>
@@ -26,7 +26,7 @@ namespace quorate::zookeeper::tree {
 
 class FrozenReaders;
 
-/// When a change happens: one value for all operations of a multi.
+/// The zxid and time of a change. All operations of a multi share one stamp.
 struct Stamp {
   std::int64_t zxid = 0;
   std::int64_t time_ms = 0;  ///< the leader's clock
@@ -44,7 +44,7 @@ struct Change {
   AclId parent_acl = kOpenAcl;
 };
 
-/// Everything about a node but its place and its children.
+/// The state of a node, except for its path and its children.
 struct NodeImage {
   std::int64_t czxid = 0;
   std::int64_t mzxid = 0;
@@ -57,10 +57,10 @@ struct NodeImage {
   std::optional<std::string> data{};
 };
 
-/// A node's counters of its children, including deleted ones.
+/// A node's pzxid and the number of children ever created under it.
 struct ChildrenImage {
   std::int64_t zxid = 0;
-  std::uint32_t created = 0;  ///< the counter of sequential names
+  std::uint32_t created = 0;  ///< the counter for sequential names
   friend bool operator==(const ChildrenImage&, const ChildrenImage&) = default;
 };
 
@@ -73,7 +73,7 @@ class Tree {
   static constexpr std::int64_t kMaxTimeToLive = (std::int64_t{1} << 40) - 1;
   [[nodiscard]] static bool is_session(std::int64_t owner);
 
-  /// Makes a tree with only the nodes that always exist.
+  /// Creates a tree with only the built-in nodes.
   explicit Tree(HashKey hash_key = {});
 
   [[nodiscard]] const NodeTable& nodes() const { return nodes_; }
@@ -84,9 +84,9 @@ class Tree {
     return caller.may(permission, nodes_.at(node).acl, acls_);
   }
   [[nodiscard]] Stat stat(NodeIndex node) const;
-  /// All nodes below, without the node itself.
+  /// The number of descendants.
   [[nodiscard]] std::uint64_t count_below(NodeIndex node) const;
-  /// Nodes of a session; with kContainer or kTimeToLive all such nodes. In no order.
+  /// The ephemeral nodes of a session, or all container or TTL nodes for kContainer or kTimeToLive. Unordered.
   [[nodiscard]] std::vector<NodeIndex> owned_by(std::int64_t owner) const;
   /// The first node of owned_by(); kNoNode if there is none.
   [[nodiscard]] NodeIndex first_owned(std::int64_t owner) const;
@@ -95,24 +95,24 @@ class Tree {
   /// True if adding `more` would exceed the nearest hard limit above `path`.
   [[nodiscard]] bool exceeds_quota(ByteView path, Usage more);
   [[nodiscard]] const Quotas& quotas() const { return quotas_; }
-  /// Quotas that have passed a soft limit since the last finish().
+  /// Quotas that have exceeded a soft limit since the last finish().
   [[nodiscard]] std::span<const ExceededQuota> exceeded_quotas() const { return exceeded_quotas_; }
-  /// Nodes that new quotas have counted since the last finish().
+  /// The number of nodes counted for new quotas since the last finish().
   [[nodiscard]] std::uint64_t counted() const { return counted_; }
-  /// Nodes that single requests have looked at since the last finish(), if there were many. For group::Work.
+  /// The number of nodes visited by expensive requests since the last finish(). Charged to group::Work.
   [[nodiscard]] std::uint64_t visited() const { return visited_; }
   void add_visited(std::uint64_t nodes) { visited_ += nodes; }
   /// Readers that need an earlier state of some nodes: see frozen_nodes.h.
   [[nodiscard]] const std::shared_ptr<FrozenReaders>& frozen_readers() const;
 
-  // ---- changes. The caller has checked them. Each takes over one use of its AclId: see AclTable::use().
+  // ---- changes. The caller has validated them. Each takes over one reference to its AclId: see AclTable::use().
   NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AclId acl, std::int64_t owner,
                    Stamp stamp);
   void erase(NodeIndex node, Stamp stamp);
   void set_data(NodeIndex node, ByteView path, std::optional<ByteView> data, Stamp stamp);
   void set_acl(NodeIndex node, AclId acl);
 
-  // These overwrite the counters of a node with those in a transaction of ZooKeeper.
+  // These overwrite the counters of a node with the values from a ZooKeeper transaction.
   void set_version(NodeIndex node, std::int32_t version);
   void set_aversion(NodeIndex node, std::int32_t version);
   void set_children(NodeIndex node, const ChildrenImage& children);
@@ -126,7 +126,7 @@ class Tree {
   // ---- for records
   [[nodiscard]] NodeImage image(NodeIndex node) const;
   [[nodiscard]] ChildrenImage children(NodeIndex node) const;
-  /// False if the parent is missing. A node that exists is replaced.
+  /// False if the parent is missing. An existing node is replaced.
   [[nodiscard]] bool restore(ByteView path, const NodeImage& image);
   [[nodiscard]] bool restore(ByteView path, const ChildrenImage& children);
   /// Call it after the last restore().
@@ -140,7 +140,7 @@ class Tree {
     std::string path;
     NodeImage image{};  ///< the node before the change; unused for a created node
     ChildrenImage children{};
-    ChildrenImage siblings{};              ///< the children of the parent
+    ChildrenImage siblings{};              ///< the parent's child counters
     std::optional<Quotas::Quota> quota{};  ///< the quota that an erased node defined
     /// The old usage node, if a created node defined a quota and so replaced its text.
     std::optional<NodeImage> usage{};
@@ -155,10 +155,10 @@ class Tree {
   void disown(NodeIndex node);
   void note(Change::Kind kind, NodeIndex node, ByteView path);
 
-  /// Tells the quotas that the node `path` was created, changed or deleted.
+  /// Updates the quotas after the node `path` was created, changed or deleted.
   void account(ByteView path, Usage more);
   void begin_quota(ByteView target, ByteView limits);
-  /// Changes a quota, and notes it if that passes a soft limit.
+  /// Updates a quota, and records it if it newly exceeds a soft limit.
   void update(const std::string& target, Quotas::Quota& quota, const Quotas::Quota& after);
   void show_usage(ByteView target, const Usage& usage);
   /// The usage node of the quota that the node `path` defines, if it defines one.
@@ -175,7 +175,7 @@ class Tree {
   std::uint64_t visited_ = 0;
   std::vector<Change> changes_;
   std::optional<std::vector<Undo>> undo_;
-  mutable std::shared_ptr<FrozenReaders> frozen_readers_;  ///< null until the first one comes
+  mutable std::shared_ptr<FrozenReaders> frozen_readers_;  ///< created on first use
   bool is_restoring_ = false;                              ///< quotas are counted at the end
 };
 

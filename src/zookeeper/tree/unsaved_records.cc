@@ -49,7 +49,7 @@ bool UnsavedRecords::is_step_full() const {
   return nodes_.size() + erased_.size() + sessions_.size() >= kManyChanges || bytes_ >= kManyBytes;
 }
 
-/// Waiting saves nothing for the other records, and the loop would have to make many of them at once.
+/// Deferring saves nothing for records that change only once, and the loop would have to encode many of them at once.
 bool UnsavedRecords::is_repetitive() const {
   constexpr std::size_t kFewChanges = 64;
   return rare_nodes_ + erased_.size() <= kFewChanges;

@@ -1,12 +1,13 @@
 #pragma once
-// The records that the engine does not have yet.
+// The records that have not been passed to the storage engine yet.
 //
-// A few nodes and sessions may change thousands of times a second. So only the places of changes are noted, and their
-// records are made for many entries at once. While the same nodes change again and again, a step may stay open longer.
+// A few nodes and sessions may change thousands of times a second. Changes therefore only mark them as dirty, and the
+// records are encoded once per step. A step is a run of consecutive log entries. It may stay open longer while the same
+// nodes change repeatedly.
 //
 // Invariants:
-//   1. A step has the records of all changes up to its entry, as they were after that entry.
-//   2. The engine gets whole steps, in their order.
+//   1. A step contains the records of all changes up to its last entry, as they were after that entry.
+//   2. The storage engine receives whole steps, in order.
 // Owned by the store.
 
 #include <cstddef>
@@ -31,18 +32,18 @@ class UnsavedRecords {
  public:
   using Sessions = std::map<std::int64_t, Session>;
 
-  /// The changes of one transaction.
+  /// Marks the nodes that one transaction changed as dirty.
   void note(const Tree& tree, std::span<const Change> changes);
   void note_session(std::int64_t id);
-  /// True if so much was noted that one step should not take more.
+  /// True if the open step has reached its size limit.
   [[nodiscard]] bool is_step_full() const;
-  /// True if nearly all noted nodes had changed shortly before. They will probably change again.
+  /// True if nearly all dirty nodes also changed in recent steps. They will probably change again.
   [[nodiscard]] bool is_repetitive() const;
 
-  /// Ends a step at `state`: makes the records of everything that was noted.
+  /// Ends a step at `state`: encodes the records of all dirty nodes and sessions.
   void end_step(const StateRecord& state, const Tree& tree, const Sessions& sessions, group::RecordSpace space);
   [[nodiscard]] bool has_step() const { return !steps_.empty(); }
-  /// Moves the first step to `batch`, if its entry is not after `durable`. Returns the state at its end.
+  /// Moves the first step to `batch`, if its last entry is not after `durable`. Returns the state at its end.
   [[nodiscard]] std::optional<StateRecord> take_step(LogIndex durable, env::RecordBatch& batch);
 
  private:
@@ -56,21 +57,21 @@ class UnsavedRecords {
   };
   struct Recent {
     std::uint64_t step = 0;  ///< the last step in which the node changed
-    std::size_t bytes = 0;   ///< its part of bytes_ in that step
+    std::size_t bytes = 0;   ///< its share of bytes_ in that step
   };
 
-  /// `bytes`: about the size of its record.
+  /// `bytes`: the approximate size of the node's record.
   void note_node(NodeIndex node, std::size_t bytes);
 
-  // The noted changes. Nodes and sessions may have been deleted since.
+  // The dirty nodes and sessions. They may have been deleted since.
   std::vector<NodeIndex> nodes_;
-  std::vector<NodeIndex> parents_;  ///< nodes whose counters of children have changed; some appear twice
+  std::vector<NodeIndex> parents_;  ///< nodes whose child counters changed; may contain duplicates
   std::vector<Erased> erased_;
   std::unordered_set<std::int64_t> sessions_;
-  std::size_t bytes_ = 0;       ///< about the size of their records
-  std::size_t rare_nodes_ = 0;  ///< those of nodes_ that were not in recent_
+  std::size_t bytes_ = 0;       ///< approximate size of their records
+  std::size_t rare_nodes_ = 0;  ///< how many of nodes_ were not in recent_
 
-  std::unordered_map<NodeIndex, Recent> recent_;  ///< all of nodes_, and nodes of the last steps
+  std::unordered_map<NodeIndex, Recent> recent_;  ///< all of nodes_, and nodes of recent steps
   std::uint64_t step_ = 1;                        ///< number of the open step
 
   std::deque<Step> steps_;

@@ -15,7 +15,7 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// The node that an operation changed or looked at; kNoNode after a failure or a deletion.
+/// The node that an operation changed or checked; kNoNode after a failure or a deletion.
 struct Done {
   ErrorCode error = ErrorCode::ok;
   NodeIndex node = kNoNode;
@@ -68,7 +68,7 @@ bool may(const Tree& tree, NodeIndex node, Permission permission, const WriteCon
   return tree.allows(context.caller, permission, node);
 }
 
-/// The stored list for the one that the client sent. Nothing if it is invalid.
+/// The request's ACL in the form that is stored, or nothing if it is invalid.
 std::optional<Acl> acl_for(const WriteRequest& request, const WriteContext& context) {
   const std::optional<Acl> list = decode_acl(request.acl);
   return list ? resolve_acl(*list, context.caller) : std::nullopt;
@@ -142,7 +142,7 @@ Done erase(Tree& tree, const WriteRequest& request, const WriteContext& context)
   return {};
 }
 
-/// Executes a request of the leader's cleaner: no permission is needed, and an ephemeral node stays.
+/// Applies a deletion by the leader's ContainerManager. It needs no permission, and never deletes an ephemeral node.
 Done erase_container(Tree& tree, const WriteRequest& request, const WriteContext& context) {
   const NodeIndex node = tree.nodes().find(request.path);
   if (node == kNoNode || is_permanent(request.path)) {
@@ -156,7 +156,7 @@ Done erase_container(Tree& tree, const WriteRequest& request, const WriteContext
       extra.owner != Tree::kContainer &&
       tree.nodes().history(node).mtime_ms >= context.stamp.time_ms - (extra.owner & Tree::kMaxTimeToLive);
   if (extra.owner == 0 || Tree::is_session(extra.owner) || has_time_left) {
-    return {ErrorCode::bad_version};  // a client may have written to it since the cleaner looked
+    return {ErrorCode::bad_version};  // a client may have written to it since the ContainerManager's check
   }
   tree.erase(node, context.stamp);
   return {};
@@ -224,7 +224,7 @@ Done check(const Tree& tree, const WriteRequest& request, const WriteContext& co
   return {is_good ? ErrorCode::ok : ErrorCode::bad_version, node};
 }
 
-// ---- of ClickHouse Keeper
+// ---- ClickHouse Keeper operations
 
 Done create_if_not_exists(Tree& tree, const WriteRequest& request, const WriteContext& context) {
   const Done done = create(tree, request, context);
@@ -240,7 +240,7 @@ Done try_erase(Tree& tree, const WriteRequest& request, const WriteContext& cont
 }
 
 Done erase_recursive(Tree& tree, const WriteRequest& request, const WriteContext& context) {
-  constexpr std::size_t kMaxNodes = 100'000;  // the most in one request: everything else waits meanwhile
+  constexpr std::size_t kMaxNodes = 100'000;  // limit per request, because the deletion blocks the loop
   if (!has_parent(request.path) || is_permanent(request.path)) {
     return {ErrorCode::bad_arguments};
   }
@@ -291,9 +291,9 @@ Done check_stat(const Tree& tree, const WriteRequest& request, const WriteContex
   const bool is_good = fits(wanted.czxid, is.czxid) && fits(wanted.mzxid, is.mzxid) &&
                        fits(wanted.ctime_ms, is.ctime_ms) && fits(wanted.mtime_ms, is.mtime_ms) &&
                        fits(wanted.version, is.version) && fits(wanted.cversion, is.cversion) &&
-                       fits(wanted.aversion, is.aversion) &&
-                       fits(wanted.ephemeral_owner, is.ephemeral_owner) && fits(wanted.data_length, is.data_length) &&
-                       fits(wanted.child_count, is.child_count) && fits(wanted.pzxid, is.pzxid);
+                       fits(wanted.aversion, is.aversion) && fits(wanted.ephemeral_owner, is.ephemeral_owner) &&
+                       fits(wanted.data_length, is.data_length) && fits(wanted.child_count, is.child_count) &&
+                       fits(wanted.pzxid, is.pzxid);
   return {is_good ? ErrorCode::ok : ErrorCode::bad_version, found.node};
 }
 
@@ -317,7 +317,7 @@ Done apply_one(Tree& tree, const WriteRequest& request, const WriteContext& cont
   }
 }
 
-/// Three kinds of requests are answered as create2.
+/// create2, create_container and create_ttl all get a create2 response.
 bool responds_with_stat(const WriteRequest& request) {
   return request.is_create() && request.operation != Operation::create &&
          request.operation != Operation::create_if_not_exists;
@@ -391,9 +391,9 @@ ErrorCode apply_multi(Tree& tree, ByteView body, const WriteContext& context, Ju
 
 bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller) {
   if (operation == Operation::set_data || operation == Operation::erase) {
-    return false;  // the most frequent writes have no list
+    return false;  // the most frequent writes have no ACL
   }
-  constexpr std::size_t kMaxBytes = 32U << 10;  // limits one list, because each change of a node writes its list again
+  constexpr std::size_t kMaxBytes = 32U << 10;  // per ACL, because each change to a node rewrites its ACL
   constexpr std::size_t kMaxBytesOfAll = 16U << 20;
   std::size_t bytes_of_all = 0;
   const auto is_refused = [&](const WriteRequest& request) {
@@ -409,8 +409,7 @@ bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller) {
   return is_refused(read_write_request(operation, in));
 }
 
-ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
-                        JuteWriter& result) {
+ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context, JuteWriter& result) {
   if (operation == Operation::multi) {
     return apply_multi(tree, body, context, result);
   }

@@ -1,5 +1,5 @@
 #pragma once
-// Executes clients' writes on the tree, with ZooKeeper's checks in ZooKeeper's order (PrepRequestProcessor).
+// Applies client writes to the tree, with ZooKeeper's checks in ZooKeeper's order (PrepRequestProcessor).
 //
 // Pure functions of the tree, the request and the caller.
 
@@ -13,7 +13,7 @@
 
 namespace quorate::zookeeper::tree {
 
-/// The decisions of the leader for all replicas.
+/// The leader's settings, which all replicas apply.
 struct WriteRules {
   bool allows_ttl = true;
   bool enforces_quota = false;
@@ -24,15 +24,15 @@ struct WriteContext {
   std::int64_t session = 0;
   WriteRules rules;
   Stamp stamp;
-  bool wants_result = true;  ///< false: nobody waits here for the body
+  bool wants_result = true;  ///< false: no client on this node needs the reply body
 };
 
-/// `body`: the client's request after its header. A write that fails changes nothing. `result` must be empty. It gets
-/// the answer as on the wire, after the header, and stays empty if there is an error.
+/// `body`: the client's request after its header. A write that fails changes nothing. `result` must be empty. It
+/// receives the encoded response without its header, and stays empty on error.
 [[nodiscard]] ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
-                                      JuteWriter& result);
+                                    JuteWriter& result);
 
-/// True if the request has an access list with a malformed name, or one that would take each replica too long. Call it
+/// True if the request has an ACL with a malformed name, or one that is too expensive to apply. Call it
 /// before the request is logged. apply_write() accepts such lists, because members of all versions must get the same
 /// result.
 [[nodiscard]] bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller);

@@ -1,4 +1,4 @@
-// A batch of writes does the same as one entry for each of them.
+// A batch of writes has the same effect as one entry per write.
 
 #include <random>
 
@@ -95,10 +95,10 @@ TEST(znode_batch, may_end_its_session_before_its_last_write) {
   world.work_units = 1;
   test::Client client = world.connect();
   const std::vector<Reply> replies = apply_batch(world, client,
-                                                   {creation_of("/a", CreateMode::ephemeral),
-                                                    creation_of("/b", CreateMode::ephemeral),
-                                                    {Operation::close_session, ""},
-                                                    creation_of("/late")});
+                                                 {creation_of("/a", CreateMode::ephemeral),
+                                                  creation_of("/b", CreateMode::ephemeral),
+                                                  {Operation::close_session, ""},
+                                                  creation_of("/late")});
   ASSERT_EQ(replies.size(), 4U);
   EXPECT_EQ(replies[2].error, ErrorCode::ok);
   EXPECT_FALSE(replies[2].is_last);

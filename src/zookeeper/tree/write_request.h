@@ -1,5 +1,5 @@
 #pragma once
-// The clients' requests that change the tree, as they are on the wire.
+// The wire format of client requests that change the tree.
 //
 // Views point into the request's bytes. Values.
 
@@ -29,25 +29,25 @@ struct WriteRequest {
   Operation operation = Operation::check;
   ByteView path;
   std::optional<ByteView> data{};
-  ByteView acl{};          ///< a vector of ACL records
-  std::int32_t flags = 0;     ///< a CreateMode, if it is known
+  ByteView acl{};             ///< a vector of ACL records
+  std::int32_t flags = 0;     ///< a CreateMode, not yet validated
   std::int64_t ttl_ms = -1;   ///< -1: the request has none
   std::int32_t version = -1;  ///< -1: any
-  std::uint32_t limit = 0;    ///< for `erase_recursive`: the most nodes to erase
+  std::uint32_t limit = 0;    ///< for `erase_recursive`: the maximum number of nodes to erase
   Stat stat{};                ///< for `check_stat`: the expected stat; -1 in a field: any value
 
   [[nodiscard]] bool is_create() const;
 };
 
-/// Reads one request, alone or from a multi. Check `in.ok()` afterwards.
+/// Reads one request, standalone or from a multi. Check `in.ok()` afterwards.
 [[nodiscard]] WriteRequest read_write_request(Operation operation, JuteReader& in);
 
-/// True for the operations that change the tree when they are alone.
+/// True for the operations that change the tree as standalone requests.
 [[nodiscard]] bool is_write(std::int32_t operation);
-/// True for what a multi may contain.
+/// True for the operations that a multi may contain.
 [[nodiscard]] bool is_allowed_in_multi(std::int32_t operation);
 
-/// The header of each operation in a multi, in its response, and at the end of both.
+/// Precedes each operation in a multi request or response, and also terminates both.
 struct MultiHeader {
   std::int32_t type = -1;
   bool is_last = false;

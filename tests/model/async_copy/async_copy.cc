@@ -10,7 +10,7 @@
 namespace quorate::async_copy {
 namespace {
 
-using namespace consensus;  // NOLINT(google-build-using-namespace): this file speaks the contract's words throughout
+using namespace consensus;  // NOLINT(google-build-using-namespace): this file uses the contract's names throughout
 
 constexpr std::uint64_t kNodes = 10;  // era 23 belongs to n3, so no two primaries have the same era
 
@@ -18,7 +18,7 @@ constexpr std::uint64_t kNodes = 10;  // era 23 belongs to n3, so no two primari
 struct Message {
   Term era;
   EntryId end;
-  LogIndex commit;  ///< the primary's, plus 1; none: from another node
+  LogIndex commit;  ///< the primary's commit index plus 1; none in messages from other nodes
 };
 
 Buffer bytes_of(std::initializer_list<std::uint64_t> numbers) {
@@ -134,7 +134,7 @@ class AsyncCopy final : public Core {
       emit(CancelTimer{TimerKind::heartbeat});
     }
     await_primary();
-    // A log that differs stays as it is: replication is broken until a person notices.
+    // A log that differs stays as it is: replication is broken until an operator notices.
     const bool follows = message.end.index <= last() && id_at(message.end.index) == message.end;
     std::vector<PersistOp> puts;
     for (const Entry& entry : receive.entries) {

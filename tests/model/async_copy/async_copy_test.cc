@@ -1,5 +1,5 @@
 // Shows the difference between replication and consensus on one schedule: async_copy loses an acknowledged write, which
-// the checks find. The protocols of the list lose nothing.
+// the checks find. The consensus protocols lose nothing.
 
 #include "tests/model/async_copy/async_copy.h"
 

@@ -1,7 +1,8 @@
 // The bytes of each message between nodes and of each stored record, as every released version wrote them.
 //
 // version_N.txt has what version N added: a name and the bytes in hexadecimal, one line each. The test reads the bytes
-// with today's decoders and writes them again, and the result must be the same. A file never changes after its release.
+// with the current decoders and re-encodes them, and the result must be the same. A file never changes after its
+// release.
 // If you add a message, a record or a field, add it to all_formats(): QUORATE_REWRITE=1 appends the missing lines to
 // the file of the version that comes next. The files `identity` and `met_lives` are in the data directories beside
 // these files.
@@ -28,8 +29,8 @@
 #include "consensus/multipaxos/messages_for_test.h"
 #include "consensus/paxos/cell.h"
 #include "consensus/paxos/messages_for_test.h"
-#include "consensus/replicated_log/hard_state.h"
 #include "consensus/raft/messages_for_test.h"
+#include "consensus/replicated_log/hard_state.h"
 #include "consensus/zab/messages_for_test.h"
 #include "env/memory/record_store.h"
 #include "etcd/auth/auth_state.h"
@@ -55,12 +56,12 @@
 namespace quorate {
 namespace {
 
-/// A released version has all numbers below this one.
+/// The current version. No released version is higher.
 constexpr Version kVersionOfToday = kNextVersion - 1;
 
 struct Format {
   std::string name;
-  std::string written;                              ///< by today's encoder
+  std::string written;                              ///< output of the current encoder
   std::function<std::string(const Buffer&)> again;  ///< decodes and encodes; empty: the bytes are refused
 };
 
@@ -341,8 +342,8 @@ std::string log_frame(GroupId group, WriteSeq write_seq, const std::vector<wal::
     bytes += op.entry.payload.view();
   }
   wal::seal_frame(bytes, 0,
-                      {.batch_start = 4096, .size = static_cast<std::uint32_t>(bytes.size()), .meta_size = meta_size},
-                      kSegment, 4096);
+                  {.batch_start = 4096, .size = static_cast<std::uint32_t>(bytes.size()), .meta_size = meta_size},
+                  kSegment, 4096);
   return bytes;
 }
 
@@ -366,7 +367,7 @@ std::string log_frame_again(const Buffer& bytes) {
     frame->ops[payload.op].entry.payload = bytes.slice(payload.offset, payload.size);
   }
   return frame->kind == wal::FrameKind::group ? log_frame(frame->group, frame->write_seq, frame->ops)
-                                                  : log_end(frame->kind, frame->end);
+                                              : log_end(frame->kind, frame->end);
 }
 
 void add_log(std::vector<Format>& formats) {
@@ -458,22 +459,25 @@ void add_store(std::vector<Format>& formats) {
   formats.push_back({"kv.user", text(etcd::auth::encode_user("name", user)),
                      again([](const Buffer& bytes) { return etcd::auth::read_user(bytes.view()); },
                            [](const etcd::auth::User& one) { return text(etcd::auth::encode_user("name", one)); })});
-  const etcd::auth::Role role{.permissions = {{etcd::auth::Permission::write, "a", "b"}, {etcd::auth::Permission::read_write, "c", ""}}};
+  const etcd::auth::Role role{
+      .permissions = {{etcd::auth::Permission::write, "a", "b"}, {etcd::auth::Permission::read_write, "c", ""}}};
   formats.push_back({"kv.role", text(etcd::auth::encode_role("name", role)),
                      again([](const Buffer& bytes) { return etcd::auth::read_role(bytes.view()); },
                            [](const etcd::auth::Role& one) { return text(etcd::auth::encode_role("name", one)); })});
   const etcd::auth::Request request{.name = "name",
-                              .role = "role",
-                              .no_password = true,
-                              .password = "hash",
-                              .has_permission = true,
-                              .permission = role.permissions[0],
-                              .token = "token"};
+                                    .role = "role",
+                                    .no_password = true,
+                                    .password = "hash",
+                                    .has_permission = true,
+                                    .permission = role.permissions[0],
+                                    .token = "token"};
   formats.push_back({"kv.auth_request", text(etcd::auth::encode_request(request)),
                      again([](const Buffer& bytes) { return etcd::auth::read_request(bytes.view()); },
                            [](const etcd::auth::Request& one) { return text(etcd::auth::encode_request(one)); })});
   const etcd::auth::AuthenticatedRequest requested{
-      .caller = {.kind = etcd::auth::Caller::Kind::user, .user = "name", .revision = 300}, .kind = 1, .request = "request"};
+      .caller = {.kind = etcd::auth::Caller::Kind::user, .user = "name", .revision = 300},
+      .kind = 1,
+      .request = "request"};
   formats.push_back({"kv.callers_request", text(etcd::auth::encode(requested)),
                      again([](const Buffer& bytes) { return etcd::auth::read_authenticated_request(bytes.view()); },
                            [](const etcd::auth::AuthenticatedRequest& one) { return text(etcd::auth::encode(one)); })});
@@ -493,13 +497,13 @@ void add_store(std::vector<Format>& formats) {
 
 // ---- the member table -----------------------------------------------------------------------------------
 
-/// Its state machine, which reads and writes its record as part of a snapshot.
+/// The member table's state machine, which reads and writes its record as part of a snapshot.
 class TableOfMembers final : public node::MemberStateMachine::Observer {
  public:
   void apply(const Buffer& request) {
     group::Work work;
-    static_cast<void>(
-        state_machine_.apply({state_machine_.applied().next(), Term(1)}, group::encode_command({}, request.view()), work, {}));
+    static_cast<void>(state_machine_.apply({state_machine_.applied().next(), Term(1)},
+                                           group::encode_command({}, request.view()), work, {}));
   }
   [[nodiscard]] Status restore(ByteView record) {
     state_machine_.begin_restore(group::kFirstGeneration);
@@ -541,7 +545,7 @@ void add_member_table(std::vector<Format>& formats) {
 
 // ---- the znode store ------------------------------------------------------------------------------------
 
-/// `decode`: one of the functions for the commands.
+/// `decode`: one of the command decoders.
 template <class Command>
 void add_znode_command(std::vector<Format>& formats, const std::string& name, const Command& command,
                        std::optional<Command> (*decode)(ByteView)) {
@@ -563,7 +567,8 @@ void add_znode_node(std::vector<Format>& formats, const std::string& name, const
   formats.push_back({"znode." + name, zookeeper::tree::encode(node, acl), [](const Buffer& bytes) {
                        zookeeper::tree::AclTable lists;
                        zookeeper::tree::NodeImage one;
-                       return zookeeper::tree::decode(bytes.view(), one, lists) ? zookeeper::tree::encode(one, lists) : std::string();
+                       return zookeeper::tree::decode(bytes.view(), one, lists) ? zookeeper::tree::encode(one, lists)
+                                                                                : std::string();
                      }});
 }
 
@@ -683,7 +688,8 @@ TEST(Formats, AnUnknownCriticalFieldOfARecordIsNamed) {
   etcd::store::LoadedState image(kVersionOfToday);
   ASSERT_TRUE(image.add(key(etcd::store::RecordKind::meta), etcd::store::encode_meta({}).view()));
   const std::string status = text(etcd::auth::encode_status({.is_enabled = true, .revision = 3})) + field;
-  const Status results[] = {TableOfMembers().restore(value.view()), image.add(key(etcd::store::RecordKind::auth), status)};
+  const Status results[] = {TableOfMembers().restore(value.view()),
+                            image.add(key(etcd::store::RecordKind::auth), status)};
   for (const Status& result : results) {
     ASSERT_FALSE(result);
     EXPECT_EQ(result.error().code, ErrorCode::newer_format);

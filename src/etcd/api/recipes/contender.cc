@@ -8,7 +8,7 @@ namespace {
 
 namespace pb = etcdserverpb;
 
-constexpr std::int64_t kLeaseSeconds = 60;  // as in etcd; nobody renews it
+constexpr std::int64_t kLeaseSeconds = 60;  // as in etcd; the lease is never renewed
 
 std::string contender_key(const std::string& name, std::int64_t lease) {
   return name + "/" + hex(static_cast<std::uint64_t>(lease));
@@ -98,7 +98,7 @@ void Contender::wait_for(const std::string& key, std::int64_t revision) {
   watch(request);
 }
 
-/// All older keys are gone.
+/// Called once all older keys are deleted.
 void Contender::on_deleted_before() {
   if (!is_lock_) {
     succeed(entered_);
@@ -119,7 +119,8 @@ void Contender::on_response(ByteView message) {
     }
     case Stage::entering: on_entered(read<pb::TxnResponse>(message)); return;
     case Stage::changing:
-      read<pb::TxnResponse>(message).succeeded() ? find_predecessor() : fail(rpc::Code::unknown, "election: not leader");
+      read<pb::TxnResponse>(message).succeeded() ? find_predecessor()
+                                                 : fail(rpc::Code::unknown, "election: not leader");
       return;
     case Stage::looking: {
       const auto older = read<pb::RangeResponse>(message);
@@ -155,7 +156,7 @@ void Contender::on_failure(rpc::Code code, const std::string& text) {
   }
 }
 
-/// In the earlier stages nothing is needed here: the inner request ends by itself.
+/// The earlier stages need no action here, because the inner request times out with the same deadline.
 void Contender::on_deadline(std::uint64_t) {
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(kDeadlinePassed.code, kDeadlinePassed.text);
@@ -166,7 +167,7 @@ bool Contender::on_client_gone() {
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(rpc::Code::cancelled, {});
   }
-  return stage_ != Stage::granting;  // in the other stages, the answer to the current request decides
+  return stage_ != Stage::granting;  // in the other stages, the response to the pending request decides
 }
 
 void Contender::on_drain() {

@@ -1,8 +1,8 @@
 #pragma once
 // A client that waits for a lock (Lock), or for the leadership of an election (Campaign).
 //
-// The client's key holds its place in the queue. If the client gives up or its deadline passes, the key is deleted
-// first. So the other clients need not wait until its lease expires.
+// The client's key determines its position in the queue. If the client gives up or its deadline passes, the key is
+// deleted before the call ends. So the other clients need not wait until its lease expires.
 // Owned by the RecipeService, on the loop.
 
 #include <cstdint>
@@ -31,13 +31,13 @@ class Contender final : public Recipe {
 
  private:
   enum class Stage : std::uint8_t {
-    granting,    ///< gets a lease, if the client has none
-    entering,    ///< creates the key, or finds it
-    changing,    ///< changes the key's value, if the key existed with another value
-    looking,     ///< looks for the newest older key
-    waiting,     ///< waits until that key is deleted
-    confirming,  ///< checks that the contender's own key still exists
-    leaving,     ///< deletes the key, then fails
+    granting,    ///< granting a lease, if the client has none
+    entering,    ///< creating the key, or finding the existing one
+    changing,    ///< updating the key, if it existed with another value
+    looking,     ///< looking up the predecessor, the latest older key
+    waiting,     ///< waiting for the predecessor's deletion
+    confirming,  ///< checking that the contender's key still exists
+    leaving,     ///< deleting the key before failing
   };
 
   void enter();

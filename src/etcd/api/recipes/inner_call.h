@@ -1,9 +1,9 @@
 #pragma once
 // A call that this server makes to itself on behalf of a client. The Lock and Election services use it to send ordinary
-// key and lease requests with the client's rights.
+// key and lease requests with the client's credentials.
 //
 // Invariants:
-//   1. The recipe gets answers in a later loop iteration, never inside a call of the Api.
+//   1. The recipe receives responses in a later loop iteration, never inside a call of the Api.
 //   2. Destroying the object cancels the call.
 // Owned by a recipe, on the loop.
 
@@ -34,15 +34,15 @@ struct Caller {
 
 class InnerCall final : public rpc::Call {
  public:
-  /// `ready` is called when a message arrives or the call ends. It is called again if more is waiting after the recipe
-  /// has taken a message.
+  /// `ready` is called when a message arrives or the call ends. It is called again if, after the recipe takes a
+  /// message, another message or the end of the call is pending.
   InnerCall(const ApiContext& api, rpc::Handler& server, const Caller& caller, std::string_view path, Buffer request,
             Instant deadline, Callback<> ready);
   ~InnerCall() override;
   InnerCall(const InnerCall&) = delete;
   InnerCall& operator=(const InnerCall&) = delete;
 
-  /// None if no message waits.
+  /// Returns nullopt if no message is queued.
   [[nodiscard]] std::optional<Buffer> next_message();
   [[nodiscard]] bool is_finished() const { return is_finished_; }
   [[nodiscard]] rpc::Code code() const { return code_; }

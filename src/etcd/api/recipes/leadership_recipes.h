@@ -88,9 +88,9 @@ class Observer final : public Recipe {
 
  private:
   enum class Stage : std::uint8_t {
-    looking,   ///< looks for the leader
-    waiting,   ///< there is no leader: waits for the first key
-    following  ///< watches the leader's key
+    looking,   ///< looking up the leader
+    waiting,   ///< no leader; waiting for the first key
+    following  ///< watching the leader's key
   };
 
   void on_first_keys(const etcdserverpb::WatchResponse& seen);

@@ -54,7 +54,7 @@ Recipe::Recipe(RecipeService& service, rpc::Call& call)
 void Recipe::on_call_gone(rpc::Call&) {
   call_ = nullptr;
   if (on_client_gone()) {
-    on_inner(0);  // an answer may have waited for the client
+    on_inner(0);  // a response may have been held back by flow control
   } else {
     service_.end(*this, {});
   }
@@ -75,7 +75,7 @@ void Recipe::watch(const pb::WatchCreateRequest& request) {
 
 void Recipe::on_inner(std::uint64_t) {
   if (inner_ == nullptr || (call_ != nullptr && call_->unsent_bytes() > rpc::kResumeBelowBytes)) {
-    return;  // on_writable() continues
+    return;  // on_writable() resumes
   }
   if (const std::optional<Buffer> message = inner_->next_message(); message.has_value()) {
     on_response(message->view());

@@ -2,8 +2,8 @@
 // One call of etcd's Lock or Election service. These services use the same ordinary keys as etcd's client libraries. So
 // a lock taken here also excludes the users of those libraries.
 //
-// A contender for a lock or for leadership has the key NAME/LEASE, with the lease in hexadecimal digits. The one with
-// the smallest create revision is the owner. The others wait until all older keys are deleted. Owned by the
+// A contender for a lock or for leadership has the key NAME/LEASE, with the lease in hexadecimal digits. The contender
+// with the smallest create revision is the owner. The others wait until all older keys are deleted. Owned by the
 // RecipeService, on the loop.
 
 #include <memory>
@@ -27,9 +27,9 @@ class Recipe : public rpc::CallOwner {
   Recipe& operator=(const Recipe&) = delete;
 
   virtual void begin() = 0;
-  /// The client went away. Returns false if nothing is left to do.
+  /// Called when the client disconnects. Returns false if no cleanup is left to do.
   [[nodiscard]] virtual bool on_client_gone() { return false; }
-  /// The node stops, and a waiting call should end now.
+  /// Called when the node begins a graceful stop. A waiting call should end now.
   virtual void on_drain() {}
   void on_call_gone(rpc::Call& call) override;
   void on_writable(rpc::Call& /*call*/) override { on_inner(0); }
@@ -46,13 +46,13 @@ class Recipe : public rpc::CallOwner {
   virtual void on_failure(rpc::Code code, const std::string& text) = 0;
 
   void send(const google::protobuf::Message& response);
-  /// Ends the recipe, which is destroyed. Without a client, there is no answer.
+  /// These end the recipe and destroy it. Nothing is sent if the client has disconnected.
   void finish(const google::protobuf::Message& response);
   void fail(rpc::Code code, std::string_view text);
 
   RecipeService& service_;
   const Instant deadline_;    ///< the deadline of the client's call
-  bool has_deadline_ = true;  ///< inner calls end with the client's deadline
+  bool has_deadline_ = true;  ///< if true, inner calls use the client's deadline
 
  private:
   void on_inner(std::uint64_t);
@@ -62,21 +62,21 @@ class Recipe : public rpc::CallOwner {
   std::unique_ptr<InnerCall> inner_;
 };
 
-/// Decodes an answer of this server.
+/// Decodes a response from this server.
 template <class Message>
 [[nodiscard]] Message read(ByteView bytes) {
   Message message;
   const bool is_parsed = parse(message, bytes);
-  QUORATE_ASSERT(is_parsed, "this server's answers are valid messages", bytes.size());
+  QUORATE_ASSERT(is_parsed, "this server's responses are valid messages", bytes.size());
   return message;
 }
 
-/// Ranges of the keys with a prefix.
+/// Range requests for the oldest and the latest key with a prefix, by create revision.
 [[nodiscard]] etcdserverpb::RangeRequest first_created(const std::string& prefix);
 [[nodiscard]] etcdserverpb::RangeRequest last_created(const std::string& prefix, std::int64_t max_create_revision);
 [[nodiscard]] std::string end_of_prefix(std::string prefix);
 
-/// A transaction that runs only if the key still has this create revision; 0: if there is no such key.
+/// A transaction that succeeds only if the key has this create revision. 0 means that the key must not exist.
 [[nodiscard]] etcdserverpb::TxnRequest if_created_at(const std::string& key, std::int64_t create_revision);
 
 }  // namespace quorate::etcd

@@ -2,7 +2,7 @@
 // etcd's Lock and Election services. Each call is a Recipe.
 //
 // Invariants:
-//   1. A client that goes away while it waits for a lock or for leadership leaves no key.
+//   1. A client that disconnects while waiting for a lock or for leadership leaves no key behind.
 //   2. An error of an inner call reaches the client with its text, and with the code UNKNOWN, as in etcd.
 // Owned by the Api, on the loop.
 
@@ -15,7 +15,7 @@ class Recipe;
 
 class RecipeService {
  public:
-  /// `server` gets the inner calls.
+  /// `server` serves the inner calls.
   RecipeService(ApiContext& api, rpc::Handler& server);
   ~RecipeService();
   RecipeService(const RecipeService&) = delete;
@@ -28,7 +28,7 @@ class RecipeService {
   void resign(Request& request);
   void leader(Request& request);
   void observe(Request& request);
-  /// Ends the calls that wait for other clients.
+  /// Ends the calls that are waiting for other clients.
   void drain();
   void shut_down();
   [[nodiscard]] std::size_t count() const { return recipes_.size(); }
@@ -36,7 +36,7 @@ class RecipeService {
   // ---- for recipes
   [[nodiscard]] ApiContext& api() { return api_; }
   [[nodiscard]] rpc::Handler& server() { return server_; }
-  /// Destroys the recipe, and ends its call if the client still waits.
+  /// Destroys the recipe, and ends its call if the client is still connected.
   void end(Recipe& recipe, RpcStatus status);
 
  private:

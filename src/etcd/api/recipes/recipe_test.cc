@@ -1,4 +1,4 @@
-// The Lock and Election services: which requests they make of the store, and what they answer.
+// The Lock and Election services: the requests that they send to the store, and their responses.
 
 #include "etcd/api/recipes/recipe.h"
 
@@ -13,12 +13,12 @@ namespace election = v3electionpb;
 
 class RecipeTest : public ApiTest {
  protected:
-  /// The loop's next iteration, in which recipes hear of answers.
+  /// Runs the next loop iteration, in which recipes receive their responses.
   void next() {
     time.pass({});
     run();
   }
-  /// Answers the newest request of the store.
+  /// Responds to the latest request to the store.
   void reply(std::int64_t revision, const google::protobuf::Message& body) {
     respond(service.submitted.size() - 1, ok(revision, body));
     next();
@@ -27,8 +27,7 @@ class RecipeTest : public ApiTest {
     respond(service.submitted.size() - 1, {.outcome = outcome, .failure = failure});
     next();
   }
-  /// The client reads nothing more, and a large answer to another call waits for it. The newest request stays the
-  /// newest.
+  /// Makes the client stop reading while a large response to another call is queued. The latest request stays the same.
   void stop_reading() {
     const auto newest = service.submitted.back();
     nghttp2_session_set_local_window_size(wire->client.session(), NGHTTP2_FLAG_NONE, 0, 10'000'000);
@@ -62,7 +61,7 @@ class RecipeTest : public ApiTest {
     watcher.sink->on_events(watcher.id, revision, {&seen, 1});
     next();
   }
-  /// The answer to a contender that has written its key at `revision`, while `owner` was written first.
+  /// The response to a contender that has written its key at `revision`, while `owner` was written first.
   static pb::TxnResponse entered(std::int64_t owner) {
     pb::TxnResponse txn;
     txn.set_succeeded(true);
@@ -138,7 +137,7 @@ TEST_F(RecipeTest, ALockIsLostWithItsLease) {
   const auto stream = lock();
   reply(5, entered(3));
   reply(5, pb::RangeResponse());
-  reply(6, pb::RangeResponse());  // its own key is gone
+  reply(6, pb::RangeResponse());  // its own key was deleted
   EXPECT_EQ(response(stream).status(), "2");
   EXPECT_EQ(response(stream).text(), "mutex: session is expired");
 }

@@ -10,7 +10,7 @@
 namespace quorate::etcd {
 namespace {
 
-/// Metadata values may be any bytes, but the value of this key must be text.
+/// Metadata values may be any bytes, but the value of client-api-version must be UTF-8.
 bool is_utf8(std::string_view text) {
   for (std::size_t i = 0; i < text.size();) {
     const auto lead = static_cast<unsigned char>(text[i]);
@@ -77,16 +77,16 @@ std::size_t Api::waiting_calls() const {
 
 std::size_t Api::watch_stream_count() const { return services_->watches.count(); }
 
-// ---- events of calls
+// ---- call events
 
 void Api::on_call(rpc::Call& call) {
   ++methods_.stats_of(call).started;
   if (!call.method().client_streams) {
-    return;  // the call begins with its message
+    return;  // the call starts when its message arrives
   }
   RpcStatus refusal = accept(call);
   if (is_draining_) {
-    refusal = kStopped;  // the stream would end at once
+    refusal = kStopped;  // the stream would end immediately
   } else if (refusal.code == rpc::Code::ok) {
     refusal = check_member(call, {});
   }

@@ -1,11 +1,11 @@
 #pragma once
-// etcd's v3 API over a key-value service. It passes each call to its row in the table of methods (method_table.cc). All
-// decisions are in the service.
+// etcd's v3 API on top of a key-value service. It dispatches each call through the method table (method_table.cc). The
+// service makes all decisions.
 //
 // Invariants:
-//   1. Every call is answered exactly once, unless its client is gone.
-//   2. A response is a header with the answer's revision and term, then the answer's bytes unchanged. Nothing is
-//      encoded twice.
+//   1. Every call is completed exactly once, unless its client disconnects.
+//   2. A response is a header with the revision and term, followed by the service's bytes unchanged. Nothing is encoded
+//      twice.
 // Owned by `server`, on the node's loop; outlives its connections.
 
 #include <memory>
@@ -24,14 +24,14 @@ class Api : public rpc::Handler {
   Api(const Api&) = delete;
   Api& operator=(const Api&) = delete;
 
-  /// The answer of the gRPC health service; true from the start.
+  /// Sets the status that the gRPC health service reports. Initially true.
   void set_serving(bool serving);
-  /// Call it before the node stops. Streams end with UNAVAILABLE, so that clients open them on another member. Waiting
-  /// lease renewals are answered first. Unary calls continue.
+  /// Called before the node stops. Streams end with UNAVAILABLE, so that clients reopen them on another member. Pending
+  /// lease renewals complete first. Unary calls continue.
   void drain();
-  /// Number of calls that still wait for an answer, without streams that only receive.
+  /// The number of calls that are waiting for a response, excluding watch streams.
   [[nodiscard]] std::size_t waiting_calls() const;
-  /// Ends all streams with UNAVAILABLE; unary calls are answered by their services' shut_down().
+  /// Ends all streams with UNAVAILABLE; unary calls are failed by their services' shut_down().
   void shut_down();
 
   [[nodiscard]] std::span<const MethodStats> method_stats() const { return methods_.stats(); }
@@ -51,7 +51,7 @@ class Api : public rpc::Handler {
  private:
   /// Checks that the API still serves and that the call's metadata is valid. Counts the client's version.
   [[nodiscard]] RpcStatus accept(const rpc::Call& call);
-  /// The reason why this member does not serve the call now, or `ok`. `message` is empty for streams.
+  /// Returns the reason why this member cannot serve the call now, or `ok`. `message` is empty for streams.
   [[nodiscard]] RpcStatus check_member(const rpc::Call& call, ByteView message) const;
 
   const ApiConfig config_;

@@ -1,5 +1,5 @@
 #pragma once
-// A gRPC client connected to an Api over a service whose answers the test chooses. Owned by a test.
+// A gRPC client connected to an Api over a service whose responses the test chooses. Owned by a test.
 
 #include <memory>
 #include <string>

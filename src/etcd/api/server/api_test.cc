@@ -1,4 +1,4 @@
-// Unary calls: requests are passed on unchanged, answers get a header, failures get etcd's codes and texts.
+// Unary calls: requests are passed on unchanged, responses get a header, failures get etcd's codes and texts.
 
 #include "etcd/api/server/api.h"
 
@@ -79,7 +79,8 @@ TEST_F(ApiTest, GivesFailuresEtcdsCodesAndTexts) {
       {Outcome::failed, store::Failure::duplicate_key, "3", "etcdserver: duplicate key given in txn request"},
       {Outcome::failed, store::Failure::invalid_sort_option, "3", "etcdserver: invalid sort option"},
       {Outcome::failed, store::Failure::compacted, "11", "etcdserver: mvcc: required revision has been compacted"},
-      {Outcome::failed, store::Failure::future_revision, "11", "etcdserver: mvcc: required revision is a future revision"},
+      {Outcome::failed, store::Failure::future_revision, "11",
+       "etcdserver: mvcc: required revision is a future revision"},
       {Outcome::failed, store::Failure::no_space, "8", "etcdserver: mvcc: database space exceeded"},
       {Outcome::failed, store::Failure::lease_not_found, "5", "etcdserver: requested lease not found"},
       {Outcome::failed, store::Failure::lease_exists, "9", "etcdserver: lease already exists"},
@@ -290,7 +291,7 @@ TEST_F(ApiTest, TransfersLeadership) {
   pb::MoveLeaderRequest request;
   request.set_targetid(77);
   const auto stream = unary("/etcdserverpb.Maintenance/MoveLeader", request);
-  respond(0, {});  // the read round
+  respond(0, {});  // the ReadIndex
   EXPECT_EQ(service.submitted.at(1).what, "move_leader");
   EXPECT_EQ(service.submitted.at(1).request, "77");
   respond(1, {});
@@ -303,7 +304,7 @@ TEST_F(ApiTest, ChangesTheMembers) {
   request.add_peerurls("http://e:1");
   request.set_islearner(true);
   const auto stream = unary("/etcdserverpb.Cluster/MemberAdd", request);
-  respond(0, {});  // the read round
+  respond(0, {});  // the ReadIndex
   ASSERT_EQ(service.submitted.size(), 2U);
   const auto change = service::decode_member_change(service.submitted[1].request);
   ASSERT_TRUE(change.has_value());
@@ -349,8 +350,8 @@ TEST_F(ApiTest, HasNoOlderVersionToGoTo) {
                                           {"3.x", "etcdserver: wrong downgrade target version format"},
                                           {"3.5", "etcdserver: invalid downgrade target version"},
                                           {"3.7", "etcdserver: invalid downgrade target version"},
-                                          {"3.6", "quorate: these members cannot become etcd members"},
-                                          {"3.6.0", "quorate: these members cannot become etcd members"}}) {
+                                          {"3.6", "quorate: members cannot be downgraded"},
+                                          {"3.6.0", "quorate: members cannot be downgraded"}}) {
     for (const auto action : {pb::DowngradeRequest::VALIDATE, pb::DowngradeRequest::ENABLE}) {
       request.set_version(version);
       request.set_action(action);

@@ -1,9 +1,9 @@
 #pragma once
-// The table of etcd's methods. Each row has the path, the rights and the handler of one method.
+// The table of etcd's methods. Each row has the path, the AuthPolicy and the handler of one method.
 //
 // Invariants:
 //   1. A method that is not in the table does not exist for clients.
-//   2. No other code tests for a particular method. It reads a field of the method's row instead.
+//   2. No other code tests for a particular method. Such code reads a field of the method's row instead.
 
 #include <span>
 

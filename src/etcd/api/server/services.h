@@ -1,5 +1,5 @@
 #pragma once
-// The parts of the API that keep calls open. The table of methods finds their handlers here.
+// The API components that keep calls open. The method table finds their handlers here.
 //
 // Owned by the Api, on the loop.
 

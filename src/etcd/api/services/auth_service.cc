@@ -14,10 +14,10 @@ namespace quorate::etcd {
 namespace {
 
 namespace pb = etcdserverpb;
-using auth::Operation;
 using auth::AuthError;
+using auth::Operation;
 
-/// Overwrites a password that is not needed any more.
+/// Overwrites a password that is no longer needed.
 void wipe(std::string& secret) {
   volatile char* at = secret.data();
   for (std::size_t i = 0; i < secret.size(); ++i) {
@@ -66,7 +66,7 @@ std::optional<AuthRequest> read_role(Operation operation, ByteView bytes) {
                        [](const Message& message, AuthRequest& to) { to.fields.name = message.role(); });
 }
 
-/// Nothing if malformed.
+/// Returns nullopt if the message is malformed.
 std::optional<AuthRequest> read_auth_request(Operation operation, ByteView message) {
   switch (operation) {
     case Operation::enable: return read_empty<pb::AuthEnableRequest>(operation, message);
@@ -93,7 +93,7 @@ std::optional<AuthRequest> read_auth_request(Operation operation, ByteView messa
     case Operation::user_change_password:
       return read<pb::AuthUserChangePasswordRequest>(operation, message, [](auto& from, AuthRequest& to) {
         to.fields.name = from.name();
-        // A client may send a hash that it made itself. If the hash is malformed, no password matches it.
+        // A client may send a hash that it computed itself. If the hash is malformed, no password matches it.
         to.fields.password = from.password().empty() ? codec::from_base64(from.hashedpassword()).value_or("") : "";
         to.password = from.password();
       });
@@ -131,7 +131,7 @@ void AuthService::serve(Operation operation, Request& request) {
       operation != Operation::user_change_password) {
     request.call_service(reply_with_body, [&](Request& pending, service::ResponseCallback to) {
       return decoded ? pending.group.service->auth(operation, decoded->fields, pending.client, to)
-                     : pending.group.service->auth(Operation(), {}, pending.client, to);  // answered as malformed
+                     : pending.group.service->auth(Operation(), {}, pending.client, to);  // fails as malformed
     });
   } else if (!decoded) {
     request.finish(kMalformed);
@@ -152,7 +152,7 @@ void AuthService::begin_with_password(Waiting& waiting) {
     state.is_enabled() ? check_password(waiting) : finish(waiting, status_of(AuthError::not_enabled));
     return;
   }
-  // While authentication is on, clients without the role root are refused here, before they cost the time of a hash.
+  // While authentication is enabled, reject non-root clients here, before spending time on a hash.
   if (const AuthError refusal = state.check_root(waiting.client.caller()); refusal != AuthError::none) {
     finish(waiting, status_of(refusal));
     return;
@@ -223,8 +223,9 @@ void AuthService::assign_token(Waiting& waiting) {
 }
 
 void AuthService::call_service(Waiting& waiting) {
-  waiting.ticket = waiting.group->service->auth(waiting.request.operation, waiting.request.fields, waiting.client,
-                                                service::ResponseCallback::to<&AuthService::on_response>(this, waiting.number));
+  waiting.ticket =
+      waiting.group->service->auth(waiting.request.operation, waiting.request.fields, waiting.client,
+                                   service::ResponseCallback::to<&AuthService::on_response>(this, waiting.number));
 }
 
 void AuthService::on_response(std::uint64_t number, const service::Response& service_response) {

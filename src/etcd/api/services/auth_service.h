@@ -1,10 +1,10 @@
 #pragma once
 // The calls of etcd's Auth service. Calls with a password wait until it is hashed.
 //
-//   Authenticate: read round --> check the password --> give out a token through the log --> answer
+//   Authenticate: ReadIndex --> verify the password --> assign a token through the log --> respond
 //                                  ^                       | users or roles have changed meanwhile
 //                                  +-----------------------+
-//   UserAdd, UserChangePassword: hash the password --> command --> answer
+//   UserAdd, UserChangePassword: hash the password --> propose the command --> respond
 //
 // Invariants:
 //   1. A password leaves this class only to be hashed. The log and the other members never see it (CVE-2021-28235).

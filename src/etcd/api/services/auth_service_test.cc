@@ -1,4 +1,4 @@
-// Tests which user may make which call. The test answers in place of the service. Published bugs of etcd are named.
+// Tests which user may make which call. The test responds in place of the service. Published bugs of etcd are named.
 
 #include <array>
 #include <string>
@@ -14,7 +14,7 @@ namespace {
 
 using auth::Operation;
 
-/// Answers when the test says so. The hash of a password is "hash of " and the password.
+/// Completes when the test says so. The hash of a password is "hash of " and the password.
 class FakePasswordHasher final : public PasswordHasher {
  public:
   bool hash(std::string password, Callback<std::string> done) override {
@@ -82,7 +82,7 @@ class AuthApiTest : public ::testing::Test {
     run();
     return stream;
   }
-  /// The status message of a finished call; "OK"; "waits".
+  /// The status message of a finished call, "OK" on success, or "waits" if it is pending.
   std::string outcome(std::int32_t stream) {
     run();
     const rpc::testing::Response& response = wire->client.response(stream);
@@ -117,7 +117,7 @@ TEST_F(AuthApiTest, a_token_says_who_a_client_is) {
   EXPECT_EQ(outcome(unary(kDefragment, pb::DefragmentRequest(), {{"token", "root.1"}})), "OK");
 }
 
-/// Another member has given out the token, and this one has not applied that entry yet.
+/// Another member has assigned the token, and this one has not applied that entry yet.
 TEST_F(AuthApiTest, waits_for_a_token_that_it_may_not_know_yet) {
   const std::int32_t stream = unary(kStatus, pb::StatusRequest(), {{"token", "late.99"}});
   EXPECT_EQ(outcome(stream), "waits");
@@ -130,13 +130,13 @@ TEST_F(AuthApiTest, waits_for_a_token_that_it_may_not_know_yet) {
   EXPECT_EQ(outcome(forged), "etcdserver: invalid auth token");
 }
 
-/// The right to change the members is checked on the newest state, not on what this member knows.
+/// Permission to change the members is checked against linearizable state, not this member's local state.
 TEST_F(AuthApiTest, members_are_changed_after_a_read_round) {
   change(Operation::user_grant_role, {.name = "u", .role = "root"});
   pb::MemberRemoveRequest request;
   request.set_id(8);
   const std::int32_t stream = unary("/etcdserverpb.Cluster/MemberRemove", request, {{"token", "u.1"}});
-  respond_to_last({});  // the round for the token
+  respond_to_last({});  // the ReadIndex for the token
   EXPECT_EQ(service.submitted.back().what, "barrier_read");
   change(Operation::user_revoke_role, {.name = "u", .role = "root"});
   respond_to_last({});
@@ -217,7 +217,7 @@ TEST_F(AuthApiTest, a_certificate_is_no_user_without_client_cert_auth) {
   wire.reset();
 }
 
-/// CVE-2018-16886: requests through the gateway had the rights of the gateway's own certificate.
+/// CVE-2018-16886: requests through the gateway had the permissions of the gateway's own certificate.
 TEST_F(AuthApiTest, the_certificate_of_a_gateway_is_not_its_clients) {
   wire->output.common_name = "root";
   EXPECT_EQ(outcome(unary(kDefragment, pb::DefragmentRequest())), "OK");
@@ -278,7 +278,7 @@ TEST_F(AuthApiTest, only_the_hash_of_a_new_password_is_replicated) {
   const std::string_view path = "/etcdserverpb.Auth/UserAdd";
   const auto call_as = [&](const char* token) {
     const std::int32_t stream = unary(path, request, {{"token", token}});
-    respond_to_last({});  // the round for the token
+    respond_to_last({});  // the ReadIndex for the token
     return stream;
   };
   EXPECT_EQ(outcome(call_as("u.1")), "etcdserver: permission denied");

@@ -1,5 +1,5 @@
 #pragma once
-// The handlers that have no state. Their calls are rare, so they use generated protobuf.
+// The stateless handlers. Their calls are rare, so they use generated protobuf code.
 
 #include "etcd/api/request.h"
 

@@ -14,9 +14,9 @@ class HealthService final : public rpc::CallOwner {
   explicit HealthService(Responder& responder) : responder_(responder) {}
 
   void check(Request& request);
-  /// Sends the status of all services: there is one.
+  /// Sends the status of all services. There is only one.
   void list(Request& request);
-  /// Sends the current status, and later each change.
+  /// Sends the current status, then every change.
   void watch(Request& request);
   void on_call_gone(rpc::Call& call) override { std::erase(watchers_, &call); }
   void set_serving(bool serving);

@@ -22,8 +22,9 @@ void KeepAliveStream::on_message(rpc::Call&, Buffer message) {
   }
   const std::uint64_t number = first_number_ + waiting_.size();
   waiting_.emplace_back();
-  waiting_.back().ticket = group_.service->lease_keep_alive(
-      std::move(message), authentication.client, service::ResponseCallback::to<&KeepAliveStream::on_response>(this, number));
+  waiting_.back().ticket =
+      group_.service->lease_keep_alive(std::move(message), authentication.client,
+                                       service::ResponseCallback::to<&KeepAliveStream::on_response>(this, number));
   if (waiting_.size() >= api_.config.max_waiting_keep_alives) {
     call_.pause_messages();
   }
@@ -37,8 +38,8 @@ void KeepAliveStream::on_half_close(rpc::Call&) {
 }
 
 void KeepAliveStream::on_response(std::uint64_t number, const service::Response& response) {
-  QUORATE_ASSERT(number >= first_number_ && number - first_number_ < waiting_.size(), "the answer is waited for",
-                 number, first_number_, waiting_.size());
+  QUORATE_ASSERT(number >= first_number_ && number - first_number_ < waiting_.size(), "the request is pending", number,
+                 first_number_, waiting_.size());
   waiting_[number - first_number_].response = response;
   while (!waiting_.empty() && waiting_.front().response.has_value()) {
     const service::Response next = *waiting_.front().response;

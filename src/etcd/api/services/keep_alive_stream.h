@@ -2,9 +2,9 @@
 // One LeaseKeepAlive call. Each request is forwarded to the leader.
 //
 // Invariants:
-//   1. Answers are sent in the order of the requests, whatever the order in which the service answers.
-//   2. At most ApiConfig::max_waiting_keep_alives requests wait. The client's next ones are then delayed by flow
-//      control, because clients renew all their leases at once.
+//   1. Responses are sent in request order, even if the service completes them out of order.
+//   2. At most ApiConfig::max_waiting_keep_alives requests are pending. Further requests are delayed by flow control
+//      rather than rejected, because clients renew all their leases at once.
 //   3. A failed renewal ends the stream, as in etcd.
 // Owned by the Api, on the loop.
 

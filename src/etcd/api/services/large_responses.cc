@@ -16,21 +16,21 @@ constexpr std::uint8_t kRangeResponseTag = 0x0A;  // RangeStreamResponse.range_r
 
 constexpr RpcStatus kResponseTooLarge = {
     rpc::Code::resource_exhausted,
-    "quorate: the answer is larger than 2147483647 bytes; read it in parts, with a limit"};
+    "quorate: the response is larger than 2147483647 bytes; read it in pages, with a limit"};
 constexpr RpcStatus kTooMuchHeld = {
     rpc::Code::resource_exhausted,
-    "quorate: the unread answers of this node exceed --max-client-memory-bytes; a write has still taken effect"};
+    "quorate: the unread responses on this node exceed --max-client-memory-bytes; a write has still taken effect"};
 constexpr RpcStatus kStateReplaced = {rpc::Code::unavailable,
                                       "quorate: a snapshot replaced the state that was being read; try again"};
 constexpr RpcStatus kResponseStalled = {rpc::Code::deadline_exceeded,
-                                      "quorate: the client read nothing of the answer for 1 minute"};
+                                        "quorate: the client has not read the response for 1 minute"};
 
 }  // namespace
 
 RpcStatus check_range_stream(ByteView request) {
   wire::RangeRequest range;
   if (store::validate_range(request) != store::Failure::none || !wire::read_request(request, range)) {
-    return {};  // the service will refuse this invalid request, with the same error as for Range
+    return {};  // the service will reject this invalid request with the same error as for Range
   }
   const bool is_in_order =
       range.sort_order == wire::RangeRequest::none ||
@@ -38,8 +38,9 @@ RpcStatus check_range_stream(ByteView request) {
   if (!is_in_order) {
     return {rpc::Code::unimplemented, "RangeStream does not support custom sort orders"};
   }
-  return store::has_filters(range) ? RpcStatus{rpc::Code::unimplemented, "RangeStream does not support revision filters"}
-                                : RpcStatus{};
+  return store::has_filters(range)
+             ? RpcStatus{rpc::Code::unimplemented, "RangeStream does not support revision filters"}
+             : RpcStatus{};
 }
 
 LargeResponses::~LargeResponses() {
@@ -86,7 +87,7 @@ void LargeResponses::count(Response& response) {
   }
 }
 
-/// The call may not end here, because its connection may be in the middle of a read.
+/// The call must not end here, because its connection may be in the middle of a read.
 void LargeResponses::Response::cut_off() {
   reply.reset();
   stall_timer.arm(owner.api_.clock.now());
@@ -114,7 +115,8 @@ void LargeResponses::resume(Response& response) {
       return;
     }
     Buffer chunk;
-    if (response.reply->read(chunk, Callback<>::to<&LargeResponses::on_read>(this, number)) == group::WorkStatus::pending) {
+    if (response.reply->read(chunk, Callback<>::to<&LargeResponses::on_read>(this, number)) ==
+        group::WorkStatus::pending) {
       return;
     }
     if (response.reply->is_lost()) {

@@ -1,11 +1,11 @@
 #pragma once
-// Range responses that are made while they are sent. As in etcd's API, the answer to Range is one message, whose size
-// is known before its first byte. RangeStream sends a message for each piece; merged, they are the same answer.
+// Sends large responses while they are being built. As in etcd's API, the response to Range is one message, whose size
+// is known before its first byte. RangeStream sends one message per chunk; merged, they equal that response.
 //
 // Invariants:
-//   1. Memory holds only two pieces of a walk, plus the bytes that wait for flow control. Responses that are in memory
-//      as a whole, such as those of writes, count against the node's rpc::ClientMemory.
-//   2. One piece is made at a time, and other work runs between two pieces.
+//   1. Only two chunks of a scan are in memory, plus the bytes held back by flow control. Responses that are entirely
+//      in memory, such as those of writes, count against the node's rpc::ClientMemory.
+//   2. One chunk is built at a time, and other work runs between chunks.
 //   3. If a client reads nothing for kStallTimeout, its call fails, because its revision prevents compaction from
 //      removing records.
 // Owned by the Api, on the loop.
@@ -21,7 +21,7 @@
 
 namespace quorate::etcd {
 
-/// The reason why RangeStream refuses a request that Range accepts, or `ok`.
+/// Returns the error if RangeStream does not support a request that Range accepts, or `ok`.
 [[nodiscard]] RpcStatus check_range_stream(ByteView request);
 
 class LargeResponses final : public rpc::CallOwner {
@@ -34,7 +34,7 @@ class LargeResponses final : public rpc::CallOwner {
   LargeResponses(const LargeResponses&) = delete;
   LargeResponses& operator=(const LargeResponses&) = delete;
 
-  /// Replies to a call whose answer may be large. A small answer is sent at once.
+  /// Replies to a call whose response may be large. A small response is sent immediately.
   void reply(Request& request, const service::Response& response);
   void on_call_gone(rpc::Call& call) override;
   void on_writable(rpc::Call& call) override;
@@ -52,10 +52,10 @@ class LargeResponses final : public rpc::CallOwner {
     LargeResponses& owner;
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
-    std::shared_ptr<group::StreamedReply> reply;  ///< null: it was cut off, and its timer ends the call
-    Buffer header;                            ///< only for RangeStream
+    std::shared_ptr<group::StreamedReply> reply;  ///< null once the client is evicted; the timer then ends the call
+    Buffer header;                                ///< only for RangeStream
     std::uint64_t made_bytes = 0;
-    env::Timer stall_timer;  ///< armed while the client does not read
+    env::Timer stall_timer;  ///< armed while the client is not reading
     std::size_t list_index = 0;
   };
 

@@ -1,4 +1,4 @@
-// Range responses that are made while they are sent: one message for the client, one piece at a time for the server.
+// Range responses that are built while they are sent: one message for the client, one chunk at a time for the server.
 
 #include "etcd/api/services/large_responses.h"
 
@@ -7,7 +7,7 @@
 namespace quorate::etcd {
 namespace {
 
-/// Gives a response's bytes in pieces. If the test says so, it waits before each.
+/// Returns a response's bytes in chunks. The test can make it wait before each chunk.
 class FakeScan final : public group::StreamedReply {
  public:
   explicit FakeScan(std::string body) : body_(std::move(body)) {}
@@ -140,7 +140,8 @@ TEST_F(LargeResponsesTest, a_client_that_disconnects_ends_the_walk) {
   EXPECT_EQ(scan.use_count(), 1);
 }
 
-// The client reads two large answers over a slow connection. Only what the socket has taken goes before a new event.
+// The client reads two large responses over a slow connection. A new event is preceded only by the bytes that the
+// socket has already accepted.
 TEST_F(LargeResponsesTest, a_watch_event_goes_before_the_rest_of_large_responses) {
   const nghttp2_settings_entry large_window = {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, 10'000'000};
   nghttp2_submit_settings(wire->client.session(), NGHTTP2_FLAG_NONE, &large_window, 1);

@@ -19,7 +19,7 @@ constexpr RpcStatus kBadVersionFormat = {rpc::Code::invalid_argument,
 constexpr RpcStatus kBadVersion = {rpc::Code::invalid_argument, "etcdserver: invalid downgrade target version"};
 constexpr RpcStatus kNoDowngrade = {
     rpc::Code::failed_precondition,
-    "quorate: these members cannot become etcd members of an older version; to go back to etcd, restore a snapshot"};
+    "quorate: members cannot be downgraded to an older etcd version; to go back to etcd, restore a snapshot"};
 
 /// Reads "3.6" or "3.6.1"; false if it is neither.
 bool read_version(std::string_view text, std::uint32_t& major, std::uint32_t& minor) {
@@ -53,12 +53,12 @@ std::string alarm_text(const store::Alarm& alarm) {
          " alarm:" + pb::AlarmType_Name(static_cast<pb::AlarmType>(alarm.type));
 }
 
-/// Makes a HashResponse from a HashKVResponse.
+/// Converts a HashKVResponse to a HashResponse.
 void reply_with_hash(Request& request, const service::Response& response) {
   google::protobuf::Arena arena;
   auto& whole = make<pb::HashKVResponse>(arena);
   const bool is_parsed = parse(whole, response.body.view());
-  QUORATE_ASSERT(is_parsed, "the service answers with a HashKVResponse");
+  QUORATE_ASSERT(is_parsed, "the service responds with a HashKVResponse");
   auto& hash = make<pb::HashResponse>(arena);
   hash.set_hash(whole.hash());
   request.reply(response.revision, response.term, encode(hash));
@@ -72,8 +72,9 @@ void handle::defragment(Request& request) { request.reply_without_header({}); }
 
 void handle::hash(Request& request) {
   // An empty HashKVRequest means the current revision.
-  request.call_service(reply_with_hash,
-              [](Request& pending, service::ResponseCallback to) { return pending.group.service->hash_kv({}, pending.client, to); });
+  request.call_service(reply_with_hash, [](Request& pending, service::ResponseCallback to) {
+    return pending.group.service->hash_kv({}, pending.client, to);
+  });
 }
 
 void handle::move_leader(Request& request) {
@@ -85,7 +86,7 @@ void handle::move_leader(Request& request) {
   });
 }
 
-/// Members never run as an older etcd. So a downgrade request is only checked, and there is never one to cancel.
+/// Members never run as an older etcd. So a downgrade request is only validated, and there is never one to cancel.
 void handle::downgrade(Request& request) {
   google::protobuf::Arena arena;
   auto& message = make<pb::DowngradeRequest>(arena);

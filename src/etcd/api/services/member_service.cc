@@ -1,4 +1,4 @@
-// Requests about the members: ids, URLs, and changes of the membership.
+// Handlers for membership requests: listing members, and changing the membership.
 //
 // quorate.v1.Membership is Quorate's own API: proto/quorate/membership.proto.
 
@@ -54,7 +54,7 @@ void add_urls(pb::Member& member, std::string_view urls) {
   }
 }
 
-/// All members by ascending id. Name and client URLs are those that each member published at its start. A member that
+/// All members by ascending id. Name and client URLs are those that each member published at startup. A member that
 /// never started has neither.
 std::vector<pb::Member> members_of(const KvService& service) {
   const consensus::Membership membership = service.status().membership;
@@ -135,7 +135,7 @@ void describe_sent(const history::SentReport& report, quorate::v1::SentMessages&
 
 void describe_tree(const consensus::Membership& tree, quorate::v1::NodeDescription& out) {
   if (tree.weights.empty() && tree.learners.empty()) {
-    return;  // the tree has the same voters as the key-value store
+    return;  // the ZooKeeper group has the same voters as the key-value store
   }
   for (const NodeId node : tree.all_nodes()) {
     quorate::v1::TreeMember& member = *out.add_tree();
@@ -148,8 +148,8 @@ void describe_tree(const consensus::Membership& tree, quorate::v1::NodeDescripti
   }
 }
 
-/// Describes a member that cannot check the client's rights yet. It shows only what /version and /readyz show to
-/// everybody.
+/// Describes a member that cannot check the client's permissions yet. It shows only what /version and /readyz show to
+/// unauthenticated clients.
 void describe_unready_node(const ApiConfig& config, quorate::v1::NodeDescription& out) {
   const NodeReport report = config.report_node ? config.report_node() : NodeReport();
   out.set_id(config.self.value());
@@ -219,16 +219,15 @@ void change_members(Request& request, Continuation then, Read read) {
   });
 }
 
-/// A client that has lost its rights since the change gets a success without the list of members.
+/// A client that lost its permissions after the change gets a successful response without the member list.
 template <class Response>
 void list_members_if_allowed(const Request& request, Response& response) {
-  if (request.group.authorizer->check(Authorizer::Subject::members, request.client).outcome ==
-      service::Outcome::ok) {
+  if (request.group.authorizer->check(Authorizer::Subject::members, request.client).outcome == service::Outcome::ok) {
     list_members(*request.group.service, response);
   }
 }
 
-/// The answer's bytes are the id of the new member.
+/// The body of `done` is the new member's id.
 void reply_added(Request& request, const service::Response& done) {
   google::protobuf::Arena arena;
   auto& response = make<pb::MemberAddResponse>(arena);
@@ -324,9 +323,10 @@ void handle::describe(Request& request) {
     request.fail(auth_result);
     return;
   }
-  // A founding member without a state knows only its flags. It answers anyway, to show which other members are missing.
-  const bool is_founding = auth_result.outcome == service::Outcome::waits_for_leader && config.is_initial_member;
-  if (auth_result.outcome != service::Outcome::ok && !is_founding) {
+  // An initial member that has no state yet knows only its flags. It responds anyway, to show which members are
+  // missing.
+  const bool is_bootstrapping = auth_result.outcome == service::Outcome::waits_for_leader && config.is_initial_member;
+  if (auth_result.outcome != service::Outcome::ok && !is_bootstrapping) {
     describe_unready_node(config, *response.mutable_node());
     request.reply_without_header(encode(response));
     return;

@@ -1,4 +1,4 @@
-// quorate.v1.Operator: passes the calls of operators to the other services of this member, after a check of the user.
+// quorate.v1.Operator: authorizes operator calls and passes them to this member's other services.
 
 #include <memory>
 #include <utility>
@@ -31,7 +31,7 @@ class OperatorsCall final : public rpc::CallOwner {
 
  private:
   Responder& responder_;
-  rpc::Call* call_;  ///< null: it has ended. All calls end before the responder does
+  rpc::Call* call_;  ///< null once the call has ended; all calls end before the responder is destroyed
 };
 
 void pass_to_service(Request& request, bool is_root) {
@@ -50,7 +50,7 @@ void pass_if_root(Request& request, const service::Response& /*round*/) {
 
 void handle::inspect(Request& request) { pass_to_service(request, false); }
 
-/// After the read round, this member knows every right that was withdrawn before the call.
+/// After the ReadIndex, this member has applied every permission revocation that preceded the call.
 void handle::command(Request& request) {
   request.call_service(pass_if_root, [](Request& pending, service::ResponseCallback to) {
     return pending.group.service->barrier_read(pending.call.deadline(), to);

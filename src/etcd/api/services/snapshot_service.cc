@@ -18,9 +18,9 @@ constexpr std::uint8_t kVersionTag = 0x22;
 
 constexpr RpcStatus kTooManySnapshots = {
     rpc::Code::resource_exhausted,
-    "quorate: 4 snapshots are being taken from this node already; try again when one of them is done"};
+    "quorate: 4 snapshots are already in progress on this node; try again when one of them is done"};
 constexpr RpcStatus kStalled = {rpc::Code::deadline_exceeded,
-                                "quorate: the client read nothing of the snapshot for 10 minutes"};
+                                "quorate: the client has not read the snapshot for 10 minutes"};
 
 }  // namespace
 
@@ -28,8 +28,7 @@ void SnapshotService::begin(Request& request) {
   Group& group = request.group;
   static_assert(kMaxStreams == 4, "the text says so");
   // An unauthorized client must not occupy one of the few snapshot streams.
-  if (const service::Response auth_result =
-          group.authorizer->check(Authorizer::Subject::maintenance, request.client);
+  if (const service::Response auth_result = group.authorizer->check(Authorizer::Subject::maintenance, request.client);
       auth_result.outcome == service::Outcome::failed &&
       !group.authorizer->must_wait(Authorizer::Subject::maintenance)) {
     request.fail(auth_result);
@@ -82,7 +81,7 @@ void SnapshotService::on_page(std::uint64_t number, Result<env::RecordPage> page
   }
   stream->is_reading = false;
   if (!page) {
-    const std::string text = "quorate: this node cannot make a snapshot of its data: " + page.error().text;
+    const std::string text = "quorate: this node cannot create a snapshot of its data: " + page.error().text;
     finish(*stream, {rpc::Code::data_loss, text});
     return;
   }
@@ -109,7 +108,7 @@ void SnapshotService::send(Stream& stream, env::RecordPage page) {
   for (const env::RecordPage::Sizes& sizes : page.sizes) {
     offset += sizes.key;
     if (sizes.value == 0) {
-      continue;  // this step only measured
+      continue;  // this step only computed the size
     }
     stream.sent_bytes += sizes.value;
     codec::Writer head;

@@ -1,14 +1,14 @@
 #pragma once
-// Maintenance.Snapshot: the state of this node as an etcd snapshot file, which is sent while it is made.
+// Maintenance.Snapshot: streams this node's state as an etcd snapshot file while building it.
 //
 // Invariants:
-//   1. The snapshot is the state at one moment and contains everything that was answered before the call. Exception: a
-//      restarted member without a leader (etcd/service/authorizer.h) sends the state that it has.
-//   2. Memory holds only one page of the file, plus the bytes that wait for flow control. Nothing is written to a disk.
+//   1. The snapshot is a point-in-time state, and contains every write that was acknowledged before the call.
+//      Exception: a restarted member without a leader sends its local state (etcd/service/authorizer.h).
+//   2. Only one page of the file is in memory, plus the bytes held back by flow control. Nothing is written to disk.
 //   3. If a client reads nothing for kStallTimeout, its call fails, because its view prevents the engine from freeing
 //      space.
-//   4. At most kMaxStreams snapshots at a time.
-// Owned by the Api, on the loop; the file's bytes are made on the engine's thread.
+//   4. At most kMaxStreams snapshots run at a time.
+// Owned by the Api, on the loop. The file's bytes are built on the engine's thread.
 
 #include <cstdint>
 #include <memory>
@@ -50,7 +50,7 @@ class SnapshotService final : public rpc::CallOwner {
     std::shared_ptr<backup::FileCursor> file;
     std::uint64_t sent_bytes = 0;
     bool is_reading = false;  ///< the store is reading pages of the file
-    env::Timer stall_timer;   ///< armed while the client does not read
+    env::Timer stall_timer;   ///< armed while the client is not reading
     std::size_t list_index = 0;
   };
 

@@ -1,4 +1,4 @@
-// Maintenance.Snapshot: a whole file in pieces, as fast as the client reads. A snapshot that ends early frees
+// Maintenance.Snapshot: a whole file in chunks, as fast as the client reads. A snapshot that ends early frees
 // everything.
 
 #include "etcd/api/services/snapshot_service.h"
@@ -215,7 +215,7 @@ TEST_F(SnapshotServiceTest, SaysThatTheStoreIsDamaged) {
   pin();
   read_all();
   EXPECT_EQ(response(stream).status(), "15");
-  EXPECT_EQ(response(stream).text(), "quorate: this node cannot make a snapshot of its data: block 7 is damaged");
+  EXPECT_EQ(response(stream).text(), "quorate: this node cannot create a snapshot of its data: block 7 is damaged");
   EXPECT_TRUE(response(stream).messages.empty());
 }
 

@@ -40,7 +40,7 @@ char* put_field(char* to, char tag, std::int64_t value) {
 
 char* put_bytes(char* to, ByteView bytes) { return std::copy(bytes.begin(), bytes.end(), to); }
 
-/// The text of a status as Go's gRPC writes it. Clients compare it.
+/// Formats a status as Go's gRPC library does. Clients match this text.
 std::string reason_of(const RpcStatus& status) {
   return "rpc error: code = " + std::string(name_of(status.code)) + " desc = " + std::string(status.text);
 }
@@ -230,14 +230,13 @@ void WatchStream::request_progress() {
   }
 }
 
-// ---- events of the hub
+// ---- WatchHub events
 
 bool WatchStream::can_take() const { return call_.unsent_bytes() <= kMaxUnsentBytes; }
 
 void WatchStream::on_writable(rpc::Call&) { group_.service->watches().on_sink_ready(*this); }
 
-void WatchStream::on_events(WatcherId watcher, std::int64_t header_revision,
-                            std::span<const WatchEvent> events) {
+void WatchStream::on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) {
   const auto found = by_hub_id_.find(watcher);
   if (found == by_hub_id_.end() || events.empty()) {
     return;
@@ -299,9 +298,9 @@ void WatchStream::send_control(const Control& control) {
   api_.responder.send(call_, message);
 }
 
-void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revision,
-                              std::span<const WatchEvent> events, bool is_fragment) {
-  // Smaller events are copied after the header instead of being sent as a part of their own
+void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
+                              bool is_fragment) {
+  // Smaller events are copied after the header instead of being sent as separate parts.
   constexpr std::size_t kJoinBelow = 256;
   const Buffer header = events_header(header_revision);
   BufferArena& arena = group_.headers.arena();

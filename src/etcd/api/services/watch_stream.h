@@ -30,8 +30,7 @@ class WatchStream final : public BidiStream, public WatchSink {
 
   // WatchSink
   [[nodiscard]] bool can_take() const override;
-  void on_events(WatcherId watcher, std::int64_t header_revision,
-                 std::span<const WatchEvent> events) override;
+  void on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) override;
   void on_compacted(WatcherId watcher, std::int64_t compact_revision) override;
   void on_refused(WatcherId watcher, auth::AuthError refusal) override;
   void on_progress(WatcherId watcher, std::int64_t revision) override;
@@ -69,8 +68,7 @@ class WatchStream final : public BidiStream, public WatchSink {
   void send_control(const Control& control);
   void send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
                    bool is_fragment);
-  void send_fragments(const Watcher& watcher, std::int64_t header_revision,
-                      std::span<const WatchEvent> events);
+  void send_fragments(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events);
   /// The term is looked up only once for each revision.
   [[nodiscard]] const Buffer& events_header(std::int64_t revision);
   [[nodiscard]] std::int64_t revision() const { return group_.service->store().revision(); }

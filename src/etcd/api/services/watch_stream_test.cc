@@ -1,4 +1,4 @@
-// Watch streams against etcd's rules: ids, refusals, events, fragments, progress, endings.
+// Watch streams against etcd's rules: ids, rejections, events, fragments, progress, termination.
 
 #include "etcd/api/services/watch_stream.h"
 
@@ -86,7 +86,7 @@ TEST_F(WatchTest, CreatesWatchersWithTheRequestedOptions) {
 
 TEST_F(WatchTest, ReadsFiltersInBothEncodings) {
   open();
-  wire->client.send(stream, std::string("\x0A\x07\x0A\x01k\x28\x00\x28\x01", 9));  // one value after the other
+  wire->client.send(stream, std::string("\x0A\x07\x0A\x01k\x28\x00\x28\x01", 9));  // unpacked
   wire->client.send(stream, std::string("\x0A\x07\x0A\x01k\x2A\x02\x01\x01", 9));  // packed
   run();
   ASSERT_EQ(service.hub.watchers.size(), 2U);
@@ -208,7 +208,7 @@ TEST_F(WatchTest, ReportsCompactedRevisions) {
 
 TEST_F(WatchTest, RespondsToProgressRequestsOnlyWhenAllIsDelivered) {
   open();
-  request_progress();  // no watchers: no answer
+  request_progress();  // no watchers: no response
   EXPECT_EQ(count(), 0U);
   send(create_of("k"));
   service.hub.is_synced = false;

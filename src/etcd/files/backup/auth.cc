@@ -14,7 +14,7 @@ namespace {
 using auth::Operation;
 using Outcome = AuthConversion::Outcome;
 
-/// The fields of all these requests that are text or bytes, by number.
+/// A request's string and bytes fields, indexed by field number.
 struct Fields {
   std::array<ByteView, 5> bytes;
   bool ok = true;
@@ -38,7 +38,7 @@ AuthConversion command(Operation operation, const auth::Request& request = {}) {
   return {Outcome::command, Buffer::concat(parts)};
 }
 
-/// Since etcd 3.5 the log has the hash as base64 text.
+/// Since etcd 3.5, the log contains the hash in base64.
 AuthConversion with_password(Operation operation, auth::Request request, ByteView plain, ByteView hashed, ByteView salt,
                              HashPassword hash) {
   if (!request.no_password && !plain.empty() && hashed.empty()) {
@@ -86,7 +86,7 @@ AuthConversion convert_auth_request(std::uint32_t number, ByteView request, Byte
   switch (number) {
     case 1000: return command(Operation::enable);
     case 1011: return command(Operation::disable);
-    case 1012:  // Authenticate: a token is lost when the process that issued it ends
+    case 1012:  // Authenticate: tokens do not outlive the process that issued them
     case 1013:  // AuthStatus, and the other reads
     case 1102:
     case 1106:

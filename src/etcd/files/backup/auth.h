@@ -1,7 +1,7 @@
 #pragma once
-// Converts the requests of etcd's Auth service, as its log has them, to commands.
+// Converts the Auth requests in etcd's log to commands.
 //
-// Invariant: no password in plain text leaves this file, except to be hashed. Pure.
+// Invariant: no plaintext password leaves this file, except to be hashed. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -12,7 +12,7 @@
 namespace quorate::etcd::backup {
 
 /// Hashes a password with bcrypt. etcd 3.4 writes passwords in plain text to its log, and each member hashes them with
-/// a salt of its own. Here all members must get the same hash, so the salt (16 bytes) comes from the caller.
+/// a different salt. Here all members must get the same hash, so the salt (16 bytes) comes from the caller.
 using HashPassword = std::string (*)(const std::string& password, ByteView salt);
 
 struct AuthConversion {

@@ -1,4 +1,4 @@
-// Records written to a snapshot file and read back are equal. A file with an incomplete state is refused.
+// Records written to a snapshot file and read back are equal. A file with an incomplete state is rejected.
 
 #include <map>
 #include <string>
@@ -120,7 +120,7 @@ Result<ImportStats> import(ByteView database, Sink& sink) {
 
 /// Imports a database with these items in the bucket `key`, and `others` in the other buckets.
 Result<ImportStats> import_items(const std::map<std::string, std::string>& revisions,
-                             const std::map<std::string, std::map<std::string, std::string>>& others = {}) {
+                                 const std::map<std::string, std::map<std::string, std::string>>& others = {}) {
   std::string bytes;
   bbolt::Totals totals;
   for (int run = 0; run < 2; ++run) {

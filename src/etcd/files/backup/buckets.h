@@ -1,5 +1,5 @@
 #pragma once
-// The names in an etcd database that a backup needs: docs/internals/formats/etcd_snapshot.md.
+// The bucket and key names in an etcd database that a backup uses. See docs/internals/formats/etcd_snapshot.md.
 //
 // Invariant: etcd 3.4 to 3.6 read the same content under these names. Pure.
 
@@ -15,18 +15,18 @@ inline constexpr std::string_view kKeyBucket = "key";
 inline constexpr std::string_view kLeaseBucket = "lease";
 inline constexpr std::string_view kMetaBucket = "meta";
 
-/// The buckets of a new etcd database. Our files have all of them.
+/// The buckets of a new etcd database. Quorate's snapshot files have all of them.
 inline constexpr std::string_view kBuckets[] = {kAlarmBucket,      kAuthBucket, kRoleBucket,  kUserBucket,
                                                 "cluster",         kKeyBucket,  kLeaseBucket, "members",
                                                 "members_removed", kMetaBucket};
 
-// In the bucket `meta`. If a compaction was scheduled and not finished, the server that opens the database runs it
+// Keys in the `meta` bucket. If a compaction was scheduled and not finished, the server that opens the database runs it
 // again.
 inline constexpr std::string_view kConsistentIndex = "consistent_index";
 inline constexpr std::string_view kScheduledCompaction = "scheduledCompactRev";
 inline constexpr std::string_view kFinishedCompaction = "finishedCompactRev";
 
-// In the bucket `auth`: one byte, and eight bytes big-endian.
+// Keys in the `auth` bucket. Their values are one byte, and eight big-endian bytes.
 inline constexpr std::string_view kAuthEnabled = "authEnabled";
 inline constexpr std::string_view kAuthRevision = "authRevision";
 

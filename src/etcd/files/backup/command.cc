@@ -48,7 +48,7 @@ Buffer command(const auth::Caller& caller, store::CommandKind kind, ByteView req
   return command(store::CommandKind::as_caller, inner.view(), decided);
 }
 
-/// etcd checks the rights for these requests before it logs them. So its log has only allowed ones.
+/// etcd checks permissions for these requests before it logs them, so its log contains only authorized ones.
 Buffer allowed(store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
   return command(auth::Caller::node(), kind, request, decided);
 }
@@ -124,7 +124,7 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
     case kDeleteRange: return command(header.caller, store::CommandKind::delete_range, request);
     case kTxn:
       if (no_space) {
-        return cannot_convert(entry, "is a transaction during the alarm NOSPACE");
+        return cannot_convert(entry, "is a transaction during the NOSPACE alarm");
       }
       return command(header.caller, store::CommandKind::txn, request);
     case kCompaction: return allowed(store::CommandKind::compact, request);
@@ -133,9 +133,9 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
       if (!wire::read_request(request, lease)) {
         return cannot_convert(entry, "is not readable");
       }
-      return no_space
-                 ? std::nullopt
-                 : std::optional(allowed(store::CommandKind::lease_grant, request, static_cast<std::uint64_t>(lease.ttl)));
+      return no_space ? std::nullopt
+                      : std::optional(
+                            allowed(store::CommandKind::lease_grant, request, static_cast<std::uint64_t>(lease.ttl)));
     }
     case kLeaseRevoke: return command(header.caller, store::CommandKind::lease_revoke, request);
     case kAlarm: {

@@ -1,9 +1,9 @@
 #pragma once
 // Converts the entries of etcd's log to commands of the key-value store.
 //
-// Invariant: executing the commands in order gives the state that etcd has after the entries, with the same revisions.
-// So a request keeps its user, whose rights are checked when it is executed. docs/internals/formats/etcd_log.md names
-// the one exception. A value type, owned by one function.
+// Invariant: applying the commands in order gives the state that etcd has after the entries, with the same revisions.
+// So a request keeps its user, whose permissions are checked when it is applied. docs/internals/formats/etcd_log.md
+// names the one exception. A value type, owned by one function.
 
 #include <optional>
 #include <utility>
@@ -11,22 +11,22 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "etcd/files/backup/auth.h"
-#include "etcd/files/backup/importer.h"
 #include "etcd/files/backup/etcd_wal.h"
+#include "etcd/files/backup/importer.h"
 
 namespace quorate::etcd::backup {
 
 class EtcdCommands {
  public:
-  /// `alarms`: those in the database. Under NOSPACE etcd refuses writes that take space, and under CORRUPT all changes
-  /// of keys and leases. The refused requests are in its log.
+  /// `alarms` are the alarms in the database. Under NOSPACE etcd rejects writes that take space, and under CORRUPT all
+  /// changes to keys and leases. The rejected requests are still in its log.
   EtcdCommands(Alarms alarms, HashPassword hash) : alarms_(std::move(alarms)), hash_(hash) {}
 
-  /// Returns nothing if the entry changes no key, lease, user or role. Fails with `invalid` if etcd's answer depended
+  /// Returns nullopt if the entry changes no key, lease, user or role. Fails with `invalid` if etcd's result depended
   /// on data that is not imported, or if a later etcd version wrote the entry. The error text says what to do.
   [[nodiscard]] Result<std::optional<Buffer>> convert(const EtcdEntry& entry);
 
-  /// True if the alarm CORRUPT is active after the entries so far.
+  /// True if the CORRUPT alarm is active after the entries so far.
   [[nodiscard]] bool is_corrupt() const;
 
  private:

@@ -43,7 +43,7 @@ std::optional<Buffer> convert(const std::string& data, std::uint64_t index = 7) 
   return command.value_or(std::nullopt);
 }
 
-/// Executes converted requests of the Auth service.
+/// Applies converted requests of the Auth service.
 class Users {
  public:
   auth::AuthError apply(std::uint32_t field, const std::string& message) {
@@ -77,7 +77,7 @@ TEST(EtcdCommands, ARequestWithoutUserStaysOne) {
   EXPECT_EQ(store::decode_command(encoded->view())->caller.kind, auth::Caller::Kind::anonymous);
 }
 
-/// etcd checks no rights when it executes these. Without its lease, a later put would be lost.
+/// etcd checks no permissions when it applies these. Without its lease, a later put would be lost.
 TEST(EtcdCommands, LeasesAndCompactionsAreNotCheckedAgain) {
   for (const auto& [field, message] : {std::pair{8U, number(1, 60) + number(2, 5)}, std::pair{7U, number(1, 3)}}) {
     const std::optional<Buffer> encoded = convert(request(field, message));

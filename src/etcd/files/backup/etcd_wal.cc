@@ -10,7 +10,7 @@ namespace quorate::etcd::backup {
 namespace {
 
 constexpr std::size_t kLengthBytes = 8;
-/// A disk writes whole sectors. So an incomplete write leaves sectors that have only zeros.
+/// A disk writes whole sectors, so a torn write leaves all-zero sectors.
 constexpr std::size_t kSectorBytes = 512;
 
 // The types of walpb.Record
@@ -71,7 +71,7 @@ Status EtcdWal::add_file(ByteView bytes, bool is_last) {
     if (field == 0) {
       break;  // the rest of the file is preallocated and unused
     }
-    // The upper byte has the number of bytes that align the next record.
+    // The top byte holds the number of padding bytes before the next record.
     const std::uint64_t size = field & 0x00FF'FFFF'FFFF'FFFFU;
     const std::uint64_t padding = (field >> 63U) != 0 ? (field >> 56U) & 7U : 0;
     const std::size_t begin = offset + kLengthBytes;
@@ -106,7 +106,7 @@ Status EtcdWal::add_record(ByteView record) {
   if (!fields.ok()) {
     return fail(ErrorCode::corrupt, "a record is not readable");
   }
-  if (type == kChecksumRecord) {  // each file begins with the checksum of those before it
+  if (type == kChecksumRecord) {  // each file begins with the running checksum of the previous files
     checksum_ = checksum;
     return {};
   }

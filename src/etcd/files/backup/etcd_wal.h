@@ -1,10 +1,11 @@
 #pragma once
-// Reads the write-ahead log of a stopped etcd member: the files of member/wal, in the order of their names.
+// Reads the write-ahead log of a stopped etcd member: the files in member/wal, in name order.
 //
-// Invariants: 1. the entries have no gap. An entry that was written again replaces the first one and all after it.
-//             2. an incomplete last write ends the log. All other damage is an error.
-//             3. the files are untrusted: nothing outside them is read.
-// A value type, owned by one function. docs/internals/formats/etcd_log.md has the format.
+// Invariants:
+//   1. The entries have no gaps. A rewritten entry replaces the earlier one and all entries after it.
+//   2. A torn last write ends the log. Any other damage is an error.
+//   3. The files are untrusted, so every read is bounds-checked.
+// A value type, owned by one function. See docs/internals/formats/etcd_log.md for the format.
 
 #include <cstdint>
 #include <map>
@@ -34,7 +35,7 @@ class EtcdWal {
   [[nodiscard]] Status add_file(ByteView bytes, bool is_last);
 
   [[nodiscard]] const std::vector<EtcdEntry>& entries() const { return entries_; }
-  /// The term of the newest entry, even if that entry was skipped; 0 if there is none.
+  /// The term of the last entry, even if that entry was skipped; 0 if there is none.
   [[nodiscard]] std::uint64_t last_term() const { return last_term_; }
   [[nodiscard]] std::uint64_t last_index() const { return last_index_; }
   [[nodiscard]] std::uint64_t member_id() const { return member_id_; }
@@ -48,8 +49,8 @@ class EtcdWal {
   [[nodiscard]] std::uint64_t snapshot_index() const { return snapshot_index_; }
   [[nodiscard]] std::uint64_t snapshot_term() const { return snapshot_term_; }
   /// The voters and learners at the end of the log, if all its files were added. An uncommitted addition counts, and an
-  /// uncommitted removal does not. `snapshot_file`: the content of the newest snapshot's file, where etcd 3.4 has its
-  /// members. Nothing if they are not known.
+  /// uncommitted removal does not. `snapshot_file` is the content of the latest snapshot file, where etcd 3.4 stores
+  /// its members. Returns nullopt if the members are unknown.
   [[nodiscard]] std::optional<std::set<std::uint64_t>> members(ByteView snapshot_file) const;
 
  private:

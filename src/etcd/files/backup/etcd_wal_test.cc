@@ -80,8 +80,8 @@ TEST(EtcdWal, AMissingEntryIsAnError) {
   EXPECT_NE(added.error().text.find("entry 3 is missing"), std::string::npos) << added.error().text;
 }
 
-/// Every length to which a crash may cut the last file, and every damaged byte: never more than was written, and no
-/// damage in the middle goes unnoticed.
+/// Tries every length to which a crash may truncate the last file, and every damaged byte. The reader never returns
+/// more than was written, and never misses damage in the middle.
 TEST(EtcdWal, AnIncompleteLastWriteEndsTheLogAndOtherDamageDoesNot) {
   const std::string whole = LogFile().entry(1, 1, "first").entry(2, 1, std::string(1500, 'x')).bytes;
   for (std::size_t size = 0; size <= whole.size(); ++size) {

@@ -24,7 +24,7 @@ std::uint64_t number(ByteView big_endian_bytes) {
   return value;
 }
 
-/// A protobuf message with two numbers, fields 1 and 2, as protobuf writes it.
+/// Encodes a protobuf message with two integer fields, 1 and 2.
 std::string two_fields(std::uint64_t first, std::uint64_t second) {
   codec::Writer out;
   if (first != 0) {
@@ -116,7 +116,7 @@ Status Exporter::add_revision(ByteView key, ByteView value) {
     return damaged("a revision's key has " + std::to_string(key.size()) + " bytes");
   }
   const store::Revision at{static_cast<std::int64_t>(number(key.substr(0, kMainBytes))),
-                        static_cast<std::int64_t>(number(key.substr(kMainBytes)))};
+                           static_cast<std::int64_t>(number(key.substr(kMainBytes)))};
   if (at.main > meta_.revision) {
     return {};  // skip this version: the records contain only the first part of this large revision
   }

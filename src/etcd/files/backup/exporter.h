@@ -5,7 +5,7 @@
 //   1. The database has every revision, lease, alarm, user and role of the records, and nothing else.
 //   2. Equal records give equal bytes.
 //   3. Memory holds only the writer's pages and the alarms.
-// The membership is left out, because a restored cluster has other members. A value type, owned by one function or
+// The membership is omitted, because a restored cluster has other members. A value type, owned by one function or
 // object. docs/internals/formats/records.md and docs/internals/formats/etcd_snapshot.md have the formats.
 
 #include <set>
@@ -20,15 +20,15 @@ namespace quorate::etcd::backup {
 
 class Exporter {
  public:
-  /// `totals`: the result of finish() in a first run over the same records; empty in the first run itself.
+  /// `totals` is the result of finish() from the first pass over the same records, or empty in the first pass.
   explicit Exporter(bbolt::Totals totals = {}) : writer_(totals) {}
 
-  /// Adds the next record in the order of keys; `key` is without group and generation.
+  /// Adds the next record, in key order. `key` excludes the group and generation prefix.
   [[nodiscard]] Status add(ByteView key, ByteView value);
-  /// Ends the database after the last record.
+  /// Finishes the database after the last record.
   [[nodiscard]] Result<bbolt::Totals> finish();
 
-  /// The bytes of the database since the last call.
+  /// Returns the bytes written since the last call.
   [[nodiscard]] std::string take() { return writer_.take(); }
 
  private:
@@ -40,8 +40,8 @@ class Exporter {
   void leave();
 
   bbolt::Writer writer_;
-  std::string_view bucket_;           ///< the bucket that is being written; empty: none
-  std::set<std::string_view> begun_;  ///< the buckets of kBuckets that have begun
+  std::string_view bucket_;           ///< the bucket being written, or empty
+  std::set<std::string_view> begun_;  ///< the buckets of kBuckets that were started
   std::set<std::string> alarms_;      ///< encoded etcdserverpb.AlarmMember
   store::Meta meta_;
   bool has_meta_ = false;

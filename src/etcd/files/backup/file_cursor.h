@@ -1,12 +1,13 @@
 #pragma once
-// The bytes of an etcd snapshot file as a cursor: it makes each piece from the records when it is read.
+// A cursor over the bytes of an etcd snapshot file. It builds each chunk from the records on demand.
 //
-// The beginning of the file has values that are known only at its end, so the cursor reads the records twice: first to
-// measure, then to write. Nothing is written to disk or kept in memory, and a slow reader delays only its own cursor.
-// Invariants: 1. a piece has at most kChunkBytes; the last one is the SHA-256 of all others.
-//             2. one step reads about kStepBytes of records.
-//             3. memory is limited by the database writer and the largest record, for any size of the file.
-// Owned by its reader, and by the record store while it reads a page. It may be used on any thread, by one at a time.
+// The file's header contains values that are known only at its end, so the cursor reads the records twice: first to
+// measure, then to write. The file is never stored on disk or in memory, and a slow reader delays only its own cursor.
+// Invariants:
+//   1. A chunk has at most kChunkBytes. The last chunk is the SHA-256 of all others.
+//   2. One step reads about kStepBytes of records.
+//   3. Memory use is bounded by the database writer and the largest record, regardless of the file size.
+// Owned by its reader, and by the record store while it reads a page. Any thread may use it, but only one at a time.
 
 #include <memory>
 #include <optional>
@@ -27,7 +28,7 @@ class FileCursor final : public env::RecordCursor {
   FileCursor(std::shared_ptr<env::RecordCursor> measured, std::shared_ptr<env::RecordCursor> written)
       : measured_(std::move(measured)), written_(std::move(written)) {}
 
-  /// A record with an empty value is a measuring step; any other record is the next piece of the file. A page with a
+  /// A record with an empty value is a measuring step; any other record is the next chunk of the file. A page with a
   /// limit of one byte has one record.
   [[nodiscard]] bool valid() const override { return stage_ != Stage::ended && status_.has_value(); }
   [[nodiscard]] ByteView key() const override { return "."; }
@@ -52,7 +53,7 @@ class FileCursor final : public env::RecordCursor {
   bbolt::Totals totals_;
   codec::Sha256 sum_;
   std::string pending_;     ///< written, but not returned yet
-  std::size_t offset_ = 0;  ///< the offset of the next piece in `pending_`
+  std::size_t offset_ = 0;  ///< the offset of the next chunk in `pending_`
   std::string chunk_;
   Stage stage_ = Stage::measuring;
   Status status_;

@@ -69,7 +69,7 @@ Status Importer::on_auth(ByteView key, ByteView value) {
   return {};
 }
 
-/// Our records store users and roles in the same bytes as etcd.
+/// Quorate's records use the same encoding for users and roles as etcd.
 Status Importer::on_user_or_role(ByteView name, ByteView value) {
   const auto kind = bucket_ == kUserBucket ? auth::ChangedRecord::Kind::user : auth::ChangedRecord::Kind::role;
   if (auth::AuthState ignored; !ignored.restore(kind, name, value)) {
@@ -81,7 +81,7 @@ Status Importer::on_user_or_role(ByteView name, ByteView value) {
 Status Importer::on_revision(ByteView key, ByteView value) {
   const std::optional<store::EtcdRevisionKey::Parts> parts = store::EtcdRevisionKey::parse(key);
   if (parts.has_value() && value.empty()) {
-    // `etcdutl snapshot restore --bump-revision` writes an empty value at the raised revision, and marks it compacted.
+    // `etcdutl snapshot restore --bump-revision` writes an empty value at the bumped revision, and marks it compacted.
     incomplete_ = parts->at.main;
     stats_.revision = parts->at.main;
     return {};
@@ -157,7 +157,7 @@ Result<ImportStats> Importer::finish() {
   if (last_.has_value()) {
     QUORATE_TRY(pass_on_last(true));
   }
-  // Before 3.6 etcd deletes a tombstone at the compacted revision, even if it is the newest revision.
+  // Before 3.6, etcd deletes a tombstone at the compacted revision, even if it is the latest revision.
   stats_.revision = std::max(stats_.revision, stats_.compact_revision);
   if (incomplete_ > stats_.compact_revision) {
     return damaged_backup("revision " + std::to_string(incomplete_) +
@@ -170,7 +170,7 @@ Result<ImportStats> Importer::finish() {
   }
   if (auth_.is_enabled || auth_.revision > 1) {
     QUORATE_TRY(put(keys_.auth(auth::ChangedRecord::Kind::status, {}), auth::encode_status(auth_)));
-    // Changes of users need cluster version 1. A new cluster would reach it only when its last member has started.
+    // Auth commands need cluster version 1. A new cluster would reach it only after its last member has started.
     QUORATE_TRY(put(keys_.version(), store::encode_version_record({.version = 1})));
   }
   QUORATE_TRY(put(keys_.meta(), store::encode_meta({applied_, stats_.revision, stats_.compact_revision})));

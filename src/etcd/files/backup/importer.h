@@ -1,12 +1,13 @@
 #pragma once
 // Converts the buckets of an untrusted etcd database to the records of a key-value store.
 //
-// Invariants: 1. the result is a complete state: no revision above the compacted one is missing, and every key and
-//                value can be read.
-//             2. the figures equal those of `etcdctl snapshot status`, whatever else the database has.
-//             3. only one record is in memory at a time.
-// The membership is left out, and alarms too, because they belong to members. A value type, owned by one function.
-// docs/internals/formats/etcd_snapshot.md has the format.
+// Invariants:
+//   1. The result is a complete state: no revision above the compacted one is missing, and every key and value is
+//      readable.
+//   2. The stats equal those of `etcdctl snapshot status`, whatever else the database contains.
+//   3. Only one record is in memory at a time.
+// The membership is omitted, and so are alarms, because they belong to members. A value type, owned by one function.
+// See docs/internals/formats/etcd_snapshot.md for the format.
 
 #include <cstdint>
 #include <optional>
@@ -29,12 +30,12 @@ struct ImportStats {
   std::uint32_t hash = 0;  ///< CRC-32C over the buckets' names, keys and values
   std::int64_t revision = 1;
   std::int64_t compact_revision = -1;
-  std::uint64_t items = 0;  ///< items in all buckets; `etcdctl` shows this as the total of keys
+  std::uint64_t items = 0;  ///< items in all buckets; `etcdctl` shows this as the total keys
   std::uint64_t revisions = 0;
   std::uint64_t leases = 0;
   Alarms alarms{};
   bool auth_enabled = false;
-  std::uint64_t applied = 0;  ///< the last entry of etcd's log that the database has
+  std::uint64_t applied = 0;  ///< the last entry of etcd's log that was applied to the database
 };
 
 class Importer final : public bbolt::Visitor {
@@ -75,7 +76,7 @@ class Importer final : public bbolt::Visitor {
   std::int64_t bump_;
   std::string bucket_;
   std::optional<Change> last_;
-  std::int64_t incomplete_ = -1;  ///< the highest revision that is missing or incomplete; -1: none
+  std::int64_t incomplete_ = -1;  ///< the highest revision that is missing or incomplete, or -1
   auth::AuthStatus auth_;
   ImportStats stats_;
 };

@@ -1,4 +1,4 @@
-// The reader finds what the writer wrote. A damaged file is refused or read, but the reader always ends.
+// The reader finds what the writer wrote. A damaged file is rejected or read, but the reader always terminates.
 
 #include <map>
 #include <string>

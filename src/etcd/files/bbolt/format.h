@@ -1,9 +1,11 @@
 #pragma once
-// The format of a bbolt database file, as far as Quorate writes and reads it: docs/internals/formats/etcd_snapshot.md.
+// The subset of the bbolt file format that Quorate reads and writes. See docs/internals/formats/etcd_snapshot.md.
 //
-// Invariants: 1. a page has kPageBytes; a page with `overflow` n includes the following n pages. 2. all numbers are
-//                little-endian.
-//             3. a meta page is valid only with its checksum (FNV-1a, 64 bits). Pure.
+// Invariants:
+//   1. A page has kPageBytes. A page with `overflow` n includes the following n pages.
+//   2. All numbers are little-endian.
+//   3. A meta page is valid only if its checksum (64-bit FNV-1a) matches.
+// Pure.
 
 #include <cstddef>
 #include <cstdint>

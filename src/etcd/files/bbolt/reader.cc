@@ -70,7 +70,7 @@ Status Reader::walk(Visitor& visitor) {
 
 Result<Reader::Page> Reader::read_page(PageId id) {
   if (id <= 1 || id >= meta_.pages) {
-    return damaged(name_of(id) + " of " + std::to_string(meta_.pages) + " is referenced, but is no data page");
+    return damaged(name_of(id) + " of " + std::to_string(meta_.pages) + " is referenced, but is not a data page");
   }
   Result<std::string> bytes = source_->read(id * meta_.page_bytes, meta_.page_bytes);
   QUORATE_TRY(bytes);
@@ -133,13 +133,14 @@ Status Reader::walk_elements(const Page& page, int depth, bool is_root_tree, Vis
       continue;
     }
     if (has_last_key_ && key <= last_key_) {
-      return damaged("the keys are not in rising order");
+      return damaged("the keys are not in ascending order");
     }
     has_last_key_ = true;
     last_key_ = key;
     const ByteView value = all.substr(begin + position + key_bytes, value_bytes);
     if (flags != (is_root_tree ? kBucketElement : 0)) {
-      return damaged(is_root_tree ? "the root has an element that is no bucket" : "a bucket has another bucket inside");
+      return damaged(is_root_tree ? "the root has an element that is not a bucket"
+                                  : "a bucket has another bucket inside");
     }
     QUORATE_TRY(is_root_tree ? walk_bucket(key, value, depth, visitor) : visitor.on_item(key, value));
   }
@@ -159,14 +160,14 @@ Status Reader::walk_bucket(ByteView name, ByteView bucket, int depth, Visitor& v
   if (root != 0) {
     QUORATE_TRY(walk_page(root, depth + 1, false, visitor));
   } else {
-    Page page;  // a small bucket has its only page inside its element
+    Page page;  // an inline bucket stores its only page inside its element
     page.bytes = in.rest();
     codec::Reader header(page.bytes);
     static_cast<void>(header.u64());
     page.flags = header.u16();
     page.count = header.u16();
     if (!header.ok() || page.flags != kLeafPage) {
-      return damaged("an inline bucket is no leaf page");
+      return damaged("an inline bucket is not a leaf page");
     }
     QUORATE_TRY(walk_elements(page, depth + 1, false, visitor));
   }

@@ -1,10 +1,11 @@
 #pragma once
 // Reads an untrusted bbolt database, in the order of its buckets and keys.
 //
-// Invariants: 1. the walk ends for any bytes: it reads no more pages than the database claims to have, the tree has at
-//                most kMaxDepth levels, and keys must rise.
-//             2. memory holds one page per level, each at most kMaxItemPageBytes.
-//             3. unknown content is an error and is never skipped. Nested buckets are refused: etcd has none.
+// Invariants:
+//   1. The walk terminates for any input: it reads no more pages than the database claims to have, the tree has at most
+//      kMaxDepth levels, and keys must be ascending.
+//   2. Memory holds one page per level, each at most kMaxItemPageBytes.
+//   3. Unknown content is an error and is never skipped. Nested buckets are rejected, since etcd has none.
 // A value type, owned by one function; the source must outlive it.
 
 #include <cstdint>

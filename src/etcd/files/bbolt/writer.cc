@@ -124,7 +124,7 @@ PageId Writer::write_page(std::size_t level, std::size_t count) {
   codec::Writer page;
   page.reserve(pages * kPageBytes);
   write_page_header(page, id, level == 0 ? kLeafPage : kBranchPage, count, pages - 1);
-  std::size_t position = count * kElementBytes;  // where the data begin, relative to their element
+  std::size_t position = count * kElementBytes;  // offset of the data, relative to its element
   for (std::size_t i = 0; i < count; ++i) {
     const Element& element = filled.elements[i];
     if (level == 0) {

@@ -1,12 +1,13 @@
 #pragma once
-// Writes a bbolt database sequentially: buckets with keys in rising order.
+// Writes a bbolt database sequentially, as buckets with ascending keys.
 //
-// The beginning of the file has the root page's number, but the root is written last. So a database is written twice:
-// the first time to compute its Totals (the bytes are discarded), the second time to keep it.
-// Invariants: 1. memory holds one page per level of the tree, for any size of the database.
-//             2. every page is reachable or one of the first three, and the freelist is empty.
-//             3. every branch page has at least two children: bbolt needs this when it deletes.
-//             4. equal input gives equal bytes.
+// The file's header holds the root page's number, but the root is written last. So a database is written in two passes:
+// the first computes its Totals and discards the bytes, and the second produces the file.
+// Invariants:
+//   1. Memory holds one page per level of the tree, regardless of the database size.
+//   2. Every page is reachable or one of the first three, and the freelist is empty.
+//   3. Every branch page has at least two children, which bbolt requires for deletions.
+//   4. The same input gives the same bytes.
 // A value type, owned by one function or object.
 
 #include <cstdint>
@@ -20,7 +21,7 @@
 
 namespace quorate::etcd::bbolt {
 
-/// Values of the file's beginning that are known only at the end.
+/// Values in the file's header that are known only at the end.
 struct Totals {
   PageId root = 0;
   PageId pages = 0;
@@ -30,10 +31,10 @@ struct Totals {
 
 class Writer {
  public:
-  /// `totals`: the result of finish() in the first run; empty in the first run itself.
+  /// `totals` is the result of finish() from the first pass, or empty in the first pass.
   explicit Writer(Totals totals = {});
 
-  /// Buckets come in any order, each once; keys must rise within a bucket.
+  /// Buckets may come in any order, each once. Keys must be ascending within a bucket.
   void begin_bucket(ByteView name);
   void add(ByteView key, ByteView value);
   void end_bucket();

@@ -1,5 +1,5 @@
-// The key browser: lists keys by folder, and shows all versions of a key. The URL holds the view's state, so every view has a link.
-// Keys and values are byte strings. Binary data is shown in hexadecimal.
+// The key browser: lists keys by folder, and shows all versions of a key. The URL holds the view's state, so every view
+// has a link. Keys and values are byte strings. Binary data is shown in hexadecimal.
 
 import { $, count, make, shown as textOf, toHex } from "./make.js";
 import { ask, change } from "./ask.js";

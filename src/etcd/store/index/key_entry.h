@@ -1,12 +1,12 @@
 #pragma once
-// One key of the index. Its latest version is stored in place; older ones are in a list that most keys never need.
+// One key of the index. Its latest version is stored inline; older ones are in a list that most keys never need.
 //
 // Invariants:
 //   1. Versions are in ascending order of revision.
 //   2. A generation begins with a put and ends with a tombstone. Compaction removes only the oldest versions, so the
 //      remaining versions of a generation are consecutive.
 //   3. An entry does not move while it is in the index, because leases point to it.
-// The key's bytes follow the entry in the same allocation: 64 bytes and the key. Owned by KeyIndex.
+// The key's bytes follow the entry in the same allocation: 64 bytes plus the key. Owned by KeyIndex.
 
 #include <cstdint>
 #include <memory>
@@ -59,21 +59,21 @@ class KeyEntry {
 
   /// Adds a put as the latest version, with the create_revision and version of its KeyValue.
   void put(const Version& at, std::int64_t create_revision, std::int64_t version);
-  /// Adds a tombstone as the latest version. The entry may be without versions only during recovery.
+  /// Adds a tombstone as the latest version. Only during recovery may this be the entry's first version.
   void erase(const Version& at);
 
   /// Finds the version that a read at main revision `revision` sees. False if the key does not exist at that revision.
   [[nodiscard]] bool find_at(std::int64_t revision, VersionInfo& out) const;
-  /// The version before the one at `at`, including tombstones; null if there is none.
+  /// The version before revision `at`, including tombstones; null if there is none.
   [[nodiscard]] const Version* before(Revision at) const;
   [[nodiscard]] std::size_t version_count() const;
 
-  /// How many of the oldest versions a compaction at `revision` removes; all of them if the key is deleted at that
-  /// revision.
+  /// The number of oldest versions that a compaction at `revision` removes. That is all of them if the key was deleted
+  /// before `revision` and not recreated.
   [[nodiscard]] std::size_t obsolete_at(std::int64_t revision) const;
   /// True if a compaction at `revision` keeps this version, which must be one of the entry's.
   [[nodiscard]] bool is_kept(const Version& version, std::int64_t revision) const;
-  /// Removes the `count` oldest versions (not all of them).
+  /// Removes the `count` oldest versions. At least one version must remain.
   void drop_oldest(std::size_t count);
   /// The i-th oldest version.
   [[nodiscard]] const Version& version_at(std::size_t i) const;
@@ -88,7 +88,7 @@ class KeyEntry {
   };
   struct History {
     std::vector<Version> older;      ///< all but the latest
-    std::vector<Generation> closed;  ///< the ended generations, oldest first
+    std::vector<Generation> closed;  ///< the finished generations, oldest first
     std::uint64_t dropped = 0;  ///< number of versions that compaction removed; this is also the number of older[0]
   };
 

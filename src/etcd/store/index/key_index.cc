@@ -8,8 +8,8 @@
 
 namespace quorate::etcd::store {
 
-/// Loads all words into the cache at once. Otherwise the binary search would wait for one cache line after the other.
-/// The pointers after the words come too, because the search ends at one of them.
+/// Prefetches the whole node, so the binary search does not stall on each cache line in turn. This includes the
+/// pointers after the words, because the search ends at one of them.
 void KeyIndex::fetch_words(const Node* node) {
   const auto* bytes = reinterpret_cast<const char*>(node);
   for (std::size_t line = 0; line < sizeof(Leaf); line += 64) {
@@ -26,7 +26,7 @@ KeyIndex::Cursor::Cursor(Leaf* leaf, unsigned position) : leaf_(leaf), position_
 
 KeyEntry& KeyIndex::Cursor::entry() const { return *leaf_->entries[position_]; }
 
-/// Entries are scattered in memory, so a walk asks for them some steps before it needs them.
+/// Entries are scattered in memory, so the cursor prefetches them a few positions ahead.
 void KeyIndex::Cursor::next() {
   constexpr unsigned kAhead = 8;
   const unsigned ahead = position_ + kAhead;

@@ -4,10 +4,10 @@
 // Invariants:
 //   1. Point operations, counting a range and finding the n-th live key are O(log n).
 //   2. A leaf has one bit for each key that is live at the current revision. Inner nodes have the sums.
-//   3. Iteration is in byte order and depends on nothing else.
+//   3. Iteration is in byte order and deterministic.
 //   4. Entries do not move. A cursor is valid until the next insert() or remove().
-// Beside its pointers, a node keeps eight bytes of each key, after the prefix that all its keys share. So a search
-// reads an entry only if these bytes are equal. Owned by the store, on the loop.
+// Besides its pointers, a node stores the eight bytes of each key that follow the common prefix of its keys. So a
+// search reads an entry only if these bytes are equal. Owned by the store, on the loop.
 
 #include <array>
 #include <cstdint>
@@ -50,7 +50,7 @@ class KeyIndex {
   void swap(KeyIndex& other) noexcept;
 
   [[nodiscard]] KeyEntry* find(ByteView key) const;
-  /// The key's entry, created without versions if there was none. From now on it counts as live.
+  /// Returns the key's entry, creating one without versions if necessary, and marks it live.
   [[nodiscard]] KeyEntry& insert_live(ByteView key);
   /// Destroys the entry.
   void remove(ByteView key);
@@ -60,7 +60,7 @@ class KeyIndex {
   /// The first key >= `key`.
   [[nodiscard]] Cursor lower_bound(ByteView key) const;
   [[nodiscard]] Cursor first() const { return lower_bound({}); }
-  /// The live key that has `rank` live keys before it in the whole index; not valid if there is none.
+  /// The live key with exactly `rank` live keys before it. The cursor is invalid if there is none.
   [[nodiscard]] Cursor select_live(std::uint64_t rank) const;
   /// The number of live keys < `key`.
   [[nodiscard]] std::uint64_t rank(ByteView key) const;

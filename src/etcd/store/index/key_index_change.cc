@@ -10,8 +10,8 @@
 namespace quorate::etcd::store {
 namespace {
 
-constexpr unsigned kSparse = 16;  ///< a node with fewer entries tries to merge with a neighbour,
-constexpr unsigned kMerged = 48;  ///< if both together have at most this number
+constexpr unsigned kSparse = 16;  ///< a node with fewer entries tries to merge with a neighbour
+constexpr unsigned kMerged = 48;  ///< maximum size of a merged node
 
 }  // namespace
 
@@ -20,7 +20,7 @@ KeyEntry& KeyIndex::insert_live(ByteView key) {
     root_ = new Leaf;
   }
   Path path;
-  // A key after all others needs no search. A saved index brings millions of them.
+  // Fast path: a key greater than all others needs no search. Loading a saved index inserts millions of such keys.
   Node* last = root_;
   for (unsigned level = 0; level < height_; ++level) {
     auto* inner = static_cast<Inner*>(last);

@@ -2,8 +2,8 @@
 // The nodes of the key index: the contents of leaves and inner nodes, and how one node is searched and changed.
 //
 // Invariants:
-//   1. `words` has eight bytes of each key (or separator), after the prefix that all keys of the node share. So most
-//      searches read no key.
+//   1. `words` holds the eight bytes of each key (or separator) that follow the node's common prefix. So most searches
+//      read no key.
 //   2. A node's own functions keep `words` and the live bits up to date. The index maintains the links between nodes.
 //   3. Leaves are never empty, except between a split and the insert that caused it.
 // Private to key_index*.cc.
@@ -20,13 +20,13 @@
 
 namespace quorate::etcd::store {
 
-inline constexpr unsigned kCapacity = 64;  ///< children and keys of a node; one word of live bits
+inline constexpr unsigned kCapacity = 64;  ///< children or keys per node; the live bits fit in one word
 
 inline std::size_t common_prefix(ByteView a, ByteView b) {
   return static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
 }
 
-/// Eight bytes of the key from `skip` on, as a number with the same order. A shorter key is padded with zeros.
+/// The eight bytes of the key starting at `skip`, as an order-preserving integer. A short key is padded with zeros.
 inline std::uint64_t word_of(ByteView key, std::size_t skip) {
   char raw[8] = {};
   if (key.size() >= skip + sizeof raw) {
@@ -96,7 +96,7 @@ struct KeyIndex::Leaf : Node {
     }
     return at;
   }
-  /// The word comes first, because the entry is seldom in the processor's cache.
+  /// Compares the word first, because the entry is rarely in the CPU cache.
   [[nodiscard]] bool has(unsigned at, ByteView key) const {
     return at < size && words[at] == word_of(key, skip) && entries[at]->key() == key;
   }

@@ -47,7 +47,7 @@ void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
   }
 }
 
-/// Returns the number of removed records. The entry may be destroyed afterwards.
+/// Returns the number of removed records. It may destroy the entry.
 std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t obsolete, std::size_t max_records) {
   if (QUORATE_INJECTED_BUG(compaction_drops_live) && entry.is_live() &&
       entry.latest().main < mvcc_.compact_revision() && entry.latest().main % 4 == 0) {
@@ -68,7 +68,7 @@ void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
   if (pass_key_.empty()) {
     pass_revision_ = revision;
   }
-  // Looking at a key costs much less than removing a record, but it is not free.
+  // Visiting a key costs much less than removing a record, but it is not free.
   std::size_t keys_left = 8 * max_records;
   std::size_t records_left = max_records;
   KeyIndex::Cursor at = mvcc_.index().lower_bound(pass_key_);
@@ -92,7 +92,7 @@ void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
     return;
   }
   pass_key_.clear();
-  // Another Compact was executed meanwhile: start again from the first key
+  // If another Compact was applied during the pass, start again from the first key.
   is_active_ = pass_revision_ < mvcc_.compact_revision();
 }
 

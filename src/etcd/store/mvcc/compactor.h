@@ -1,5 +1,6 @@
 #pragma once
-// The Compact command. It takes effect at once; the old versions are then removed in slices, by passes over the index.
+// The Compact command. It takes effect immediately; the old versions are then removed in slices, by passes over the
+// index.
 //
 // Owned by the store, on the loop.
 
@@ -7,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "etcd/store/mvcc/mvcc.h"
 #include "etcd/store/apply_task.h"
+#include "etcd/store/mvcc/mvcc.h"
 
 namespace quorate::etcd::store {
 
-/// The versions that the last Compact command removed, for a HashKV at exactly its revision. Not kept over a restart.
+/// The versions that the last Compact command removed, for a HashKV at exactly its revision. Not persisted.
 struct LastCompaction {
   std::int64_t before = -1;      ///< the compacted revision before that command
   bool is_known = false;         ///< false after a restart or a snapshot, or if the command removed too many versions
@@ -24,13 +25,13 @@ class Compactor {
   explicit Compactor(Mvcc& mvcc) : mvcc_(mvcc) {}
 
   [[nodiscard]] group::WorkStatus compact(ApplyTask& task);
-  /// Call it when the keys were replaced.
+  /// Must be called after the keys are replaced.
   void restart();
   [[nodiscard]] bool is_active() const { return is_active_; }
   [[nodiscard]] bool is_in_pass() const { return !pass_key_.empty(); }
-  /// Removes at most `max_records` records, and only those that are obsolete at `max_revision` too.
+  /// Removes at most `max_records` records, and only those that are also obsolete at `max_revision`.
   void step(std::size_t max_records, std::int64_t max_revision);
-  /// Between two passes: all that is obsolete at this revision is removed.
+  /// Between passes, every version that is obsolete at this revision has been removed.
   [[nodiscard]] std::int64_t pass_revision() const { return pass_revision_; }
   [[nodiscard]] const LastCompaction& last() const { return last_; }
 
@@ -42,7 +43,7 @@ class Compactor {
   bool is_active_ = false;
   LogIndex command_index_;           ///< log index of the last Compact command
   std::int64_t pass_revision_ = -1;  ///< the revision with which the current pass began
-  std::string pass_key_;             ///< where the pass continues
+  std::string pass_key_;             ///< the key at which the pass resumes
   LastCompaction last_;
 };
 

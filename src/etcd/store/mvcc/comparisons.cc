@@ -18,7 +18,7 @@ bool holds(std::int32_t result, std::strong_ordering order) {
   }
 }
 
-/// A missing key has zeros, and no value to compare. An unknown target compares equal, as in etcd.
+/// A missing key has zero in all numeric fields, and no value to compare. An unknown target compares equal, as in etcd.
 bool holds_for(const CompareRequest& request, const VersionInfo& info, std::int64_t lease) {
   const std::int64_t operand = request.operand_of == request.target ? request.operand : 0;
   switch (request.target) {
@@ -31,7 +31,8 @@ bool holds_for(const CompareRequest& request, const VersionInfo& info, std::int6
   }
 }
 
-/// The first entry from `at` on that is not in the range; null if there is none. It saves comparing each key.
+/// The first entry from `at` on that is not in the range; null if there is none. This avoids a range check for each
+/// key.
 const KeyEntry* end_of_range(const KeyIndex& index, const KeyRange& range, KeyIndex::Cursor at) {
   if (range.open) {
     return nullptr;
@@ -130,7 +131,7 @@ group::WorkStatus Comparisons::compare(const KeyIndex& index, View& view, group:
 }
 
 bool Comparisons::compare_key(const KeyEntry& entry, const VersionInfo& info, View& view) {
-  // The index has only the lease of a key's latest version.
+  // The index stores only the lease of a key's latest version.
   const bool is_old_lease = compare_.target == CompareRequest::lease && entry.latest().main > revision_;
   if (compare_.target != CompareRequest::value && !is_old_lease) {
     holds_ = holds_for(compare_, info, entry.lease());
@@ -147,7 +148,7 @@ bool Comparisons::compare_key(const KeyEntry& entry, const VersionInfo& info, Vi
   return true;
 }
 
-/// Without this, comparisons of single values would wait for the disk one after the other.
+/// Prefetches the values of the following comparisons, so that their disk reads overlap.
 void Comparisons::fetch_following_values(const KeyIndex& index, View& view) const {
   CompareRequest request;
   std::size_t bytes = 0;

@@ -1,9 +1,9 @@
 #pragma once
-// The comparisons of a transaction and of the nested ones that it reaches. They decide which operations run.
+// Evaluates the comparisons of a transaction and of the nested transactions on the chosen branches.
 //
 // Invariants:
 //   1. All comparisons see the keys at one revision, however many calls they take.
-//   2. A call spends work for each key and value that it looks at.
+//   2. A call spends work for each key and value that it examines.
 // Owned by a Txn or a TxnScan, on the loop.
 
 #include <cstdint>
@@ -20,9 +20,9 @@ class Comparisons {
   Comparisons(const wire::TxnRequest& txn, std::int64_t revision)
       : revision_(revision), txn_(txn), compares_(txn.compares()) {}
 
-  /// The caller begins and finishes an attempt of the view's reader around each call.
+  /// The caller must wrap each call in begin() and finish() of the view's reader.
   [[nodiscard]] group::WorkStatus run(const KeyIndex& index, View& view, group::Work& work);
-  /// For each transaction, whether its comparisons are true. Nested transactions follow their parent.
+  /// For each transaction, whether its comparisons succeeded. Nested transactions follow their parent.
   [[nodiscard]] const std::vector<bool>& branches() const { return branches_; }
 
  private:
@@ -32,24 +32,24 @@ class Comparisons {
   void fetch_following_values(const KeyIndex& index, View& view) const;
   /// Continues with the next nested transaction. False if there is none.
   [[nodiscard]] bool find_nested();
-  /// True if the call must end.
+  /// Charges the accumulated work. Returns true if the budget is exhausted.
   [[nodiscard]] bool spend(group::Work& work);
 
   const std::int64_t revision_;
   std::vector<bool> branches_;
   wire::TxnFields ops_;                     ///< the rest of the branch that is searched for nested transactions
-  std::vector<wire::TxnFields> outer_ops_;  ///< the same for the transactions around it
-  std::uint64_t unspent_keys_ = 0;           ///< work that is not spent yet, in keys
+  std::vector<wire::TxnFields> outer_ops_;  ///< the same for the enclosing transactions
+  std::uint64_t unspent_keys_ = 0;          ///< work not yet charged, in keys
   bool is_done_ = false;
 
-  // The transaction whose comparisons run.
+  // The transaction being evaluated.
   wire::TxnRequest txn_;
   wire::TxnFields compares_;
   bool holds_ = true;
   wire::CompareRequest compare_;
   bool has_compare_ = false;  ///< compare_ is not finished
   bool has_found_key_ = false;
-  std::string next_key_;  ///< where compare_ continues
+  std::string next_key_;  ///< the key at which compare_ resumes
 };
 
 }  // namespace quorate::etcd::store

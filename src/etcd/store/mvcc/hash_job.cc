@@ -50,7 +50,7 @@ group::WorkStatus HashJob::hash(std::int64_t revision, Reply& reply, Callback<> 
   return group::WorkStatus::done;
 }
 
-/// Continues the job. When it ends or becomes invalid, all waiting callers may ask again.
+/// Continues the job. When it finishes or becomes invalid, the waiting callers are notified so that they retry.
 void HashJob::step() {
   if (!job_.is_active) {
     return;
@@ -82,7 +82,8 @@ void HashJob::run_slice() {
   }
 }
 
-/// Finds the versions at or below the compacted revision that belong to the hash. True when all keys were checked.
+/// Finds the versions at or below the compacted revision that belong to the hash. Returns true once all keys are
+/// checked.
 bool HashJob::find_old() {
   KeyIndex::Cursor at = mvcc_.index().lower_bound(job_.next_key);
   for (std::size_t keys = 0; at.valid() && keys < kKeysASlice; at.next(), ++keys) {
@@ -110,7 +111,7 @@ bool HashJob::find_old() {
 }
 
 /// Finds all versions that the store had at the compacted revision before that compaction. A version may be found
-/// twice, if the running compaction removes it after it was found here. True when all keys were checked.
+/// twice, if the running compaction removes it after it was found here. Returns true once all keys are checked.
 bool HashJob::find_known() {
   KeyIndex::Cursor at = mvcc_.index().lower_bound(job_.next_key);
   for (std::size_t keys = 0; at.valid() && keys < kKeysASlice; at.next(), ++keys) {
@@ -181,7 +182,8 @@ void HashJob::take_batch() {
   }
 }
 
-/// Old records are not scanned: nobody would read those between them, so their pages would stay in memory.
+/// Old records are fetched by key. A range scan would also load the records between them, which are never read and
+/// would keep their pages in memory.
 void HashJob::read_ahead(Revision from) {
   job_.prefetched = from;
   is_fetching_ = true;
@@ -237,7 +239,7 @@ void HashJob::read_records() {
   (void)reader_.finish(Callback<>::to<&HashJob::on_fetched>(this));
 }
 
-/// Only the result keeps its memory.
+/// Keeps the result and frees everything else.
 void HashJob::end() { job_ = Progress{.upto = job_.upto, .compacted = job_.compacted, .hash = job_.hash}; }
 
 }  // namespace quorate::etcd::store

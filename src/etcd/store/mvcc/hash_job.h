@@ -1,11 +1,11 @@
 #pragma once
-// HashKV reads every record, so it runs in slices: the first in hash(), the others in step(). A version at or below the
-// compacted revision is left out if a compaction at the hashed revision would remove it. So the hash does not depend on
-// the progress of the removal. (etcd's quirk: such versions count if nothing else would be left.)
+// Computes HashKV. It reads every record, so it runs in slices: the first in hash(), the rest in step(). A version at
+// or below the compacted revision is skipped if a compaction at the hashed revision would remove it. So the hash does
+// not depend on the compactor's progress. (An etcd quirk: such versions are included if nothing else would remain.)
 //
-// At exactly the compacted revision, etcd still gives the answer from before that compaction. The removed records do
-// not exist any more, but their checksums are kept, and checksums can be combined without the bytes. After a restart
-// etcd answers as for any other revision, and so does this store.
+// At exactly the compacted revision, etcd still returns the hash from before that compaction. The removed records no
+// longer exist here, but their checksums are kept, and checksums can be combined without the bytes. After a restart,
+// etcd treats that revision like any other, and so does this store.
 // Owned by the store, on the loop.
 
 #include <cstdint>
@@ -28,14 +28,14 @@ class HashJob {
   [[nodiscard]] group::WorkStatus hash(std::int64_t revision, Reply& reply, Callback<> ready);
   void step();
   [[nodiscard]] bool is_active() const { return job_.is_active; }
-  /// Call it when the keys were replaced. The waiting callers must then ask again.
+  /// Must be called after the keys are replaced. The waiting callers must then retry.
   void cancel() { job_ = Progress{}; }
   [[nodiscard]] std::vector<Callback<>> take_waiting() { return std::exchange(waiting_, {}); }
 
  private:
   struct Found {
     Version version;
-    bool is_kept = false;  ///< by a compaction at the hashed revision
+    bool is_kept = false;  ///< true if a compaction at the hashed revision would keep it
 
     [[nodiscard]] bool operator>(const Found& other) const { return version.revision() > other.version.revision(); }
   };
@@ -44,19 +44,19 @@ class HashJob {
   /// versions up to `compacted`, then hashes them, and then all later revisions.
   struct Progress {
     std::int64_t upto = -1;
-    std::int64_t compacted = -2;        ///< versions that a compaction at this revision removes are left out
+    std::int64_t compacted = -2;        ///< versions that a compaction at this revision removes are skipped
     std::int64_t store_compacted = -2;  ///< the store's compacted revision when the job began
     bool is_active = false;
     std::uint32_t hash = 0;
-    std::string next_key;  ///< where the search continues
-    /// A heap, because sorting millions of versions at once would stop the loop for an election timeout.
+    std::string next_key;  ///< the key at which the search resumes
+    /// A heap, because sorting millions of versions at once would block the loop for as long as an election timeout.
     std::vector<Found> found;
     bool keeps_any = false;
-    bool has_old = false;         ///< the search has ended
-    Revision last_taken;          ///< from the heap
-    std::vector<Revision> batch;  ///< taken from the heap, and read together
+    bool has_old = false;         ///< true once the search has finished
+    Revision last_taken;          ///< the last revision popped from the heap
+    std::vector<Revision> batch;  ///< popped from the heap, to be read together
     std::size_t next_in_batch = 0;
-    Revision next;         ///< the next of the later revisions
+    Revision next;        ///< the next revision above `compacted` to hash
     Revision prefetched;  ///< the last revision from which a page was read ahead
   };
 
@@ -64,7 +64,7 @@ class HashJob {
   [[nodiscard]] bool find_old();
   [[nodiscard]] bool find_known();
   void add_found(const Version& version, bool is_kept);
-  /// Nothing if that version does not belong to the hash.
+  /// Pops the oldest version. Returns nullopt if it is excluded from the hash.
   [[nodiscard]] std::optional<Version> take_oldest();
   void fold_checksums();
   void take_batch();
@@ -77,7 +77,7 @@ class HashJob {
   RecordReader& reader_;
   const LastCompaction& last_compaction_;
   Progress job_;
-  bool is_fetching_ = false;  ///< the read may be that of an abandoned job
+  bool is_fetching_ = false;  ///< the pending read may belong to an abandoned job
   std::vector<Callback<>> waiting_;
 };
 

@@ -6,9 +6,9 @@
 namespace quorate::etcd::store {
 namespace {
 
-constexpr std::int64_t kRevisionsAPage = 4096;  ///< most revisions that one call checks
-constexpr std::int64_t kRecordsAPage = 4096;    ///< most records that one call checks; a revision may have very many
-/// Revisions that are requested together when the first is not in memory
+constexpr std::int64_t kRevisionsAPage = 4096;  ///< maximum revisions that one call checks
+constexpr std::int64_t kRecordsAPage = 4096;    ///< maximum records that one call checks; a revision can be very large
+/// The number of revisions to prefetch when a record is not in memory.
 constexpr std::int64_t kRevisionsAhead = 256;
 
 }  // namespace
@@ -96,12 +96,12 @@ HistoryPage Reads::history(Revision from, ByteView key, ByteView end, std::size_
     page.next_revision = main + 1;
     page.next_sub = 0;
   }
-  // If there are events to return, the caller asks for the rest anyway and needs no callback.
+  // If there are events to return, the caller requests the rest anyway and needs no callback.
   (void)reader().finish(page.pending ? ready : Callback<>());
   return page;
 }
 
-/// Requests the records for the next page, while the record at (main, sub) must be fetched anyway.
+/// Prefetches the records for the next page, since the record at (main, sub) must be fetched anyway.
 void Reads::fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last) {
   constexpr std::int64_t kManyChanges = 16;  // a revision with this many changes probably has more
   Buffer ignored;

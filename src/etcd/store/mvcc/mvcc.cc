@@ -87,11 +87,11 @@ void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
   KeyEntry& entry = index_.insert_live(key);
   const std::int64_t main = revision_ + 1;
   const wire::KeyValue kv{.key = key,
-                           .create_revision = entry.is_live() ? entry.create_revision() : main,
-                           .mod_revision = main,
-                           .version = entry.version() + 1,
-                           .value = value,
-                           .lease = lease};
+                          .create_revision = entry.is_live() ? entry.create_revision() : main,
+                          .mod_revision = main,
+                          .version = entry.version() + 1,
+                          .value = value,
+                          .lease = lease};
   const std::int64_t written_sub = QUORATE_INJECTED_BUG(wrong_sub_revision) && changes_ == 1 ? 0 : changes_;
   NewRecord record = NewRecord::make(write_buffer_.keys().revision({main, written_sub}), kv, false);
   Event event{.type = Event::Type::put,
@@ -143,7 +143,7 @@ void Mvcc::add_change(NewRecord record, const Version& at, Event event) {
   ++changes_;
 }
 
-/// Keeps the old lease for readers that ask for a lease's keys before the command is finished.
+/// Saves the old lease for readers that list a lease's keys before the command finishes.
 void Mvcc::note_lease(const KeyEntry& entry) {
   if (entry.lease() != 0 && entry.latest().main <= revision_) {
     leases_before_.emplace_back(&entry, entry.lease());

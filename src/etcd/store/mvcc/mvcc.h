@@ -4,16 +4,16 @@
 // Invariants:
 //   1. The changes of the command in progress have the revision revision() + 1. Only that command reads them, until
 //      commit().
-//   2. Each change has a version in the index, a record in the journal, and an event for the observer.
+//   2. Each change has a version in the index, a record in the write buffer, and an event for the observer.
 // Owned by the store, on the loop.
 
 #include <cstdint>
 #include <utility>
 #include <vector>
 
-#include "etcd/store/loaded_state.h"
 #include "etcd/store/index/key_index.h"
 #include "etcd/store/lease_table.h"
+#include "etcd/store/loaded_state.h"
 #include "etcd/store/records/write_buffer.h"
 #include "etcd/store/store.h"
 
@@ -23,7 +23,7 @@ class Mvcc {
  public:
   Mvcc(WriteBuffer& write_buffer, StoreObserver& observer, StoreStats& stats, std::size_t max_events)
       : write_buffer_(write_buffer), observer_(observer), stats_(stats), max_events_(max_events) {}
-  /// Takes the keys and leases of `loaded`, which gets the old ones. The changes in progress are dropped.
+  /// Swaps the keys and leases with those of `loaded`. Uncommitted changes are dropped.
   void adopt(LoadedState& loaded);
 
   [[nodiscard]] const KeyIndex& index() const { return index_; }
@@ -38,22 +38,24 @@ class Mvcc {
 
   [[nodiscard]] std::int64_t revision() const { return revision_; }
   [[nodiscard]] bool has_changes() const { return changes_ > 0; }
-  /// The revision of the index, with the changes in progress.
+  /// The revision of the index, including the changes in progress.
   [[nodiscard]] std::int64_t newest_revision() const { return has_changes() ? revision_ + 1 : revision_; }
   [[nodiscard]] std::int64_t compact_revision() const { return compact_revision_; }
-  /// The compacted revision of a restored cluster whose revision was raised. No command made it, so it has no records.
+  /// The compacted revision of a restored cluster whose revision was bumped. No command created it, so it has no
+  /// records.
   [[nodiscard]] std::int64_t revision_without_records() const { return revision_without_records_; }
   [[nodiscard]] std::uint64_t size_bytes() const { return size_bytes_; }
-  /// The bytes of the revisions that the adopted image has read, and of all later ones. A compaction does not lower it.
+  /// Total size of the revision records read when the state was loaded, plus all later ones. Compaction does not reduce
+  /// it.
   [[nodiscard]] std::uint64_t added_bytes() const { return added_bytes_; }
   void hash_into(Hasher& hasher) const;
 
   void put(ByteView key, ByteView value, std::int64_t lease);
   void erase(KeyEntry& entry);
-  /// Ends the command at `index`. If it changed keys, their revision becomes visible.
+  /// Finishes the command at `index`. If it changed keys, their revision becomes visible.
   void commit(LogIndex index);
 
-  /// Reads below `revision` are refused from now on. The Compactor removes the old versions.
+  /// Reads below `revision` are rejected from now on. The Compactor removes the old versions.
   void compact(LogIndex index, std::int64_t revision);
   /// Removes the oldest versions of a key, and destroys the entry if none is left. `index`: the log index of the
   /// Compact command.
@@ -81,7 +83,7 @@ class Mvcc {
   std::int64_t changes_ = 0;  ///< the number of changes so far, which is also the next sub-revision
   NewRecord last_record_;
   std::vector<Event> events_;
-  std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;  ///< the earlier leases of the changed keys
+  std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;  ///< the previous leases of the changed keys
 };
 
 }  // namespace quorate::etcd::store

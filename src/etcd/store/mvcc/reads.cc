@@ -48,7 +48,7 @@ std::shared_ptr<IncrementalScan> Reads::pin(std::int64_t revision) {
   return scan;
 }
 
-/// A transaction reads the newest versions. So it waits while a command in progress has changed them.
+/// A transaction reads the latest versions, so it must wait while the command in progress has uncommitted changes.
 group::WorkStatus Reads::read_txn(ByteView bytes, Reply& reply, Callback<> ready) {
   reply = Reply{.revision = mvcc_.revision()};
   if (mvcc_.has_changes()) {
@@ -77,7 +77,8 @@ std::shared_ptr<IncrementalScan> Reads::scan_txn(Buffer bytes) {
                                    [this](Buffer range) { return scan(std::move(range)); });
 }
 
-/// A cursor begins with the present keys of the lease. So it waits while a command in progress has changed keys.
+/// A cursor starts from the lease's current keys, so it must wait while the command in progress has uncommitted
+/// changes.
 std::shared_ptr<IncrementalScan> Reads::scan_lease(std::int64_t id, Buffer head, Callback<> ready) {
   if (mvcc_.has_changes()) {
     waiting_.push_back(ready);

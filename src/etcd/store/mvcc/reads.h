@@ -2,8 +2,8 @@
 // The reads of store.h: ranges and transactions (reads.cc), and events for watchers (history.cc).
 //
 // Invariants:
-//   1. A read never sees a part of a command.
-//   2. A walk is told when the keys that it reads are replaced or destroyed.
+//   1. A read never sees a partially applied command.
+//   2. A scan is invalidated when the keys that it reads are replaced or destroyed.
 // Owned by the store, on the loop.
 
 #include <cstdint>
@@ -38,14 +38,15 @@ class Reads {
   [[nodiscard]] env::Lookup record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready);
 
   [[nodiscard]] RecordReader& reader() { return view_.reader(); }
-  /// The reads that wait for the end of the command in progress.
+  /// Returns the reads that are waiting for the command in progress to finish.
   [[nodiscard]] std::vector<Callback<>> take_waiting() { return std::exchange(waiting_, {}); }
-  /// True if a walk still reads a revision that the compaction would remove.
+  /// True if a scan still reads a revision that the compaction would remove.
   [[nodiscard]] bool holds_compaction();
   void invalidate_scans();
 
  private:
-  /// A walk that reads nothing. It keeps `revision` and all later ones readable, and is lost with the others.
+  /// A scan that reads nothing. It keeps `revision` and all later ones readable, and is invalidated with the other
+  /// scans.
   [[nodiscard]] std::shared_ptr<IncrementalScan> pin(std::int64_t revision);
   void fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last);
   [[nodiscard]] Event make_event(const RecordView& view, Revision at, const Buffer& value) const;
@@ -53,7 +54,7 @@ class Reads {
   Mvcc& mvcc_;
   View view_;
   const RangeScan::Source source_;
-  const ReadLimit read_limit_;  ///< a larger read becomes a walk
+  const ReadLimit read_limit_;  ///< a larger read becomes a scan
   StoreStats& stats_;
   std::vector<Callback<>> waiting_;
   std::vector<std::weak_ptr<RangeScan>> scans_;

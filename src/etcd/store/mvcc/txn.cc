@@ -11,7 +11,7 @@
 namespace quorate::etcd::store {
 namespace {
 
-/// Replaces a response that was not built because it is too large. The sender refuses it by its size.
+/// Stands in for a response that was not built because it is too large. The sender rejects it because of its size.
 class OversizedReply final : public group::StreamedReply {
  public:
   [[nodiscard]] std::uint64_t size_bytes() const override { return kMaxBytes + 1; }
@@ -40,7 +40,7 @@ bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wan
 }
 
 group::WorkStatus Deletion::run(Mvcc& mvcc, View& view, const wire::DeleteRangeRequest& request, bool wants_reply,
-                               group::Work& work) {
+                                group::Work& work) {
   const bool reads = request.prev_kv && wants_reply;
   const KeyRange range = key_range(request.key, request.range_end);
   KeyIndex::Cursor at = mvcc.index().lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
@@ -97,7 +97,7 @@ RangeInCommand::RangeInCommand(RangeScan::Source source, const wire::RangeReques
 
 group::WorkStatus RangeInCommand::run(group::Work& work, std::uint64_t max_bytes, Callback<> ready) {
   constexpr std::uint64_t kMaxUnits = UINT64_MAX / kKeysPerUnit;
-  constexpr std::size_t kChunkBytesPerUnit = 256;  // a piece may have many small pairs
+  constexpr std::size_t kChunkBytesPerUnit = 256;  // a chunk may have many small pairs
   const std::uint64_t allowed = std::clamp<std::uint64_t>(work.left, 1, kMaxUnits) * kKeysPerUnit;
   group::Work keys{allowed};
   group::WorkStatus progress = scan_->prepare(keys, ready);
@@ -175,7 +175,8 @@ group::WorkStatus Txn::run_range(const wire::RangeRequest& request, wire::TxnRep
     bytes += one.info.at.size_bytes;
   }
   if (source_ == nullptr) {
-    read_limit_ = {read_limit_.keys - std::min(read_limit_.keys, keys), read_limit_.bytes - std::min(read_limit_.bytes, bytes)};
+    read_limit_ = {read_limit_.keys - std::min(read_limit_.keys, keys),
+                   read_limit_.bytes - std::min(read_limit_.bytes, bytes)};
   } else {
     work.spend(keys / kKeysPerUnit + (request.keys_only ? 0 : selection.found.size()) + bytes / kBytesPerUnit);
   }
@@ -192,13 +193,14 @@ group::WorkStatus Txn::run_range(const wire::RangeRequest& request, wire::TxnRep
 
 group::WorkStatus Txn::scan_range(const wire::RangeRequest& request, wire::TxnReplyWriter& reply, group::Work& work) {
   if (!view_.reader().complete()) {
-    return group::WorkStatus::pending;  // select() has asked for values to sort
+    return group::WorkStatus::pending;  // select() is fetching values to sort by
   }
   if (!large_range_) {
     const std::int64_t revision = request.revision <= 0 ? view_.revision() : request.revision;
     large_range_.emplace(*source_, request, revision, view_.count_for_scan(request, revision, read_limit_.keys));
   }
-  const group::WorkStatus progress = large_range_->run(work, group::StreamedReply::kMaxBytes - reply_bytes_, task_.ready);
+  const group::WorkStatus progress =
+      large_range_->run(work, group::StreamedReply::kMaxBytes - reply_bytes_, task_.ready);
   if (progress == group::WorkStatus::done) {
     reply_bytes_ += large_range_->size_bytes();
     reply.add_range(large_range_->chunks(), view_.revision());
@@ -207,7 +209,7 @@ group::WorkStatus Txn::scan_range(const wire::RangeRequest& request, wire::TxnRe
   return progress;
 }
 
-/// While the previous value of one put is being fetched, those of the following puts are requested too.
+/// Prefetches the previous values of the following puts while the current put waits for its own.
 void Txn::fetch_ahead(wire::TxnFields ops) {
   RequestOp op;
   while (ops.next(op)) {
@@ -258,7 +260,7 @@ group::WorkStatus Txn::run_op(group::Work& work) {
   QUORATE_UNREACHABLE("an operation of an unknown kind", static_cast<int>(op.kind));
 }
 
-/// Runs the operations in order, with nested transactions at their place. Continues where the last call stopped.
+/// Runs the operations in order, descending into nested transactions. Resumes where the last call stopped.
 group::WorkStatus Txn::run_ops(group::Work& work) {
   while (true) {
     if (!has_op_ && !frames_.back().ops.next(op_)) {

@@ -14,7 +14,7 @@ bool has_filters(const RangeRequest& request) {
          request.max_create_revision != 0;
 }
 
-/// Without a sort order, the limit applies in key order, whatever the sort target: etcd's quirk.
+/// An etcd quirk: without a sort order, the limit applies in key order, regardless of the sort target.
 bool is_in_key_order(const RangeRequest& request) {
   return request.sort_order == RangeRequest::none ||
          (request.sort_target == RangeRequest::by_key && request.sort_order == RangeRequest::ascend);
@@ -127,7 +127,7 @@ void View::sort_by_value(Selection& selection, bool descend) {
   });
 }
 
-/// A single key needs no order and no limit, so this common read uses one look-up.
+/// A single key needs no order and no limit, so this common read uses one lookup.
 void View::select_one(const RangeRequest& request, std::int64_t revision, Selection& out) const {
   KeyEntry* entry = mvcc_.index().find(request.key);
   VersionInfo info;

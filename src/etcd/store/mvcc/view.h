@@ -1,5 +1,6 @@
 #pragma once
-// The keys and values as one kind of reader sees them: selects, sorts and encodes the pairs of a Range.
+// A view of the keys and values, with or without uncommitted changes. It selects, sorts and encodes the pairs of a
+// Range.
 //
 // The store has one view for reads and one for the command in progress. Each has its own RecordReader, so reads cannot
 // evict the records that the command waits for. Owned by the store, on the loop.
@@ -18,12 +19,12 @@
 
 namespace quorate::etcd::store {
 
-/// Looking at this many keys of the index takes about as long as changing one, which is a unit of group::Work.
+/// Visiting this many index keys takes about as long as changing one key, which is one unit of group::Work.
 inline constexpr std::uint64_t kKeysPerUnit = 16;
-/// The same for copying or comparing this many bytes.
+/// Copying or comparing this many bytes also counts as one unit.
 inline constexpr std::uint64_t kBytesPerUnit = 4096;
 
-/// Limits of one step; by default none.
+/// Limits for one step. The default is unlimited.
 struct ReadLimit {
   std::size_t keys = SIZE_MAX;
   std::size_t bytes = SIZE_MAX;
@@ -38,41 +39,42 @@ struct Found {
 
 struct Selection {
   Failure failure = Failure::none;
-  bool is_large = false;  ///< the selection exceeds the Bound; the other fields are then invalid
+  bool is_large = false;  ///< the selection exceeds the ReadLimit; the other fields are then invalid
   std::vector<Found> found;
   bool more = false;
   std::int64_t count = 0;
 };
 
-/// True if the records of these keys are not too large.
+/// True if the total size of these keys' records is within the limit.
 [[nodiscard]] bool is_within(const ReadLimit& read_limit, const std::vector<Found>& found);
 
 class View {
  public:
-  static constexpr std::size_t kFetchBytes = 8U << 20;  ///< about the most that is requested before it is needed
+  static constexpr std::size_t kFetchBytes = 8U << 20;  ///< approximate limit on prefetched bytes
 
   enum class Visibility : std::uint8_t { committed, changes_in_progress };
-  View(const Mvcc& mvcc, RecordReader reader, Visibility visibility) : mvcc_(mvcc), reader_(std::move(reader)), visibility_(visibility) {}
+  View(const Mvcc& mvcc, RecordReader reader, Visibility visibility)
+      : mvcc_(mvcc), reader_(std::move(reader)), visibility_(visibility) {}
 
   [[nodiscard]] std::int64_t revision() const {
     return visibility_ == Visibility::committed ? mvcc_.revision() : mvcc_.newest_revision();
   }
-  /// The caller begins and finishes an attempt around the functions below.
+  /// The caller must wrap calls to the functions below in the reader's begin() and finish().
   [[nodiscard]] RecordReader& reader() { return reader_; }
   /// Reads a record that must exist. False if it is being fetched.
   bool read_value(const Version& at, Buffer& value);
-  /// Requests the records of the keys from `at` on too, when one of them must be fetched anyway.
+  /// Prefetches the records of the keys from `at` on. Called when one of them must be fetched anyway.
   void fetch_records(KeyIndex::Cursor at, const KeyRange& range, std::int64_t revision);
 
   void select(const wire::RangeRequest& request, const ReadLimit& read_limit, Selection& out);
-  /// Reads the records of the selection and encodes its pairs. Nothing if a record is being fetched. The result is
-  /// valid until the next call.
+  /// Reads the records of the selection and encodes its pairs. Returns nullopt if a record is being fetched. The result
+  /// is valid until the next call.
   [[nodiscard]] std::optional<wire::RangeFields> read_pairs(const wire::RangeRequest& request, Selection& selection);
-  /// The number of keys of an interval that exist at the revision. Nothing if more than `max` keys would have to be
-  /// checked.
+  /// The number of keys of an interval that exist at the revision. Returns nullopt if more than `max` keys would have
+  /// to be checked.
   [[nodiscard]] std::optional<std::int64_t> count_at(const KeyRange& range, std::int64_t revision,
                                                      std::size_t max) const;
-  /// The count that a RangeScan begins with, if it is of use and known in one step.
+  /// The initial count for a RangeScan, if the scan can use one and it can be computed in one step.
   [[nodiscard]] std::optional<std::int64_t> count_for_scan(const wire::RangeRequest& request, std::int64_t revision,
                                                            std::size_t max) const {
     const KeyRange range = key_range(request.key, request.range_end);

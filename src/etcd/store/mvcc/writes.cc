@@ -72,7 +72,7 @@ group::WorkStatus Writes::grant_lease(ApplyTask& task, std::int64_t min_ttl) {
   if (request.ttl > kMaxLeaseTtl) {
     return task.fail(Failure::lease_ttl_too_large);
   }
-  // Before version 1 each replica decided by its own flags.
+  // Before version 1, each replica computed the TTL from its own flags.
   const auto decided = static_cast<std::int64_t>(task.command.header.decided);
   const bool is_decided = decided > 0 && !QUORATE_INJECTED_BUG(lease_ttl_by_own_flag);
   const std::int64_t ttl = is_decided ? decided : std::max(request.ttl, min_ttl);
@@ -93,7 +93,8 @@ group::WorkStatus Writes::revoke_lease(ApplyTask& task, group::Work& work) {
     return task.fail(Failure::malformed);
   }
   const Term term_of_expiry = expired_in(task.command.header);
-  // A suspended leader may propose an expiry after its successor renewed the lease. The term shows this (E-04).
+  // A suspended leader may propose an expiry after its successor renewed the lease. Comparing the terms detects this
+  // (E-04).
   const bool void_expiry = !term_of_expiry.is_none() && term_of_expiry != task.id.term;
   if (void_expiry || !mvcc_.leases().contains(request.id)) {
     return task.fail(Failure::lease_not_found);

@@ -1,8 +1,8 @@
 #pragma once
 // The commands that change keys and leases, and the state of the one in progress.
 //
-// A command makes all its checks before its first change, and cannot fail after that. If it returns `pending` or
-// `paused`, the next call continues it. Owned by the store, on the loop.
+// A command performs all its checks before its first change, and cannot fail after that. If it returns `pending` or
+// `paused`, the next call resumes it. Owned by the store, on the loop.
 
 #include <optional>
 #include <utility>
@@ -23,7 +23,7 @@ class Writes {
         observer_(observer),
         stats_(stats) {}
 
-  /// The caller begins and finishes an attempt around each call of a command.
+  /// The caller must wrap each call of a command in the reader's begin() and finish().
   [[nodiscard]] RecordReader& reader() { return view_.reader(); }
   [[nodiscard]] group::WorkStatus put(ApplyTask& task);
   [[nodiscard]] group::WorkStatus delete_range(ApplyTask& task, group::Work& work);
@@ -31,9 +31,9 @@ class Writes {
   /// `min_ttl`: see StoreOptions::min_lease_ttl.
   [[nodiscard]] group::WorkStatus grant_lease(ApplyTask& task, std::int64_t min_ttl);
   [[nodiscard]] group::WorkStatus revoke_lease(ApplyTask& task, group::Work& work);
-  /// True if the command is pending although the reader misses nothing.
+  /// True if the command is waiting for a scan rather than for the reader.
   [[nodiscard]] bool is_scan_pending() const { return txn_ && txn_->is_scan_pending(); }
-  /// Call it before the Task is destroyed.
+  /// Must be called before the ApplyTask is destroyed.
   void end_command() {
     deletion_.reset();
     txn_.reset();
@@ -43,7 +43,7 @@ class Writes {
   Mvcc& mvcc_;
   View view_;
   const RangeScan::Source source_;
-  const ReadLimit read_limit_;  ///< a larger Range of a transaction becomes a walk
+  const ReadLimit read_limit_;  ///< a larger Range in a transaction becomes a scan
   WriteBuffer& write_buffer_;
   StoreObserver& observer_;
   StoreStats& stats_;

@@ -41,9 +41,10 @@ void RecentRecords::mark_collected(std::int64_t last) {
   next_ = first_of(last + 1);
 }
 
-/// A revision is removed at once, but its records are freed over several calls. Until then they count in bytes_.
+/// A revision is removed in one step, but its records are freed over several calls. Until then they count toward
+/// bytes_.
 void RecentRecords::trim() {
-  constexpr std::size_t kMaxFreed = 16'384;  // more than one batch for the engine has
+  constexpr std::size_t kMaxFreed = 16'384;  // more than the records in one engine batch
   for (std::size_t freed = 0; freed < kMaxFreed;) {
     if (begin_ < first_of(first_main_)) {
       bytes_ -= blocks_.front().size();

@@ -1,12 +1,12 @@
 #pragma once
-// The newest records in memory: all that the engine does not have yet, and some older ones up to a limit in bytes. So
-// recently written records are read without the engine.
+// An in-memory buffer of the most recent records: all that the engine does not have yet, plus older ones up to a byte
+// limit. Recently written records are thus read without the engine.
 //
 // Invariants:
-//   1. Records are in the order of revisions, and only whole main revisions are removed. Finding a record is O(1),
-//      because main revisions are consecutive and subs count from 0.
+//   1. Records are in revision order, and only whole main revisions are removed. Finding a record is O(1), because main
+//      revisions are consecutive and sub-revisions count from 0.
 //   2. A record is removed only after it was collected.
-//   3. After trim(), the collected records are within the limit. Only those of a very large revision take more calls.
+//   3. After trim(), the collected records are within the limit. Only a very large revision needs several calls.
 // Owned by the store.
 
 #include <algorithm>
@@ -22,15 +22,15 @@ class RecentRecords {
  public:
   RecentRecords(std::int64_t next_main, std::size_t max_bytes) : max_bytes_(max_bytes) { restart(next_main); }
 
-  /// Becomes empty, as if everything below `next_main` had been collected and removed.
+  /// Clears the buffer, as if everything below `next_main` had been collected and removed.
   void restart(std::int64_t next_main);
-  /// Adds the next record: the next sub of the newest main revision, or sub 0 of the next one.
+  /// Adds the next record: the next sub-revision of the latest main revision, or the first of a new one.
   void append(Revision at, Buffer block);
   /// The record's block (key and value), or null.
   [[nodiscard]] const Buffer* find(Revision at) const;
 
-  /// Collects the records up to main revision `last`. It stops when their cost has used up `room`, so a large revision
-  /// takes several calls. Calls visit(block) for each record. Returns true when all of them are collected.
+  /// Collects the records up to main revision `last`. It stops when their cost has used up `budget`, so a large
+  /// revision takes several calls. Calls visit(block) for each record. Returns true when all of them are collected.
   template <class Visit>
   bool collect(std::int64_t last, std::size_t& budget, Visit visit) {
     for (const std::uint64_t end = first_of(last + 1); next_ < end; ++next_) {
@@ -50,22 +50,22 @@ class RecentRecords {
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
-  /// The cost of writing one record to the engine, as the number of bytes that could be copied in that time
+  /// The cost of writing one record to the engine, expressed as the bytes that could be copied in the same time.
   static constexpr std::size_t kRecordCost = 400;
 
   void mark_collected(std::int64_t last);
   [[nodiscard]] std::int64_t next_main() const { return first_main_ + static_cast<std::int64_t>(firsts_.size()); }
-  /// The running number of the main revision's first record.
+  /// The sequence number of the main revision's first record.
   [[nodiscard]] std::uint64_t first_of(std::int64_t main) const {
     return main >= next_main() ? begin_ + blocks_.size() : firsts_[static_cast<std::size_t>(main - first_main_)];
   }
 
   RingBuffer<Buffer> blocks_;
-  RingBuffer<std::uint64_t> firsts_;   ///< for each main revision here, the running number of its first record
-  std::uint64_t begin_ = 0;      ///< running number of blocks_[0]
-  std::int64_t first_main_ = 0;  ///< main revision of firsts_[0]
+  RingBuffer<std::uint64_t> firsts_;  ///< for each main revision, the sequence number of its first record
+  std::uint64_t begin_ = 0;           ///< sequence number of blocks_[0]
+  std::int64_t first_main_ = 0;       ///< main revision of firsts_[0]
   std::int64_t collected_ = 0;
-  std::uint64_t next_ = 0;  ///< running number of the first record that was not collected
+  std::uint64_t next_ = 0;  ///< sequence number of the first uncollected record
   std::size_t bytes_ = 0;
   std::size_t max_bytes_ = 0;
 };

@@ -17,14 +17,14 @@ namespace {
 constexpr std::uint8_t kFormatVersion = 1;
 constexpr std::uint64_t kIndexHeadField = 1;
 
-/// The end of a record's value.
+/// Checks the added fields at the end of a record's value.
 Status finish_value(codec::Reader& in, const char* what, codec::AddedFields fields = {}) {
   if (fields.finish(in)) {
     return {};
   }
   const codec::UnknownField& unknown = fields.unknown();
   return unknown.is_present() ? fail(ErrorCode::newer_format, std::string(what) + " has " + unknown.text())
-                            : fail(ErrorCode::corrupt, std::string(what) + " is not readable");
+                              : fail(ErrorCode::corrupt, std::string(what) + " is not readable");
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 #pragma once
-// The bytes of the store's records. docs/internals/formats/records.md describes them.
+// The encoding of the store's records. See docs/internals/formats/records.md.
 //
 // Invariants:
 //   1. Keys begin with (group, generation) and the kind. Numbers in keys are big-endian, so that records are ordered by
@@ -75,7 +75,7 @@ class RecordKeys {
   std::array<char, kSpaceBytes> space_{};
 };
 
-/// A revision's record while its command is executed: key and value in one block.
+/// A revision's record while its command is being applied: key and value in one block.
 class NewRecord {
  public:
   /// The KeyValue of a tombstone has only the key.
@@ -87,7 +87,7 @@ class NewRecord {
   /// The user's key and value inside the record.
   [[nodiscard]] ByteView user_key() const { return all_.substr(key_offset_, key_size_); }
   [[nodiscard]] ByteView user_value() const { return all_.substr(value_offset_, value_size_); }
-  /// The block as a Buffer. After that only mark_last() may change it, before anyone reads the flags.
+  /// Returns the block as a Buffer. Afterwards only mark_last() may modify it, and only before the flags are read.
   [[nodiscard]] Buffer buffer() const { return Buffer::share(block_, all_); }
 
  private:
@@ -103,13 +103,13 @@ class NewRecord {
 struct RecordView {
   bool tombstone = false;
   bool last = false;
-  ByteView key_value;  ///< marshalled
-  wire::KeyValue kv;  ///< `key_value`, decoded
+  ByteView key_value;  ///< the encoded KeyValue
+  wire::KeyValue kv;   ///< `key_value`, decoded
 };
 [[nodiscard]] Result<RecordView> read_record(ByteView value);
 /// Decodes a record that recovery or a command has already checked.
 [[nodiscard]] RecordView view_of(const Buffer& record);
-/// The encoded KeyValue of a record; empty if `record` is.
+/// The encoded KeyValue of a record; empty if `record` is empty.
 [[nodiscard]] inline ByteView pair_of(const Buffer& record) {
   return record.empty() ? ByteView() : record.view().substr(1);
 }
@@ -125,7 +125,7 @@ class EtcdRevisionKey {
     Revision at;
     bool tombstone = false;
   };
-  /// Nothing if `key` is not such a key, or its sub-revision does not fit into a record's key.
+  /// Returns nullopt if `key` is not such a key, or its sub-revision does not fit into a record's key.
   [[nodiscard]] static std::optional<Parts> parse(ByteView key);
 
  private:
@@ -133,7 +133,8 @@ class EtcdRevisionKey {
   std::size_t size_;
 };
 
-/// `index_head` names the saved index that fits the records (saved_index/format.h). Empty: none.
+/// `index_head` identifies the saved index that matches the records (saved_index/format.h), or is empty if there is
+/// none.
 [[nodiscard]] Buffer encode_meta(const Meta& meta, ByteView index_head = {});
 [[nodiscard]] Result<Meta> decode_meta(ByteView value, ByteView* index_head = nullptr);
 [[nodiscard]] Buffer encode_lease(std::int64_t granted_ttl);

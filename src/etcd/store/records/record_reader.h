@@ -2,9 +2,9 @@
 // Reads records by revision without blocking. A record that is not in memory is fetched from the engine, and the caller
 // tries again.
 //
-// One attempt is: begin(), any number of read(), finish(). If a record was not in memory, finish() returns `pending`,
-// and `ready` is called once when all missing records have arrived. They are kept for the next attempt, however small
-// the caches are. So each attempt gets further than the one before.
+// An attempt consists of begin(), any number of read() calls, and finish(). If a record was not in memory, finish()
+// returns `pending`, and `ready` is called once, after all missing records have arrived. They are kept for the next
+// attempt, however small the caches are. So each attempt makes progress.
 //
 // Invariants:
 //   1. At most kMaxFetches records of an attempt are being fetched.
@@ -35,22 +35,22 @@ class RecordReader {
   RecordReader(const RecordKeys& keys, env::RecordStore& records, const RecentRecords& recent, ValueCache& cache)
       : keys_(keys), records_(records), recent_(recent), cache_(cache) {}
 
-  /// Starts an attempt. `keep_all`: all records that were read stay in memory until finish(), so that they can be read
-  /// again.
+  /// Starts an attempt. With `keep_all`, all records that were read stay in memory until finish(), so that they can be
+  /// read again.
   void begin(bool keep_all = false);
-  /// The record's value. `pending`: it is being fetched; continue with other records, then call finish().
+  /// Reads the record's value. On `pending` it is being fetched; continue with other records, then call finish().
   env::Lookup::State read(Revision at, Buffer& value);
   /// True if every read of this attempt found its record.
   [[nodiscard]] bool complete() const { return missed_ == 0; }
-  /// Ends the attempt: `done` if it was complete. Otherwise `ready` will be called once.
+  /// Ends the attempt. Returns `done` if it was complete. Otherwise `ready` will be called once.
   group::WorkStatus finish(Callback<> ready);
 
-  /// True if the record is in memory, so that read() returns it at once.
+  /// True if the record is in memory, so that read() returns it immediately.
   [[nodiscard]] bool is_in_memory(Revision at) const;
-  /// For readers that go through the revisions in order. Loads the records from `from` to the end of `last` with one
-  /// read of the engine, about `max_bytes` of them; then calls `ready`. Only one such read at a time.
+  /// Prefetching for sequential readers. Loads about `max_bytes` of records, from `from` through main revision `last`,
+  /// in one engine read, then calls `ready`. Only one such read may be in flight.
   void read_ahead(Revision from, std::int64_t last, std::size_t max_bytes, Callback<> ready);
-  /// The same for exactly these revisions, which are in ascending order. It may call `ready` at once.
+  /// Like the above, for exactly these revisions, which must be ascending. It may call `ready` synchronously.
   void read_ahead(std::span<const Revision> revisions, Callback<> ready);
 
  private:
@@ -81,8 +81,8 @@ class RecordReader {
   std::uint64_t round_ = 0;  ///< number of the current attempt
   std::map<Revision, Held> held_;
   std::size_t held_bytes_ = 0;
-  Callback<> ahead_;            ///< waits for the page that is read ahead; not set if there is none
-  std::vector<Revision> used_;  ///< kept values that the current attempt read
+  Callback<> ahead_;            ///< the callback of the read_ahead() in flight, if any
+  std::vector<Revision> used_;  ///< held records that the current attempt has read
   std::size_t missed_ = 0;
   bool keep_all_ = false;
 };

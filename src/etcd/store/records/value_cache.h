@@ -1,9 +1,9 @@
 #pragma once
-// Records that were read from the engine, with a limit in bytes. Each revision can be in one of four slots; the oldest
-// entry is replaced.
+// A cache of records read from the engine, limited in bytes. It is four-way set associative, and evicts the oldest
+// entry of a set.
 //
-// Records never change, so an entry is never stale. Compacted records are never read. An empty cache holds no memory,
-// and it grows with what is read. Owned by the store.
+// Records never change, so an entry is never stale. Compacted records are never read. The cache starts without memory
+// and grows on demand. Owned by the store.
 
 #include <cstdint>
 #include <vector>
@@ -18,7 +18,7 @@ class ValueCache {
   explicit ValueCache(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
   [[nodiscard]] bool find(Revision at, Buffer& value) const;
-  /// Values larger than 1/64 of the limit are not kept.
+  /// Values larger than 1/64 of the limit are not cached.
   void insert(Revision at, const Buffer& value);
   void clear();
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
@@ -29,7 +29,7 @@ class ValueCache {
   static constexpr std::size_t kMaxSlots = 1U << 18;
   struct Slot {
     Revision at;
-    std::uint64_t used = 0;  ///< when it was filled; 0: empty
+    std::uint64_t used = 0;  ///< logical time of insertion; 0 if the slot is empty
     Buffer value;
   };
 

@@ -13,7 +13,7 @@
 namespace quorate::etcd::store {
 namespace {
 
-/// Far above the fields that etcd may add to its Member.
+/// This field number is far above any that etcd is likely to add to Member.
 constexpr std::uint32_t kVersionOfMember = 1000;
 constexpr std::uint64_t kNextVersionMarks = 63;  // an added field of the version record
 
@@ -75,7 +75,7 @@ std::optional<VersionRecord> read_version_record(ByteView value, quorate::Versio
   }
   VersionRecord record{.version = static_cast<quorate::Version>(version)};
   if (version > runs_as) {
-    return record;  // the caller refuses it, whatever fields it has
+    return record;  // the caller rejects it regardless of its fields
   }
   codec::AddedFields fields;
   if (const std::optional<ByteView> marks = fields.find(in, kNextVersionMarks)) {

@@ -1,7 +1,7 @@
 #pragma once
-// The bytes by which the cluster's version (base/version.h) is replicated and stored.
+// The encodings that replicate and store the cluster version (base/version.h).
 //
-// Each member publishes its running version at every start: a field of its etcdserverpb.Member that clients never
+// Each member publishes its running version at every start, in a field of its etcdserverpb.Member that clients never
 // see. When all members have a newer version than the cluster, the leader appends a VersionRaise.
 // docs/internals/formats/command.md and docs/internals/formats/records.md describe them. Pure.
 
@@ -15,27 +15,28 @@
 
 namespace quorate::etcd::store {
 
-/// `member`, an encoded etcdserverpb.Member, with the version that it runs as.
+/// Appends the member's running version to `member`, an encoded etcdserverpb.Member.
 [[nodiscard]] Buffer with_version(Buffer member, quorate::Version version);
-/// 0 if the member published none, as all programs did before versions were counted.
+/// Returns 0 if the member published no version, which is the case for all programs before version 1.
 [[nodiscard]] quorate::Version published_version(ByteView member);
 
 /// The request of CommandKind::raise_version.
 struct VersionRaise {
   quorate::Version version = 0;
-  std::vector<NodeId> members;  ///< all members, as the leader knew them
+  std::vector<NodeId> members;  ///< all members known to the leader
 };
 [[nodiscard]] Buffer encode_version_raise(const VersionRaise& raise);
-/// Nothing if malformed.
+/// Returns nullopt if the request is malformed.
 [[nodiscard]] std::optional<VersionRaise> read_version_raise(ByteView request);
 
 /// The value of the version record.
 struct VersionRecord {
   quorate::Version version = 0;          ///< programs that run as an older version cannot read the records
-  std::uint64_t next_version_marks = 0;  ///< how many CommandKind::next_version_mark were executed
+  std::uint64_t next_version_marks = 0;  ///< number of applied CommandKind::next_version_mark commands
 };
 [[nodiscard]] Buffer encode_version_record(const VersionRecord& record);
-/// Nothing if malformed. If the record needs a newer version than `runs_as`, only its version is read.
+/// Returns nullopt if the value is malformed. If the record needs a newer version than `runs_as`, only its version is
+/// read.
 [[nodiscard]] std::optional<VersionRecord> read_version_record(ByteView value,
                                                                quorate::Version runs_as = kNewestVersion);
 

@@ -17,7 +17,7 @@ void WriteBuffer::restart(group::RecordSpace space, const Meta& state, Buffer in
 /// The records of a large revision are written in several batches. The last batch has the applied index that covers all
 /// of them. Until then, records above the revision of the meta record are ignored.
 LogIndex WriteBuffer::collect(LogIndex applied, env::RecordBatch& batch) {
-  constexpr std::size_t kBatchCost = 2U << 20;  // the engine needs some milliseconds for such a batch
+  constexpr std::size_t kBatchCost = 2U << 20;  // the engine takes a few milliseconds to write such a batch
   recent_.trim();
   const bool has_ops = !ops_.empty() && ops_.front().index <= applied;
   if (applied <= collected_ && !has_ops) {

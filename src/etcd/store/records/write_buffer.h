@@ -1,8 +1,8 @@
 #pragma once
-// The changes of executed commands that the engine does not have yet, in the order of the log.
+// The changes of applied commands that the engine does not have yet, in log order.
 //
 // Invariants:
-//   1. A change goes to the engine only when its entry is durable.
+//   1. A change is written to the engine only when its entry is durable.
 //   2. Each collected batch ends with the meta record. All other records are complete up to its applied index.
 // Owned by the store.
 
@@ -20,7 +20,7 @@ class WriteBuffer {
  public:
   WriteBuffer(GroupId group, std::size_t recent_bytes)
       : keys_({group, group::kFirstGeneration}), recent_(2, recent_bytes) {}
-  /// Becomes empty. The engine has this state in `space`. `index_head`: see encode_meta().
+  /// Clears the buffer. `state` is the engine's state in `space`. For `index_head`, see encode_meta().
   void restart(group::RecordSpace space, const Meta& state, Buffer index_head);
 
   [[nodiscard]] const RecordKeys& keys() const { return keys_; }
@@ -30,30 +30,30 @@ class WriteBuffer {
   void add_revision(Revision at, Buffer block) { recent_.append(at, std::move(block)); }
   /// Call it after each command that changed the revision or the compacted revision.
   void add_state(const Meta& state) { states_.push_back(state); }
-  /// Other changes of records, made by the entry at `index`.
+  /// Buffer changes to other records, made by the entry at `index`.
   void put(LogIndex index, Buffer key, Buffer value) {
     ops_.push_back({index, {Op::Kind::put, std::move(key), std::move(value)}});
   }
   void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
-  /// The meta record gets this head when the engine has the entry at `index`, and all earlier changes.
+  /// Sets the head that the meta record gets once the entry at `index` and all earlier changes are collected.
   void set_index_head(LogIndex index, Buffer head) { put(index, {}, std::move(head)); }
   /// The head in the last batch for the engine.
   [[nodiscard]] const Buffer& written_index_head() const { return index_head_; }
 
-  /// See StateMachine::collect(). Entries up to `applied` are executed and durable.
+  /// See StateMachine::collect(). Entries up to `applied` are applied and durable.
   [[nodiscard]] LogIndex collect(LogIndex applied, env::RecordBatch& batch);
-  /// Writes the changes that background work has made for entries that are collected already.
-  /// After a failure they stay here, and the runtime meets the error with its next batch.
+  /// Writes the changes that background work has made for entries that were already collected. On failure they stay
+  /// buffered, and the runtime hits the error with its next batch.
   void write_late_changes(env::RecordStore& records);
 
  private:
   using Op = env::RecordBatch::Op;
   struct IndexedOp {
     LogIndex index;
-    Op op;  ///< without a key, its value is the head of a saved index
+    Op op;  ///< if the key is empty, the value is the head of a saved index
   };
 
-  /// Adds the changes of collected entries, and the meta record. Returns their number.
+  /// Adds the changes of collected entries, and the meta record. Returns the number of changes.
   std::size_t add_changes(env::RecordBatch& batch);
   void forget_changes(std::size_t count);
 

@@ -7,7 +7,8 @@ namespace {
 
 constexpr std::size_t kIndexPageBytes = 256U << 10;  ///< a page ends with the row that exceeds this
 
-/// The index knows only the lease of the latest version. No other one matters: a start reads the later versions too.
+/// The index stores only the lease of the latest version. That is enough, because recovery reads the later versions
+/// too.
 IndexRow row_of(const KeyEntry& entry, std::size_t i) {
   const Version& at = entry.version_at(i);
   return {.key = entry.key(),

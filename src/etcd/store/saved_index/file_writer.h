@@ -1,11 +1,11 @@
 #pragma once
-// Writes the key index into a file, page by page, while commands go on.
+// Writes the key index to a file, page by page, while commands continue to be applied.
 //
 // Invariants:
-//   1. The file gets the versions up to the head's revision. Later commands do not change them. The owner lets no
-//      compaction remove any before is_done().
-//   2. Until then, exactly one call of the file system is in flight. Its callback makes the next page.
-// Owned by the IndexSaver, on the loop. It is destroyed only when it is done, or when the node ends.
+//   1. The file contains the versions up to the head's revision. Later commands do not change them. The owner must not
+//      let a compaction remove any of them before is_done().
+//   2. Until then, exactly one file system call is in flight. Its callback builds the next page.
+// Owned by the IndexSaver, on the loop. It is destroyed only when it is done, or when the node shuts down.
 
 #include <memory>
 #include <optional>
@@ -19,16 +19,16 @@ namespace quorate::etcd::store {
 
 class IndexFileWriter {
  public:
-  /// Begins to create the file `name`. `head` has no page yet. A page has at most `page_rows` rows.
+  /// Starts creating the file `name`. `head` must not cover any page yet. A page has at most `page_rows` rows.
   IndexFileWriter(const KeyIndex& index, env::FileSystem& files, std::string name, IndexHead head,
                   std::size_t page_rows);
   IndexFileWriter(const IndexFileWriter&) = delete;
   IndexFileWriter& operator=(const IndexFileWriter&) = delete;
 
-  /// It reads the index no more, and gives no head.
+  /// Stops reading the index. No head will be produced.
   void abandon() { head_.reset(); }
   [[nodiscard]] bool is_done() const { return is_done_; }
-  /// When it is done: the head of the durable file. Nothing after a failure.
+  /// After is_done(), the head of the durable file, or nullopt if the save failed.
   [[nodiscard]] const std::optional<IndexHead>& head() const { return head_; }
   /// The error of the file system, if the save has failed.
   [[nodiscard]] const Status& status() const { return status_; }
@@ -37,7 +37,7 @@ class IndexFileWriter {
   void on_created(std::uint64_t, Status status);
   [[nodiscard]] Status open();
   void on_written(std::uint64_t, Status status);
-  /// True if the index has ended.
+  /// Returns true if it reached the end of the index.
   [[nodiscard]] bool fill(IndexPageWriter& page);
 
   const KeyIndex& index_;
@@ -47,10 +47,10 @@ class IndexFileWriter {
   std::optional<IndexHead> head_;
   Status status_;
   std::string next_key_;
-  std::size_t next_version_ = 0;  ///< of that key
+  std::size_t next_version_ = 0;  ///< the next version of next_key_ to write
   bool is_last_page_ = false;
   bool is_done_ = false;
-  Buffer page_;  ///< in flight; it outlives the file
+  Buffer page_;  ///< the page being written; must outlive file_
   ByteView page_view_;
   std::unique_ptr<env::File> file_;
 };

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint8_t kIndexFormat = 1;
 
-/// A reader of the bytes before the checksum at the end. It has failed if that is wrong.
+/// Returns a reader for the bytes before the trailing checksum. On a mismatch, the reader is in the failed state.
 codec::Reader open_checked(ByteView value, std::uint32_t& checksum) {
   codec::Reader whole(value);
   const ByteView content = whole.bytes(value.size() - std::min(value.size(), sizeof checksum));

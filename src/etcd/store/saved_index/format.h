@@ -1,11 +1,11 @@
 #pragma once
-// The bytes of a saved index: a head in the meta record, and a file with pages of rows.
-// docs/internals/formats/records.md describes them.
+// The format of a saved index: a head in the meta record, and a file with pages of rows. See
+// docs/internals/formats/records.md.
 //
 // Invariants:
-//   1. Rows are in the order of keys, and those of one key in the order of revisions.
-//   2. A page's checksum continues that of the page before it, and the head has the last one. So pages cannot be lost,
-//      exchanged, or mixed with those of another save.
+//   1. Rows are sorted by key, then by revision.
+//   2. Page checksums are chained, and the head holds the last one. This detects pages that are lost, reordered, or
+//      from another save.
 // Pure.
 
 #include <cstdint>
@@ -21,18 +21,18 @@
 namespace quorate::etcd::store {
 
 struct IndexHead {
-  std::int64_t revision = 0;  ///< the pages have the versions up to this one
-  std::int64_t removed = 0;   ///< the engine has no record that a compaction at this revision removes
+  std::int64_t revision = 0;  ///< the pages contain the versions up to this revision
+  std::int64_t removed = 0;   ///< all records that a compaction at this revision removes are erased from the engine
   std::uint64_t rows = 0;
-  std::uint64_t size_bytes = 0;  ///< of the file
-  std::uint32_t checksum = 0;    ///< of the last page
-  std::uint8_t file = 0;         ///< 0 or 1: saves use two files in turn
+  std::uint64_t size_bytes = 0;  ///< file size
+  std::uint32_t checksum = 0;    ///< checksum of the last page
+  std::uint8_t file = 0;         ///< 0 or 1; saves alternate between two files
 };
 
-/// Each page begins with the size of its rest.
+/// Each page is prefixed with its length.
 using IndexPageSize = std::uint32_t;
 
-/// The first page continues this checksum. So the file of another revision is refused at once.
+/// The seed of the checksum chain. A file from another revision thus fails at its first page.
 [[nodiscard]] constexpr std::uint32_t first_checksum(std::int64_t revision) {
   return static_cast<std::uint32_t>(revision);
 }
@@ -41,7 +41,7 @@ using IndexPageSize = std::uint32_t;
 
 /// Empty if there is no head.
 [[nodiscard]] Buffer encode_index_head(const std::optional<IndexHead>& head);
-/// Nothing if `value` is empty, or has another format.
+/// Returns nullopt if `value` is empty or has an unknown format.
 [[nodiscard]] std::optional<IndexHead> decode_index_head(ByteView value);
 
 /// The fields of a revision's record that the index needs.
@@ -56,7 +56,7 @@ class IndexPageWriter {
   /// The row's key must stay valid until the next call.
   void add(const IndexRow& row);
   [[nodiscard]] std::size_t size_bytes() const { return out_.size(); }
-  /// Returns the page, and counts it in `head`.
+  /// Returns the page, and updates the row count, size and checksum in `head`.
   [[nodiscard]] Buffer finish(IndexHead& head);
 
  private:
@@ -67,8 +67,8 @@ class IndexPageWriter {
 
 class IndexPageReader {
  public:
-  /// `page` is without its size. `checksum`: that of the page before, or first_checksum(). It becomes that of this
-  /// page.
+  /// `page` excludes the length prefix. `checksum` must be the previous page's, or first_checksum(). It is updated to
+  /// this page's checksum.
   IndexPageReader(ByteView page, std::uint32_t& checksum);
   /// False at the end, or if the page is damaged. The row's key is valid until the next call.
   [[nodiscard]] bool next(IndexRow& row);

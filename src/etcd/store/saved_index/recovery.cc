@@ -13,7 +13,7 @@ Status add_records(env::RecordStore& records, ByteView from, ByteView to, Loaded
   return cursor->status();
 }
 
-/// The page at `offset`, without its size. Empty if it cannot be read, or does not end by `end`.
+/// Reads the page at `offset`, without its length prefix. Empty if it cannot be read or extends past `end`.
 std::string read_index_page(env::File& file, std::uint64_t offset, std::uint64_t end) {
   const std::string prefix = file.read(offset, sizeof(IndexPageSize)).value_or("");
   const IndexPageSize size = codec::Reader(prefix).u32();
@@ -44,8 +44,9 @@ bool add_pages(env::FileSystem& files, GroupId group, LoadedState& loaded) {
   return rows == head.rows && checksum == head.checksum;
 }
 
-/// False if there is no saved index that can be used. The image is useless then.
-bool read_with_saved_index(env::RecordStore& records, group::RecordSpace space, env::FileSystem& files, LoadedState& loaded) {
+/// Returns false if there is no usable saved index. `loaded` must be discarded in that case.
+bool read_with_saved_index(env::RecordStore& records, group::RecordSpace space, env::FileSystem& files,
+                           LoadedState& loaded) {
   const RecordKeys keys(space);
   if (!add_records(records, space.first().view(), keys.revisions().view(), loaded) || !loaded.begin_saved() ||
       !add_pages(files, space.group, loaded)) {
@@ -58,9 +59,10 @@ bool read_with_saved_index(env::RecordStore& records, group::RecordSpace space, 
 }  // namespace
 
 Result<std::unique_ptr<LoadedState>> recover_state(env::RecordStore& records, group::RecordSpace space,
-                                             const StoreOptions& limits) {
+                                                   const StoreOptions& limits) {
   auto loaded = std::make_unique<LoadedState>(limits.version);
-  if (limits.saved_index.files != nullptr && read_with_saved_index(records, space, *limits.saved_index.files, *loaded)) {
+  if (limits.saved_index.files != nullptr &&
+      read_with_saved_index(records, space, *limits.saved_index.files, *loaded)) {
     return loaded;
   }
   loaded = std::make_unique<LoadedState>(limits.version);

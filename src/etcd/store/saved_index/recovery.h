@@ -1,8 +1,8 @@
 #pragma once
-// Builds a store's state from the engine, at a start. Blocking.
+// Builds a store's state from the engine at startup. Blocking.
 //
-// Invariant: a saved index is used only if it is whole, and the engine has every revision after it. In any other case
-// all records are read. So a saved index changes the time of a start, and never its result.
+// Invariant: a saved index is used only if it is intact and the engine has every revision after it. Otherwise all
+// records are read. So a saved index affects the startup time, but never the resulting state.
 
 #include <memory>
 
@@ -12,8 +12,8 @@
 
 namespace quorate::etcd::store {
 
-/// Returns a finished image. An error means that the records are not a valid state, or cannot be read.
+/// Returns the complete state. An error means that the records are not a valid state, or cannot be read.
 [[nodiscard]] Result<std::unique_ptr<LoadedState>> recover_state(env::RecordStore& records, group::RecordSpace space,
-                                                           const StoreOptions& limits);
+                                                                 const StoreOptions& limits);
 
 }  // namespace quorate::etcd::store

@@ -50,27 +50,27 @@ bool IndexSaver::end_if_done(LogIndex index) {
   return true;
 }
 
-/// The file is open meanwhile. So its space is freed when it is closed, which the loop does not wait for.
-/// If it cannot be removed, the next save into it fails.
+/// Keeps the file open while unlinking it. Its space is then freed on close, which does not block the loop. If the file
+/// cannot be removed, the next save to it fails.
 void IndexSaver::remove_file(std::uint8_t file) {
   const std::string name = index_file_name(group_, file);
   const auto opened = options_.files->open(name, env::OpenMode::existing);
   static_cast<void>(options_.files->remove(name));
 }
 
-/// The head names the same file as before, so it needs no flush.
+/// The head refers to the same file as before, so it needs no flush.
 void IndexSaver::on_removed(std::int64_t revision, LogIndex index) {
   if (saved_ && revision > saved_->removed) {
     saved_->removed = revision;
     write_buffer_.set_index_head(index, encode_index_head(saved_));
   } else if (!saved_ && options_.files != nullptr) {
-    added_bytes_at_save_.reset();  // a failed save is tried again
+    added_bytes_at_save_.reset();  // retries a failed save
     remove_file(0);                // a snapshot or an older program may have left files behind
     remove_file(1);
   }
 }
 
-/// Without a head, the files are removed too.
+/// If `head` is empty, the files are removed too.
 void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) {
   write_buffer_.set_index_head(index, encode_index_head(head));
   if (!head) {
@@ -82,7 +82,8 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
   stats_.saved_index_revision = head ? head->revision : 0;
 }
 
-/// A change that stays in the journal waits for an entry. The runtime will collect and flush it with that entry.
+/// A change that stays in the write buffer is waiting for its entry. The runtime collects and flushes it with that
+/// entry.
 void IndexSaver::write() {
   if (saved_ || !is_small() || is_head_new_) {
     write_buffer_.write_late_changes(records_);

@@ -1,14 +1,13 @@
 #pragma once
-// Decides when a large store saves its key index, and which file the meta record names
+// Decides when a large store saves its key index, and which file the meta record refers to
 // (docs/internals/decisions/saved-index.md).
 //
 // Invariants:
-//   1. The owner lets no compaction remove a version while is_saving().
-//   2. A head is set when its file is durable. It goes through the journal, in order with the erasures of compactions.
-//   3. A save begins when the engine has flushed the last head. So it replaces no file that a start would need.
-//   4. A failed save stops nothing. The store has no saved index then, and tries again after a compaction or
-//      more writes.
-// Owned by the store, on the loop. `index` in the calls is the log index of the newest command, finished or not.
+//   1. The owner must not let a compaction remove a version while is_saving().
+//   2. A head is set once its file is durable. It passes through the write buffer, in order with compaction's erasures.
+//   3. A save begins only after the engine has flushed the last head. So it never replaces a file that recovery needs.
+//   4. A failed save is not fatal. The store then has no saved index, and retries after a compaction or more writes.
+// Owned by the store, on the loop. The `index` parameters are the log index of the latest command, finished or not.
 
 #include <cstdint>
 #include <optional>
@@ -20,13 +19,13 @@ namespace quorate::etcd::store {
 
 class IndexSaver {
  public:
-  IndexSaver(GroupId group, const Mvcc& mvcc, WriteBuffer& write_buffer, env::RecordStore& records, SavedIndexOptions options,
-             StoreStats& stats)
+  IndexSaver(GroupId group, const Mvcc& mvcc, WriteBuffer& write_buffer, env::RecordStore& records,
+             SavedIndexOptions options, StoreStats& stats)
       : group_(group), mvcc_(mvcc), write_buffer_(write_buffer), records_(records), options_(options), stats_(stats) {}
-  /// Call it when the keys were replaced by those of `loaded`.
+  /// Must be called after the keys are replaced by those of `loaded`.
   void restart(const LoadedState& loaded);
 
-  /// True if a start would read too many records.
+  /// True if a restart would have to read too many records.
   [[nodiscard]] bool is_due() const;
   [[nodiscard]] bool is_saving() const { return writer_.has_value(); }
   /// A compaction must not remove versions above this revision, or the next start would have to read everything.
@@ -34,11 +33,11 @@ class IndexSaver {
 
   /// Begins a save, unless the last head is not durable yet. If the store is small, it only removes the saved index.
   void try_to_begin(LogIndex index);
-  /// Ends the save if its file is complete, or has failed. True if it did.
+  /// Finishes the save if its file is complete or has failed. Returns true in that case.
   [[nodiscard]] bool end_if_done(LogIndex index);
-  /// A pass of the compactor has removed all that is obsolete at `revision`.
+  /// Called when a compactor pass has removed everything that is obsolete at `revision`.
   void on_removed(std::int64_t revision, LogIndex index);
-  /// Gives the engine what the last slice has made, if the store is large. An idle store is never collected.
+  /// Writes the last slice's changes to the engine if the store is large. collect() is never called on an idle store.
   void write();
 
  private:
@@ -57,9 +56,9 @@ class IndexSaver {
 
   std::optional<IndexHead> saved_;
   std::optional<IndexFileWriter> writer_;  ///< the save in progress
-  /// Mvcc::added_bytes() when the last save began. Nothing: a large store saves at once.
+  /// Mvcc::added_bytes() when the last save began. If unset, a large store saves immediately.
   std::optional<std::uint64_t> added_bytes_at_save_;
-  bool is_head_new_ = false;  ///< no flush has begun for it
+  bool is_head_new_ = false;  ///< no flush has started since the head was set
   int running_flushes_ = 0;
 };
 

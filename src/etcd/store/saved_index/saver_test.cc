@@ -1,4 +1,4 @@
-// A start with a saved index gives the same state as one that reads every record.
+// Recovery from a saved index gives the same state as reading every record.
 
 #include <gtest/gtest.h>
 
@@ -27,7 +27,7 @@ class SavedIndex : public ::testing::Test {
     while (world.step(3)) {
     }
   }
-  /// Returns the bytes of revisions that the start has read.
+  /// Returns the size of the revision records read at startup.
   std::uint64_t restart() {
     const std::uint64_t hash = world.state_hash();
     const std::uint64_t size = world.store->size_bytes();
@@ -154,7 +154,7 @@ TEST_F(SavedIndex, is_erased_when_the_store_has_become_small) {
     settle();
   }
   EXPECT_TRUE(world.disk.files.empty());
-  world.collect_all();  // a small store does not write by itself
+  world.collect_all();  // a small store writes only in collect()
   EXPECT_GT(restart(), 0U);
 }
 

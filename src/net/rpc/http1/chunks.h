@@ -1,5 +1,5 @@
 #pragma once
-// The body of an HTTP/1.1 request that comes in chunks, because its length was not known when it began.
+// Decodes the body of an HTTP/1.1 request with chunked transfer encoding.
 //
 // Invariants:
 //   1. The body is bounded, and memory grows only with the bytes that arrived.
@@ -30,7 +30,7 @@ class ChunkedBody {
   Part part_ = Part::size;
   std::string line_;
   std::size_t line_bytes_ = 0;  ///< total length of the lines in the current Part
-  std::size_t left_ = 0;        ///< bytes of the current chunk that are missing
+  std::size_t left_ = 0;        ///< remaining bytes of the current chunk
 };
 
 }  // namespace quorate::rpc

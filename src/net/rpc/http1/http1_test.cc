@@ -1,4 +1,4 @@
-// HTTP/1.1 on the same port: answers, and refusals of requests that two parsers could read differently.
+// Tests HTTP/1.1 on the gRPC port: responses, and the rejection of requests that two parsers could read differently.
 
 #include <memory>
 #include <string>
@@ -23,7 +23,7 @@ class Http1Test : public ::testing::Test {
     connection = Connection::make(limits, handler, http, output);
     is_open = true;
   }
-  /// Sends the bytes and returns the answer.
+  /// Sends the bytes and returns the response.
   std::string send_request(std::string_view bytes) {
     is_open = connection->receive(Buffer::copy_of(bytes), now);
     is_open = connection->flush() && is_open;
@@ -85,7 +85,7 @@ TEST_F(Http1Test, RespondsToRequestsInTheirOrder) {
   EXPECT_TRUE(output.flush_requested);
   EXPECT_TRUE(connection->flush());
   EXPECT_LT(output.bytes.find("503 Service Unavailable"), output.bytes.find("GET /next"));
-  http.later[0]->respond({});  // a second answer is ignored
+  http.later[0]->respond({});  // a second response is ignored
 }
 
 TEST_F(Http1Test, ForgetsResponsesForConnectionsThatAreGone) {
@@ -125,7 +125,7 @@ TEST_F(Http1Test, ReadsABodyInChunks) {
   EXPECT_NE(responses.find("GET /next \n"), std::string::npos) << responses;
 }
 
-/// Hears of the client of an answer in pieces.
+/// A producer of a streamed response that records its events.
 class Producer : public HttpProducer {
  public:
   void on_client_gone() override { ++gone; }
@@ -230,7 +230,9 @@ TEST_F(Http1Test, BoundsHeadAndBody) {
     EXPECT_EQ(send_request(request).substr(9, 3), size <= 100 ? "200" : "413") << size;
   }
   connect(limits);
-  EXPECT_EQ(send_request("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 999999999999999999999999\r\n\r\n").substr(9, 3), "400");
+  EXPECT_EQ(
+      send_request("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 999999999999999999999999\r\n\r\n").substr(9, 3),
+      "400");
 }
 
 TEST_F(Http1Test, ClosesSlowAndIdleConnections) {

@@ -41,7 +41,7 @@ bool parse_size(std::string_view text, std::size_t& value) {
   return true;
 }
 
-/// Proxies send a whole URL as the target. Its host replaces the header (RFC 9112, section 3.2.2).
+/// Proxies send an absolute URL as the target. Its host replaces the Host header (RFC 9112, section 3.2.2).
 void use_origin_form(HttpRequest& request) {
   const std::size_t scheme = request.target.find("://");
   const std::string name = lower_case(std::string_view(request.target).substr(0, scheme));

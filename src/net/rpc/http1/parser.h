@@ -4,7 +4,7 @@
 // Invariants:
 //   1. Head and body are bounded, and memory grows only with the bytes that arrived.
 //   2. Anything that two parsers could read differently is refused: bare LF, folded lines, a space before the colon,
-//      two lengths, a length beside chunks.
+//      two lengths, a length together with chunked encoding.
 //   3. Bytes after a request are not read before reset().
 // Source: RFC 9112. Owned by its connection, on the loop.
 
@@ -58,7 +58,7 @@ class Http1Parser {
   std::string head_;
   bool has_head_ = false;
   std::size_t body_left_ = 0;
-  std::optional<ChunkedBody> chunks_;  ///< set if the body comes in chunks
+  std::optional<ChunkedBody> chunks_;  ///< set if the body is chunked
   int status_ = 0;
   bool keeps_alive_ = true;
   bool is_http_1_0_ = false;

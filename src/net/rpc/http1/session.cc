@@ -12,7 +12,7 @@ constexpr Duration kIdleTimeout = std::chrono::minutes(2);
 
 }  // namespace
 
-/// Shared with the handler. It forgets the session when that is destroyed, or when the answer is complete.
+/// Shared with the handler. It detaches from the session when the session is destroyed or the response is complete.
 class Http1Session::Responder : public Upgradable {
  public:
   explicit Responder(Http1Session& session) : session_(&session) {}

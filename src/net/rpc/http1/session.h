@@ -1,12 +1,12 @@
 #pragma once
-// An HTTP/1.1 connection: requests one after the other, each answered before the next is read.
+// An HTTP/1.1 connection. Requests are handled sequentially: each one is completed before the next is read.
 //
 // Invariants:
-//   1. The handler has at most one request. Bytes after it wait, within a limit.
+//   1. The handler has at most one request at a time. Later bytes are buffered, up to a limit.
 //   2. A response that comes after the connection was closed is dropped.
 //   3. After a refused request the connection is closed.
-//   4. An answer in pieces is sent in chunks. Its producer sees how much the client has not read, and is told when it
-//      may continue.
+//   4. A streamed response uses chunked encoding. Its producer sees how much is unsent, and is notified when it may
+//      continue.
 //   5. After an upgrade, all bytes belong to the WebSocket, and the connection ends with it.
 // Owned by its Connection, on the loop.
 
@@ -47,7 +47,7 @@ class Http1Session {
   void write_chunk(std::string_view chunk);
   [[nodiscard]] std::size_t unsent_bytes();
   void resume_producer();
-  /// The answer is complete: reads the next request.
+  /// Called when the response is complete. Reads the next request.
   void end_response();
   void request_flush();
 
@@ -55,19 +55,19 @@ class Http1Session {
   HttpHandler& handler_;
   Output& output_;
   Http1Parser parser_;
-  std::shared_ptr<Responder> responder_;  ///< answers the request that the handler has
+  std::shared_ptr<Responder> responder_;  ///< for the request that is being handled
   std::size_t passed_bytes_ = 0;          ///< the size of that request's body
   std::string waiting_;                   ///< bytes after that request
   std::shared_ptr<WebSocket> socket_;     ///< set after an upgrade
   std::string out_;
   bool is_head_request_ = false;
   bool keeps_alive_ = true;
-  bool has_chunks_ = true;     ///< false for HTTP/1.0: the end of the connection ends the answer
-  bool is_congested_ = false;  ///< the producer saw more unsent bytes than it may queue
+  bool has_chunks_ = true;     ///< false for HTTP/1.0, where closing the connection ends the response
+  bool is_congested_ = false;  ///< the producer saw more than kResumeBelowBytes unsent bytes
   bool is_calling_ = false;    ///< true inside receive(), where a flush follows anyway
   bool is_closing_ = false;
   bool is_draining_ = false;
-  /// Since when the session has waited: for the rest of a request, for the next one, or for the client to read.
+  /// When the session began to wait: for the rest of a request, for the next one, or for the client to read.
   Instant waits_since_;
   std::size_t unsent_ = 0;
 };

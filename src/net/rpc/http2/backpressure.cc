@@ -1,5 +1,5 @@
-// Back-pressure: calls, messages and producers wait while the client leaves too many answers unread, or while it has
-// too many calls at a time. So the memory of a connection is bounded.
+// Backpressure: calls, messages and producers wait while the client has too many unread responses or too many
+// concurrent calls. This bounds the memory of a connection.
 
 #include <algorithm>
 #include <utility>
@@ -9,10 +9,11 @@
 namespace quorate::rpc {
 namespace {
 
-// A call's queue and the socket's queue each count as short up to this size. Together they stay within the limit.
+// A call's queue and the socket's queue each count as short up to this size, so their sum is within kResumeBelowBytes.
 constexpr std::size_t kShortQueue = kResumeBelowBytes / 2;
 constexpr std::size_t kResumedAtATime = 256;  // producers resumed in one loop iteration
-// The handler may keep a stream's messages, for example as the key of a watch. It does not say for how long.
+// Larger compressed stream messages are charged to the call, because the handler may keep them indefinitely, for
+// example as the key of a watch.
 constexpr std::size_t kSmallStreamMessage = 4U << 10;
 
 }  // namespace
@@ -21,9 +22,9 @@ constexpr std::size_t kSmallStreamMessage = 4U << 10;
 
 bool Http2Session::has_room() const { return queued_total_ + output_.unsent_bytes() <= limits_.max_unsent_bytes; }
 
-// Many small queues can add up to much memory, so the limit is for the whole connection. But a call with an empty queue
-// may send above the limit, because its client may read that answer first. Long-lived streams, such as watches, may do
-// so only up to twice the limit, because a connection can have thousands of them.
+// Many small queues can add up to a lot of memory, so the limit is for the whole connection. But a call with an empty
+// queue may send above the limit, because its client may read that response first. Long-lived streams, such as watches,
+// may do so only up to twice the limit, because a connection can have thousands of them.
 bool Http2Session::has_room_for(const ServerCall& call) const {
   const bool lasts = call.method_->server_streams && !call.is_counted_;
   const bool may_pass = !lasts || queued_total_ + output_.unsent_bytes() <= 2 * limits_.max_unsent_bytes;
@@ -86,8 +87,8 @@ void Http2Session::resume_producers() {
 
 // ---- messages
 
-// Each message may cause an answer. A client that does not read them could otherwise fill the memory with small
-// requests on one stream.
+// Each message may produce a response. A client that does not read its responses could otherwise exhaust memory with
+// small requests on one stream.
 bool Http2Session::hold_back_unread(ServerCall& call) {
   const bool is_full = call.queued_bytes_ > 0 && !has_room();
   if (!call.method_->client_streams || (!is_full && output_.unsent_bytes() + call.queued_bytes_ <= kMaxUnreadBytes)) {
@@ -146,7 +147,7 @@ void Http2Session::deliver_held() {
 }
 
 // ---- compressed messages
-// Unpacking can cost the server a thousand times what the client sends. So memory and work per iteration are limited.
+// Decompression can expand the input a thousandfold, so both its memory and its work per loop iteration are limited.
 
 bool Http2Session::has_room_to_decompress() const { return decompressed_bytes_ < limits_.max_partial_bytes / 2; }
 

@@ -1,6 +1,6 @@
 #pragma once
-// The interface to nghttp2: creates its session with our memory, options and callbacks. No other file depends on the
-// shape of its C interface.
+// The interface to nghttp2: creates its session with our memory, options and callbacks. No other file depends on its
+// callback signatures.
 
 #include <nghttp2/nghttp2.h>
 

@@ -1,4 +1,4 @@
-// HTTP requests that are not gRPC calls: pages and the JSON gateway, over HTTP/2.
+// HTTP requests that are not gRPC calls: the web UI, monitoring endpoints and the JSON gateway, over HTTP/2.
 
 #include "net/rpc/http2/exchange.h"
 
@@ -76,7 +76,7 @@ void Http2Session::pass_request(ServerCall& call) {
   http_.on_request(std::exchange(exchange->request, {}), exchange);
 }
 
-// ---- the answer
+// ---- the response
 
 void Http2Session::begin_http_response(ServerCall& call, const HttpResponse& head) {
   call.is_submitted_ = true;

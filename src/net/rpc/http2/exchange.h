@@ -1,5 +1,5 @@
 #pragma once
-// An HTTP request on an HTTP/2 stream that is not a gRPC call, and the answer to it.
+// An HTTP request on an HTTP/2 stream that is not a gRPC call, and its response.
 //
 // The body is collected before the handler gets the request. After the stream has ended, all methods do nothing.
 // Shared by its ServerCall and the handler; on the loop.
@@ -36,7 +36,7 @@ class Http2Exchange final : public HttpResponder {
 
  private:
   Http2Session& session_;
-  ServerCall* call_;  ///< null: the answer is complete, or the stream has ended
+  ServerCall* call_;  ///< null: the response is complete, or the stream has ended
   HttpProducer* producer_ = nullptr;
 };
 

@@ -1,4 +1,4 @@
-// HTTP requests that are no gRPC calls, over HTTP/2: as browsers and curl send them after TLS.
+// Tests plain HTTP requests over HTTP/2, as browsers and curl send them over TLS.
 
 #include "net/rpc/http2/exchange.h"
 

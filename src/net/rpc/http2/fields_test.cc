@@ -1,4 +1,4 @@
-// Which header fields a gRPC call may have, and which any other request over HTTP/2.
+// Tests which header fields are allowed in a gRPC call, and which in other HTTP/2 requests.
 
 #include <string>
 #include <vector>
@@ -15,7 +15,7 @@ using testing::Headers;
 
 class Http2FieldsTest : public ::testing::Test {
  protected:
-  /// A frame for the first stream. nghttp2's client would mend or refuse most of what these tests send.
+  /// A frame for the first stream. nghttp2's client would fix or refuse most of what these tests send.
   static std::string raw_frame(char type, char flags, const std::string& payload) {
     return std::string{
                0, static_cast<char>(payload.size() >> 8), static_cast<char>(payload.size()), type, flags, 0, 0, 0, 1} +

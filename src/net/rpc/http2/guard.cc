@@ -8,10 +8,10 @@
 namespace quorate::rpc {
 namespace {
 
-constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // time for the handler to answer first
+constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // time for the handler to respond first
 constexpr Duration kOverfullTimeout = std::chrono::seconds(5);
 constexpr Duration kCheckInterval = std::chrono::seconds(1);  // the interval of check_timeouts()
-// If a check is later than this, the loop was suspended
+// If a check is overdue by more than this, the loop is assumed to have been suspended.
 constexpr Duration kCheckLateness = std::chrono::milliseconds(100);
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Requests of calls: from nghttp2's frames to the handler, with all refusals.
+// The request side of calls: validates nghttp2's frames and delivers them to the handler, or refuses the call.
 
 #include <memory>
 #include <string>
@@ -150,7 +150,7 @@ MessageReader::Event Http2Session::read_message(ServerCall& call, ByteView& byte
   const std::size_t held_before = reader.held_bytes();
   const bool decompresses = reader.is_in_compressed();
   const Event event = decompresses ? reader.decompress(bytes, limits_.max_message_bytes, decompression_budget_, message)
-                              : reader.next(bytes, limits_.max_message_bytes, message);
+                                   : reader.next(bytes, limits_.max_message_bytes, message);
   held_bytes_ += reader.held_bytes() - held_before;
   if (decompresses && event == Event::message) {
     count_decompressed(call, message.size());
@@ -182,7 +182,7 @@ void Http2Session::refuse(ServerCall& call, Code code, std::string_view text) {
     handler_.on_call_gone(call);
   }
   held_bytes_ -= call.reader_.held_bytes();
-  call.reader_.reset();  // now, because the call stays until its client reads the refusal
+  call.reader_.reset();  // free it now: the call exists until its client reads the refusal
   call.finish(code, text);
 }
 

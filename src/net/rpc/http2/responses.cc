@@ -1,4 +1,4 @@
-// Answers of calls: when they are sent, and the header blocks of responses and trailers.
+// The response side of calls: scheduling, response headers and trailers.
 
 #include <algorithm>
 #include <array>
@@ -9,7 +9,7 @@
 namespace quorate::rpc {
 namespace {
 
-/// A field whose bytes live longer than the session, so nghttp2 need not copy them.
+/// A field whose bytes outlive the session, so nghttp2 need not copy them.
 nghttp2_nv field(std::string_view name, std::string_view value, std::uint8_t flags = 0) {
   // nghttp2 only reads the bytes, although its type is not const.
   auto bytes = [](std::string_view text) {
@@ -19,7 +19,7 @@ nghttp2_nv field(std::string_view name, std::string_view value, std::uint8_t fla
           static_cast<std::uint8_t>(NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE | flags)};
 }
 
-/// A text that is used once. nghttp2 copies it, and does not add it to the header table for later answers.
+/// A field with a one-off value. nghttp2 copies the value, and does not add it to the HPACK table.
 nghttp2_nv text_field(std::string_view name, std::string_view value) {
   nghttp2_nv result = field(name, value);
   result.flags = NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_INDEX;
@@ -34,9 +34,9 @@ std::string_view digits(Code code) {
 
 }  // namespace
 
-// Answers are sent in rotation, one frame each, so that a small one need not wait for a large one. Streams in both
-// directions (watch events, lease renewals) go first, unless the client reads them too slowly. Otherwise they would
-// block the other answers.
+// Responses are sent round-robin, one frame each, so that a small one does not wait for a large one. Bidirectional
+// streams (watch events, lease renewals) have priority, unless the client reads them too slowly: they would then starve
+// the other responses.
 void Http2Session::choose_priority(ServerCall& call) {
   const bool goes_first =
       call.method_->client_streams && call.method_->server_streams && call.queued_bytes_ <= kResumeBelowBytes;
@@ -170,7 +170,7 @@ void Http2Session::frame_sent(const nghttp2_frame& frame) {
     guard_.on_call_completed();
     const ServerCall* call = call_of(frame.hd.stream_id);
     if (call != nullptr && !call->is_half_closed_) {
-      // RFC 9113, 8.1: the answer is complete before the request is, so the client need not send the rest.
+      // RFC 9113, 8.1: the response is complete before the request is, so the client need not send the rest.
       nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, frame.hd.stream_id, NGHTTP2_NO_ERROR);
     }
   }

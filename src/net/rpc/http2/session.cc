@@ -9,9 +9,9 @@
 namespace quorate::rpc {
 namespace {
 
-// Limit of bytes that are taken from nghttp2 before the socket accepts them
+// The maximum number of bytes pulled from nghttp2 ahead of the socket.
 constexpr std::size_t kFlushBytes = 256U << 10;
-// How long to wait for the answer to a PING, and then for the client to close
+// How long to wait for the PING acknowledgement, and then for the client to close.
 constexpr Duration kDrainTimeout = std::chrono::seconds(1);
 
 }  // namespace
@@ -49,7 +49,7 @@ Http2Session::~Http2Session() {
 
 bool Http2Session::is_over() const {
   if (is_draining_ && !is_broken_ && !is_closing_) {
-    return false;  // closing now could lose an answer that is still being sent: see check_drain()
+    return false;  // closing now could lose a response that is still being sent: see check_drain()
   }
   return is_broken_ || is_closing_ ||
          (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
@@ -170,8 +170,8 @@ void Http2Session::shut_down() {
   }
   is_draining_ = true;
   drain_began_ = now_;
-  // Requests may still be arriving. All requests that the client sent before it read GOAWAY come before its answer to
-  // the PING.
+  // Requests may still be arriving. All requests that the client sent before it read GOAWAY arrive before its PING
+  // acknowledgement.
   nghttp2_submit_shutdown_notice(session_);
   nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr);
   request_flush();

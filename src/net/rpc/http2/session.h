@@ -5,8 +5,9 @@
 //   1. The limits of ServerLimits are checked before anything is allocated for a request.
 //   2. Handlers are called from receive(), flush(), on_drained(), check_timeouts() and the destructor, never after
 //      their call ended.
-//   3. flush() stops taking frames while the socket is slow. The rest waits in the calls, where producers see it.
-//   4. In the steady state, a unary call allocates only its message and its answer on the heap.
+//   3. flush() stops pulling frames from nghttp2 while the socket is slow. The rest stays queued in the calls, where it
+//      counts toward their unsent_bytes().
+//   4. In the steady state, a unary call allocates only its message and its response on the heap.
 // Owned by its Connection, on the loop. Sources: RFC 9113 (HTTP/2); the public description of gRPC over HTTP/2.
 
 #include <cstdint>
@@ -82,7 +83,7 @@ class Http2Session {
   void add_to_http_response(ServerCall& call, std::string chunk);
   void end_http_response(ServerCall& call, bool is_complete);
 
-  // ---- answers
+  // ---- responses
   void choose_priority(ServerCall& call);
   void begin_response(ServerCall& call);
   void submit_with_body(ServerCall& call, std::span<const nghttp2_nv> headers);
@@ -96,28 +97,29 @@ class Http2Session {
   void refuse_message(ServerCall& call, MessageReader::Event reason);
   void refuse_unknown(ServerCall& call);
 
-  // ---- back-pressure
-  /// False if the client has left too many answers unread.
+  // ---- backpressure
+  // False if the connection has more than max_unsent_bytes of unread responses.
   [[nodiscard]] bool has_room() const;
   [[nodiscard]] bool has_room_for(const ServerCall& call) const;
   [[nodiscard]] std::size_t unsent_bytes_of(const ServerCall& call) const;
-  /// The call gets on_writable() when the client has read most of its answers.
+  /// The call gets on_writable() when the client has read most of its responses.
   void note_congestion(const ServerCall& call);
   /// Adds a congested call to await_output_ or await_room_, if its own queue is short.
   void await_connection(const ServerCall& call);
   void forget_congestion(ServerCall& call);
   [[nodiscard]] bool can_resume_producers() const;
   void resume_producers();
-  /// True if the call gets no more messages until its client has read its answers.
+  /// True if the call gets no more messages until its client has read its responses.
   [[nodiscard]] bool hold_back_unread(ServerCall& call);
-  /// Gives the client's windows back for bytes that the handler has taken.
+  /// Reopens the flow-control windows for `size` bytes that were consumed.
   void consume(ServerCall& call, std::size_t size);
-  /// Gives the connection's window back for the bytes that a waiting call holds. Refuses the call if they are too many.
+  /// Reopens the connection's window for the bytes that a waiting call holds. Refuses the call above max_waiting_bytes.
   void lend_window(ServerCall& call);
   /// The next flush delivers the messages that the call holds.
   void deliver_later(ServerCall& call);
   void deliver_held();
-  /// False if this loop iteration has used up its budget for unpacking, or the handler holds too many unpacked bytes.
+  /// False if this loop iteration has used up its decompression budget, or the handler holds too many decompressed
+  /// bytes.
   [[nodiscard]] bool may_decompress() const;
   /// True if the call's compressed message must wait.
   [[nodiscard]] bool hold_back_compressed(ServerCall& call);
@@ -132,13 +134,13 @@ class Http2Session {
   /// True if the next flush can continue a call that waited.
   [[nodiscard]] bool can_continue() const;
 
-  // ---- the end of the connection
-  // Sends GOAWAY with the last stream that was dispatched. Later streams are refused, so that their clients may call
-  // another server.
+  // ---- connection shutdown
+  // Sends GOAWAY with the last stream that was dispatched. Later streams are refused, so that the client can retry them
+  // on another server.
   void go_away(std::uint32_t error, std::string_view text);
   void check_drain(Instant now);
 
-  // ---- abuse and time-outs
+  // ---- abuse and timeouts
   void enhance_your_calm(std::string_view reason);
   void count_control_frame();
   void count_reset(const ServerCall* call);
@@ -159,28 +161,28 @@ class Http2Session {
   AbuseGuard guard_;
   Instant now_;
   std::vector<std::unique_ptr<ServerCall>> calls_;
-  std::size_t queued_total_ = 0;    ///< bytes of answers that wait in the calls
-  std::size_t held_bytes_ = 0;      ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
-  std::size_t lent_bytes_ = 0;      ///< ServerCall::lent_bytes_ of all calls
-  std::size_t request_bytes_ = 0;   ///< ServerCall::held_ and ServerCall::passed_bytes_ of all calls
-  std::size_t header_bytes_ = 0;    ///< ServerCall::header_bytes_ of all calls
-  std::size_t served_calls_ = 0;    ///< running calls, without the long-lived ones
+  std::size_t queued_total_ = 0;        ///< response bytes queued in the calls
+  std::size_t held_bytes_ = 0;          ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
+  std::size_t lent_bytes_ = 0;          ///< ServerCall::lent_bytes_ of all calls
+  std::size_t request_bytes_ = 0;       ///< ServerCall::held_ and ServerCall::passed_bytes_ of all calls
+  std::size_t header_bytes_ = 0;        ///< ServerCall::header_bytes_ of all calls
+  std::size_t served_calls_ = 0;        ///< running calls, without the long-lived ones
   std::size_t decompressed_bytes_ = 0;  ///< ServerCall::decompressed_bytes_ of all calls
   /// The work that MessageReader::decompress() may still do; each flush renews it.
   std::ptrdiff_t decompression_budget_ = 0;
-  // Stream ids, in the order in which the calls came
-  std::set<std::int32_t> compressed_;  ///< streams whose messages are unpacked later
+  // Stream ids, in order of arrival.
+  std::set<std::int32_t> compressed_;  ///< streams that wait for decompression
   std::set<std::int32_t> resumed_;     ///< the next flush delivers their messages
-  std::set<std::int32_t> waiting_;     ///< streams whose calls begin later
-  // Streams whose producers wait, ordered by ServerCall::congestion_. A call whose own queue is long is in neither map:
-  // send_data() adds it when the queue is short. So the calls that may continue are found without a search.
-  /// Streams that wait until the socket has taken most bytes.
+  std::set<std::int32_t> waiting_;     ///< streams whose calls are waiting to begin
+  // Streams with a congested producer, ordered by ServerCall::congestion_. A call with a long queue is in neither map
+  // until send_data() has shortened it, so resumable calls are found without a search. Streams in await_output_ wait
+  // for the socket to drain.
   std::map<std::uint64_t, std::int32_t> await_output_;
   std::map<std::uint64_t, std::int32_t> await_room_;  ///< streams that also wait until has_room()
   std::uint64_t last_congestion_ = 0;
   Instant checked_;              ///< when check_timeouts() was last called, or a stall was noticed
   std::string_view end_reason_;  ///< the reason that enhance_your_calm() was given
-  bool is_broken_ = false;       ///< nghttp2 gave up: nothing can be sent any more
+  bool is_broken_ = false;       ///< fatal nghttp2 error: nothing more can be sent
   bool is_closing_ = false;      ///< closes when the queued bytes are written
   bool is_draining_ = false;     ///< GOAWAY was sent; the client closes the connection when its last call has ended
   Instant drain_began_;
@@ -193,9 +195,9 @@ class Http2Session {
   Instant heard_;            ///< when the client last sent something
   bool has_pinged_ = false;  ///< a keepalive PING was sent since then
   Instant pinged_;
-  bool is_flush_full_ = false;  ///< the current flush has reached its limit of bytes
+  bool is_flush_full_ = false;  ///< the current flush has reached its byte limit
   std::uint64_t written_bytes_ = 0;
-  std::uint64_t taken_bytes_ = 0;  ///< the part of written_bytes_ that the socket had taken at the last check
+  std::uint64_t taken_bytes_ = 0;  ///< the part of written_bytes_ that the socket had accepted at the last check
   Instant taken_at_;               ///< when taken_bytes_ last changed, or when nothing was waiting
 };
 

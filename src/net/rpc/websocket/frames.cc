@@ -61,7 +61,7 @@ FrameReader::Event FrameReader::begin_frame() {
     length_ = length_ << 8 | static_cast<unsigned char>(byte);
   }
   taken_ = 0;
-  if ((head_[0] & 0x70) != 0) {  // the bits of extensions
+  if ((head_[0] & 0x70) != 0) {  // the reserved bits, which only extensions use
     return Event::invalid;
   }
   if (is_control()) {

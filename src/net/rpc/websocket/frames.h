@@ -41,7 +41,7 @@ class FrameReader {
   [[nodiscard]] bool is_control() const { return opcode() >= Opcode::close; }
 
   std::size_t max_message_bytes_;
-  std::string head_;  ///< the head of the current frame, which ends with the mask
+  std::string head_;  ///< the header of the current frame, including the mask
   std::uint64_t length_ = 0;
   std::uint64_t taken_ = 0;  ///< the bytes of the frame's payload that were read
   std::string message_;
@@ -49,7 +49,7 @@ class FrameReader {
   bool is_in_message_ = false;
 };
 
-/// A frame of the server, which has no mask. `is_last`: it ends its message.
+/// Encodes a server frame, which is unmasked. `is_last` sets the FIN bit.
 [[nodiscard]] std::string websocket_frame(Opcode opcode, ByteView content, bool is_last = true);
 
 }  // namespace quorate::rpc

@@ -131,7 +131,7 @@ bool WebSocket::check_timeouts(Instant now) {
   return now - *incomplete_since_ <= limits_.message_timeout;
 }
 
-// ---- the answer
+// ---- the response
 
 void WebSocket::respond(HttpResponse response) {
   add(std::move(response.body) + '\n');
@@ -162,7 +162,7 @@ void WebSocket::on_writable() {
   read_and_notify();
 }
 
-// ---- the end
+// ---- closing
 
 void WebSocket::close(Closure code, std::string_view reason) {
   if (!std::exchange(is_closed_, true)) {

@@ -1,13 +1,13 @@
 #pragma once
-// A WebSocket (RFC 6455) that stands for one HTTP request and its answer, as in etcd's gateway. The client's messages
-// take the place of the request's body. Each line of the answer is a text message, and the end of the answer closes the
+// A WebSocket (RFC 6455) that carries one HTTP request and its response, as in etcd's gateway. The client's messages
+// replace the request body. Each line of the response is a text message, and the end of the response closes the
 // connection.
 //
 // Invariants:
-//   1. At most one message waits for the handler. It has at most ServerLimits::max_http_body_bytes. If many bytes wait
-//      after it, the connection is not read.
+//   1. At most one message waits for the handler. It has at most ServerLimits::max_http_body_bytes. Reading pauses if
+//      too many further bytes are buffered.
 //   2. While the client leaves kMaxUnreadBytes unread, none of its frames are processed, not even a ping.
-//   3. A line that is added in one piece is sent in one frame: some clients cannot join frames.
+//   3. A line that is added in one call is sent in one frame: some clients cannot reassemble fragmented messages.
 // Shared by its connection and the handler; on the loop.
 
 #include <cstdint>
@@ -24,7 +24,7 @@ namespace quorate::rpc {
 
 class WebSocket;
 
-/// The responder of a request over HTTP/1.1, whose connection can change its protocol.
+/// The responder of an HTTP/1.1 request, whose connection can be upgraded to another protocol.
 class Upgradable : public HttpResponder {
  public:
   /// Sends the head with status 101. From now on add() sends its bytes as they are, end() closes the connection, and
@@ -39,18 +39,18 @@ class Upgradable : public HttpResponder {
 
 class WebSocket final : public HttpResponder, private HttpProducer {
  public:
-  /// Answers a request that asks for a WebSocket. Null if it was refused. `protocol`: the chosen subprotocol, if any.
+  /// Accepts a WebSocket upgrade request. Returns null if it was refused. `protocol`: the chosen subprotocol, if any.
   [[nodiscard]] static std::shared_ptr<WebSocket> accept(const HttpRequest& request,
                                                          const std::shared_ptr<HttpResponder>& responder,
                                                          std::string_view protocol);
   explicit WebSocket(std::shared_ptr<Upgradable> connection);
 
   // ---- for the handler
-  /// `on_readable` is called when a message has come while none waited. Nothing is read before the first call of this.
+  // `on_readable` is called when a message arrives and no other was pending. Nothing is read before set_reader().
   void set_reader(std::function<void()> on_readable) { on_readable_ = std::move(on_readable); }
   /// The next message, if it is complete. The producer may get on_client_gone() during this call.
   [[nodiscard]] std::optional<std::string> take_message();
-  /// The handler needs no further messages. Pings are still answered.
+  /// The handler needs no further messages. Pings still get a pong.
   void drop_messages();
 
   // ---- HttpResponder. Status and headers are not sent.
@@ -66,7 +66,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   void receive(std::string_view bytes);
   /// False if a message stays incomplete for too long.
   [[nodiscard]] bool check_timeouts(Instant now);
-  /// The server stops. If the handler has got a message, it ends the answer itself.
+  /// Called when the server stops. If the handler has taken a message, it must end the response itself.
   void shut_down();
   [[nodiscard]] std::size_t held_bytes() const {
     return input_.size() + reader_.held_bytes() + (message_ ? message_->size() : 0);
@@ -85,11 +85,11 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   void on_client_gone() override;
   void on_writable() override;
 
-  /// Reads frames until a message waits.
+  /// Reads frames until a message is complete.
   void read_frames();
   void read_and_notify();
   void close(Closure code, std::string_view reason);
-  /// Closes before the handler has ended its answer.
+  /// Closes the WebSocket before the handler has ended its response, and notifies the producer.
   void abort_with(Closure code, std::string_view reason);
 
   const std::shared_ptr<Upgradable> connection_;

@@ -1,4 +1,4 @@
-// WebSockets on a connection: the handshake, frames in any pieces, and what a hostile client may cost.
+// Tests WebSockets on a connection: the handshake, arbitrarily split frames, and the limits on hostile clients.
 
 #include "net/rpc/websocket/websocket.h"
 

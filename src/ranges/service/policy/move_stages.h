@@ -1,6 +1,7 @@
 #pragma once
-// Brings a range to other voters, on its leader. New voters are learners until they have caught up; then one joint
-// change swaps them in. Each stage follows from the membership, so a new leader goes on where the last one stopped.
+// Computes the stages of moving a range to other voters. Runs on the range's leader. New voters are learners until they
+// have caught up; then one joint change swaps them in. Each stage follows from the membership, so a new leader resumes
+// where the last one stopped.
 //
 // Pure.
 
@@ -16,15 +17,15 @@ namespace quorate::ranges {
 struct MoveFacts {
   NodeId self{};
   consensus::CoreStatus status{};
-  /// The other members that are linked and have caught up, ascending.
+  /// The other members that are connected and have caught up, ascending.
   std::vector<NodeId> ready{};
-  /// The directory has the present membership. Until then a node may still remove a replica that was added again.
+  /// The range table has the current membership. Until then a node may still remove a replica that was added again.
   bool is_reported = false;
 };
 
 struct MoveWaits {};
 struct MoveIsDone {};
-/// A membership to ask for, or a voter that gets the leadership.
+/// A Membership is the one to propose. A NodeId is the voter to transfer leadership to.
 using MoveStage = std::variant<MoveWaits, MoveIsDone, consensus::Membership, NodeId>;
 
 /// `target`: the wanted voters, ascending.

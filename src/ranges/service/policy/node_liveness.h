@@ -1,7 +1,7 @@
 #pragma once
 // Decides when another node counts as up, down or dead. Placement replaces the replicas of a dead node.
 //
-// The verdict is this node's own. It comes from the heartbeats (Bulletin) that this node has received.
+// The decision is local, and based on the NodeHeartbeats that this node has received.
 // Owned by the ClusterView.
 
 #include <algorithm>

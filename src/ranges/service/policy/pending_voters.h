@@ -1,7 +1,7 @@
 #pragma once
 // Decides, on a range's leader, which voters are pending: they do not count as copies, because they lack entries that
-// the leader has had for an election timeout. So a short delay does not count, and neither does a new leader's
-// ignorance. TiKV calls them pending peers.
+// the leader has had for an election timeout. A short delay does not make a voter pending, and neither does a new
+// leader's unknown match index. TiKV calls them pending peers.
 //
 // A value. Pure.
 
@@ -17,10 +17,10 @@ namespace quorate::ranges {
 
 class PendingVoters {
  public:
-  /// `inherited`: those of the previous leader.
+  /// `inherited`: the pending voters that the previous leader reported.
   explicit PendingVoters(std::span<const NodeId> inherited) : pending_(inherited.begin(), inherited.end()) {}
 
-  /// Returns the voters that may need another look: they are pending, or may be after `timeout`.
+  /// Returns the voters that need another check: they are pending, or may become pending after `timeout`.
   [[nodiscard]] std::vector<NodeId> update(Instant now, Duration timeout, const consensus::CoreStatus& status,
                                            std::span<const consensus::MemberProgress> progress) {
     if (recent_.is_none() || now >= recent_since_ + timeout) {
@@ -46,7 +46,7 @@ class PendingVoters {
  private:
   std::vector<NodeId> pending_;
   LogIndex overdue_;  ///< the leader has had this entry for the whole timeout
-  LogIndex recent_;   ///< its last entry at `recent_since_`
+  LogIndex recent_;   ///< the leader's last index at `recent_since_`
   Instant recent_since_;
 };
 

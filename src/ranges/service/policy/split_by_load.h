@@ -2,7 +2,7 @@
 // Decides when a range splits because of its load, and at which key. The leader counts the requests of each period.
 // While the range is hot, it samples their keys. The split key is the median of the sample.
 //
-// A value, owned by the range's entry in Leaderships.
+// A value, owned by the range's entry in the LeaderTaskScheduler.
 
 #include <cstdint>
 #include <optional>
@@ -21,20 +21,20 @@ namespace quorate::ranges {
 
 class RangeLoad {
  public:
-  /// `per_second`: what the former leader has measured.
+  /// `per_second`: the load that the previous leader measured.
   RangeLoad(Instant now, std::uint32_t per_second) : since_(now), per_second_(per_second) {}
 
   /// Counts a request. True if it is the first of its period.
   [[nodiscard]] bool count(Instant now, ByteView key);
-  /// Ends a period. `hot`: the requests a second from which keys are sampled; 0: never.
+  /// Ends a period. `hot`: the requests per second at which keys are sampled; 0: never.
   void end_period(Instant now, std::uint32_t hot);
 
   [[nodiscard]] Instant period_began() const { return since_; }
   [[nodiscard]] bool is_idle() const { return requests_ == 0 && per_second_ == 0; }
-  /// In the last period.
+  /// Requests per second in the last period.
   [[nodiscard]] std::uint32_t per_second() const { return per_second_; }
-  /// Once the range has been hot for some periods: a key with at least a quarter of the requests on each side. A single
-  /// hot key has none, and neither have keys that rise all the time. Begins a new sample.
+  /// Once the range has been hot for several periods, returns a key with at least a quarter of the requests on each
+  /// side. There is no such key for a single hot key or for sequential keys. Starts a new sample.
   [[nodiscard]] std::optional<std::string> take_split_key(const Descriptor& range);
 
  private:

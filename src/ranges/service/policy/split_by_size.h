@@ -27,7 +27,7 @@ class SplitBySize {
   [[nodiscard]] Instant next_scan(const RangeState& state, Instant now, Instant not_before);
   /// The size that the parts of a split should have.
   [[nodiscard]] std::uint64_t part_bytes() const { return max_bytes_ / 2; }
-  /// Takes the result of a scan. True if the range should split at Measurement::split_keys.
+  /// Evaluates the result of a scan. True if the range should split at Measurement::split_keys.
   [[nodiscard]] bool should_split(RangeId range, const Measurement& measurement);
 
  private:

@@ -10,8 +10,8 @@
 namespace quorate::ranges {
 namespace {
 
-/// Of one range, the log that would win an election is the newest, unless it lacks what another replica has applied.
-/// Of two ranges, the one with the greater version got the key later (descriptor.h).
+/// Within one range, the log that would win an election is the newest, unless it lacks what another replica has
+/// applied. Between two ranges, the one with the greater version got the key later (descriptor.h).
 const Copy* newest_copy_of(std::span<const Copy> copies, ByteView key) {
   std::map<RangeId, std::vector<const Copy*>> by_range;
   for (const Copy& copy : copies) {

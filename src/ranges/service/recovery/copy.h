@@ -17,15 +17,15 @@ namespace quorate::ranges {
 /// An interval of keys that a replica has, or has had at some point of its log.
 struct Copy {
   std::string start{};
-  std::string end{};  ///< empty: there is none
+  std::string end{};  ///< empty means unbounded
   NodeId node{};
   RangeId range{};  ///< none: no replica has these keys
-  /// The replica's version, or the later one with which a merge in its log brings these keys. A split in the log does
+  /// The replica's version, or the later version at which a merge in its log adds these keys. A split in the log does
   /// not count: it changes no key, and it may never have been committed.
   std::uint64_t version = 0;
   LogIndex applied{};
-  EntryId last{};           ///< of the replica's log
-  LogIndex until{};         ///< the last entry with which the replica has these keys
+  EntryId last{};           ///< the last entry of the replica's log
+  LogIndex until{};         ///< the last log index at which the replica has these keys
   bool is_damaged = false;  ///< the replica may lack entries that it has acknowledged, so its vote may not count
 
   [[nodiscard]] bool contains(ByteView key) const { return key >= start && (end.empty() || key < end); }
@@ -35,7 +35,7 @@ struct Copy {
   friend bool operator==(const Copy&, const Copy&) = default;
 };
 
-/// Covers the keys from `start` to `end` with the newest copies, ascending and cut to size. An empty `end` means no
+/// Covers the keys from `start` to `end` with the newest copies, sorted and trimmed to fit. An empty `end` means no
 /// end.
 [[nodiscard]] std::vector<Copy> newest_copies(std::span<const Copy> copies, ByteView start, ByteView end);
 

@@ -13,17 +13,19 @@ namespace {
 
 constexpr int kReplacementChecksPerElectionTimeout = 10;
 
-/// False while the replica may still give birth, or tell the directory of a range.
+/// False while the replica may still create a child, or report a range to the range table.
 bool is_fully_applied(const LocalRange& range, const RangeTable& range_table) {
   const bool waits_for_repair = range.replica->status().loss.kind != consensus::Loss::Kind::none;
   return range.state_machine.is_collected() &&
-         (waits_for_repair || range.waits_for_replacement || range.state_machine.applied() >= range.replica->committed()) &&
+         (waits_for_repair || range.waits_for_replacement ||
+          range.state_machine.applied() >= range.replica->committed()) &&
          !range_table.lacks(range.descriptor());
 }
 
 }  // namespace
 
-LocalCopies::LocalCopies(Context& context, const RangeTable& range_table, LocalRanges& ranges, const RangeEvents& events)
+LocalCopies::LocalCopies(Context& context, const RangeTable& range_table, LocalRanges& ranges,
+                         const RangeEvents& events)
     : context_(context),
       range_table_(range_table),
       ranges_(ranges),
@@ -66,8 +68,9 @@ bool LocalCopies::is_needed(const LocalRange& range) const {
 
 std::optional<std::vector<Copy>> LocalCopies::list(ByteView start, ByteView end) {
   const RangeEntry* entry = range_table_.find(start);
-  const bool is_not_created_here = entry != nullptr && entry->is_bootstrapped && entry->descriptor.has_voter(context_.self) &&
-                              ranges_.find(entry->descriptor.id) == nullptr;
+  const bool is_not_created_here = entry != nullptr && entry->is_bootstrapped &&
+                                   entry->descriptor.has_voter(context_.self) &&
+                                   ranges_.find(entry->descriptor.id) == nullptr;
   return is_not_created_here ? std::nullopt : collect(start, end);
 }
 
@@ -84,7 +87,7 @@ std::optional<std::vector<Copy>> LocalCopies::collect(ByteView start, ByteView e
     if (range.state().is_uninitialized() || (!end.empty() && own.start >= end)) {
       continue;
     }
-    // A replica on the left may have a merge in its log. With a leader, it will apply that by itself.
+    // A replica on the left may have a merge in its log. If it has a leader, it will apply the merge normally.
     const bool is_left = !own.end.empty() && own.end <= start;
     if (is_left && (events_.has_leader(id) || range.replica->status().last <= range.state_machine.applied())) {
       continue;
@@ -154,7 +157,7 @@ void LocalCopies::work(std::uint64_t) {
   }
 }
 
-// ---- heirs --------------------------------------------------------------------------------------------------
+// ---- replacements-------------------------------------------------------------------------------------------
 
 bool LocalCopies::inherit(const Descriptor& replacement, env::RecordBatch& batch) {
   if (const auto copies = replacement_ ? std::nullopt : collect(replacement.start, replacement.end)) {
@@ -170,7 +173,7 @@ bool LocalCopies::inherit(const Descriptor& replacement, env::RecordBatch& batch
     return false;
   }
   const RangeStateMachine::Inheritance pairs{group::RecordSpace{scratch_, group::kFirstGeneration}.first(),
-                                        replacement_->estimates};
+                                             replacement_->estimates};
   RangeStateMachine::bootstrap(replacement, &pairs, batch);
   erase_scratch(batch);
   replacement_.reset();
@@ -209,7 +212,8 @@ void LocalCopies::copy_next() {
     replacement.estimates.changed_bytes += state.changed_bytes;
     replacement.estimates.next_expiry_s = earlier_expiry(replacement.estimates.next_expiry_s, state.next_expiry_s);
     replacement.estimates.gc_state.merge(state.gc_state);
-    replacement.cursor = replacement.replay->state_machine().records().scan(copy.start, copy.end, {.fills_cache = false});
+    replacement.cursor =
+        replacement.replay->state_machine().records().scan(copy.start, copy.end, {.fills_cache = false});
     replacement.replay.reset();
   }
   if (!records_.stalled()) {
@@ -245,7 +249,7 @@ void LocalCopies::on_page(std::uint64_t, Result<env::RecordPage> page) {
   timer_.arm_no_later_than(context_.now());
 }
 
-/// The next call of inherit() begins again.
+/// The next call of inherit() starts over.
 void LocalCopies::drop_replacement() {
   replacement_.reset();
   env::RecordBatch batch;

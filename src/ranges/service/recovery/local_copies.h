@@ -1,12 +1,14 @@
 #pragma once
-// The copies that this node's replicas have of keys without a majority. It lists them, and fills a new range, the heir,
-// with the newest ones.
+// The local copies of keys that have lost their majority. It lists them, and fills a replacement range with the newest
+// ones.
 //
 // Invariants:
-//   1. It only reads replicas. So an heir can begin again after a crash, and several heirs can use one replica.
-//   2. An heir's pairs are copied to a scratch space. One batch then moves them to the heir, with its first state.
+//   1. It only reads replicas. So a replacement can start over after a crash, and several replacements can use one
+//      replica.
+//   2. A replacement's pairs are copied to a scratch space. One batch then moves them to the replacement, and writes
+//      its initial state.
 //   3. A replica is needed while any of its keys are in a range without a leader, or with a single voter elsewhere.
-// Callers repeat their calls until there is a result. Owned by LocalRanges, on the loop.
+// Callers poll until there is a result. Owned by LocalRanges, on the loop.
 
 #include <cstdint>
 #include <map>
@@ -25,13 +27,13 @@ class LocalCopies {
  public:
   LocalCopies(Context& context, const RangeTable& range_table, LocalRanges& ranges, const RangeEvents& events);
 
-  /// Removes what an earlier incarnation has left in the scratch space.
+  /// Removes the data that an earlier incarnation left in the scratch space.
   [[nodiscard]] Status open();
-  /// All copies of the replicas that have keys of this interval. Nothing: they are not known yet.
+  /// All copies held by replicas that have keys in this interval. Unset if they are not known yet.
   [[nodiscard]] std::optional<std::vector<Copy>> list(ByteView start, ByteView end);
-  /// True if `batch` now has the birth of `heir`. The caller must write it at once.
+  /// True if `batch` now creates `replacement`. The caller must write it at once.
   [[nodiscard]] bool inherit(const Descriptor& replacement, env::RecordBatch& batch);
-  /// True if a recovery may need this replica, which is not a member of any present range.
+  /// True if a recovery may need this replica, which is not a member of any current range.
   [[nodiscard]] bool is_needed(const LocalRange& range) const;
 
  private:

@@ -2,8 +2,8 @@
 
 #include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
-#include "group/state_machine/record_space.h"
 #include "group/replica/log_reader.h"
+#include "group/state_machine/record_space.h"
 
 namespace quorate::ranges {
 namespace {
@@ -16,7 +16,7 @@ Copy applied_copy_of(const LocalRange& range) {
   const consensus::CoreStatus status = range.replica->status();
   EntryId last = group::LogReader::of(*range.replica).last_entry();
   if (range.waits_for_replacement && !range.leader.is_none()) {
-    last.index = range.state_machine.applied();  // the log grows, but no longer has the heir's keys
+    last.index = range.state_machine.applied();  // the log grows, but no longer has the replacement's keys
   }
   return {.start = range.descriptor().start,
           .end = range.descriptor().end,
@@ -46,7 +46,8 @@ LogReplay::Progress LogReplay::advance(const LocalRange* range, Callback<> recor
     return Progress::done;
   }
   std::vector<consensus::Entry> entries;
-  if (!group::LogReader::of(*range->replica).read_entries(state_machine_.applied().next(), until_, entries, entries_ready)) {
+  if (!group::LogReader::of(*range->replica)
+           .read_entries(state_machine_.applied().next(), until_, entries, entries_ready)) {
     return Progress::waits;
   }
   group::Work work{kReplayWorkPerSlice};

@@ -1,7 +1,7 @@
 #pragma once
-// Executes the entries that a replica has not applied, committed or not, on a machine of its own.
+// Applies a replica's unapplied entries, committed or not, to a separate state machine.
 //
-// Without a majority nobody can tell which of them were acknowledged, so a recovery keeps all. The changes stay in
+// Without a majority it is unknown which entries were acknowledged, so recovery keeps them all. The changes stay in
 // memory: neither the replica nor its records are touched, and the range may still get a leader again.
 // Owned by LocalCopies, on the loop.
 
@@ -13,7 +13,7 @@
 
 namespace quorate::ranges {
 
-/// The replica's keys as it has applied them.
+/// The replica's copy as of its applied index.
 [[nodiscard]] Copy applied_copy_of(const LocalRange& range);
 
 class LogReplay final : private RangeObserver {
@@ -21,11 +21,11 @@ class LogReplay final : private RangeObserver {
   enum class Progress : std::uint8_t {
     done,
     in_progress,
-    waits,     ///< one of the callbacks follows
-    is_stale,  ///< the replica has changed or left
+    waits,     ///< one of the callbacks will be called
+    is_stale,  ///< the replica has changed or was removed
   };
 
-  /// The record store must have all that `range` has applied. The replay ends with the entry `until`.
+  /// The record store must contain everything that `range` has applied. The replay ends with the entry `until`.
   LogReplay(const LocalRange& range, LogIndex until, env::RecordStore& records);
 
   /// Does one slice of the work. `range`: the replica, or null.
@@ -49,8 +49,8 @@ class LogReplay final : private RangeObserver {
   const Copy base_;
   LogIndex until_;
   RangeStateMachine state_machine_;
-  std::vector<Copy> held_;        ///< the machine's present keys, ascending
-  std::vector<Copy> given_away_;  ///< by splits
+  std::vector<Copy> held_;        ///< the state machine's current keys, ascending
+  std::vector<Copy> given_away_;  ///< keys split off during the replay
 };
 
 }  // namespace quorate::ranges

@@ -8,7 +8,8 @@ namespace quorate::ranges {
 namespace {
 
 constexpr int kQueriesPerElectionTimeout = 10;
-/// For a range that may still elect a leader, and for a child: a follower reports it after two, once it is flushed.
+/// How long to wait for a range that may still elect a leader, or for an unreported child. A follower reports a child
+/// after two election timeouts, once it is flushed.
 constexpr int kElectionTimeoutsOfAWatch = 10;
 
 std::string subject_text(const Descriptor& subject) {
@@ -20,12 +21,12 @@ bool lacks_majority(const Descriptor& range, const auto& is_out) {
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(range.voters, is_out));
   const auto learners = static_cast<std::size_t>(std::ranges::count_if(range.learners, is_out));
   // A joint membership needs a majority of each of its two sets, and each has one voter less than both together.
-  // It is in force before it is committed, so the directory may still list its new voters as learners.
+  // It takes effect before it is committed, so the range table may still list its new voters as learners.
   return 2 * voters >= range.voters.size() ||
          (!range.is_steady() && 2 * (voters + learners) + 1 >= range.voters.size() + range.learners.size());
 }
 
-/// `range` after the merges that only its logs have. Their sources are sealed, so they serve nothing any more.
+/// `range` after the merges that exist only in its logs. Their sources are sealed, so they serve nothing any more.
 Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies) {
   for (const Copy& copy : copies) {
     if (copy.range == range.id && copy.version > range.version) {
@@ -36,7 +37,7 @@ Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies)
   return range;
 }
 
-/// One for each run of copies on the same node, but for the first.
+/// One replacement for each run of copies on the same node, except the first run.
 std::vector<Replacement> further_replacements(const std::vector<Copy>& copies) {
   std::vector<Replacement> replacements;
   for (std::size_t i = 1; i < copies.size(); ++i) {
@@ -73,7 +74,7 @@ Ticket UnsafeRecovery::add(Running running, Instant deadline, ResponseCallback t
 void UnsafeRecovery::on_sweep(std::uint64_t, Table::Call& running, CallStatus status) {
   if (status != CallStatus::pending) {
     running_.finish(running,
-                    fail(ErrorCode::busy, status == CallStatus::stopped ? "this node stops" : running.waits_for));
+                    fail(ErrorCode::busy, status == CallStatus::stopped ? "this node is stopping" : running.waits_for));
   } else if (End end = running.is_writing ? End() : advance(running)) {
     running_.finish(running, std::move(*end));
   }
@@ -132,9 +133,10 @@ UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
     return std::nullopt;
   }
   const NodeId first = plan.copies.front().node;
-  write(running, has_leader          ? RangeTableCommand(FillGap{listed, first, further_replacements(plan.copies)})
-                 : merged != subject ? RangeTableCommand(ReportDescriptors{{merged}})
-                                     : RangeTableCommand(ReplaceRange{listed, first, further_replacements(plan.copies)}));
+  write(running, has_leader ? RangeTableCommand(FillGap{listed, first, further_replacements(plan.copies)})
+                 : merged != subject
+                     ? RangeTableCommand(ReportDescriptors{{merged}})
+                     : RangeTableCommand(ReplaceRange{listed, first, further_replacements(plan.copies)}));
   return std::nullopt;
 }
 
@@ -148,7 +150,7 @@ std::string UnsafeRecovery::end_of(const Descriptor& range) const {
   return next == entries.end() ? std::string() : next->first;
 }
 
-/// Keys without a copy go to the node of a neighbouring copy, so that they need no range of their own.
+/// Keys without a copy go to the node of a neighbouring copy, so that they need no separate range.
 RecoveryPlan UnsafeRecovery::plan_of(const Descriptor& subject, const std::vector<Copy>& copies) const {
   RecoveryPlan plan{.range = subject.id, .copies = newest_copies(copies, subject.start, end_of(subject))};
   const auto first = std::ranges::find_if(plan.copies, [](const Copy& copy) { return !copy.range.is_none(); });
@@ -166,23 +168,23 @@ bool UnsafeRecovery::is_lost(const RecoverCommand& command, NodeId node) const {
          !context_.node.member_sync().members().status().membership.contains(node);
 }
 
-/// A silent node may come back, and may have a newer copy. `voters_of`: null to check all nodes.
+/// An unreachable node may come back, and may have a newer copy. `voters_of`: null to check all nodes.
 Status UnsafeRecovery::check_silent_nodes(const RecoverCommand& command, const Descriptor* voters_of) const {
   for (const NodeView& node : cluster_.nodes()) {
     const bool is_linked = node.id == context_.self || range_table_.is_linked(node.id);
     if (is_lost(command, node.id)) {
-      QUORATE_TRY(is_linked ? fail(ErrorCode::invalid, node.name + " is not lost: it runs") : Status());
+      QUORATE_TRY(is_linked ? fail(ErrorCode::invalid, node.name + " is not lost: it is running") : Status());
     } else if (node.health != NodeView::Health::up && (voters_of == nullptr || voters_of->has_voter(node.id))) {
       return fail(is_linked ? ErrorCode::busy : ErrorCode::invalid,
                   "range " + std::to_string(command.range.value()) +
                       (voters_of == nullptr ? " may have a better copy on " : " also has a voter on ") + node.name +
-                      ", which is silent. Start it, or add it to --lost");
+                      ", which is unreachable. Start it, or add it to --lost");
     }
   }
   return {};
 }
 
-/// Nothing until every node that is up has answered. The next call then begins a new survey.
+/// Unset until every node that is up has responded. The next call then starts a new query.
 std::optional<std::vector<Copy>> UnsafeRecovery::query_nodes(Running& running, const Descriptor& subject) {
   CopiesQuery& query = running.query;
   if (query.number == 0 || query.subject != subject) {
@@ -199,7 +201,7 @@ std::optional<std::vector<Copy>> UnsafeRecovery::query_nodes(Running& running, c
     }
     has_all = false;
     running.waits_for = node.name + " has not listed its copies of " + subject_text(subject) +
-                        ": it applies its log, or it runs an older program";
+                        ": it is still applying its log, or runs an older version";
     if (asks) {
       range_table_.send(node.id, CopiesRequest{context_.incarnation, query.number, subject.start, end_of(subject)});
     }
@@ -246,7 +248,7 @@ bool UnsafeRecovery::is_left_settled(Running& running, const Descriptor& range) 
 }
 
 bool UnsafeRecovery::has_watched(Running& running) {
-  running.waits_for = subject_text(running.query.subject) + " may still come back by itself";
+  running.waits_for = subject_text(running.query.subject) + " may still recover on its own";
   const Instant now = context_.now();
   std::erase_if(watches_, [&](const auto& one) { return now > one.second.seen_at + 2 * context_.election_timeout; });
   if (range_table_.leader().is_none()) {
@@ -259,7 +261,7 @@ bool UnsafeRecovery::has_watched(Running& running) {
 
 void UnsafeRecovery::write(Table::Call& running, const RangeTableCommand& command) {
   running.is_writing = true;
-  running.waits_for = "the directory has no leader, or no majority";
+  running.waits_for = "the range table has no leader, or no majority";
   range_table_.propose(command, service::ResponseCallback::to<&UnsafeRecovery::on_written>(this, running.ticket));
 }
 

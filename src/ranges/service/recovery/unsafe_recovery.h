@@ -1,8 +1,8 @@
 #pragma once
-// Plans and carries out a RecoverCommand, on the node that was asked (docs/internals/decisions/ranges.md).
+// Plans and executes a RecoverCommand on the node that received it (docs/internals/decisions/ranges.md).
 //
-// It asks all nodes that are up for their copies of the keys, and chooses the newest one for each key. The directory
-// then founds an heir on each node that has such a copy.
+// It queries all nodes that are up for their copies of the keys, and chooses the newest one for each key. The range
+// table then bootstraps a replacement range on each node that has such a copy.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -28,27 +28,28 @@ class UnsafeRecovery {
  private:
   /// The nodes' copies of the keys of `subject`.
   struct CopiesQuery {
-    Descriptor subject{};  ///< of a gap: only its keys
+    Descriptor subject{};  ///< for a gap, only the interval is set
     std::uint64_t number = 0;
     Instant query_at{};
     std::map<NodeId, std::vector<Copy>> responses{};
   };
   struct Running {
     RecoverCommand command;
-    bool is_plan = false;  ///< it changes nothing
+    bool is_plan = false;  ///< a dry run
     CopiesQuery query{};
-    bool is_writing = false;  ///< a command to the directory has no answer yet
+    bool is_writing = false;  ///< a proposal to the range table is pending
     std::optional<Instant> left_leads_since{};
     std::string waits_for = "the recovery is not done yet";
   };
-  /// Orders have seen these keys without a leader all the time. One order may end too early for that.
+  /// A period in which these keys were continuously seen without a leader. It may span several commands, because one
+  /// command may time out before the period is long enough.
   struct Watch {
     Instant since{};
     Instant seen_at{};
   };
   using ResponseCallback = std::function<void(const Result<RecoveryPlan>&)>;
   using Table = service::PendingCalls<Running, Result<RecoveryPlan>, ResponseCallback>;
-  /// Nothing: the order goes on.
+  /// Unset while the command is still running.
   using End = std::optional<Result<RecoveryPlan>>;
 
   Ticket add(Running running, Instant deadline, ResponseCallback to);
@@ -68,7 +69,7 @@ class UnsafeRecovery {
   RangeTableService& range_table_;
   const ClusterView& cluster_;
   Table running_;
-  std::map<std::string, Watch> watches_;  ///< by their first keys
+  std::map<std::string, Watch> watches_;  ///< by start key
 };
 
 }  // namespace quorate::ranges

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/match.h"
-#include "ranges/sim/transactions/event_text.h"
 #include "ranges/sim/event_text.h"
+#include "ranges/sim/transactions/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -23,7 +23,7 @@ void Channel::carry_out(std::uint64_t number) { actions_.extract(number).mapped(
 Duration Channel::up_to(Duration max) { return max * static_cast<int>(random_.between(0, 100)) / 100; }
 
 NodeId Channel::any_server() {
-  // Also one that is paused: it wakes with old beliefs.
+  // Includes paused servers, which resume with stale state.
   const std::vector<Server*> servers = cluster_.servers(&Server::is_running);
   return servers.empty() ? NodeId(1) : servers[random_.between(0, servers.size() - 1)]->id();
 }
@@ -55,8 +55,8 @@ void Channel::submit(const Route& route, mvcc::Operation operation, bool is_rout
     const Reply* const reply = std::get_if<Reply>(&response);
     reply != nullptr ? then(server, *reply) : then(server, {.code = ReplyCode::unknown});
   };
-  call.judge = [this, range = route.range, operation = std::move(operation)](const HistoryRecorder::Before& before,
-                                                                             const Response& response) {
+  call.check_response = [this, range = route.range, operation = std::move(operation)](
+                            const HistoryRecorder::Before& before, const Response& response) {
     const auto& reply = std::get<Reply>(response);
     cluster_.result().acknowledged += reply.code == ReplyCode::done || reply.code == ReplyCode::mismatch ? 1 : 0;
     cluster_.result().unknown += reply.code == ReplyCode::unknown ? 1 : 0;
@@ -79,7 +79,7 @@ void Channel::timestamp(OnTimestamp then) {
   call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
     return to.timestamps(count, deadline, callback_for<Result<Timestamp>>(number));
   };
-  call.judge = [=, this](const HistoryRecorder::Before& before, const Response& response) {
+  call.check_response = [=, this](const HistoryRecorder::Before& before, const Response& response) {
     if (const auto& last = std::get<Result<Timestamp>>(response)) {
       ++cluster_.result().acknowledged;
       cluster_.check(checker_.on_timestamps(before, *last - count + 1, *last));
@@ -120,7 +120,7 @@ void Channel::resolve(std::vector<mvcc::Lock> locks, Action then) {
   begin(std::move(call));
 }
 
-// ---- the way of a call ----------------------------------------------------------------------------------
+// ---- the lifecycle of a call-----------------------------------------------------------------------------
 
 void Channel::begin(Call call) {
   const std::uint64_t number = ++calls_made_;
@@ -135,8 +135,8 @@ void Channel::begin(Call call) {
   }
   const bool is_slow = !is_healed_ && random_.chance(1, 50);
   const Duration max = !is_late               ? (is_slow ? 2 * timeout : kClientLatency)
-                        : random_.chance(1, 2) ? timeout / 2
-                                               : 8 * timeout;
+                       : random_.chance(1, 2) ? timeout / 2
+                                              : 8 * timeout;
   cluster_.schedule(up_to(max), Callback<>::to<&Channel::arrive>(this, number));
 }
 
@@ -200,8 +200,8 @@ void Channel::on_response(std::uint64_t number, Response response) {
     return;
   }
   Call call = std::move(calls_.extract(number).mapped());
-  if (call.judge) {
-    call.judge(call.before, response);
+  if (call.check_response) {
+    call.check_response(call.before, response);
   }
   notify_client(call, std::move(response));
 }

@@ -1,9 +1,9 @@
 #pragma once
-// The way from transactional clients to the servers and back. It delays requests and answers, and loses answers.
+// The connection between transactional clients and the servers. It delays requests and responses, and loses responses.
 //
 // Invariants:
-//   1. The client of each call is told once, in an event of its own: the answer, or that it is lost.
-//   2. A request whose client has given up may still arrive, much later. Its answer is judged too.
+//   1. The client of each call is notified once, in a separate event, of the response or of its loss.
+//   2. A request whose client has given up may still arrive, much later. Its response is checked too.
 // Owned by the clients.
 
 #include <cstdint>
@@ -24,32 +24,33 @@ using Action = std::function<void()>;
 class Channel {
  public:
   using OnReply = std::function<void(NodeId server, const Reply&)>;
-  /// Nothing: the call has failed, or its answer is lost.
+  /// Gets nullopt if the call failed or its response was lost.
   using OnTimestamp = std::function<void(std::optional<Timestamp>)>;
 
-  /// All of them outlive this.
+  /// The arguments must outlive the channel.
   Channel(Cluster& cluster, sim::Random& random, TransactionChecker& checker, HistoryRecorder& recorder)
       : cluster_(cluster), random_(random), checker_(checker), recorder_(recorder) {}
 
   void after(Duration delay, Action action);
 
   // ---- the calls of Transactions.
-  /// To the route's leader, if that runs and the request is not routed. A lost answer is ReplyCode::unknown.
+  /// Sends to the route's leader if it is running and the request is not routed. A lost response is reported as
+  /// ReplyCode::unknown.
   void submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then);
-  /// Usually to the directory's leader. The other calls go to any server.
+  /// Usually sent to the range table's leader. The other calls go to any server.
   void timestamp(OnTimestamp then);
   void set_service_safe_point(std::string name, Timestamp at, Duration ttl, OnTimestamp then);
   void raise_safe_point(Timestamp safe_point, OnTimestamp then);
   void resolve(std::vector<mvcc::Lock> locks, Action then);
 
   void on_process_ended(const Server& server);
-  /// A call that is not answered; empty if there is none.
+  /// Describes a pending call; empty if there is none.
   [[nodiscard]] std::string any_open_call() const;
   /// From now on no request is late, and no client gives up.
   void heal() { is_healed_ = true; }
 
  private:
-  /// The first alternative: it is lost.
+  /// std::monostate means that the response was lost.
   using Response = std::variant<std::monostate, Reply, Result<Timestamp>, Result<bool>>;
   using OnResponse = std::function<void(const Response&)>;
   struct Call {
@@ -58,7 +59,7 @@ class Channel {
     /// Gets the deadline, and the number of the call.
     std::function<Ticket(Transactions&, Instant, std::uint64_t)> send{};
     OnResponse then{};  ///< null once the client has given up
-    std::function<void(const HistoryRecorder::Before&, const Response&)> judge{};
+    std::function<void(const HistoryRecorder::Before&, const Response&)> check_response{};
     HistoryRecorder::Before before{};
     Ticket ticket = 0;  ///< 0 until it has arrived
   };
@@ -86,7 +87,8 @@ class Channel {
   sim::Random& random_;
   TransactionChecker& checker_;
   HistoryRecorder& recorder_;
-  /// Of the calls for timestamps. Without such calls, the other servers do not see the latest timestamps.
+  /// The percentage of timestamp calls that go to a random server. Without such calls, the other servers do not see the
+  /// latest timestamps.
   const std::uint64_t percent_forwarded_ = random_.chance(2, 3) ? 0 : 50;
   std::map<std::uint64_t, Action> actions_;
   std::map<std::uint64_t, Call> calls_;

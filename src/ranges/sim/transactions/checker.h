@@ -1,15 +1,15 @@
 #pragma once
-// Judges the history of transactions: their timestamps, reads, commits and outcomes. It knows no locks and no records.
+// Checks the history of transactions: their timestamps, reads, commits and outcomes. It knows no locks and no records.
 //
-// A transaction takes effect when the first replica executes its commit. Each read is compared with the commits so far,
+// A transaction takes effect when the first replica applies its commit. Each read is compared with the commits so far,
 // and each commit with the reads so far. So no search is needed, and a violation shows when it happens. The rules:
-//   TX-1 a timestamp is unique. It is above all that were handed out before it was asked for, and not below an
+//   TX-1 a timestamp is unique. It is above all that were issued before it was requested, and not below an
 //        earlier commit or safe point. So transactions keep their order in real time.
 //   TX-2 a read shows exactly the commits up to its timestamp. A read of the latest version is linearizable.
 //   TX-3 no other transaction commits a key between a transaction's read of it and its commit. An insert finds no key.
-//   TX-4 a transaction has one outcome, and each answer about it is true. So it is atomic.
-//   TX-5 the safe point passes no hold and no lock. Only reads below it are refused.
-//   TX-6 a deadlock is a cycle of transactions that have asked for each other's keys.
+//   TX-4 a transaction has one outcome, and each response about it is truthful. So it is atomic.
+//   TX-5 the safe point passes no service safe point and no lock. Only reads below it are refused.
+//   TX-6 a deadlock is a cycle of transactions that have requested each other's keys.
 // Each function returns the violation, or an empty text. Owned by the clients.
 
 #include <cstddef>
@@ -39,7 +39,7 @@ struct Write {
 struct Seen {
   std::string key{};
   bool exists = false;
-  std::optional<std::string> value{};  ///< nothing if the read has not asked for it
+  std::optional<std::string> value{};  ///< unset if the read did not request it
 };
 
 class TransactionChecker {
@@ -51,7 +51,7 @@ class TransactionChecker {
     Timestamp safe_point = 0;
   };
   [[nodiscard]] const Before& now() const { return now_; }
-  /// The highest timestamp that a client has got.
+  /// The highest timestamp that a client has received.
   [[nodiscard]] Timestamp latest() const { return batches_.empty() ? 0 : batches_.rbegin()->first; }
   [[nodiscard]] bool exists(const std::string& key) const;
 
@@ -61,24 +61,24 @@ class TransactionChecker {
   // ---- writes
   /// The client is about to send its first prewrite.
   void on_prepared(Timestamp start_ts, std::vector<Write> writes, Timestamp min_commit_ts);
-  /// A replica has executed a commit of the transaction. The first one takes effect.
+  /// A replica has applied a commit of the transaction. The first one takes effect.
   [[nodiscard]] std::string on_commit(Timestamp start_ts, Timestamp commit_ts);
-  /// Somebody has learnt or decided how the transaction ends.
+  /// A client or server has learned or decided the transaction's outcome.
   [[nodiscard]] std::string on_outcome(mvcc::Outcome outcome);
   [[nodiscard]] bool is_committed(Timestamp start_ts) const;
 
   // ---- locks
-  /// The transaction asks for a lock of any kind.
+  /// The transaction requests a lock of any kind.
   void on_lock_wanted(Timestamp start_ts, const std::string& key) { wanted_.emplace(start_ts, key); }
   /// A range has shown or granted a lock of the transaction.
   [[nodiscard]] static std::string on_lock(const Before& before, Timestamp start_ts);
   [[nodiscard]] std::string on_deadlock(Timestamp start_ts, std::span<const mvcc::Wait> cycle) const;
 
   // ---- the safe point
-  /// A directory or a range has this safe point.
+  /// A range table or a range has this safe point.
   [[nodiscard]] std::string on_safe_point(Timestamp safe_point);
   [[nodiscard]] std::string on_read_refused(Timestamp ts) const;
-  /// A hold is granted. It does not expire during the run.
+  /// A service safe point is granted. It does not expire during the run.
   [[nodiscard]] std::string on_service_safe_point(const std::string& name, Timestamp at);
   /// The client is about to release it.
   void on_release(const std::string& name) { service_safe_points_.erase(name); }
@@ -87,12 +87,12 @@ class TransactionChecker {
   struct Version {
     Timestamp start_ts = 0;
     Timestamp commit_ts = 0;
-    std::size_t number = 0;  ///< of its commit, from 1
+    std::size_t number = 0;  ///< sequence number of its commit, from 1
     std::optional<std::string> value{};
   };
   struct Key {
     std::vector<Version> versions{Version()};  ///< ascending; before the first commit the key does not exist
-    Timestamp last_commit_ts = 0;              ///< also of a transaction that has only locked it
+    Timestamp last_commit_ts = 0;              ///< includes transactions that only locked the key
     Timestamp last_read_ts = 0;
 
     [[nodiscard]] const Version& at(Timestamp ts) const;

@@ -1,5 +1,4 @@
-// Histories of transactions made by hand: the checker accepts the legal ones, and names the rule that each other one
-// breaks.
+// Handwritten transaction histories: the checker accepts the legal ones, and names the rule that each other one breaks.
 
 #include "ranges/sim/transactions/checker.h"
 
@@ -112,7 +111,7 @@ TEST_F(HandMadeTransactions, TimestampsThatGoBackOrRepeat) {
   const TransactionChecker::Before earlier = checker.now();
   EXPECT_EQ(take(20, 22), "");
   EXPECT_EQ(take(19, 19), "TX-1");
-  EXPECT_EQ(checker.on_timestamps(earlier, 10, 19), "");  // both were asked for at once
+  EXPECT_EQ(checker.on_timestamps(earlier, 10, 19), "");  // both were requested concurrently
   EXPECT_EQ(rule(checker.on_timestamps(earlier, 22, 23)), "TX-1");
 }
 

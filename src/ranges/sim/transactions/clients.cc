@@ -13,11 +13,11 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-constexpr std::ptrdiff_t kMaxSessions = 18;  // without those that stall
+constexpr std::ptrdiff_t kMaxSessions = 18;  // not counting stalled sessions
 constexpr int kBurstsPerElectionTimeout = 4;
 constexpr int kElectionTimeoutsForASession = 14;  // longer than a stall
 
-/// Empty if the replica has only the present versions of the keys that exist.
+/// Empty if the replica has only the current versions of the keys that exist.
 std::string key_with_leftovers(const RangeStateMachine& state_machine, const TransactionChecker& checker) {
   std::map<std::string, Timestamp> present;  // the start of the version, by key; the heads come first
   for (const Pair& record : stored_pairs(state_machine)) {
@@ -87,7 +87,8 @@ void TransactionClients::act(std::uint64_t) {
     begin<ClientTransaction>(end, mix_);
   }
   if (random.chance(1, 15)) {
-    begin<ClientBackup>(end, random.chance(1, 3) ? Session::ClientFaults::stalls_and_crashes : Session::ClientFaults::stalls);
+    begin<ClientBackup>(
+        end, random.chance(1, 3) ? Session::ClientFaults::stalls_and_crashes : Session::ClientFaults::stalls);
   }
   if (random.chance(1, cluster.transaction_options().retention == Duration() ? 10 : 50)) {
     begin<ClientGc>(end, false);
@@ -135,7 +136,8 @@ std::string TransactionClients::release_service_safe_points() {
   for (const ServiceSafePoint& service_safe_point : server->transactions().state().service_safe_points) {
     if (ClientBackup::is_lasting(service_safe_point.name)) {
       side_.checker.on_release(service_safe_point.name);
-      side_.channel.set_service_safe_point(service_safe_point.name, service_safe_point.at, Duration(), [](std::optional<Timestamp>) {});
+      side_.channel.set_service_safe_point(service_safe_point.name, service_safe_point.at, Duration(),
+                                           [](std::optional<Timestamp>) {});
       return "the hold " + service_safe_point.name;
     }
   }
@@ -146,7 +148,8 @@ std::string TransactionClients::leftovers() const {
   for (const Server* server : side_.cluster.servers(&Server::is_running)) {
     for (const RangeId range : server->key_space(KeySpaceKind::transactional).local_ranges()) {
       const RangeStateMachine& state_machine = *server->state_machine_of(range);
-      if (const std::string key = state_machine.state().is_uninitialized() ? "" : key_with_leftovers(state_machine, side_.checker);
+      if (const std::string key =
+              state_machine.state().is_uninitialized() ? "" : key_with_leftovers(state_machine, side_.checker);
           !key.empty()) {
         return "a lock or an old record is left: " + key + " in " + text_of(server->id()) + " " + text_of(range);
       }

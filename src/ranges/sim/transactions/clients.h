@@ -1,6 +1,6 @@
 #pragma once
-// The clients of a transactional key space. They begin transactions, a few at once, and now and then a backup or a step
-// of the safe point.
+// The clients of a transactional key space. They begin transactions, a few at once, and now and then a backup or a GC
+// run.
 //
 // Their mix changes every few election timeouts: many keys or a few hot ones, puts or erasures, optimistic or
 // pessimistic. Owned by the run.
@@ -23,8 +23,8 @@ class TransactionClients final : public Workload {
   void start(Duration time) override;
   void on_process_ended(const Server& server) override { side_.channel.on_process_ended(server); }
   [[nodiscard]] std::string any_open_request() const override;
-  /// Releases the holds. Without a retention it takes a backup, and raises the safe point. In the end no lock may be
-  /// left, and only the present version of each key that exists.
+  /// Releases the service safe points. Without a retention it takes a backup, and raises the safe point. In the end no
+  /// lock may be left, and only the current version of each key that exists.
   [[nodiscard]] std::string clean_up() override;
   void begin_backup() override { backup_ = nullptr; }
   void continue_backup() override;

@@ -71,7 +71,7 @@ void Committer::on_prewritten(const Keys& batch, const mvcc::Reply& reply, const
   if (is_conflict) {
     cluster.trace({"sim.write_conflict"});
   }
-  // Clients show these errors to the application, even if an earlier copy of the request has got no answer.
+  // Clients show these errors to the application, even if an earlier attempt got no response.
   const bool is_final = is_conflict || std::holds_alternative<mvcc::AlreadyExists>(reply.errors.front());
   give_up(!has_tried_one_phase_ || !session_.is_in_doubt() || (is_final && batch.size() == keys_.size()));
 }
@@ -126,7 +126,7 @@ void Committer::give_up(bool is_certain) {
   }
   session_.side().cluster.check(session_.side().checker.on_outcome({whole_.start_ts, 0}));
   const auto make = [this](const Keys& batch) { return mvcc::Rollback{buffers_of(batch), whole_.start_ts}; };
-  // After a failure in one phase client-go leaves no marks.
+  // After a failed one-phase commit, client-go writes no rollback records.
   const bool has_no_locks = whole_.commit_ts != 0 && whole_.for_update_ts == 0;
   session_.enter(Session::Stage::rollback, [=, this] {
     session_.send(has_no_locks ? Keys() : locked_keys_, {.make = make, .then = [this] { session_.end(); }});

@@ -1,8 +1,8 @@
 #pragma once
-// The commit of a client's transaction, as client-go's twoPhaseCommitter: the prewrites of all ranges at once, then the
-// primary, then the other keys. If one range has all keys, it may ask for a commit in one phase.
+// The commit of a client's transaction, modeled on client-go's twoPhaseCommitter: the prewrites of all ranges at once,
+// then the primary, then the other keys. If one range has all keys, it may request a one-phase commit.
 //
-// It tells the checker that the transaction has failed only if the application could rely on that.
+// It reports a failed transaction to the checker only if the application could rely on that.
 // Owned by its session, which it ends.
 
 #include <vector>
@@ -35,13 +35,13 @@ class Committer {
   void commit_primary(Timestamp commit_ts);
   void commit_secondaries(const Keys& committed, Timestamp commit_ts);
   void on_committed();
-  /// `is_certain`: no request that is still on its way can commit the transaction.
+  /// `is_certain`: no request that is still in flight can commit the transaction.
   void give_up(bool is_certain);
 
   Session& session_;
   mvcc::Prewrite whole_;
-  Keys keys_;         ///< the primary first; likewise the next
-  Keys locked_keys_;  ///< those that get a lock
+  Keys keys_;         ///< primary first, as in `locked_keys_`
+  Keys locked_keys_;  ///< the keys that get a lock
   bool has_tried_one_phase_ = false;
   bool is_open_ = true;
 };

@@ -52,8 +52,9 @@ std::string time_text(mvcc::Timestamp ts) {
 }
 
 std::string gc_state_text(const mvcc::GcState& gc_state) {
-  return std::to_string(gc_state.locks) + " locks" + named("from", gc_state.oldest_lock) + named("fence", gc_state.txn_safe_point) +
-         named("safe point", gc_state.safe_point) + named("garbage", gc_state.oldest_garbage);
+  return std::to_string(gc_state.locks) + " locks" + named("from", gc_state.oldest_lock) +
+         named("fence", gc_state.txn_safe_point) + named("safe point", gc_state.safe_point) +
+         named("garbage", gc_state.oldest_garbage);
 }
 
 std::string operation_text(const mvcc::Operation& operation) {

@@ -7,13 +7,13 @@
 #include "base/text.h"
 #include "ranges/mvcc/keys.h"
 #include "ranges/sim/clients.h"
-#include "ranges/sim/transactions/event_text.h"
 #include "ranges/sim/event_text.h"
+#include "ranges/sim/transactions/event_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {
 
-/// 0 if it is no read of a snapshot.
+/// 0 unless the operation is a snapshot read.
 Timestamp read_ts_of(const mvcc::Operation& operation) {
   const auto* get = std::get_if<mvcc::Get>(&operation);
   const auto* scan = std::get_if<mvcc::Scan>(&operation);
@@ -28,7 +28,7 @@ const Keys& transaction_keys() {
     for (std::uint64_t number = 1; number < kKeys; number += 5) {
       keys.push_back(key_of(number));
       if (number % 2 == 0) {
-        keys.push_back(key_of(number) + "-long");  // it fills a group of the encoding, and begins with another key
+        keys.push_back(key_of(number) + "-long");  // fills an encoding group, and has another key as its prefix
       }
     }
     return keys;
@@ -92,7 +92,7 @@ void HistoryRecorder::take_outcomes(const Before& before, const mvcc::Operation&
                    },
                    [&](const mvcc::ResolveLock& one) {
                      for (const mvcc::Outcome& outcome : one.outcomes) {
-                       // Below the safe point the outcome is forgotten, and no lock is left that it could end.
+                       // Below the safe point the outcome is forgotten, and no lock is left that it could resolve.
                        if (outcome.start_ts >= checker_.now().safe_point) {
                          ends(outcome.start_ts, outcome.commit_ts);
                        }
@@ -122,10 +122,10 @@ void HistoryRecorder::take_errors(const Before& before, const mvcc::Operation& o
   }
 }
 
-// ---- answers --------------------------------------------------------------------------------------------
+// ---- responses------------------------------------------------------------------------------------------
 
 void HistoryRecorder::on_completed(const Before& before, const Descriptor& range, const mvcc::Operation& operation,
-                          const Reply& reply) {
+                                   const Reply& reply) {
   // A read in the future may be refused. If it is served, later commits may change its result.
   const auto* check = std::get_if<mvcc::CheckTxnStatus>(&operation);
   const Timestamp read_ts = check != nullptr ? check->caller_start_ts : read_ts_of(operation);
@@ -152,7 +152,7 @@ void HistoryRecorder::on_completed(const Before& before, const Descriptor& range
 }
 
 void HistoryRecorder::take_scan(const Before& before, const Descriptor& range, const mvcc::Scan& scan,
-                        const mvcc::Reply& reply) {
+                                const mvcc::Reply& reply) {
   const ByteView to = reply.next.empty() ? scan.to.view() : reply.next.view();
   Keys keys;
   for (const std::string& key : transaction_keys()) {
@@ -171,7 +171,7 @@ void HistoryRecorder::take_scan(const Before& before, const Descriptor& range, c
 }
 
 void HistoryRecorder::take_rows(const Before& before, const mvcc::Snapshot& snapshot, const Keys& keys, bool has_values,
-                        const mvcc::Reply& reply) {
+                                const mvcc::Reply& reply) {
   auto row = reply.rows.begin();
   for (const std::string& key : keys) {
     if (row == reply.rows.end() || row->key.view() != key) {
@@ -195,7 +195,8 @@ void HistoryRecorder::poll_range_tables() {
   for (const Server* server : cluster_.servers(&Server::is_running)) {
     const TransactionState& state = server->transactions().state();
     take_safe_point(state.safe_point);
-    if (!state.service_safe_points.empty() && state.service_safe_points.front().at == state.txn_safe_point && state.txn_safe_point > blocked_txn_safe_point_) {
+    if (!state.service_safe_points.empty() && state.service_safe_points.front().at == state.txn_safe_point &&
+        state.txn_safe_point > blocked_txn_safe_point_) {
       blocked_txn_safe_point_ = state.txn_safe_point;
       cluster_.trace({"sim.service_safe_point_in_force"});
     }

@@ -1,6 +1,6 @@
 #pragma once
-// Tells the checker what each reply says, also one that no client waits for any more. It counts the events of
-// transactions (`sim.` trace points), and fails the run at a violation.
+// Reports each reply to the checker, even if no client waits for it any more. It counts the events of transactions
+// (`sim.` trace points), and fails the run at a violation.
 //
 // Owned by the clients.
 
@@ -24,11 +24,12 @@ class HistoryRecorder {
 
   HistoryRecorder(Cluster& cluster, TransactionChecker& checker) : cluster_(cluster), checker_(checker) {}
 
-  /// The first replica has executed this write. It may come from a client or from a server.
+  /// The first replica has applied this write. It may come from a client or from a server.
   void on_command_applied(const mvcc::Operation& operation, const Reply& reply);
-  /// A server answers a request that was made for `range`.
-  void on_completed(const Before& before, const Descriptor& range, const mvcc::Operation& operation, const Reply& reply);
-  /// Takes the safe point from the directories of all servers.
+  /// A server responds to a request that was made for `range`.
+  void on_completed(const Before& before, const Descriptor& range, const mvcc::Operation& operation,
+                    const Reply& reply);
+  /// Reads the safe point from the range tables of all servers.
   void poll_range_tables();
 
  private:
@@ -44,7 +45,7 @@ class HistoryRecorder {
 
   Cluster& cluster_;
   TransactionChecker& checker_;
-  Timestamp blocked_txn_safe_point_ = 0;  ///< the last fence that a hold has stopped
+  Timestamp blocked_txn_safe_point_ = 0;  ///< the last transaction safe point that a service safe point capped
 };
 
 }  // namespace quorate::ranges::simulated

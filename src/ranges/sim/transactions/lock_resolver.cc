@@ -17,12 +17,12 @@ class ClientLockResolver {
   void check_primary(bool rolls_back_if_missing) const {
     const Timestamp now = conflict_.is_forced ? mvcc::kLatest : session_.side().checker.latest();
     mvcc::Operation question = mvcc::CheckTxnStatus{.primary = lock().primary,
-                                                 .start_ts = lock().start_ts,
-                                                 .caller_start_ts = conflict_.caller_ts,
-                                                 .current_ts = now,
-                                                 .rolls_back_if_missing = rolls_back_if_missing,
-                                                 .is_for_pessimistic_lock = is_pessimistic(),
-                                                 .verifies_primary = true};
+                                                    .start_ts = lock().start_ts,
+                                                    .caller_start_ts = conflict_.caller_ts,
+                                                    .current_ts = now,
+                                                    .rolls_back_if_missing = rolls_back_if_missing,
+                                                    .is_for_pessimistic_lock = is_pessimistic(),
+                                                    .verifies_primary = true};
     if (!is_pessimistic() && has_expired() && session_.chance(1, 8)) {  // as older clients do
       question = mvcc::Cleanup{lock().primary, lock().start_ts, conflict_.is_forced ? 0 : now};
     }
@@ -61,7 +61,7 @@ class ClientLockResolver {
     }
   }
 
-  /// None means: all of the range.
+  /// An empty list means the whole range.
   [[nodiscard]] std::vector<Buffer> keys() const {
     return session_.chance(1, 3) ? std::vector<Buffer>() : std::vector{lock().key};
   }

@@ -17,7 +17,7 @@ ClientBackup::ClientBackup(ClientContext& side, Instant end, ClientFaults faults
     : Session(side, end, faults),
       name_((faults == ClientFaults::stalls_and_crashes ? "brief" : "lasting") + std::to_string(++side.numbers)) {
   timestamp([=, this](Timestamp ts) {
-    ts_ = faults == ClientFaults::none ? ts : before(ts, 60);  // an old one races with the fence
+    ts_ = faults == ClientFaults::none ? ts : before(ts, 60);  // an old one races with the txn safe point
     set_service_safe_point();
   });
 }
@@ -42,7 +42,7 @@ void ClientBackup::read_page(const std::string& from) {
     std::vector<mvcc::Lock> locks;
     for (const mvcc::KeyError& error : reply.errors) {
       if (!std::holds_alternative<mvcc::Locked>(error)) {
-        end();  // its hold has expired
+        end();  // its service safe point has expired
         return;
       }
       locks.push_back(std::get<mvcc::Locked>(error).lock);
@@ -63,8 +63,9 @@ void ClientBackup::read_page(const std::string& from) {
 
 void ClientBackup::release() {
   side().checker.on_release(name_);
-  side().channel.set_service_safe_point(name_, ts_, Duration(),
-                      [this](std::optional<Timestamp> response) { response ? end() : back_off([this] { release(); }); });
+  side().channel.set_service_safe_point(name_, ts_, Duration(), [this](std::optional<Timestamp> response) {
+    response ? end() : back_off([this] { release(); });
+  });
 }
 
 // ---- the safe point -------------------------------------------------------------------------------------

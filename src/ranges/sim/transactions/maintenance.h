@@ -1,5 +1,5 @@
 #pragma once
-// The work of clients on the whole key space: backups, and the steps of the safe point. Each begins at once.
+// Client sessions that cover the whole key space: backups and GC. Each starts on construction.
 
 #include <string>
 
@@ -7,15 +7,17 @@
 
 namespace quorate::ranges::simulated {
 
-/// Reads all keys at one timestamp, under a hold. The servers resolve the locks that it meets.
+/// Reads all keys at one timestamp, under a service safe point. The servers resolve the locks that it encounters.
 class ClientBackup final : public Session {
  public:
-  /// One that may crash has a hold that expires soon. The hold of any other lasts until it is released.
+  /// A backup that may crash uses a service safe point that expires soon. Any other keeps it until it is released.
   ClientBackup(ClientContext& side, Instant end, ClientFaults faults);
 
   [[nodiscard]] bool is_complete() const { return is_complete_; }
-  /// True if this hold does not expire during the run.
-  [[nodiscard]] static bool is_lasting(const std::string& service_safe_point) { return service_safe_point.starts_with("lasting"); }
+  /// True if this service safe point does not expire during the run.
+  [[nodiscard]] static bool is_lasting(const std::string& service_safe_point) {
+    return service_safe_point.starts_with("lasting");
+  }
 
  private:
   void set_service_safe_point();
@@ -30,7 +32,7 @@ class ClientBackup final : public Session {
 /// Raises the safe point. Often it resolves the older locks first, as client-go does.
 class ClientGc final : public Session {
  public:
-  /// The last one of a run has no mishaps. It leaves all locks to the servers, and keeps no old version.
+  /// The last GC of a run has no client faults. It leaves all locks to the servers, and keeps no old version.
   ClientGc(ClientContext& side, Instant end, bool is_last);
 
  private:

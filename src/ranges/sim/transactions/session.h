@@ -1,9 +1,9 @@
 #pragma once
-// One piece of work of a client: a transaction, a backup, or a step of the safe point. This base class does what
-// client-go's sender does: it groups keys by range, and repeats a request until a range has answered it.
+// One task of a client: a transaction, a backup, or a GC run. This base class does what client-go's sender does: it
+// groups keys by range, and retries a request until a range responds.
 //
 // A session may crash or stall at each stage. After its end it sends nothing and learns nothing, but its requests are
-// still on their way. Owned by the clients until the run ends, so functions may keep `this`.
+// still in flight. Owned by the clients until the run ends, so functions may keep `this`.
 
 #include <cstddef>
 #include <cstdint>
@@ -39,14 +39,15 @@ class Session {
 
   /// One request for each range that has some of the keys.
   struct Batches {
-    /// The two ways to go on after a reply. Without either, `then` is never called.
+    /// The two ways to continue after a reply. Without either, `then` is never called.
     struct Next {
       Action done;
       Action again;
     };
     std::function<mvcc::Operation(const Keys& batch)> make{};
-    std::function<void(const Keys& batch, const mvcc::Reply& reply, const Next& next)> on_reply{};  ///< null: done
-    Action then{};               ///< all batches are done
+    /// If null, any reply completes the batch.
+    std::function<void(const Keys& batch, const mvcc::Reply& reply, const Next& next)> on_reply{};
+    Action then{};               ///< called when all batches are done
     bool is_only_first = false;  ///< only the batch with the first key is sent
   };
 
@@ -58,13 +59,13 @@ class Session {
 
   [[nodiscard]] bool has_ended() const { return side_.cluster.now() >= end_; }
   [[nodiscard]] bool is_stalled() const { return is_stalled_; }
-  /// True if one of its prewrites may take effect without an answer.
+  /// True if one of its prewrites may take effect without a response.
   [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
   [[nodiscard]] ClientContext& side() const { return side_; }
   [[nodiscard]] bool chance(std::uint64_t parts, std::uint64_t of) const { return side_.random.chance(parts, of); }
   /// A random time; the bounds are in tenths of an election timeout.
   [[nodiscard]] Duration tenths(std::uint64_t min, std::uint64_t max) const;
-  /// A timestamp up to so many tenths of an election timeout before `ts`.
+  /// A timestamp up to `max_tenths` tenths of an election timeout before `ts`.
   [[nodiscard]] Timestamp before(Timestamp ts, std::uint64_t max_tenths) const;
 
   void end() { end_ = side_.cluster.now(); }
@@ -76,7 +77,7 @@ class Session {
 
   void timestamp(const std::function<void(Timestamp)>& then);
   void send(Keys keys, Batches batches);
-  /// One request to the range that has the encoded key `bound`. If it is routed, any server passes it on.
+  /// One request to the range that has the encoded key `bound`. If it is routed, any server forwards it.
   void send_to(const std::string& bound, const mvcc::Operation& operation, bool is_routed,
                const std::function<void(const Descriptor&, const mvcc::Reply&)>& then);
 
@@ -92,7 +93,7 @@ class Session {
   const ClientFaults faults_;
   Instant end_;
   std::uint32_t back_offs_ = 0;
-  std::optional<std::uint64_t> last_requests_;  ///< during a crash: how many it still sends
+  std::optional<std::uint64_t> last_requests_;  ///< during a crash: the number of requests that it still sends
   bool is_stalled_ = false;
   bool is_in_doubt_ = false;
 };

@@ -1,7 +1,7 @@
 #pragma once
-// The reads of a client at one timestamp. It only gets past locks; the witness judges the rows.
+// The reads of a client at one timestamp. It only resolves locks; the HistoryRecorder checks the rows.
 //
-// Owned by its session. Each function calls `then` at its end, also if the read is refused.
+// Owned by its session. Each function calls `then` at its end, even if the read is refused.
 
 #include "ranges/sim/transactions/session.h"
 

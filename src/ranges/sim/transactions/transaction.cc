@@ -28,7 +28,7 @@ ClientTransaction::ClientTransaction(ClientContext& side, Instant end, const Tra
   });
 }
 
-/// In any order, so that deadlocks happen. Often they are neighbours, so that one range has them all.
+/// The keys are in random order, so that deadlocks happen. Often they are neighbours, so that one range has them all.
 Keys ClientTransaction::draw_keys(std::uint64_t max) const {
   sim::Random& random = side().random;
   const std::uint64_t spread = chance(1, 2) ? 2 : mix_.keys.size();
@@ -154,12 +154,12 @@ void ClientTransaction::lock(const Keys& keys, Timestamp for_update_ts) {
   }
   const bool inserts = chance(1, 10);
   const mvcc::PessimisticLock request{.primary = Buffer::copy_of(primary_),
-                               .start_ts = start_ts_,
-                               .for_update_ts = for_update_ts,
-                               .ttl_ms = lock_ttl_ms(),
-                               .min_commit_ts = for_update_ts + 1,
-                               .returns_values = chance(1, 2),
-                               .checks_existence = chance(1, 4)};
+                                      .start_ts = start_ts_,
+                                      .for_update_ts = for_update_ts,
+                                      .ttl_ms = lock_ttl_ms(),
+                                      .min_commit_ts = for_update_ts + 1,
+                                      .returns_values = chance(1, 2),
+                                      .checks_existence = chance(1, 4)};
   const auto make = [=](const Keys& batch) {
     mvcc::PessimisticLock part = request;
     for (Buffer& key : buffers_of(batch)) {
@@ -238,7 +238,7 @@ void ClientTransaction::prepare() {
     keys.insert(key == primary_ ? keys.begin() : keys.end(), key);
   }
   Prepared prepared = prepare_keys(keys);
-  // The Rust client sends no least timestamp. client-go may send one after a new timestamp.
+  // The Rust client sends no min_commit_ts. client-go may send one after a new timestamp.
   const Timestamp latest = side().checker.latest();
   mvcc::Prewrite& prewrite = prepared.prewrite;
   prewrite.min_commit_ts = chance(1, 4) ? 0 : chance(1, 4) ? latest + 1 : std::max(start_ts_, for_update_ts_) + 1;

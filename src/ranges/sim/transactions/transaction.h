@@ -1,5 +1,5 @@
 #pragma once
-// One random transaction of a client, up to its commit: reads, then pessimistic locks if it is of that kind.
+// One random transaction of a client, up to its commit: reads, then pessimistic locks if it is pessimistic.
 //
 // Its values are unique and do not depend on what it has read, because the checker knows the timestamps of its reads.
 
@@ -17,7 +17,7 @@
 
 namespace quorate::ranges::simulated {
 
-/// The kinds of transactions that the clients begin at present.
+/// The kinds of transactions that the clients currently begin.
 struct TransactionMix {
   std::span<const std::string> keys{};  ///< a part of transaction_keys()
   std::uint64_t percent_erasing = 0;
@@ -26,7 +26,7 @@ struct TransactionMix {
 
 class ClientTransaction final : public Session {
  public:
-  /// It begins at once.
+  /// Starts on construction.
   ClientTransaction(ClientContext& side, Instant end, const TransactionMix& mix);
 
  private:
@@ -62,7 +62,7 @@ class ClientTransaction final : public Session {
   std::deque<SnapshotReader> readers_;
   std::string primary_;
   std::map<std::string, HeldLock> locks_;
-  std::set<std::string> wanted_;  ///< it has asked for their pessimistic locks, with or without success
+  std::set<std::string> wanted_;  ///< keys whose pessimistic locks were requested, successfully or not
   std::optional<Committer> committer_;
 };
 

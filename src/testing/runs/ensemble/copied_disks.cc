@@ -45,7 +45,7 @@ void start_clone(Ensemble& ensemble, SimHost& original) {
     return;
   }
   clone.crash();
-  ensemble.run_for(ensemble.election_timeout());  // other servers may still hold its hello, and ask the original
+  ensemble.run_for(ensemble.election_timeout());  // other servers may still hold its hello, and probe the original
   original.crash();
   clone.start();
   ensemble.run_for(2 * ensemble.election_timeout());

@@ -29,13 +29,13 @@ Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result
                         .fail = [this](const std::string& error) { test_error = error; },
                         .on_process_ended = [](std::uint32_t) {}},
       unauthorized_clients_({.queue = queue_,
-                  .node_count = kHosts,
-                  .service_of =
-                      [this](std::uint32_t index) {
-                        return host(index).is_member() && !is_paused(index) ? &host(index).store() : nullptr;
-                      },
-                  .fail = [this](const std::string& violation) { fail(violation); }},
-                 random_.split("intruders")) {
+                             .node_count = kHosts,
+                             .service_of =
+                                 [this](std::uint32_t index) {
+                                   return host(index).is_member() && !is_paused(index) ? &host(index).store() : nullptr;
+                                 },
+                             .fail = [this](const std::string& violation) { fail(violation); }},
+                            random_.split("intruders")) {
   for (std::uint32_t index = 1; index <= kHosts; ++index) {
     hosts_.push_back(std::make_unique<SimHost>(index, shared_, random_.split("machine")));
   }
@@ -47,7 +47,7 @@ void Ensemble::finalize_result() {
   record_event_totals();
 }
 
-// ---- machines -----------------------------------------------------------------------------------------------
+// ---- hosts --------------------------------------------------------------------------------------------------
 
 std::vector<SimHost*> Ensemble::hosts(const std::function<bool(const SimHost&)>& is) const {
   std::vector<SimHost*> found;
@@ -64,7 +64,7 @@ SimHost* Ensemble::any(const std::function<bool(const SimHost&)>& is) {
   return found.empty() ? nullptr : found[random_.between(0, found.size() - 1)];
 }
 
-/// May return a machine that was used before. It keeps its old address.
+/// May return a host that was used before. It keeps its old address.
 SimHost& Ensemble::unused_host() {
   while (true) {
     if (SimHost& one = *hosts_[random_.between(0, kHosts - 1)]; one.name().empty()) {
@@ -122,7 +122,7 @@ void Ensemble::inject_fault(std::uint64_t) {
   healed_at_ = std::max(healed_at_, now() + lasts + election_timeout());  // links time out after the fault
   ++result_.faults[std::to_underlying(fault)];
   log_event(std::string(fault_name(fault)) + " of " + victim->name() + " for " +
-       std::to_string(lasts / std::chrono::milliseconds(1)) + " ms");
+            std::to_string(lasts / std::chrono::milliseconds(1)) + " ms");
   switch (fault) {
     case Fault::crash:
     case Fault::power_loss:

@@ -1,8 +1,8 @@
 #pragma once
-// The machines of a run with both services, and the operator's list of servers.
+// The simulated hosts of a run with both services, and the operator's list of servers.
 //
-// The ensemble also injects faults: crashes, power losses, pauses, partitions and lost messages. Each heals by itself.
-// Meanwhile clients without rights call every server (etcd/sim/unauthorized_clients.h).
+// The ensemble also injects faults: crashes, power losses, pauses, partitions and lost messages. Each heals
+// automatically. Meanwhile unauthorized clients call every server (etcd/sim/unauthorized_clients.h).
 // Owned by the run.
 
 #include <algorithm>
@@ -26,27 +26,27 @@ class Ensemble final : public DataCenter {
 
   Ensemble(const RunSettings& settings, Random random, RunResult& result);
 
-  /// Faults and intrusions happen from now on, for `time`.
+  /// Injects faults and runs the unauthorized clients for `time` from now.
   void begin_faults(Duration time);
-  /// Until the faults that have begun are over.
+  /// The time until all active faults have healed.
   [[nodiscard]] Duration time_until_healed() const { return std::max(healed_at_, now()) - now(); }
 
   [[nodiscard]] SimHost& host(std::uint32_t index) { return *hosts_[index - 1]; }
-  /// The machines for which `is` holds, such as &SimHost::is_member. Unused ones are left out.
+  /// The hosts that satisfy `is`, such as &SimHost::is_member, excluding unused hosts.
   [[nodiscard]] std::vector<SimHost*> hosts(const std::function<bool(const SimHost&)>& is) const;
-  /// A random machine for which `is` holds; null if there is none.
+  /// A random host that satisfies `is`; null if there is none.
   [[nodiscard]] SimHost* any(const std::function<bool(const SimHost&)>& is);
   [[nodiscard]] SimHost& unused_host();
-  /// A stopped test machine with a snapshot of the original's disk. Faults, clients and hosts() leave it out.
+  /// A stopped test host with a snapshot of the original's disk. Faults, clients and hosts() ignore it.
   [[nodiscard]] SimHost& copy_of(const SimHost& original);
-  /// The state of all servers, a line each.
+  /// The state of all servers, one per line.
   [[nodiscard]] std::string describe() const;
   /// Writes the number and the hash of all events into the result.
   void finalize_result();
 
-  node::ServerList servers;       ///< the operator's file, which all servers read
-  node::ServerList test_servers;  ///< the file of the test machines
-  std::string test_error;         ///< why a test machine has last stopped itself
+  node::ServerList servers;       ///< the operator's zoo.cfg, which all servers read
+  node::ServerList test_servers;  ///< the zoo.cfg of the test hosts
+  std::string test_error;         ///< the last error with which a test host stopped itself
 
  private:
   [[nodiscard]] bool runs(Owner process) override { return host(process.node).runs(process.incarnation); }
@@ -57,7 +57,7 @@ class Ensemble final : public DataCenter {
 
   const SimHost::Shared shared_;
   const SimHost::Shared shared_by_copies_;
-  std::vector<std::unique_ptr<SimHost>> hosts_;  ///< test machines come last
+  std::vector<std::unique_ptr<SimHost>> hosts_;  ///< test hosts come last
   UnauthorizedClients unauthorized_clients_;
   Instant faults_end_;
   Instant healed_at_;

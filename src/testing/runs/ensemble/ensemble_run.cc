@@ -53,7 +53,7 @@ class EnsembleRun {
   }
 
  private:
-  // ---- clients: each write has a name of its own
+  // ---- clients: each write has a unique name
   void write(std::uint64_t) {
     if (ensemble_.now() >= end_) {
       return;
@@ -68,8 +68,8 @@ class EnsembleRun {
       at->store().put(put_request("w/" + name, name), etcd::Client::node(Instant::max()),
                       service::ResponseCallback::to<&EnsembleRun::on_put>(this, writes_));
     } else {
-      at->tree().propose(tool_request(zookeeper::tree::Operation::create, create_body("/" + name, kPersistent)), Instant::max(),
-                         service::ResponseCallback::to<&EnsembleRun::on_created>(this, writes_));
+      at->tree().propose(tool_request(zookeeper::tree::Operation::create, create_body("/" + name, kPersistent)),
+                         Instant::max(), service::ResponseCallback::to<&EnsembleRun::on_created>(this, writes_));
     }
   }
   void on_put(std::uint64_t number, const service::Response& response) {
@@ -83,7 +83,7 @@ class EnsembleRun {
     }
   }
 
-  // ---- the end
+  // ---- final checks
   void copy_disks() {
     ensemble_.run_for(ensemble_.time_until_healed());
     std::vector<SimHost*> originals = ensemble_.hosts([](const SimHost&) { return true; });
@@ -100,7 +100,7 @@ class EnsembleRun {
     start_test_system(ensemble_, originals);
   }
 
-  /// The body of the first successful answer.
+  /// Retries the read, and returns the body of the first successful response.
   Buffer read(SimHost& host, const std::string& what, const std::function<void(service::ResponseCallback)>& send) {
     std::optional<service::Response> response;
     operator_.retry("read " + what + " at " + host.name(), [&] {
@@ -124,7 +124,8 @@ class EnsembleRun {
   void check_tree(SimHost& host) {
     std::set<std::string> missing = znodes_;
     const Buffer body = read(host, "the tree", [&](service::ResponseCallback to) {
-      host.tree().read(tool_request(zookeeper::tree::Operation::get_children, path_body("/", false)), Instant::max(), to);
+      host.tree().read(tool_request(zookeeper::tree::Operation::get_children, path_body("/", false)), Instant::max(),
+                       to);
     });
     zookeeper::tree::JuteReader reader(body.view());
     const bool is_found = reader.int32() == 0;

@@ -1,8 +1,8 @@
 #pragma once
-// A run with both services on each server: etcd's store, which manages the membership, and ZooKeeper's tree.
+// A run with both services on each server: etcd's store, which owns the membership, and ZooKeeper's tree.
 //
-// An operator changes the servers as fast as possible (operator.h). Meanwhile faults happen and clients write to both
-// services. Each step of the operator must end. At the end every server must have every acknowledged write.
+// An operator changes the servers as fast as possible (operator.h). Meanwhile faults are injected and clients write to
+// both services. Each step of the operator must finish. At the end every server must have every acknowledged write.
 
 #include <cstdint>
 

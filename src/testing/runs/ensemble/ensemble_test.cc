@@ -14,7 +14,7 @@ namespace {
 class FiveServers : public testing::TestWithParam<const consensus::Protocol*> {};
 INSTANTIATE_TEST_SUITE_P(All, FiveServers, protocols::each_ordered(), protocols::name_of_case);
 
-// The faults of a random run heal, so no run has a server that is down for good.
+// The faults of a random run heal, so no run has a server that is down permanently.
 TEST_P(FiveServers, ADiskGetsANewIdIfADeadServerMayKnowTheOfferedOne) {
   const RunSettings settings = ensemble_settings(1, GetParam()->cores);
   RunResult result;

@@ -58,7 +58,7 @@ void Operator::work() {
 
 // ---- steps --------------------------------------------------------------------------------------------------
 
-/// Sometimes the new disk is replaced too, before its server serves.
+/// Sometimes the new disk is replaced too, before its server is serving.
 void Operator::replace_disk(SimHost& host) {
   ensemble_.log_event("the operator replaces the disk of " + host.name());
   host.crash();
@@ -75,7 +75,8 @@ void Operator::replace_disk(SimHost& host) {
 
 void Operator::replace_host(SimHost& host) {
   SimHost& successor = ensemble_.unused_host();
-  ensemble_.log_event("the operator replaces the host of " + host.name() + " with n" + std::to_string(successor.index()));
+  ensemble_.log_event("the operator replaces the host of " + host.name() + " with n" +
+                      std::to_string(successor.index()));
   host.lose_power();
   successor.install(host.name());
   host.install("");
@@ -84,7 +85,7 @@ void Operator::replace_host(SimHost& host) {
   wait_until_serving(successor);
 }
 
-/// As with ZooKeeper, the other servers are restarted with the new line.
+/// As with ZooKeeper, the other servers are restarted with the updated zoo.cfg.
 void Operator::move_disk(SimHost& host) {
   SimHost& successor = ensemble_.unused_host();
   ensemble_.log_event("the operator moves " + host.name() + " with its disk to n" + std::to_string(successor.index()));
@@ -111,7 +112,7 @@ void Operator::add_server() {
 void Operator::exchange_server(SimHost& host) {
   SimHost& successor = list_new_server();
   ensemble_.log_event("the operator adds " + successor.name() + " on n" + std::to_string(successor.index()) +
-                 ", and does not wait");
+                      ", and does not wait");
   successor.start();
   ensemble_.run_for(static_cast<int>(random_.between(0, 10)) * ensemble_.election_timeout() / 10);
   remove_server(host);
@@ -125,7 +126,7 @@ void Operator::remove_server(SimHost& host) {
   host.install("");
 }
 
-/// The server keeps running, and its line stays in the files.
+/// The server keeps running, and stays listed in zoo.cfg.
 void Operator::remove_and_add_again(SimHost& host) {
   const NodeId former = host.member();
   remove_member(host);
@@ -134,10 +135,10 @@ void Operator::remove_and_add_again(SimHost& host) {
     ensemble_.fail("a removal: " + host.name() + " was removed, and has come back although nobody has added it");
   }
   ensemble_.log_event("the operator adds " + host.name() + " again");
-  bool may_be_added = false;  // an earlier try may have succeeded; only then "the URL exists" means success
+  bool may_be_added = false;  // an earlier attempt may have succeeded; only then "the URL exists" means success
   retry("add " + host.name(), [&] {
     if (host.member() != former) {
-      return true;  // the server saw a try that a deposed leader had appended, and has asked to be added itself
+      return true;  // the server saw an attempt that a deposed leader had appended, and has requested its own addition
     }
     const std::optional<service::Outcome> outcome =
         change_members({.kind = MemberChange::Kind::add, .urls = host.urls()});
@@ -161,7 +162,8 @@ void Operator::set_address(const SimHost& host) {
   std::ranges::find(ensemble_.servers, host.name(), &node::ListedServer::name)->urls = host.urls();
 }
 
-/// An earlier try may have removed the member without an answer. The operator sees that when the server stops serving.
+/// An earlier attempt may have removed the member without a response. The operator sees that when the server stops
+/// serving.
 void Operator::remove_member(SimHost& host) {
   ensemble_.log_event("the operator removes " + host.name());
   retry("remove " + host.name(), [&, member = host.member()] {
@@ -175,11 +177,13 @@ std::optional<service::Outcome> Operator::change_members(const MemberChange& cha
   if (at == nullptr) {
     return std::nullopt;
   }
-  const auto response = call(*at, [&](service::ResponseCallback to) { at->store().change_members(change, Instant::max(), to); });
+  const auto response =
+      call(*at, [&](service::ResponseCallback to) { at->store().change_members(change, Instant::max(), to); });
   return response ? std::optional(response->outcome) : std::nullopt;
 }
 
-/// A member that restarts between two of its votes cannot know that it is new. So after a restart only `srvr` is used.
+/// A member that restarts while it is a voter in only one group cannot know that it is new. After a restart, only
+/// `srvr` is therefore used.
 void Operator::wait_until_serving(SimHost& host, bool by_etcd) {
   std::optional<std::uint32_t> first;
   retry("see " + host.name() + " serve", [&] {
@@ -208,7 +212,8 @@ void Operator::retry(const std::string& what, const std::function<bool()>& attem
   }
 }
 
-std::optional<service::Response> Operator::call(SimHost& at, const std::function<void(service::ResponseCallback)>& send) {
+std::optional<service::Response> Operator::call(SimHost& at,
+                                                const std::function<void(service::ResponseCallback)>& send) {
   response_.reset();
   send(service::ResponseCallback::to<&Operator::on_response>(this, ++calls_));
   ensemble_.run_until(kElectionTimeoutsForAStep * ensemble_.election_timeout(),

@@ -1,17 +1,18 @@
 #pragma once
-// An operator's script for the servers of a zoo.cfg. It wipes disks, replaces, moves, adds and removes servers.
+// A simulated operator for the servers of a zoo.cfg. It wipes disks, and replaces, moves, adds and removes servers.
 //
-// It knows only what a real script sees: the answers to its commands, and whether a server says that it serves. It
-// begins the next step as soon as these show success. It never wipes a disk if there are fewer than three servers.
-// Its functions let virtual time pass until they are done. A step that does not end is a violation.
+// It knows only what a real script sees: the responses to its commands, and whether a server reports that it is
+// serving. It begins the next step as soon as these show success. It never wipes a disk if there are fewer than three
+// servers.
+// Its functions advance virtual time until they are done. A step that does not finish is a violation.
 
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 
-#include "service/response.h"
 #include "service/members/change.h"
+#include "service/response.h"
 #include "testing/runs/ensemble/ensemble.h"
 
 namespace quorate::sim {
@@ -20,12 +21,12 @@ class Operator {
  public:
   Operator(Ensemble& ensemble, Random random) : ensemble_(ensemble), random_(random) {}
 
-  /// Starts `servers` servers, one after the other, and waits until all serve.
+  /// Starts `servers` servers, one after the other, and waits until all are serving.
   void bootstrap(std::uint32_t servers);
-  /// One random step.
+  /// Performs one random step.
   void work();
 
-  /// Sends a request to a server, and waits for its answer. Nothing if the process ends first.
+  /// Sends a request to a server, and waits for its response. Returns nullopt if the process ends first.
   std::optional<service::Response> call(SimHost& at, const std::function<void(service::ResponseCallback)>& send);
   /// Repeats `attempt` until it succeeds. If it never does, reports a violation that names `what`.
   void retry(const std::string& what, const std::function<bool()>& attempt);
@@ -53,7 +54,7 @@ class Operator {
   Random random_;
   std::uint32_t servers_named_ = 0;
   std::uint64_t calls_ = 0;
-  std::optional<service::Response> response_;  ///< the answer to the last call
+  std::optional<service::Response> response_;  ///< the response to the last call
 };
 
 }  // namespace quorate::sim

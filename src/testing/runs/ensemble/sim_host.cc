@@ -20,8 +20,8 @@ class StoreService final : public node::Service {
   StoreService(node::Node& node, const NodeSettings& settings)
       : node_(node),
         service_(etcd::KvService::make(config_of(node, settings), node::kFirstGroup, node.identity().self,
-                                          node.options().host.mesh.instance.incarnation, node.environment().clock,
-                                          node.environment().loop, node.environment().traces)),
+                                       node.options().host.mesh.instance.incarnation, node.environment().clock,
+                                       node.environment().loop, node.environment().traces)),
         store_(etcd::store::Store::make(node::kFirstGroup, node.environment().records, settings.store, *service_)),
         members_(*service_, *store_) {}
 
@@ -91,7 +91,7 @@ std::string short_ids(const std::vector<NodeId>& nodes) {
 
 }  // namespace
 
-/// Everything that ends with the process. Members are destroyed from the last to the first.
+/// Everything that is destroyed with the process. The order of the members matters for destruction.
 struct SimHost::Process final : node::NodeEvents {
   explicit Process(SimHost& whose)
       : sim_host(whose),
@@ -107,12 +107,14 @@ struct SimHost::Process final : node::NodeEvents {
     }
     sim_host.shared_.log_event(text);
   }
-  void on_failed(const Error& reason) override { sim_host.shared_.fail(sim_host.name_ + " stopped itself: " + reason.text); }
+  void on_failed(const Error& reason) override {
+    sim_host.shared_.fail(sim_host.name_ + " stopped itself: " + reason.text);
+  }
   void on_removed(std::string_view reason) override {
     sim_host.removed_ = sim_host.member();
     sim_host.old_ids_ = node->member_sync().members().all_ids();
     sim_host.shared_.log_event(sim_host.name_ + " was removed: " + std::string(reason));
-    // The delay lets the server answer its last requests.
+    // The delay lets the server respond to its last requests.
     env.arm(env.now() + sim_host.shared_.settings.core.election_timeout / 20,
             Callback<>::to<&SimHost::on_restart>(&sim_host, 0));
   }
@@ -124,7 +126,7 @@ struct SimHost::Process final : node::NodeEvents {
   env::MemoryRecordStore records;
   std::unique_ptr<node::Bootstrap> bootstrap;
   std::unique_ptr<node::Node> node;
-  etcd::KvService* store = nullptr;  ///< belongs to `node`, like the next field
+  etcd::KvService* store = nullptr;  ///< owned by `node`, as is `tree`
   zookeeper::ZnodeService* tree = nullptr;
 };
 
@@ -169,7 +171,7 @@ void SimHost::lose_power() {
   ++incarnations_;
   process_.reset();
   shared_.on_process_ended(index_);
-  // Otherwise the log may get an uncertain end. A group cannot tolerate that and a replaced disk at the same time.
+  // Otherwise the log may get an uncertain tail. A group cannot tolerate that and a replaced disk at the same time.
   directory_->disk->behaviour.writes_in_order = true;
   directory_->disk->on_power_loss();
   shared_.network.on_power_loss(index_);
@@ -229,7 +231,7 @@ void SimHost::query_others() {
   Process& process = *process_;
   process.bootstrap = std::make_unique<node::Bootstrap>(
       node::NodeContext{removed_, shared_.settings.core.election_timeout, process.env, process.env,
-                         [&process](const node::Notice& notice) { process.on_notice(notice); }},
+                        [&process](const node::Notice& notice) { process.on_notice(notice); }},
       name_, read_list(), old_ids_, *process.transport,
       [this](const node::BootstrapResult& bootstrap_result) { on_begun(bootstrap_result); });
   if (removed_.is_none()) {
@@ -243,7 +245,8 @@ void SimHost::on_begun(const node::BootstrapResult& bootstrap_result) {
     return;
   }
   identity_ = identity_after(bootstrap_result);
-  shared_.log_event(name_ + (bootstrap_result.reported ? " joins as" : " founds a cluster as") + short_ids({identity_->self}));
+  shared_.log_event(name_ + (bootstrap_result.reported ? " joins as" : " founds a cluster as") +
+                    short_ids({identity_->self}));
   shared_.queue.schedule(shared_.queue.now(), process_->owner, Callback<>::to<&SimHost::on_restart>(this, 1));
 }
 
@@ -263,7 +266,8 @@ node::ClusterIdentity SimHost::identity_after(const node::BootstrapResult& boots
   };
   std::optional<node::ClusterIdentity> reported;
   if (bootstrap_result.reported) {
-    reported = node::joined_identity(*group::decode_members_reply(bootstrap_result.reported->response->view()), name_, name_at);
+    reported = node::joined_identity(*group::decode_members_reply(bootstrap_result.reported->response->view()), name_,
+                                     name_at);
   }
   return node::choose_identity(node::bootstrapped_identity(initial_members, name_, "", id_of), reported, identity_);
 }
@@ -278,8 +282,8 @@ Status SimHost::open_node(bool forces_new_cluster) {
                             .core = core_config_of(settings, index_),
                             .service = static_cast<const service::ServiceConfig&>(settings.service),
                             .auto_join = node::AutoJoinConfig{.own_urls = read_list().back().urls,
-                                                               .read_list = [this] { return read_list(); },
-                                                               .restart_bootstrap = [this] { restart_bootstrap(); }}};
+                                                              .read_list = [this] { return read_list(); },
+                                                              .restart_bootstrap = [this] { restart_bootstrap(); }}};
   directory_->incarnation = directory_->incarnation.next();
   options.host.mesh.instance = {directory_->incarnation, directory_->data_dir_id, process.env.next()};
   options.host.force_new_cluster = forces_new_cluster;

@@ -1,8 +1,8 @@
 #pragma once
-// One simulated machine that may run a server with both services: etcd's store and ZooKeeper's tree, each in a group.
+// One simulated host that may run a server with both services: etcd's store and ZooKeeper's tree, each in a group.
 //
-// Unlike sim::Node, a machine has no fixed identity. A server with an empty disk asks the others for its identity. A
-// removed server waits until it is added again. The machine runs the real node::Bootstrap and node::Node.
+// Unlike sim::Node, a host has no fixed identity. A server with an empty disk asks the others for its identity. A
+// removed server waits until it is added again. The host runs the real node::Bootstrap and node::Node.
 // Owned by the ensemble.
 
 #include <cstdint>
@@ -28,14 +28,14 @@ namespace quorate::sim {
 
 class SimHost {
  public:
-  /// The objects that all machines share. They outlive the machines.
+  /// The objects that all hosts share. They outlive the hosts.
   struct Shared {
     const NodeSettings& settings;
     EventQueue& queue;
     Network& network;
     TraceSink& traces;
-    const node::ServerList& servers;  ///< the operator's file
-    bool own_entry_is_wildcard;       ///< each server's file has 0.0.0.0 in place of its own address
+    const node::ServerList& servers;  ///< the operator's zoo.cfg
+    bool own_entry_is_wildcard;       ///< each server's file has 0.0.0.0 instead of its own address
     std::function<void(const std::string& what)> log_event;
     std::function<void(const std::string& violation)> fail;
     std::function<void(std::uint32_t index)> on_process_ended;
@@ -46,9 +46,9 @@ class SimHost {
   SimHost(const SimHost&) = delete;
   SimHost& operator=(const SimHost&) = delete;
 
-  /// Gives a stopped machine an empty disk, for the server `name`. Without a name the machine is unused.
+  /// Gives a stopped host an empty disk, for the server `name`. An empty name marks the host as unused.
   void install(std::string name);
-  /// Like install(), but moves the disk of the stopped machine `other` here. `other` becomes unused.
+  /// Like install(), but moves the disk of the stopped host `other` here. `other` becomes unused.
   void take_disk_of(SimHost& other);
   /// Like install(), with a snapshot of the disk of `other`, which may be running.
   void copy_disk_of(const SimHost& other);
@@ -58,23 +58,23 @@ class SimHost {
 
   [[nodiscard]] std::uint32_t index() const { return index_; }
   [[nodiscard]] std::string urls() const { return "http://" + Network::address_of(index_); }
-  /// The server's name. Empty if the machine is unused.
+  /// The server's name. Empty if the host is unused.
   [[nodiscard]] const std::string& name() const { return name_; }
   /// True if a process runs, even if it is still asking the other servers for its identity.
   [[nodiscard]] bool is_started() const { return process_ != nullptr; }
   /// True if the process has its groups. Only then may the services be used.
   [[nodiscard]] bool is_member() const;
   [[nodiscard]] bool waits_to_be_added() const { return is_started() && !removed_.is_none(); }
-  /// None before the first start on this disk has ended.
+  /// None until the bootstrap on this disk has finished.
   [[nodiscard]] NodeId member() const { return identity_ ? identity_->self : NodeId(); }
   [[nodiscard]] bool runs(std::uint32_t incarnation) const { return is_started() && incarnations_ == incarnation; }
-  /// Changes when the process ends. Its requests then get no answer.
+  /// Changes when the process ends. Its requests then get no response.
   [[nodiscard]] std::uint32_t incarnation() const { return incarnations_; }
   [[nodiscard]] etcd::KvService& store() const;
   [[nodiscard]] zookeeper::ZnodeService& tree() const;
-  /// True if this member has a link to the present process of the member `other`.
+  /// True if this member has a link to the current process of the member `other`.
   [[nodiscard]] bool is_linked_to(const SimHost& other) const;
-  /// The state of both groups in one line, for a violation.
+  /// The state of both groups in one line, for a violation report.
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -102,7 +102,7 @@ class SimHost {
   std::string name_;
   std::unique_ptr<NodeDirectory> directory_;
   std::optional<node::ClusterIdentity> identity_;  ///< counts as part of the disk's content
-  NodeId removed_;                                 ///< this server's former id, once it has learnt of its removal
+  NodeId removed_;                                 ///< this server's former id, once it has learned of its removal
   std::set<NodeId> old_ids_;                       ///< the members that it knew at its removal
   std::uint32_t incarnations_ = 0;                 ///< incremented at every start and every end of a process
   std::unique_ptr<Process> process_;

@@ -68,9 +68,9 @@ bool DiskFaults::all_repaired() const {
          all_nodes([](const group::Host& host) { return host.groups_in_repair() == 0; });
 }
 
-/// A replica whose log has an uncertain end after a power loss does not vote, like a damaged one. Also, during a
-/// membership change it is unknown which nodes must be intact. A paused node may hold a change request that no other
-/// node knows of.
+/// A replica whose log has an uncertain end after a power loss does not vote, like a damaged one. During a membership
+/// change it is unknown which nodes must be intact. A paused node may hold a change request that no other node knows
+/// of.
 bool DiskFaults::all_healthy() const {
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
     if (cluster_.wakes_at(node) > cluster_.now()) {
@@ -149,7 +149,7 @@ bool DiskFaults::scatter_damage(GroupId group, std::uint32_t first) {
     });
     const std::uint32_t node = next % cluster_.node_count() + 1;
     const auto here = logs[node - 1].find(entry->first);
-    // Changes of membership are not damaged: a replica that has executed one and cannot read it starts empty
+    // Membership changes are not damaged: a replica that has applied one and cannot read it starts empty
     // (damaged-logs.md).
     const bool is_command = all_have_it && here->second.kind == consensus::EntryKind::command && here->second.size > 0;
     if (is_command && !(is_batch_lost && here->second.is_in_last_batch) &&

@@ -1,11 +1,12 @@
 #pragma once
-// Disk faults beyond a power loss: disks that refuse writes (F-D4, F-D5), are full (F-D9), or lose confirmed data of
-// the log or of the records (F-D6 to F-D8).
+// Disk faults beyond a power loss: disks that fail writes (F-D4, F-D5), are full (F-D9), or damage synced data in the
+// log or the records (F-D6 to F-D8).
 //
-// Invariants: 1. a node stops itself only if its disk has refused or lost something.
-// 2. a node is damaged only while the other replicas are intact and could decide everything without it. So every
-// committed entry has a good copy.
-// Owned by the faults.
+// Invariants:
+//   1. A node stops itself only if its disk has failed a write or damaged data.
+//   2. A node is damaged only while the other replicas are intact and could decide everything without it. So every
+//      committed entry has a good copy.
+// Owned by the fault injector.
 
 #include <cstdint>
 #include <functional>
@@ -25,7 +26,7 @@ class DiskFaults {
   void leave_no_space(std::uint32_t node);
   /// Lets the disk accept writes again.
   void heal(std::uint32_t node);
-  /// A new incarnation starts on a healthy disk.
+  /// Called when a new incarnation starts on a healthy disk.
   void on_started(std::uint32_t node);
   /// True if the node reports a loss after its start, although no fault caused one.
   [[nodiscard]] bool lost_without_fault(std::uint32_t node) const;
@@ -34,25 +35,25 @@ class DiskFaults {
     const DiskHealth& disk = disks_[node - 1];
     return disk.refused_with == reason || (reason == ErrorCode::corrupt && disk.is_corrupted);
   }
-  /// True if the node's disk refuses writes. A disk has at most one such fault at a time.
+  /// True if the node's disk fails writes. A disk has at most one such fault at a time.
   [[nodiscard]] bool is_failing(std::uint32_t node) const { return disks_[node - 1].is_failing; }
   /// Number of running nodes whose disks accept writes.
   [[nodiscard]] std::uint32_t healthy_count() const;
 
   /// True if the other nodes can repair everything that this node could lose now.
   [[nodiscard]] bool may_damage(std::uint32_t node) const;
-  /// Notes which damaged nodes have been repaired. Call it before asking about repairs.
+  /// Records which damaged nodes have been repaired. Call it before querying the repair state.
   void update_repair_state();
   /// True if no replica is known to wait for repair.
   [[nodiscard]] bool all_repaired() const;
-  /// Damages the log of the node, which may be running. `place` selects what. Returns false if nothing was written that
-  /// could be lost.
+  /// Damages the log of the node, which may be running. `place` selects where. Returns false if nothing was written
+  /// that could be lost.
   [[nodiscard]] bool damage_log(std::uint32_t node, Disk::Corruption how, std::uint64_t place);
   /// Damages a different payload of the group in each node's log, among the last payloads that all logs have. `first`
   /// selects the node that loses the last payload. Call it while all nodes are healthy and idle. Returns false if
   /// nothing was damaged.
   [[nodiscard]] bool scatter_damage(GroupId group, std::uint32_t first);
-  /// True if all nodes run and no replica waits for anything.
+  /// True if all nodes are running, and no replica is in repair, has an uncertain tail or is changing its membership.
   [[nodiscard]] bool all_healthy() const;
   /// Makes the records of a stopped node unreadable.
   void damage_records(std::uint32_t node);

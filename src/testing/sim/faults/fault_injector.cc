@@ -37,8 +37,8 @@ FaultInjector::FaultInjector(Cluster& cluster, Random random, std::optional<Faul
   }
 }
 
-/// Crashes (with double weight) and power losses are in every run. The other faults are a random mix. Faults that last
-/// for the whole run are rarer.
+/// Crashes (with double weight) and power losses are enabled in every run. The other faults are a random mix. Faults
+/// that last for the whole run are rarer.
 void FaultInjector::draw_mix() {
   for (std::size_t i = 0; i < kFaultCount; ++i) {
     const auto fault = static_cast<Fault>(i);
@@ -102,7 +102,7 @@ void FaultInjector::start_ambient(const FaultEvent& event) {
   end_event();
 }
 
-/// Draws and injects one fault after the other.
+/// Draws and injects a fault, and schedules the next one.
 void FaultInjector::next(std::uint64_t) {
   if (healed_ || cluster_.now() >= until_) {
     return;
@@ -119,7 +119,7 @@ void FaultInjector::next(std::uint64_t) {
   cluster_.queue().schedule(cluster_.now() + pause, Owner{}, Callback<>::to<&FaultInjector::next>(this));
 }
 
-/// The event of the schedule with that number is due.
+/// Injects the event at position `number` of the schedule.
 void FaultInjector::inject_scheduled(std::uint64_t number) {
   if (healed_ || cluster_.now() >= until_) {
     return;
@@ -148,7 +148,9 @@ std::uint64_t FaultInjector::detail(std::uint64_t low, std::uint64_t high) {
   return next_detail_ < event_.details.size() ? std::clamp(event_.details[next_detail_++], low, high) : low;
 }
 
-std::uint32_t FaultInjector::random_node() { return static_cast<std::uint32_t>(random_.between(1, cluster_.node_count())); }
+std::uint32_t FaultInjector::random_node() {
+  return static_cast<std::uint32_t>(random_.between(1, cluster_.node_count()));
+}
 
 /// Half of the time the victim is a leader, because such faults find the most bugs.
 std::uint32_t FaultInjector::draw_victim() {
@@ -156,7 +158,7 @@ std::uint32_t FaultInjector::draw_victim() {
   return leader != 0 && random_.chance(1, 2) ? leader : random_node();
 }
 
-/// Counts the current event for `node`.
+/// Records that the current event had an effect on `node`.
 void FaultInjector::count(std::uint32_t node) {
   had_effect_ = true;
   event_.node = node;
@@ -267,7 +269,7 @@ void FaultInjector::inject() {
   }
 }
 
-/// Transfers leadership of the first group to another node, which may be down, behind or cut off.
+/// Transfers leadership of the first group to another node, which may be down, lagging or partitioned.
 void FaultInjector::transfer_leadership() {
   const GroupId group(1);
   if (const std::uint32_t leader = cluster_.leader_of(group); leader != 0) {
@@ -287,7 +289,7 @@ void FaultInjector::change_membership() {
   }
 }
 
-/// Takes a backup, but not from a node that has executed nothing.
+/// Takes a backup, unless the node has applied nothing yet.
 void FaultInjector::take_backup(std::uint32_t node) {
   const GroupId group(detail(1, cluster_.group_count()));
   Node& requested = cluster_.node(node);
@@ -306,7 +308,7 @@ void FaultInjector::fail_disk(std::uint32_t node) {
 
 void FaultInjector::heal_disk(std::uint64_t node) { disks_.heal(static_cast<std::uint32_t>(node)); }
 
-/// Damages the node's log. The node then crashes, or runs on until it or an operator notices the damage.
+/// Damages the node's log. The node then crashes, or keeps running until it or an operator notices the damage.
 void FaultInjector::damage_log(std::uint32_t node) {
   const auto how = event_.fault == Fault::lost_write          ? Disk::Corruption::lost_write
                    : event_.fault == Fault::misdirected_write ? Disk::Corruption::misdirected_write
@@ -324,7 +326,7 @@ void FaultInjector::damage_log(std::uint32_t node) {
   }
 }
 
-/// All nodes crash, so that the damaged logs are read next.
+/// Also crashes all nodes, so that recovery reads the damaged logs.
 void FaultInjector::scatter_damage() {
   const GroupId group(detail(1, cluster_.group_count()));
   if (!disks_.scatter_damage(group, static_cast<std::uint32_t>(detail(0, cluster_.node_count() - 1)))) {

@@ -3,8 +3,8 @@
 // kinds.
 //
 // At most a minority of nodes is down at a time. The exception is a power loss of all nodes, from which the cluster
-// must recover by itself. Every fault is counted; a search is not clean if some kind never occurred.
-// If a schedule is given, only its events occur. Details that it does not give get their lowest value.
+// must recover unaided. Every fault is counted; a search reports a coverage gap if some kind never occurred.
+// If a schedule is given, only its events occur. Details that it omits take their minimum value.
 // Owned by the run.
 
 #include <array>
@@ -23,15 +23,15 @@ namespace quorate::sim {
 
 class FaultInjector {
  public:
-  /// Called when a node's incarnation ends, so that clients know.
+  /// Receives the injector's events. For example, clients must learn that a node's incarnation has ended.
   class Listener {
    public:
     virtual ~Listener() = default;
     virtual void on_process_ended(std::uint32_t node) = 0;
-    /// The node refused to start without a good reason. That is a violation.
+    /// The node failed to start, and no fault explains it. This is a violation.
     virtual void on_start_failed(std::uint32_t node, const Error& reason) = 0;
     virtual void on_fault(Fault fault, std::uint32_t node) = 0;
-    /// The fault has happened. The event has everything that a schedule needs to repeat it.
+    /// The fault has happened. The event has everything that a schedule needs to reproduce it.
     virtual void on_fault_event(const FaultEvent& event) = 0;
     virtual void on_backup(Result<Backup> backup) = 0;
     /// The leader of some group; 0: there is none.
@@ -43,10 +43,10 @@ class FaultInjector {
 
   /// Injects faults until `until`.
   void start(Instant until);
-  /// Ends every fault and starts every node, for the liveness phase.
+  /// Heals every fault and starts every node, for the liveness phase.
   void heal();
 
-  /// A node has stopped itself. Returns true if a fault of its disk explains `reason`. Then the node is started again.
+  /// Called when a node stops itself. Returns true if a disk fault explains `reason`; the node is then restarted.
   [[nodiscard]] bool on_node_stopped(std::uint32_t node, const Error& reason);
 
   [[nodiscard]] const FaultCounts& counts() const { return counts_; }
@@ -87,7 +87,7 @@ class FaultInjector {
   void lose_directory(std::uint32_t node);
   void copy_directory(std::uint32_t node);
   void put_back_copy(std::uint64_t node);
-  /// True if all other nodes have heard of this incarnation, so that they would refuse an impostor.
+  /// True if all other nodes know this incarnation, so that they would reject an impostor.
   [[nodiscard]] bool is_known_to_all(std::uint32_t node);
   void begin_impostor(std::uint32_t node, NodeDirectory directory, Duration until_noticed);
   /// Begins an event. end_event() reports it if it had an effect.

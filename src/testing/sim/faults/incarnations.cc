@@ -1,4 +1,4 @@
-// Faults of incarnations: single and repeated crashes, lost directories, and old copies in their place.
+// Process faults: single and repeated crashes, lost data directories, and restored old copies.
 
 #include <algorithm>
 #include <utility>
@@ -8,7 +8,7 @@
 namespace quorate::sim {
 namespace {
 
-/// A node that stopped itself starts again after this time.
+/// A node that stopped itself is restarted after this time.
 constexpr Duration kRestartDelay = std::chrono::milliseconds(50);
 
 }  // namespace
@@ -50,7 +50,8 @@ void FaultInjector::take_down_stopped(std::uint64_t node) {
   if (cluster_.node(index).is_alive()) {
     cluster_.node(index).crash();
     listener_.on_process_ended(index);
-    cluster_.queue().schedule(cluster_.now() + kRestartDelay, Owner{}, Callback<>::to<&FaultInjector::bring_up>(this, node));
+    cluster_.queue().schedule(cluster_.now() + kRestartDelay, Owner{},
+                              Callback<>::to<&FaultInjector::bring_up>(this, node));
   }
 }
 
@@ -88,9 +89,10 @@ bool FaultInjector::is_known_to_all(std::uint32_t node) {
     }
     const std::vector<peer::LinkStatus> links = cluster_.node(other).host().links();
     const peer::ProcessInstance& incarnation = cluster_.node(node).last_instance();
-    const bool has_known_incarnation = other == node || std::ranges::any_of(links, [&incarnation](const peer::LinkStatus& link) {
-                           return link.up && link.instance == incarnation;
-                         });
+    const bool has_known_incarnation =
+        other == node || std::ranges::any_of(links, [&incarnation](const peer::LinkStatus& link) {
+          return link.up && link.instance == incarnation;
+        });
     if (!has_known_incarnation) {
       return false;
     }
@@ -102,7 +104,8 @@ void FaultInjector::begin_impostor(std::uint32_t node, NodeDirectory directory, 
   cluster_.node(node).crash();
   listener_.on_process_ended(node);
   cluster_.node(node).begin_impostor(std::move(directory));
-  cluster_.queue().schedule(cluster_.now() + until_noticed, Owner{}, Callback<>::to<&FaultInjector::bring_up>(this, node));
+  cluster_.queue().schedule(cluster_.now() + until_noticed, Owner{},
+                            Callback<>::to<&FaultInjector::bring_up>(this, node));
 }
 
 /// Crashes and restarts the node several times. Each incarnation runs for a few milliseconds, so crashes also interrupt

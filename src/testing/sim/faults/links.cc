@@ -1,10 +1,10 @@
-// Faults of connections: partitions of every shape, resets, and connections that silently carry nothing.
+// Network faults: partitions of every shape, swizzling, and black holes.
 
 #include "testing/sim/faults/fault_injector.h"
 
 namespace quorate::sim {
 
-/// Half of the nodes or more lose their connections, each at its own time, and get them back in any order.
+/// Isolates each node with probability 2/3, each at a different time, and reconnects them in random order.
 void FaultInjector::swizzle() {
   count();
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {

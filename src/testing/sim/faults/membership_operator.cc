@@ -58,7 +58,7 @@ void MembershipOperator::restore(std::uint64_t) {
                             Callback<>::to<&MembershipOperator::restore>(this));
 }
 
-/// If the core refuses the change now, only restore() asks again.
+/// If the core refuses the change now, only restore() retries.
 void MembershipOperator::request_change(std::uint32_t node, GroupId group, consensus::Membership target) {
   cluster_.node(node).host().replica(group).reconfigure(RequestId(kRequestIds + ++requested_), std::move(target), {});
 }

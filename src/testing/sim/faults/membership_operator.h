@@ -1,8 +1,9 @@
 #pragma once
-// An operator who changes the members of groups at bad moments, and in the end makes every node a voter again.
+// A simulated operator that changes group memberships at inconvenient moments, and finally makes every node a voter
+// again.
 //
 // A node that leaves a group keeps its replica and its connections, because it is in other groups. It may be added
-// again. Owned by the faults of a run.
+// again. Owned by the fault injector.
 
 #include <cstdint>
 
@@ -16,8 +17,8 @@ class MembershipOperator {
 
   /// The number of possible role assignments, for change().
   [[nodiscard]] std::uint64_t choices() const;
-  /// Asks the leader of `group` for the membership with the number `roles`. Returns the node that was asked; 0 if there
-  /// is no leader.
+  /// Requests the membership that `roles` encodes from the leader of `group`. Returns that leader, or 0 if there is
+  /// none.
   std::uint32_t change(GroupId group, std::uint64_t roles);
   /// From now on, makes every node a voter in every group.
   void restore_all();

@@ -10,7 +10,8 @@
 namespace quorate::sim {
 
 std::vector<std::unique_ptr<Invariant>> invariants_of(const consensus::CoreFactory& protocol,
-                                                      const consensus::CoreConfig& config, const InvariantContext& run) {
+                                                      const consensus::CoreConfig& config,
+                                                      const InvariantContext& run) {
   std::vector<std::unique_ptr<Invariant>> all = core_invariants(protocol, config, run.logs, run.memberships);
   all.insert(all.begin(), std::make_unique<NoImpostorAccepted>(run.cluster));
   if (protocol.keeps_log() && protocol.commits_by_quorum && config.check_quorum) {

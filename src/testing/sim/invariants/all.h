@@ -12,7 +12,7 @@
 
 namespace quorate::sim {
 
-/// The parts of a run that invariants look at. They must outlive the invariants.
+/// The parts of a run that invariants inspect. They must outlive the invariants.
 struct InvariantContext {
   Cluster& cluster;
   const LogTracker& logs;

@@ -1,9 +1,9 @@
 #pragma once
-// I-17 A leader that does not hear from a quorum steps down (thesis 6.2). So its clients learn that it is cut off, and
-// it stops refusing votes to others. For every protocol whose leaders check their quorum.
+// I-17 Check quorum: a leader that does not hear from a quorum steps down (thesis 6.2). Its clients then learn that it
+// is partitioned, and it stops rejecting other candidates. For every protocol whose leaders check their quorum.
 //
-// The limit is two election timeouts. It starts when the node begins to lead these voters, or when it continues after a
-// pause or a rest. A resting leader hears nothing, so it needs links to a quorum instead.
+// The limit is two election timeouts. It starts when the node begins to lead these voters, or when it resumes after a
+// pause or after quiescing. A quiesced leader receives no messages, so it needs links to a quorum instead.
 
 #include <algorithm>
 #include <map>

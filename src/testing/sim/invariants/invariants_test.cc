@@ -1,17 +1,17 @@
-// Each invariant rejects a wrong observation, and accepts a similar legal one.
+// Each invariant rejects an illegal observation, and accepts a similar legal one.
 
 #include <gtest/gtest.h>
 
 #include "consensus/contract/membership_codec.h"
 #include "testing/sim/invariants/check_quorum.h"
-#include "testing/world/invariants/follower_commit.h"
 #include "testing/world/invariants/durable_before_send.h"
 #include "testing/world/invariants/durable_on_quorum.h"
 #include "testing/world/invariants/epoch_without_gaps.h"
-#include "testing/world/invariants/log_term_is_accepted.h"
+#include "testing/world/invariants/follower_commit.h"
 #include "testing/world/invariants/leader_append_only.h"
-#include "testing/world/invariants/match_index_is_durable.h"
 #include "testing/world/invariants/log_matching.h"
+#include "testing/world/invariants/log_term_is_accepted.h"
+#include "testing/world/invariants/match_index_is_durable.h"
 #include "testing/world/invariants/one_value_per_cell.h"
 #include "testing/world/invariants/one_value_per_index.h"
 #include "testing/world/invariants/one_value_per_term.h"
@@ -54,15 +54,16 @@ class Invariants : public ::testing::Test {
       memberships_.start(replica(node), {});
     }
   }
-  /// Checks a write, then adds it to the ledger.
+  /// Checks a write, then adds it to the log tracker.
   std::string write(Invariant& invariant, std::uint32_t node, std::vector<PersistOp> ops, const StubCore& core) {
     const Persist what = persist(1, std::move(ops));
     std::string said = check_effect(invariant, node, what, core);
     logs_.write(replica(node), what);
     return said;
   }
-  /// Checks an effect that the ledger does not have yet.
-  static std::string check_effect(Invariant& invariant, std::uint32_t node, const Effect& effect, const StubCore& core) {
+  /// Checks an effect that the log tracker has not recorded yet.
+  static std::string check_effect(Invariant& invariant, std::uint32_t node, const Effect& effect,
+                                  const StubCore& core) {
     return invariant.on_effect(replica(node), effect, core);
   }
 
@@ -80,8 +81,9 @@ TEST_F(Invariants, RejectsAMessageBeforeItsStateIsDurable) {  // I-02
   EXPECT_EQ(check_effect(invariant, 1, at_once, follower_), "");
   logs_.write(replica(1), persist(1, {SetState{}}));
   EXPECT_NE(check_effect(invariant, 1, at_once, follower_), "");
-  EXPECT_EQ(check_effect(invariant, 1, Send{.to = NodeId(2), .message = {}, .attach = {}, .after = WriteSeq(1)}, follower_),
-            "");
+  EXPECT_EQ(
+      check_effect(invariant, 1, Send{.to = NodeId(2), .message = {}, .attach = {}, .after = WriteSeq(1)}, follower_),
+      "");
   logs_.confirm(replica(1), WriteSeq(1));
   EXPECT_EQ(check_effect(invariant, 1, at_once, follower_), "");
 }
@@ -114,13 +116,14 @@ TEST_F(Invariants, JudgesACommitByTheMembershipBeforeIt) {  // I-05: the last co
     memberships_.write(replica(node), change);
     logs_.confirm(replica(node), WriteSeq(1));
   }
-  EXPECT_NE(check_effect(invariant, 1, Commit{LogIndex(1)}, follower_), "") << "only one of the two remaining voters has it";
+  EXPECT_NE(check_effect(invariant, 1, Commit{LogIndex(1)}, follower_), "")
+      << "only one of the two remaining voters has it";
   logs_.write(replica(3), change);
   logs_.confirm(replica(3), WriteSeq(1));
   EXPECT_EQ(check_effect(invariant, 1, Commit{LogIndex(1)}, follower_), "");
 }
 
-TEST_F(Invariants, AcceptsACommitThatALeaderLearnedFromOthers) {  // I-05, of protocols whose leaders learn
+TEST_F(Invariants, AcceptsACommitThatALeaderLearnedFromOthers) {  // I-05, without prefix ids
   DurableOnQuorum invariant(logs_, nullptr);
   EXPECT_EQ(check_effect(invariant, 1, kLeads, leader_), "");
   for (std::uint32_t node = 1; node <= 2; ++node) {
@@ -335,9 +338,9 @@ TEST_F(Invariants, RejectsAnAcceptanceBelowAPromise) {  // I-42
     return consensus::ImpliedPromise{kind, Term(static_cast<std::uint64_t>(message[1] - '0'))};
   });
   const auto say = [&](std::uint32_t node, const char* promise, std::uint64_t after) {
-    return check_effect(invariant, node,
-                 Send{.to = NodeId(3), .message = Buffer::copy_of(promise), .attach = {}, .after = WriteSeq(after)},
-                 follower_);
+    return check_effect(
+        invariant, node,
+        Send{.to = NodeId(3), .message = Buffer::copy_of(promise), .attach = {}, .after = WriteSeq(after)}, follower_);
   };
   EXPECT_EQ(say(1, "a2", 0), "");
   EXPECT_EQ(say(1, "p3", 0), "");
@@ -366,8 +369,8 @@ TEST_F(Invariants, APromiseForACellBindsThatCellOnly) {  // I-42
   });
   const auto say = [&](const char* promise) {
     return check_effect(invariant, 1,
-                 Send{.to = NodeId(3), .message = Buffer::copy_of(promise), .attach = {}, .after = WriteSeq()},
-                 follower_);
+                        Send{.to = NodeId(3), .message = Buffer::copy_of(promise), .attach = {}, .after = WriteSeq()},
+                        follower_);
   };
   EXPECT_EQ(say("p32x"), "");
   EXPECT_EQ(say("a21y"), "");
@@ -398,9 +401,9 @@ TEST_F(Invariants, RejectsAnUnsafeProposalForACell) {  // I-41, I-43, I-05
                                      .value = message.substr(2)};
   });
   const auto say = [&](std::uint32_t node, const char* promise, std::uint64_t after = 0) {
-    return check_effect(invariant, node,
-                 Send{.to = NodeId(1), .message = Buffer::copy_of(promise), .attach = {}, .after = WriteSeq(after)},
-                 follower_);
+    return check_effect(
+        invariant, node,
+        Send{.to = NodeId(1), .message = Buffer::copy_of(promise), .attach = {}, .after = WriteSeq(after)}, follower_);
   };
   const auto choose = [&](const char* value) {
     return invariant.on_chosen(replica(1), {Buffer::copy_of("k"), Buffer::copy_of(value)}, follower_);

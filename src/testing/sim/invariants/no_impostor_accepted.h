@@ -1,5 +1,5 @@
 #pragma once
-// I-24 Of all processes with a node's id, the others accept only those that run on the node's own directory (F-D11,
+// I-24 Peers accept a process with a node's id only if it runs on that node's own data directory (F-D11,
 // F-D12, F-P6). No node has a connection to an impostor. For every protocol.
 
 #include <algorithm>

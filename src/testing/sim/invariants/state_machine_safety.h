@@ -1,7 +1,7 @@
 #pragma once
-// I-03, I-07 State machine safety: all replicas execute the same changes at a revision, in every incarnation, and
-// revisions have no gaps (Ongaro and Ousterhout 2014, figure 3). For every protocol. Also records the trail of changes
-// that the history checkers read.
+// I-03, I-07 State machine safety: all replicas apply the same changes at a revision, in every incarnation, and
+// revisions have no gaps (Ongaro and Ousterhout 2014, figure 3). For every protocol. Also records the changelog that
+// the history checkers read.
 
 #include <map>
 
@@ -15,7 +15,7 @@ class StateMachineSafety : public Invariant {
   explicit StateMachineSafety(std::map<GroupId, History>& histories) : histories_(histories) {}
   [[nodiscard]] std::string_view id() const override { return "I-03"; }
 
-  /// A replica executed a revision.
+  /// Called when a replica has applied a revision.
   [[nodiscard]] std::string on_events(std::uint32_t node, GroupId group, std::int64_t revision,
                                       std::span<const etcd::store::Event> events) {
     const std::string where = "node " + std::to_string(node) + ", group " + std::to_string(group.value()) +

@@ -1,15 +1,15 @@
 #include "testing/world/invariants/core_invariants.h"
 
-#include "testing/world/invariants/follower_commit.h"
 #include "testing/world/invariants/durable_before_send.h"
 #include "testing/world/invariants/durable_on_quorum.h"
 #include "testing/world/invariants/election_safety.h"
 #include "testing/world/invariants/epoch_without_gaps.h"
-#include "testing/world/invariants/log_term_is_accepted.h"
+#include "testing/world/invariants/follower_commit.h"
 #include "testing/world/invariants/leader_append_only.h"
 #include "testing/world/invariants/leader_completeness.h"
-#include "testing/world/invariants/match_index_is_durable.h"
 #include "testing/world/invariants/log_matching.h"
+#include "testing/world/invariants/log_term_is_accepted.h"
+#include "testing/world/invariants/match_index_is_durable.h"
 #include "testing/world/invariants/membership_matches_log.h"
 #include "testing/world/invariants/monotonicity.h"
 #include "testing/world/invariants/one_change_at_a_time.h"
@@ -28,8 +28,8 @@
 namespace quorate::sim {
 
 std::vector<std::unique_ptr<Invariant>> core_invariants(const consensus::CoreFactory& protocol,
-                                                            const consensus::CoreConfig& config, const LogTracker& logs,
-                                                            const MembershipTracker& memberships) {
+                                                        const consensus::CoreConfig& config, const LogTracker& logs,
+                                                        const MembershipTracker& memberships) {
   std::vector<std::unique_ptr<Invariant>> all;
   if (!protocol.keeps_log()) {
     all.push_back(std::make_unique<DurableBeforeSend>(logs));

@@ -1,5 +1,5 @@
 #pragma once
-// The invariants that look only at the consensus cores, and so hold for every service.
+// The invariants that inspect only the consensus cores, and therefore hold for every service.
 
 #include <memory>
 #include <vector>
@@ -10,10 +10,10 @@
 
 namespace quorate::sim {
 
-/// The invariants that hold for the protocol. The ledgers must outlive them.
+/// The invariants that hold for the protocol. The trackers must outlive them.
 [[nodiscard]] std::vector<std::unique_ptr<Invariant>> core_invariants(const consensus::CoreFactory& protocol,
-                                                                          const consensus::CoreConfig& config,
-                                                                          const LogTracker& logs,
-                                                                          const MembershipTracker& memberships);
+                                                                      const consensus::CoreConfig& config,
+                                                                      const LogTracker& logs,
+                                                                      const MembershipTracker& memberships);
 
 }  // namespace quorate::sim

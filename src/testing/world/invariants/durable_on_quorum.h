@@ -20,7 +20,7 @@ namespace quorate::sim {
 class DurableOnQuorum : public Invariant {
  public:
   /// `memberships` is null for protocols that use a membership only when it is committed. Their leaders may commit
-  /// entries that they learnt from others.
+  /// entries that they learned from others.
   explicit DurableOnQuorum(const LogTracker& logs, const MembershipTracker* memberships, quorum::PhaseSizes sizes = {})
       : logs_(logs), memberships_(memberships), sizes_(sizes) {}
   [[nodiscard]] std::string_view id() const override { return "I-05"; }

@@ -1,7 +1,7 @@
 #pragma once
 // An invariant checks every step of a run from outside, with access to every node. Each invariant has its own file,
-// which cites the source and names the protocols that it holds for. core_invariants.cc lists them. A check returns an empty
-// text, or one sentence that says what was broken and by which node.
+// which cites the source and names the protocols that it holds for. core_invariants.cc lists them. A check returns an
+// empty string, or one sentence that describes the violation and names the node.
 
 #include <cstdint>
 #include <span>
@@ -27,18 +27,19 @@ class Invariant {
                                               const consensus::CoreStatus& /*status*/, LogIndex /*applied*/) {
     return {};
   }
-  /// A leader's knowledge about the other members. Called at the same times, after on_status() for all replicas.
+  /// Checks the progress that a leader has recorded for the other members. Called at the same times, after on_status()
+  /// for all replicas.
   [[nodiscard]] virtual std::string on_progress(const ReplicaId& /*leader*/,
                                                 std::span<const consensus::MemberProgress> /*members*/) {
     return {};
   }
   virtual void on_receive(const ReplicaId& /*replica*/, NodeId /*from*/) {}
-  /// The core emits an effect. The ledger does not include the effect yet.
+  /// Called when a core emits an effect, before the trackers record it.
   [[nodiscard]] virtual std::string on_effect(const ReplicaId& /*replica*/, const consensus::Effect& /*effect*/,
                                               const consensus::Core& /*core*/) {
     return {};
   }
-  /// The core reports a cell as decided. Only in protocols without a log.
+  /// Called when a core reports a cell as decided. Only for protocols without a log.
   [[nodiscard]] virtual std::string on_chosen(const ReplicaId& /*replica*/, const consensus::Chosen& /*chosen*/,
                                               const consensus::Core& /*core*/) {
     return {};

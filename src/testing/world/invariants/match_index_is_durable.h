@@ -3,8 +3,8 @@
 // Ousterhout 2014, figure 2, matchIndex). The leader relies on that when it commits, and when it removes entries that
 // all members have. For every protocol whose leaders count acknowledgements.
 //
-// A member in a later term may have removed entries that it had acknowledged. Then the leader is deposed and does not
-// know it yet.
+// A member in a later term may have removed entries that it had acknowledged. In that case the leader is already
+// deposed, without knowing it.
 
 #include <map>
 #include <optional>
@@ -47,7 +47,7 @@ class MatchIndexIsDurable : public Invariant {
   [[nodiscard]] bool has(const ReplicaId& leader, const ReplicaId& member, LogIndex index) const {
     const Term led = logs_.term_at(leader, index);
     if (led.is_none() || index <= logs_.base_of(member)) {
-      return true;  // below the beginning of a log nothing is known
+      return true;  // discarded entries cannot be checked
     }
     const EntryId own{index, logs_.term_at(member, index)};
     const bool is_durable = !own.term.is_none() && logs_.has_durably(member, own) &&

@@ -1,4 +1,4 @@
-// Each invariant of the membership rejects a wrong observation, and accepts a similar legal one.
+// Each membership invariant rejects an illegal observation, and accepts a similar legal one.
 
 #include <gtest/gtest.h>
 
@@ -53,7 +53,7 @@ class MembershipInvariants : public ::testing::Test {
     logs_.write(replica(1), what);
     memberships_.write(replica(1), what);
   }
-  /// Checks a write without adding it to the ledger.
+  /// Checks a write without adding it to the trackers.
   std::string check_effect(Invariant& invariant, std::vector<PersistOp> ops) {
     return invariant.on_effect(replica(1), Persist{WriteSeq(2), std::move(ops)}, core_);
   }

@@ -47,7 +47,7 @@ class OneValuePerIndex : public Invariant {
 
  private:
   const LogTracker& logs_;
-  std::map<ReplicaId, LogIndex> committed_;  ///< each replica's commit index in its present incarnation
+  std::map<ReplicaId, LogIndex> committed_;  ///< each replica's commit index in its current incarnation
   std::map<std::pair<GroupId, LogIndex>, std::pair<std::uint64_t, Term>> decided_;
 };
 

@@ -2,7 +2,7 @@
 // Whether a set of nodes is enough to decide in the current membership. During a joint configuration both halves must
 // agree.
 //
-// This is separate from the cores' own counting, so that one bug cannot hide in both.
+// This deliberately duplicates the cores' quorum logic, so that a bug there cannot hide from the check.
 
 #include <algorithm>
 

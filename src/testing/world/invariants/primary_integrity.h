@@ -51,7 +51,7 @@ class PrimaryIntegrity : public Invariant {
 
  private:
   struct Lead {
-    LogIndex first;  ///< where the leader of the term began
+    LogIndex first;  ///< the index of the leader's first entry in the term
     bool is_established = false;
   };
 

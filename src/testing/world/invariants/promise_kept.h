@@ -4,7 +4,7 @@
 // messages imply a promise (CoreFactory::promise_in).
 //
 // A promise binds the current incarnation as soon as the core emits it. It binds later incarnations once the message
-// was sent. The exception is a replica whose damaged disk has lost its promises, and which reports that.
+// was sent. The exception is a replica that reports that it lost its promises to disk damage.
 
 #include <algorithm>
 #include <deque>
@@ -78,7 +78,7 @@ class PromiseKept : public Invariant {
   };
   struct Promises {
     std::map<std::string, Ballot> reported;  ///< for each cell, the highest promise that was sent
-    WriteSeq durable;                    ///< the last durable write of this incarnation
+    WriteSeq durable;                        ///< the last durable write of this incarnation
     std::deque<Held> held;
   };
   static void release(Promises& promises) {

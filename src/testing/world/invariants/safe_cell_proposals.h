@@ -1,5 +1,5 @@
 #pragma once
-// For protocols without a log that say what their messages promise (CoreFactory::promise_in).
+// Three invariants for protocols that have no log and implement CoreFactory::promise_in:
 // - I-41 At most one value is proposed for a cell in a ballot.
 // - I-43 If a quorum has durably accepted a value, later ballots propose only that value (Lamport 2001, 2.2, P2b).
 // - I-05 A decided value was accepted by a quorum.
@@ -90,8 +90,7 @@ class SafeCellProposals : public Invariant {
     return {};
   }
 
-  std::string check_decided(const ReplicaId& replica, const Cell& cell, const std::string& value,
-                            std::size_t quorum) {
+  std::string check_decided(const ReplicaId& replica, const Cell& cell, const std::string& value, std::size_t quorum) {
     // The latest ballot counts, because in an earlier one the proposer's own acceptor may have refused.
     for (const auto& [ballot, proposal] : std::views::reverse(proposals_[cell])) {
       if (proposal.value == value && proposal.accepted.size() + 1 >= quorum) {

@@ -5,8 +5,8 @@
 //
 // A vote binds the current incarnation as soon as the core emits it. It binds later incarnations once the message was
 // sent. The logs are not compared in these cases:
-// - A repeated vote, also by a later incarnation whose disk may have kept the first one. The voter's log may be longer
-// by then.
+// - A repeated vote, even by a later incarnation whose disk may have kept the first one. The voter's log may have
+//   grown since.
 // - A vote for the node that already leads the term, because it changes nothing.
 // - A conditional vote: the voter does not know the end of its own log.
 
@@ -47,7 +47,8 @@ class VoteRule : public Invariant {
     given_[replica].compared.insert({vote->term, send->to});
     const auto requested = requested_.find({replica.group, send->to, vote->term});
     const EntryId own = logs_.last_of(replica);
-    if (vote->kind == consensus::Vote::Kind::conditional || (requested != requested_.end() && !is_newer(own, requested->second))) {
+    if (vote->kind == consensus::Vote::Kind::conditional ||
+        (requested != requested_.end() && !is_newer(own, requested->second))) {
       return {};
     }
     return name_of(replica) + ", whose log ends at " + std::to_string(own.index.value()) + " of term " +

@@ -1,8 +1,8 @@
 #pragma once
-// Whether a set of voters with weights is a quorum: more than half of the weight in more than half of the groups, as
-// ZooKeeper's QuorumHierarchical has it.
+// Whether a set of weighted voters is a quorum: more than half of the weight in more than half of the groups, as in
+// ZooKeeper's QuorumHierarchical.
 //
-// This is separate from consensus/quorum/weights.h, so that one bug cannot hide in both.
+// This deliberately duplicates consensus/quorum/weights.h, so that a bug there cannot hide from the check.
 
 #include <algorithm>
 #include <map>

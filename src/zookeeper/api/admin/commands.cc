@@ -8,8 +8,8 @@
 
 #include "base/text.h"
 #include "codec/json.h"
-#include "zookeeper/api/number_format.h"
 #include "zookeeper/api/four_letter_words.h"
+#include "zookeeper/api/number_format.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -22,7 +22,7 @@ std::string json_value(std::string_view value) {
   return is_number ? std::string(value) : json::text(value);
 }
 
-/// Calls `visit` with both parts of each line.
+/// Calls `visit` with the key and the value of each line.
 template <class Visit>
 void for_each_pair(std::string_view lines, char separator, const Visit& visit) {
   for (const std::string_view line : split(lines, '\n')) {
@@ -93,7 +93,7 @@ std::string connection_list(const ServerReport& server, bool is_brief) {
   return json::list(list);
 }
 
-/// Connections with TLS are in the same list as the others.
+/// TLS connections are in the same list as the others.
 void connections(json::Object& out, const ServerReport& server) {
   out.add("connections", connection_list(server, false)).add("secure_connections", "[]");
 }
@@ -229,7 +229,7 @@ void watch_summary(json::Object& out, const ServerReport& server) {
   out.number("num_total_watches", server.listing.entries);
 }
 
-/// ZooKeeper's servers may have several addresses, ours have one.
+/// A ZooKeeper server may have several addresses; a Quorate member reports one.
 std::string address_set(std::string_view address) {
   const std::size_t colon = address.rfind(':');
   if (colon == std::string_view::npos) {

@@ -1,5 +1,5 @@
 #pragma once
-// The commands of ZooKeeper's admin server: /commands/NAME answers as JSON what four-letter words answer as text.
+// The commands of ZooKeeper's admin server: /commands/NAME returns as JSON what four-letter words return as text.
 //
 // Pure functions.
 
@@ -21,10 +21,10 @@ namespace quorate::zookeeper {
 /// HTML with a link to each command below `url`.
 [[nodiscard]] std::string list_admin_commands(std::string_view url);
 
-/// The JSON answer. `command`: a primary name. A command that resets something must have been executed already.
+/// The JSON response. `command`: a primary name. A command that resets something must already have been executed.
 [[nodiscard]] std::string admin_command_response(std::string_view command, const ServerReport& server);
 
-/// An answer that has only an error.
+/// A response that contains only an error.
 [[nodiscard]] std::string refuse_admin_command(std::string_view command, std::string_view error);
 
 }  // namespace quorate::zookeeper

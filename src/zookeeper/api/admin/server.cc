@@ -18,7 +18,7 @@ rpc::HttpResponse json_response(std::string text, int status = 200) {
   return {.status = status, .content_type = "application/json", .body = std::move(text)};
 }
 
-/// Reads {"percentage": 25}. Errors have ZooKeeper's texts.
+/// Parses {"percentage": 25}. The error messages are ZooKeeper's.
 std::expected<std::int64_t, std::string_view> percentage_in(std::string_view json) {
   constexpr std::string_view kKey = "\"percentage\"";
   const auto skip_space = [&json] {
@@ -92,7 +92,7 @@ std::optional<std::vector<tree::Identity>> AdminServer::identities_of(const rpc:
 
 // The order of the checks, their codes and texts are ZooKeeper's.
 std::optional<rpc::HttpResponse> AdminServer::refuse_unauthorized(std::string_view command,
-                                                              const rpc::HttpRequest& request) const {
+                                                                  const rpc::HttpRequest& request) const {
   const auto refuse = [command](int status, std::string_view reason) {
     return json_response(refuse_admin_command(command, reason), status);
   };
@@ -126,7 +126,7 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_snapshot(const rpc::HttpReq
     return refuse(503, "Snapshot command is disabled");
   }
   if (request.target.contains("streaming=false")) {
-    return refuse(400, "this server keeps no snapshots for ZooKeeper: use streaming=true");
+    return refuse(400, "this server does not store ZooKeeper snapshots: use streaming=true");
   }
   if (snapshot_.is_running()) {
     return refuse(429, "another snapshot is being sent");
@@ -140,10 +140,10 @@ rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request)
     return json_response(refuse_admin_command(kCommand, reason), status);
   };
   if (request.method != "POST") {
-    return refuse(405, "shed_connections needs the method POST");
+    return refuse(405, "shed_connections requires the POST method");
   }
   if (const ZnodeStats tree = service_.stats(); !tree.is_serving && !tree.is_read_only) {
-    // The tree's access lists may be old.
+    // The tree's ACLs may be stale.
     return refuse(503, "This ZooKeeper instance is not currently serving requests");
   }
   if (std::optional<rpc::HttpResponse> refusal = refuse_unauthorized(kCommand, request)) {
@@ -164,7 +164,7 @@ rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request)
 }
 
 std::optional<rpc::HttpResponse> AdminServer::make_response(const rpc::HttpRequest& request,
-                                                     const std::shared_ptr<rpc::HttpResponder>& responder) {
+                                                            const std::shared_ptr<rpc::HttpResponder>& responder) {
   const std::string_view target = request.target;
   std::string_view name = target.substr(0, target.find('?'));
   const std::string_view query = target.substr(name.size());
@@ -177,7 +177,8 @@ std::optional<rpc::HttpResponse> AdminServer::make_response(const rpc::HttpReque
   }
   if (name == "restore" || name == "rest") {
     return json_response(
-        refuse_admin_command(name, "not supported: a new cluster begins with a snapshot (`quorate import zookeeper`)"),
+        refuse_admin_command(
+            name, "not supported: use `quorate import zookeeper` to bootstrap a new cluster from a snapshot"),
         503);
   }
   if (name == "shed_connections" || name == "shed") {
@@ -199,7 +200,7 @@ std::optional<rpc::HttpResponse> AdminServer::make_response(const rpc::HttpReque
   }
   if (std::optional<Listing> listing = listing_for_admin_command(command)) {
     if (listed_.size() == kMaxListings) {
-      return json_response(refuse_admin_command(command, "too many requests for lists are waiting"), 429);
+      return json_response(refuse_admin_command(command, "too many listing requests are pending"), 429);
     }
     listed_.push_back({command, std::move(*listing), responder});
     schedule_slice();

@@ -1,8 +1,8 @@
 #pragma once
-// ZooKeeper's admin server: GET /commands lists its commands, and /commands/NAME answers one with JSON. `snapshot`
+// ZooKeeper's admin server: GET /commands lists its commands, and /commands/NAME runs one and returns JSON. `snapshot`
 // sends a file.
 //
-// Like ZooKeeper's, it answers everybody who can reach its port. Only `snapshot` and `shed_connections` need all
+// Like ZooKeeper's, it serves anyone who can reach its port. Only `snapshot` and `shed_connections` need all
 // permissions on the root.
 // Owned by `server`, on the node's loop.
 
@@ -25,9 +25,9 @@ namespace quorate::zookeeper {
 
 class AdminServer final : public rpc::HttpHandler {
  public:
-  /// `url`: where the commands are, such as "/commands".
-  AdminServer(FrontEnd& front_end, ZnodeService& service, const env::Clock& clock, env::Loop& loop,
-              std::string url, bool sends_snapshots)
+  /// `url`: the path prefix of the commands, such as "/commands".
+  AdminServer(FrontEnd& front_end, ZnodeService& service, const env::Clock& clock, env::Loop& loop, std::string url,
+              bool sends_snapshots)
       : front_end_(front_end),
         service_(service),
         clock_(clock),
@@ -47,19 +47,19 @@ class AdminServer final : public rpc::HttpHandler {
     std::shared_ptr<rpc::HttpResponder> responder;
   };
 
-  /// Nothing if the command needs a listing: `responder` gets its answer later.
+  /// Nothing if the command needs a listing: `responder` gets its response later.
   [[nodiscard]] std::optional<rpc::HttpResponse> make_response(const rpc::HttpRequest& request,
-                                                        const std::shared_ptr<rpc::HttpResponder>& responder);
+                                                               const std::shared_ptr<rpc::HttpResponder>& responder);
   void schedule_slice();
   void collect_slice(std::uint64_t);
-  /// Closes a part of the clients' connections.
+  /// Closes a percentage of the client connections.
   [[nodiscard]] rpc::HttpResponse shed_connections(const rpc::HttpRequest& request);
-  /// The identities that the header `Authorization` proves; nothing if it proves none.
+  /// The identities from the `Authorization` header, or nothing if it has no digest credentials.
   [[nodiscard]] std::optional<std::vector<tree::Identity>> identities_of(const rpc::HttpRequest& request) const;
-  /// The refusal for a client that does not prove all permissions on the root. Nothing if the client proves them.
+  /// Returns an error response unless the client has all permissions on the root.
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_unauthorized(std::string_view command,
-                                                                 const rpc::HttpRequest& request) const;
-  /// The refusal if this client may not get a snapshot, else nothing.
+                                                                     const rpc::HttpRequest& request) const;
+  /// Returns an error response if this client may not download a snapshot.
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_snapshot(const rpc::HttpRequest& request) const;
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_digest() const;
 
@@ -70,7 +70,7 @@ class AdminServer final : public rpc::HttpHandler {
   const bool sends_snapshots_;
   SnapshotDownload snapshot_;
   SnapshotDownload digest_;
-  std::deque<Listed> listed_;  ///< only the first one collects, because a Listing takes memory
+  std::deque<Listed> listed_;  ///< collected one at a time, because a Listing can be large
   env::Timer timer_;
 };
 

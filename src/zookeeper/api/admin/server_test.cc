@@ -1,4 +1,4 @@
-// The admin server's answers, over a service that the test answers for.
+// The admin server's responses, with a fake service.
 
 #include "zookeeper/api/admin/server.h"
 
@@ -9,8 +9,8 @@
 #include <gtest/gtest.h>
 
 #include "testing/fakes/loop.h"
-#include "zookeeper/api/fake_service_for_test.h"
 #include "zookeeper/api/auth/credentials.h"
+#include "zookeeper/api/fake_service_for_test.h"
 #include "zookeeper/files/format/server_state.h"
 #include "zookeeper/tree/store_world_for_test.h"
 
@@ -61,7 +61,8 @@ TEST_F(AdminServerTest, RespondsToEachName) {
     EXPECT_EQ(send_request("/commands/" + std::string(name)).body,
               "{\"command\":\"leader\",\"error\":null,\"is_leader\":true,\"leader_id\":1,\"leader_ip\":\"a\"}\n");
   }
-  EXPECT_EQ(send_request("/commands/conf").body, "{\"command\":\"configuration\",\"error\":null,\"client_port\":2181}\n");
+  EXPECT_EQ(send_request("/commands/conf").body,
+            "{\"command\":\"configuration\",\"error\":null,\"client_port\":2181}\n");
   EXPECT_TRUE(send_request("/commands/monitor").body.contains("\"znode_count\":5,"));
   EXPECT_TRUE(send_request("/commands/last_snapshot").body.contains("\"zxid\":\"ffffffffffffffff\",\"timestamp\":-1"));
   service_.tree.saved = {.zxid = 0x100000002, .unix_s = 1798057700};
@@ -70,8 +71,8 @@ TEST_F(AdminServerTest, RespondsToEachName) {
                   .body.contains("\"observers\":[{\"remote_socket_address\":\"b:2888\",\"sid\":4,"
                                  "\"established\":1798057700000,\"queued_packets\":7}]"));
   EXPECT_TRUE(send_request("/commands/sysp").body.contains("\"os.name\":\"Linux\""));
-  EXPECT_TRUE(
-      send_request("/commands/zabstate").body.contains("\"quorum_address\":{\"empty\":false,\"all_addresses\":[\"a:2888\"],"));
+  EXPECT_TRUE(send_request("/commands/zabstate")
+                  .body.contains("\"quorum_address\":{\"empty\":false,\"all_addresses\":[\"a:2888\"],"));
   EXPECT_TRUE(send_request("/commands").body.contains("<a href=\"/commands/server_stats\">server_stats</a>"));
   EXPECT_EQ(send_request("/other").status, 404);
 }
@@ -82,7 +83,8 @@ TEST_F(AdminServerTest, ChangesTheTraceMask) {
 }
 
 TEST_F(AdminServerTest, ExplainsARefusal) {
-  EXPECT_EQ(send_request("/commands/a%22b\"").body, "{\"command\":\"a%22b\\\"\",\"error\":\"Unknown command: a%22b\\\"\"}\n");
+  EXPECT_EQ(send_request("/commands/a%22b\"").body,
+            "{\"command\":\"a%22b\\\"\",\"error\":\"Unknown command: a%22b\\\"\"}\n");
   EXPECT_EQ(send_request("/commands/restore").status, 503);
   service_.tree.has_leader = service_.tree.is_serving = false;
   EXPECT_TRUE(send_request("/commands/srvr").body.contains("not currently serving requests"));
@@ -141,7 +143,7 @@ TEST_F(AdminServerTest, AnOldOrEmptyTreeGivesNoRights) {
   service_.tree.has_leader = service_.tree.is_serving = false;
   EXPECT_EQ(post("/commands/shed", R"({"percentage": 100})", "digest any:body").status, 503);
   const std::shared_ptr<KeptResponse> download = begin("/commands/snapshot", "digest any:body");
-  service_.is_root_open = false;  // a snapshot of the leader has replaced the tree
+  service_.is_root_open = false;  // a snapshot from the leader has replaced the tree
   tree::test::World world;
   world.connect();
   world.save(LogIndex(world.log.size()));
@@ -196,8 +198,7 @@ TEST_F(AdminServerTest, HashComputesTheDigestOfTheTree) {
   world.loop.pass(std::chrono::seconds(1));
   EXPECT_EQ(download->response.body,
             "{\"command\":\"hash\",\"error\":null,\"digests\":[{\"zxid\":" + std::to_string(world.store->zxid()) +
-                ",\"digest_version\":2,\"digest\":" + std::to_string(files::digest_of(world.store->tree())) +
-                "}]}\n");
+                ",\"digest_version\":2,\"digest\":" + std::to_string(files::digest_of(world.store->tree())) + "}]}\n");
 }
 
 }  // namespace

@@ -49,7 +49,7 @@ void SnapshotDownload::on_page(std::uint64_t number, Result<env::RecordPage> pag
   }
   is_reading_ = false;
   if (!page) {
-    fail("this server cannot make a snapshot of its data: " + page.error().text);
+    fail("cannot create a snapshot: " + page.error().text);
     return;
   }
   if (content_ == Content::file && page->sizes.front().value > 0) {

@@ -1,13 +1,13 @@
 #pragma once
-// The admin command `snapshot`: the tree of this server as a snapshot file of ZooKeeper, which is sent while it is
-// made. The command `hash` makes the same file, and sends only its digest.
+// The admin command `snapshot`: streams this server's tree as a ZooKeeper snapshot file. The command `hash` generates
+// the same file, but sends only its digest.
 //
 // Invariants:
-//   1. The file is the state at one moment, with everything that this server had executed when the request came.
-//   2. The loop only passes pieces on: the engine's thread makes them (snapshot_cursor.h). No piece is made while much
-//      output is unsent.
-//   3. An answer that cannot be completed is aborted, so that the client sees that the file is incomplete.
-//   4. The rights are checked again when the records are pinned, because these may be newer than the request.
+//   1. The file is a point-in-time state. It includes everything that this server had applied when the request arrived.
+//   2. The storage engine's thread generates the chunks (snapshot_cursor.h); the loop only forwards them. Generation
+//      pauses while too much output is unsent.
+//   3. A response that cannot be completed is aborted, so that the client sees that the file is incomplete.
+//   4. Permissions are checked again when the records are pinned, because the records may be newer than the request.
 // Owned by the AdminServer, on the loop.
 
 #include <cstdint>
@@ -45,18 +45,18 @@ class SnapshotDownload final : public rpc::HttpProducer {
   void send(std::string chunk);
   void send_digest();
   void fail(const std::string& reason, int status = 500);
-  /// Ends this download. Returns its client, so that the caller can end the answer.
+  /// Ends this download. Returns its client, so that the caller can end the response.
   std::shared_ptr<rpc::HttpResponder> forget();
 
   ZnodeService& service_;
   const Content content_;
-  std::uint64_t number_ = 0;  ///< answers for earlier downloads are ignored
+  std::uint64_t number_ = 0;  ///< callbacks for earlier downloads are ignored
   std::shared_ptr<rpc::HttpResponder> client_;
   std::vector<tree::Identity> identities_;
   env::RecordStore* store_ = nullptr;
   std::shared_ptr<files::SnapshotCursor> file_;
   bool is_reading_ = false;
-  bool has_begun_ = false;  ///< the head of the answer was sent
+  bool has_begun_ = false;  ///< the response headers have been sent
 };
 
 }  // namespace quorate::zookeeper

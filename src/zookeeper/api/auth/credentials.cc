@@ -12,7 +12,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-/// The form in which ZooKeeper stores a password: the SHA-1 sum of "user:password" as base64.
+/// The form in which ZooKeeper stores a password: the SHA-1 hash of "user:password" as base64.
 std::string digest_of(ByteView credentials) {
   std::array<unsigned char, SHA_DIGEST_LENGTH> sum{};
   SHA1(reinterpret_cast<const unsigned char*>(credentials.data()), credentials.size(), sum.data());

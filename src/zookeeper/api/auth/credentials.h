@@ -1,5 +1,5 @@
 #pragma once
-// The identities that a client proves with an auth packet. Pure functions.
+// Derives client identities from auth packets. Pure functions.
 
 #include <optional>
 #include <string_view>
@@ -12,13 +12,13 @@ namespace quorate::zookeeper {
 /// ("ip", address) for "host:port".
 [[nodiscard]] tree::Identity identity_of_address(std::string_view remote);
 
-/// The identity that an auth packet proves. `digest`: "user:password" becomes "user:" and the base64 of its SHA-1.
-/// `ip`: the address again. None if the scheme is not supported.
+/// The identity for an auth packet. For `digest`, "user:password" becomes "user:" plus the base64 of its SHA-1. For
+/// `ip`, it is the client's address. Returns nothing if the scheme is not supported.
 [[nodiscard]] std::optional<tree::Identity> identity_of(std::string_view scheme, ByteView credentials,
-                                                         std::string_view remote);
+                                                        std::string_view remote);
 
 /// The check of the scheme `key`, ZooKeeper's sample provider. Both arguments must be numbers, and `key` must be 0 or
-/// divide `credentials`. This gives no security, because 0 always passes.
+/// divide `credentials`. This provides no security, because 0 always passes.
 [[nodiscard]] bool is_multiple_of_key(ByteView credentials, ByteView key);
 
 }  // namespace quorate::zookeeper

@@ -26,7 +26,7 @@ std::string md5(std::string_view text) {
   return {sum.begin(), sum.begin() + size};
 }
 
-/// The RFC wants ISO 8859-1 where that is possible. Other text stays as it is.
+/// The RFC requires ISO 8859-1 where possible. Other text is returned unchanged.
 std::string to_latin1(std::string_view utf8) {
   std::string latin1;
   for (std::size_t i = 0; i < utf8.size(); ++i) {
@@ -44,7 +44,7 @@ std::string to_latin1(std::string_view utf8) {
 
 using Fields = std::map<std::string, std::string, std::less<>>;
 
-/// `name=value,name="value"`. None if the text is something else, or has a field twice.
+/// Parses `name=value,name="value"`. Returns nothing if the text is malformed or has a duplicate field.
 std::optional<Fields> parse(std::string_view text) {
   Fields fields;
   while (!text.empty()) {
@@ -83,7 +83,7 @@ std::string_view field(const Fields& fields, std::string_view name) {
   return found == fields.end() ? std::string_view() : found->second;
 }
 
-/// `response-value` in the RFC. `secret`: user, realm and password. `who`: "AUTHENTICATE" for the client, nothing for
+/// `response-value` in the RFC. `secret`: user, realm and password. `who`: "AUTHENTICATE" for the client, empty for
 /// the server.
 std::string proof(std::string_view secret, std::string_view nonce, const Fields& fields, std::string_view who) {
   const std::string client_nonce(field(fields, "cnonce"));

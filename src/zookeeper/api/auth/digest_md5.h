@@ -1,5 +1,5 @@
 #pragma once
-// The server's side of SASL with the mechanism DIGEST-MD5 (RFC 2831), as ZooKeeper has it: without a security layer.
+// The server side of the SASL mechanism DIGEST-MD5 (RFC 2831). As in ZooKeeper, there is no security layer.
 //
 //   client: nothing -> server: challenge -> client: response -> server: proof that it knows the password, too
 //
@@ -21,13 +21,13 @@ using SaslUsers = std::map<std::string, std::string, std::less<>>;
 class DigestMd5 {
  public:
   DigestMd5();
-  /// Only for tests: anybody who knows the nonce in advance can prepare an answer.
+  /// Only for tests: an attacker who knows the nonce in advance can prepare a response.
   explicit DigestMd5(std::string nonce) : nonce_(std::move(nonce)) {}
 
-  /// The answer to the client's next token. None if the authentication has failed.
+  /// The response to the client's next token. Returns nothing if authentication has failed.
   [[nodiscard]] std::optional<std::string> respond(ByteView token, const SaslUsers& users);
 
-  /// The user whose password the client has proved. Empty before that.
+  /// The authenticated user. Empty until authentication has succeeded.
   [[nodiscard]] const std::string& user() const { return user_; }
 
  private:

@@ -1,5 +1,5 @@
-// DIGEST-MD5 with fixed nonces. The proofs were computed with another program, which also gives those of the RFC's
-// example.
+// DIGEST-MD5 with fixed nonces. The proofs were computed with an independent implementation that also reproduces the
+// RFC's example.
 
 #include "zookeeper/api/auth/digest_md5.h"
 

@@ -1,6 +1,6 @@
 #pragma once
-// Logins of ZooKeeper's clients with Kerberos: the mechanism GSSAPI of SASL. `server` implements them on a thread of
-// its own, because they block.
+// Kerberos authentication of ZooKeeper clients (the SASL mechanism GSSAPI). Its calls block, so
+// hosting/kerberos_thread.h implements it on a dedicated thread.
 
 #include <memory>
 #include <optional>
@@ -10,20 +10,20 @@
 
 namespace quorate::zookeeper {
 
-/// The server's answer to a client's next token.
+/// The server's response to a client's next token.
 struct SaslStep {
-  std::optional<std::string> response;  ///< none: the answer is empty, as when ZooKeeper ends a Kerberos login
-  std::string user;                   ///< the user that the client has authenticated as; empty: none yet
-  std::string failure;                ///< why the login has failed; empty: it has not
+  std::optional<std::string> response;  ///< none: the response is empty, as when ZooKeeper ends a Kerberos login
+  std::string user;                     ///< the user that the client has authenticated as; empty: none yet
+  std::string failure;                  ///< why the login failed; empty unless it did
 };
 
-/// One client that logs in. Owned by its connection, on the loop.
+/// One client's login in progress. Owned by its connection, on the loop.
 class KerberosLogin {
  public:
   /// After destruction, the callback is never called.
   virtual ~KerberosLogin() = default;
-  /// Works on the client's next token; one at a time. The callback comes in a later loop iteration. False if too many
-  /// clients log in, and this one must try again.
+  /// Processes the client's next token, one at a time. The callback runs in a later loop iteration. Returns false if
+  /// too many logins are pending; the client must then retry.
   [[nodiscard]] virtual bool advance(std::string token) = 0;
 };
 

@@ -12,7 +12,7 @@ struct Principal {
   std::string host;  ///< empty: there is none
 };
 
-/// None for a name that ZooKeeper does not know either, such as one with three components.
+/// Returns nothing for a name that ZooKeeper cannot parse either, such as one with three components.
 std::optional<Principal> parse_principal(const std::string& text) {
   static const std::regex kForm("([^/@\\\\]+)(?:/([^/@\\\\]+))?@([^/@\\\\]+)");
   std::smatch parts;

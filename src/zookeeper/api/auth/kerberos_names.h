@@ -1,6 +1,6 @@
 #pragma once
-// Maps a Kerberos principal to the user name in access lists: "alice/host@REALM" becomes "alice/host@REALM",
-// "alice@REALM" or "alice", as ZooKeeper's settings say.
+// Maps a Kerberos principal to the user name in ACLs: "alice/host@REALM" becomes "alice/host@REALM",
+// "alice@REALM" or "alice", depending on ZooKeeper's settings.
 
 #include <cstddef>
 #include <optional>
@@ -31,9 +31,9 @@ struct KerberosRule {
 struct KerberosNames {
   bool removes_host = false;                        ///< `kerberos.removeHostFromPrincipal`
   bool removes_realm = false;                       ///< `kerberos.removeRealmFromPrincipal`
-  std::vector<KerberosRule> rules{KerberosRule()};  ///< the first rule that matches decides
+  std::vector<KerberosRule> rules{KerberosRule()};  ///< the first matching rule applies
 
-  /// `client` is a principal. If no rule matches, the client keeps its whole name. So a user of another realm is never
+  /// `client` is a principal. If no rule matches, the client keeps its full name, so a user of another realm is never
   /// mistaken for a local user.
   [[nodiscard]] std::string user_of(const std::string& client, std::string_view own_realm) const;
 };

@@ -1,4 +1,4 @@
-// Maps Kerberos principals to the user names in access lists.
+// Maps Kerberos principals to the user names in ACLs.
 
 #include "zookeeper/api/auth/kerberos_names.h"
 

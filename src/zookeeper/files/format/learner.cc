@@ -8,7 +8,7 @@
 namespace quorate::zookeeper::files {
 namespace {
 
-/// Types of packets (ZooKeeper's Leader).
+/// Packet types, from ZooKeeper's Leader class.
 enum : std::int32_t {
   kProposal = 2,
   kAck = 3,
@@ -78,7 +78,7 @@ void Learner::on_bytes(Buffer bytes) {
   while (stream_ != nullptr && read_next()) {
   }
   if (stream_ != nullptr && rest_.size() - used_ > kMaxRecordBytes) {
-    end("the leader sent something that is not ZooKeeper's protocol");
+    end("the leader sent data that is not valid ZooKeeper protocol");
   }
 }
 
@@ -146,7 +146,7 @@ void Learner::handle(const Packet& packet) {
       snapshot_ = std::make_unique<SnapshotReader>(*state_);
       reads_ = Reads::snapshot;
       return;
-    case kTruncate: end("the leader does not send its tree"); return;
+    case kTruncate: end("the leader did not send a snapshot"); return;
     case kProposal: proposed_.emplace_back(packet.data); return;
     case kCommit:
     case kCommitAndActivate:
@@ -165,7 +165,7 @@ void Learner::handle(const Packet& packet) {
     case kUpToDate:
       send(kAck, leader_zxid_, std::nullopt);
       if (!state_->is_complete()) {
-        end("the snapshot has nodes without access lists");
+        end("the snapshot has nodes without ACLs");
         return;
       }
       is_synced_ = true;
@@ -179,7 +179,7 @@ void Learner::handle(const Packet& packet) {
 void Learner::apply(ByteView bytes) {
   const std::optional<tree::Transaction> transaction = tree::decode_transaction(bytes);
   if (transaction && transaction->zxid <= state_->zxid) {
-    return;  // the snapshot has it
+    return;  // already in the snapshot
   }
   std::optional<tree::LoggedDigest> digest;
   if (!transaction || !state_->apply(*transaction, digest)) {

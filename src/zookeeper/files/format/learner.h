@@ -1,10 +1,13 @@
 #pragma once
-// Follows a running ensemble of ZooKeeper as one of its observers: gets the leader's tree, then every transaction.
+// Follows a running ZooKeeper ensemble as an observer: receives the leader's tree, then every transaction.
 //
-// The leader serves observers that are not in its configuration. They have no vote, and it waits for none of them.
-// Invariants: 1. between on_synced() and on_ended(), state() is the tree after a committed transaction, and no
-//                transaction before it is missing. 2. a new connection begins with the leader's whole tree again.
-// docs/internals/formats/zookeeper_files.md describes the packets. Owned by one command, on its loop.
+// The leader serves observers that are not in its configuration. They have no vote, and it never waits for them.
+//
+// Invariants:
+//   1. Between on_synced() and on_ended(), state() is the tree after a committed transaction, with no earlier
+//      transaction missing.
+//   2. Every new connection starts with a full snapshot from the leader.
+// docs/internals/formats/zookeeper_files.md describes the packets. Owned by one CLI command, on its loop.
 
 #include <cstdint>
 #include <deque>
@@ -26,19 +29,19 @@ class LearnerEvents {
   virtual void on_synced() = 0;
   /// state() now includes this transaction. `transaction` is valid only during the call.
   virtual void on_transaction(const tree::Transaction& transaction) = 0;
-  /// The connection has ended, or there was none. connect() may be called again, but not inside this call.
+  /// The connection has closed, or could not be established. connect() may be called again, but not inside this call.
   virtual void on_ended(const std::string& reason) = 0;
 };
 
 class Learner final : private env::StreamEvents {
  public:
-  /// `id`: a number that no server of the ensemble has.
+  /// `id`: a server id that is unused in the ensemble.
   Learner(env::Transport& transport, std::int64_t id, LearnerEvents& events)
       : transport_(transport), id_(id), events_(events) {}
 
-  /// `address`: the leader's first port in its line server.N.
+  /// `address`: the leader's quorum address (the first port in its server.N line).
   void connect(std::string_view address);
-  /// Ends the connection: state() stays as it is, and on_ended() is not called. It may be called from any callback.
+  /// Closes the connection. state() is unchanged, and on_ended() is not called. It may be called from any callback.
   void leave() { stream_.reset(); }
   [[nodiscard]] ServerState& state() { return *state_; }
   [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
@@ -59,7 +62,7 @@ class Learner final : private env::StreamEvents {
   void on_drained() override {}
   void on_closed(env::CloseReason reason, std::string_view detail) override;
 
-  /// Uses the front of rest_. False if it is incomplete, or the connection has ended.
+  /// Consumes the next item in rest_. Returns false if it is incomplete, or the connection has ended.
   [[nodiscard]] bool read_next();
   [[nodiscard]] bool read_packet();
   void handle(const Packet& packet);
@@ -74,10 +77,10 @@ class Learner final : private env::StreamEvents {
   std::unique_ptr<ServerState> state_;
   std::unique_ptr<SnapshotReader> snapshot_;
   Reads reads_ = Reads::packets;
-  std::int64_t leader_zxid_ = 0;  ///< the zxid of NEWLEADER, which acknowledgements repeat
+  std::int64_t leader_zxid_ = 0;  ///< the zxid of NEWLEADER, which acknowledgements echo
   std::string rest_;
-  std::size_t used_ = 0;              ///< bytes of rest_ that are used
-  std::deque<std::string> proposed_;  ///< transactions whose commit did not come yet
+  std::size_t used_ = 0;              ///< bytes of rest_ already consumed
+  std::deque<std::string> proposed_;  ///< proposed transactions that are not committed yet
   bool is_synced_ = false;
   std::uint64_t received_ = 0;
 };

@@ -26,7 +26,7 @@ std::optional<ByteView> whole_entry(ByteView bytes) {
 bool is_sum_right(ByteView entry, ByteView payload) { return tree::JuteReader(entry).int64() == adler32(payload); }
 
 /// True if a complete entry begins anywhere after the first byte.
-bool has_entry_behind(ByteView bytes) {
+bool has_entry_after(ByteView bytes) {
   const ByteView used = bytes.substr(0, bytes.find_last_not_of('\0') + 1);  // the rest is preallocated
   for (std::size_t at = 1; at + kBeforePayload < used.size(); ++at) {
     const ByteView entry = used.substr(at);
@@ -47,19 +47,19 @@ std::unexpected<Error> LogFile::damaged(const char* what) const {
 Result<std::optional<tree::Transaction>> LogFile::next() {
   if (next_ == 0) {
     if (bytes_.find_first_not_of('\0') == ByteView::npos) {
-      return std::nullopt;  // the server ended before it wrote the first entry
+      return std::nullopt;  // the server stopped before it wrote the first entry
     }
     tree::JuteReader header(bytes_);
     if (const std::int32_t magic = header.int32(); magic != kLogMagic || header.int32() != kLogVersion) {
-      return damaged("this is no transaction log of ZooKeeper");
+      return damaged("not a ZooKeeper transaction log");
     }
     next_ = kLogHeaderBytes;
   }
   const ByteView left = bytes_.substr(std::min(next_, bytes_.size()));
   const std::optional<ByteView> payload = whole_entry(left);
   if (!payload) {
-    if (has_entry_behind(left)) {
-      return damaged("this entry cannot be read, but others are behind it");
+    if (has_entry_after(left)) {
+      return damaged("this entry cannot be read, but valid entries follow it");
     }
     return std::nullopt;
   }

@@ -3,7 +3,7 @@
 //
 // Invariant: a damaged file never looks like a shorter one. An incomplete last entry does not count as damage:
 // ZooKeeper stopped while writing it, and never acknowledged it.
-// docs/internals/formats/zookeeper_files.md describes the bytes. Owned by one function.
+// docs/internals/formats/zookeeper_files.md describes the format. Owned by one function.
 
 #include <cstdint>
 #include <optional>
@@ -19,7 +19,7 @@ class LogFile {
   /// `bytes` must outlive the object and the transactions.
   explicit LogFile(ByteView bytes) : bytes_(bytes) {}
 
-  /// Returns nothing at the end of the file. The text of a `corrupt` error has the offset.
+  /// Returns nothing at the end of the file. A `corrupt` error includes the offset.
   [[nodiscard]] Result<std::optional<tree::Transaction>> next();
   /// The offset of the last transaction that next() returned.
   [[nodiscard]] std::size_t offset() const { return begin_; }

@@ -1,4 +1,4 @@
-// Snapshots and logs of ZooKeeper: what is written is read again, and no damage passes for a shorter file.
+// ZooKeeper's snapshots and logs: they survive a round trip, and a corrupt file is never mistaken for a shorter one.
 
 #include <utility>
 
@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::int64_t kSession = 0x1000'0000'0000'0001;
 
-/// A payload of the log.
+/// Builds the payload of a log entry.
 std::string transaction(std::int64_t zxid, std::int32_t type, const std::string& body) {
   tree::JuteWriter out;
   out.int64(kSession);

@@ -37,11 +37,11 @@ bool ServerState::is_complete() const {
 Status ServerState::check_sessions() const {
   const auto count =
       std::ranges::count_if(sessions, [](const auto& one) { return !tree::Tree::is_session(one.first); });
-  return count == 0
-             ? Status()
-             : fail(ErrorCode::invalid, std::to_string(count) +
-                                            " sessions began on server.255, and their ephemeral nodes would stay "
-                                            "for ever. Give that server another number, and restart these clients");
+  return count == 0 ? Status()
+                    : fail(ErrorCode::invalid,
+                           std::to_string(count) +
+                               " sessions were created on server.255, and their ephemeral nodes would never "
+                               "expire. Give that server another id, and restart these clients");
 }
 
 void ServerState::add_missing_sessions() {
@@ -79,11 +79,10 @@ void visit_nodes(const tree::Tree& tree,
 
 std::uint64_t digest_of(ByteView path, const tree::NodeImage& node, const tree::ChildrenImage& children) {
   if (path.starts_with("/zookeeper/")) {
-    return 0;  // ZooKeeper's servers may differ there
+    return 0;  // these nodes may differ between ZooKeeper servers
   }
   tree::JuteWriter stat;
-  for (const std::int64_t value :
-       {node.czxid, node.mzxid, children.zxid, node.ctime_ms, node.mtime_ms}) {
+  for (const std::int64_t value : {node.czxid, node.mzxid, children.zxid, node.ctime_ms, node.mtime_ms}) {
     stat.int64(value);
   }
   stat.int32(node.version);

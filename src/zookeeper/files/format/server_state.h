@@ -1,8 +1,8 @@
 #pragma once
-// The state that a ZooKeeper server has in memory: the tree, the sessions and the last transaction. It is made from a
+// The in-memory state of a ZooKeeper server: the tree, the sessions and the last transaction. It is built from a
 // snapshot and the transactions after it.
 //
-// Owned by one command, or by the learner.
+// Owned by one CLI command, or by the learner.
 
 #include <cstdint>
 #include <functional>
@@ -25,40 +25,39 @@ struct ServerState {
   tree::Tree tree;
   std::map<std::int64_t, std::int32_t> sessions;  ///< session id to timeout in ms
   std::int64_t zxid = 0;
-  /// Nodes whose access list the snapshot does not have: a later transaction of the same server set it.
+  /// Nodes whose ACL is missing from the fuzzy snapshot. A later transaction in the same server's log sets it.
   std::vector<std::string> without_acl;
 
   /// Applies one transaction. The result is that of tree::replay().
   [[nodiscard]] bool apply(const tree::Transaction& transaction, std::optional<tree::LoggedDigest>& digest);
-  /// False if a node has no access list, so transactions are missing.
+  /// False if a node has no ACL, which means that transactions are missing.
   [[nodiscard]] bool is_complete() const;
-  /// Fails with `invalid` if a session began on a server with the id 255. Such a session id looks like a time to live,
-  /// also to a ZooKeeper with extendedTypesEnabled.
+  /// Fails with `invalid` if a session was created on server 255. Such a session id looks like the owner of a TTL node,
+  /// even to ZooKeeper with extendedTypesEnabled.
   [[nodiscard]] Status check_sessions() const;
-  /// A crash of ZooKeeper may leave ephemeral nodes whose session has ended. ZooKeeper deletes them when it starts.
+  /// A ZooKeeper crash may leave ephemeral nodes whose session has ended. ZooKeeper deletes them when it starts.
   /// This function adds those sessions again, so that they expire.
   void add_missing_sessions();
 };
 
-/// The access list of a node in ServerState::without_acl, until a transaction sets one. It allows nothing.
+/// The ACL of a node in ServerState::without_acl, until a transaction sets one. It allows nothing.
 [[nodiscard]] const tree::Acl& missing_acl();
 
 /// ZooKeeper's digest of the tree (DigestCalculator, version 2). Servers with the same tree have the same digest.
 inline constexpr std::int32_t kDigestVersion = 2;
 [[nodiscard]] std::int64_t digest_of(const tree::Tree& tree);
 /// The digest of one node. The tree's digest is the sum over all nodes.
-[[nodiscard]] std::uint64_t digest_of(ByteView path, const tree::NodeImage& node,
-                                      const tree::ChildrenImage& children);
+[[nodiscard]] std::uint64_t digest_of(ByteView path, const tree::NodeImage& node, const tree::ChildrenImage& children);
 
-/// Calls `visit` for all nodes, parents first. `path` of the root: "/".
+/// Calls `visit` for all nodes, parents first. The root's path is "/".
 void visit_nodes(const tree::Tree& tree,
                  const std::function<void(const std::string& path, tree::NodeIndex node)>& visit);
 
 /// The password that ZooKeeper's servers compute from the id of a session (ZooKeeperServer.generatePasswd).
 [[nodiscard]] std::string session_password(std::int64_t session);
 
-/// The records of a znode store with this state, after entry `applied` of its log. docs/internals/formats/znode.md has
-/// their bytes.
+/// Writes this state as the records of a znode store whose applied index is `applied`. docs/internals/formats/znode.md
+/// describes their format.
 [[nodiscard]] Status write_records(const ServerState& state, group::RecordSpace space, LogIndex applied,
                                    const std::function<Status(Buffer key, Buffer value)>& put);
 

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::int32_t kSnapshotMagic = 0x5A4B534E;  // "ZKSN"
 constexpr std::int32_t kSnapshotVersion = 2;
-constexpr std::int64_t kOpenList = -1;  // everybody may do everything; not in the file's lists
+constexpr std::int64_t kOpenList = -1;  // the open ACL, which is not in the file's ACL table
 constexpr ByteView kLastPath = "/";     // follows the last node; the root's own path is empty
 constexpr std::size_t kSealBytes = 13;  // the checksum, then "/" with its length
 constexpr std::size_t kWriteBytes = 1U << 20;
@@ -20,12 +20,12 @@ std::unexpected<Error> damaged(std::uint64_t offset, const std::string& what) {
   return fail(ErrorCode::corrupt, "damaged at offset " + std::to_string(offset) + ": " + what);
 }
 
-/// The bytes of a file that were read and not used yet, and the checksum of everything before.
+/// A buffered reader that keeps a running checksum of the bytes consumed.
 class FileBytes {
  public:
   explicit FileBytes(const std::function<Result<std::string>()>& read) : read_(read) {}
 
-  /// False if the file ends.
+  /// Returns false at the end of the file.
   [[nodiscard]] Result<bool> read_more() {
     Result<std::string> more = read_();
     QUORATE_TRY(more);
@@ -165,8 +165,7 @@ bool SnapshotReader::take_node(tree::JuteReader& in) {
     image.acl = state_.tree.acls().use(missing_acl());
     state_.without_acl.push_back(name);
   }
-  if (!state_.tree.restore(name, image) ||
-      !state_.tree.restore(name, tree::ChildrenImage{pzxid, created_children})) {
+  if (!state_.tree.restore(name, image) || !state_.tree.restore(name, tree::ChildrenImage{pzxid, created_children})) {
     outcome_ = fail(ErrorCode::corrupt, "the parent of '" + name + "' is missing");
     return false;
   }
@@ -180,7 +179,7 @@ Status read_snapshot_file(const std::function<Result<std::string>()>& read, Serv
   QUORATE_TRY(has_header);
   tree::JuteReader header(file.view());
   if (!*has_header || header.int32() != kSnapshotMagic || header.int32() != kSnapshotVersion) {
-    return damaged(0, "this is no snapshot of ZooKeeper");
+    return damaged(0, "not a ZooKeeper snapshot");
   }
   file.use(kHeaderBytes);
   SnapshotReader records(state);
@@ -212,7 +211,7 @@ Status read_snapshot_file(const std::function<Result<std::string>()>& read, Serv
       QUORATE_TRY(file.use_seal());
     }
   }
-  return file.view().empty() ? Status() : damaged(file.offset(), "there are more bytes than ZooKeeper writes");
+  return file.view().empty() ? Status() : damaged(file.offset(), "unexpected bytes after the end of the snapshot");
 }
 
 // ---- writing --------------------------------------------------------------------------------------------------

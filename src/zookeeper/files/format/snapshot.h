@@ -1,7 +1,7 @@
 #pragma once
-// ZooKeeper's snapshots: its files snapshot.N, and what a leader sends to a server that is far behind.
+// ZooKeeper's snapshots: the snapshot.N files, and the snapshot that a leader sends to a server that is far behind.
 //
-// docs/internals/formats/zookeeper_files.md describes the bytes. Owned by one command, or by the learner.
+// docs/internals/formats/zookeeper_files.md describes the format. Owned by one CLI command, or by the learner.
 
 #include <cstdint>
 #include <functional>
@@ -16,13 +16,13 @@
 
 namespace quorate::zookeeper::files {
 
-/// Reads sessions, access lists and nodes: everything but the header and the checksums of a file.
+/// Reads sessions, ACLs and nodes: everything but the header and the checksums of a file.
 class SnapshotReader {
  public:
-  /// `state` must be new.
+  /// `state` must be freshly constructed.
   explicit SnapshotReader(ServerState& state) : state_(state) {}
 
-  /// Takes whole records from the front of `bytes`, and returns their size. Pass the rest again, followed by more
+  /// Consumes complete records from the front of `bytes`, and returns their size. Pass the rest again, followed by more
   /// bytes. Fails with `corrupt` if the records do not form a tree.
   [[nodiscard]] Result<std::size_t> take(ByteView bytes);
   [[nodiscard]] bool is_complete() const { return part_ == Part::end; }
@@ -41,32 +41,33 @@ class SnapshotReader {
   Status outcome_;
 };
 
-/// Reads a whole file. `read` returns the next bytes, and none at the end. corrupt: the text has the offset.
+/// Reads a whole file. `read` returns the next bytes, or an empty string at the end. A `corrupt` error includes the
+/// offset.
 [[nodiscard]] Status read_snapshot_file(const std::function<Result<std::string>()>& read, ServerState& state);
 
-/// Makes the bytes of a file that ZooKeeper 3.5 to 3.9 read. Its name must be snapshot_name().
+/// Encodes a snapshot file that ZooKeeper 3.5 to 3.9 can read. The file name must be snapshot_name().
 class SnapshotWriter {
  public:
-  /// `sessions`: the timeout of each session in ms. `lists`: the ids, in `access`, of the access lists of all nodes.
+  /// `sessions`: the timeout of each session in ms. `lists`: the ids, in `acl`, of the ACLs of all nodes.
   void begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<tree::AclId>& lists,
              const tree::AclTable& acl);
-  /// Parents come before their children.
+  /// Parents must be added before their children.
   void add(ByteView path, const tree::NodeImage& node, const tree::ChildrenImage& children);
   void finish(std::int64_t zxid);
 
   [[nodiscard]] std::size_t size() const { return summed_.size() + out_.size(); }
   /// The digest of the nodes added so far: see digest_of().
   [[nodiscard]] std::int64_t digest() const { return static_cast<std::int64_t>(digest_); }
-  /// The bytes since the last call.
+  /// Returns the bytes written since the last call.
   [[nodiscard]] std::string take();
 
  private:
   void sum();
-  /// Writes the checksum of everything before.
+  /// Writes the checksum of everything written so far.
   void seal();
 
   tree::JuteWriter out_;
-  std::string summed_;  ///< the bytes before `out_`, which are in the checksum
+  std::string summed_;  ///< the bytes before `out_`, already included in the checksum
   std::uint32_t sum_ = 1;
   std::uint64_t digest_ = 0;
 };
@@ -77,7 +78,7 @@ struct SnapshotContent {
   std::int64_t zxid = 0;
 };
 
-/// Writes a whole file. `write` gets it in parts.
+/// Writes a whole file. `write` receives it in chunks.
 [[nodiscard]] Status write_snapshot_file(const SnapshotContent& content, const std::function<Status(ByteView)>& write);
 [[nodiscard]] std::string snapshot_name(std::int64_t zxid);
 

@@ -19,7 +19,7 @@ std::unique_ptr<env::RecordCursor> scan(env::RecordStore& store, const env::Reco
   return store.scan(first, behind);
 }
 
-/// The path or the session.
+/// The path or session id in the record's key.
 ByteView name_of(const env::RecordCursor& record) { return record.key().substr(group::kSpaceBytes + 1); }
 
 std::unexpected<Error> unreadable(const env::RecordCursor& record) {
@@ -34,7 +34,7 @@ SnapshotCursor::SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::Rec
       children_(scan(store, *all_, RecordKind::children)) {
   const tree::Tree new_tree;
   visit_nodes(new_tree, [&](const std::string& path, tree::NodeIndex node) {
-    lists_.insert(new_tree.nodes().at(node).acl);  // these access lists have the same ids in all tables
+    lists_.insert(new_tree.nodes().at(node).acl);  // these ACLs have the same ids in all tables
     permanent_.emplace(path, Node{new_tree.image(node), new_tree.children(node)});
   });
 }

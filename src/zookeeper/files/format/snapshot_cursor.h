@@ -1,12 +1,14 @@
 #pragma once
-// The bytes of a snapshot file as a cursor over the records of a znode store: it makes each piece when it is read.
+// A cursor that generates a snapshot file from the records of a znode store, one chunk at a time.
 //
-// The file begins with all sessions and access lists, but these are spread over the records. So the cursor walks over
+// The file begins with all sessions and ACLs, but these are spread over the records. So the cursor walks over
 // the records twice: first to collect those, then to write the nodes.
-// Invariants: 1. the file is the state of the records when the cursor was made.
-//             2. one step reads about kStepBytes of records, or makes a piece of about kChunkBytes.
-//             3. memory holds only the sessions, the distinct access lists, and one piece.
-// Owned by its reader, and by the record store while it reads a page. It may be used on any thread, by one at a time.
+//
+// Invariants:
+//   1. The file reflects the records at the time when the cursor was created.
+//   2. One step reads about kStepBytes of records, or generates a chunk of about kChunkBytes.
+//   3. Only the sessions, the distinct ACLs and one chunk are held in memory.
+// Owned by its reader, and by the record store while it reads a page. Any thread may use it, but only one at a time.
 
 #include <cstdint>
 #include <map>
@@ -25,11 +27,11 @@ class SnapshotCursor final : public env::RecordCursor {
   static constexpr std::size_t kChunkBytes = 128U << 10;
   static constexpr std::size_t kStepBytes = 1U << 20;
 
-  /// `records`: a new cursor over all records of a state, of which there is at least one. `store` must still have the
-  /// same records, because they are read by further cursors.
+  /// `records`: a new cursor over all records of a state; there must be at least one. `store` must still have the same
+  /// records, because this constructor opens more cursors on it.
   SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::RecordCursor> records);
 
-  /// A record with an empty value is a step that only collected; any other one is the next piece of the file. A page
+  /// A record has an empty value during the first pass; any other value is the next chunk of the file. A page
   /// with a limit of one byte has one record.
   [[nodiscard]] bool valid() const override { return stage_ != Stage::ended && status_.has_value(); }
   [[nodiscard]] ByteView key() const override { return "."; }
@@ -37,9 +39,9 @@ class SnapshotCursor final : public env::RecordCursor {
   void next() override;
   [[nodiscard]] Status status() const override { return status_; }
 
-  /// The last transaction in the file. Known from the first piece on.
+  /// The zxid of the last transaction in the file. Valid from the first chunk on.
   [[nodiscard]] std::int64_t zxid() const { return zxid_; }
-  /// ZooKeeper's digest of the tree. Known at the end.
+  /// ZooKeeper's digest of the tree. Valid after the last chunk.
   [[nodiscard]] std::int64_t digest() const { return writer_.digest(); }
 
  private:
@@ -59,7 +61,7 @@ class SnapshotCursor final : public env::RecordCursor {
   std::shared_ptr<env::RecordCursor> all_;
   std::unique_ptr<env::RecordCursor> nodes_;
   std::unique_ptr<env::RecordCursor> children_;
-  /// The permanent nodes that are not written yet. They have records only after their first change.
+  /// The built-in nodes that are not written yet. They have records only after their first change.
   std::map<std::string, Node, std::less<>> permanent_;
   std::map<std::int64_t, std::int32_t> sessions_;
   tree::AclTable acls_;

@@ -1,4 +1,4 @@
-// The snapshot file that is made from the records of a store: the tree at the moment when the cursor was made.
+// A snapshot file generated from a store's records contains the tree as it was when the cursor was created.
 
 #include "zookeeper/files/format/snapshot_cursor.h"
 
@@ -16,7 +16,7 @@ using tree::test::World;
 
 struct Summary {
   std::int64_t digest = 0;
-  std::uint64_t hash = 0;  ///< also of the nodes below /zookeeper
+  std::uint64_t hash = 0;  ///< includes the nodes below /zookeeper
   std::size_t sessions = 0;
   std::int64_t zxid = 0;
   friend bool operator==(const Summary&, const Summary&) = default;
@@ -39,7 +39,7 @@ class SnapshotCursorTest : public ::testing::Test {
     const group::RecordSpace space{GroupId(1), group::kFirstGeneration};
     return SnapshotCursor(world_.records, world_.records.scan(space.first().view(), space.end_key().view()));
   }
-  /// Reads the whole file, and then the state in it.
+  /// Reads the whole file, and decodes its state.
   Summary read(SnapshotCursor file) {
     std::string bytes;
     for (pages_ = 0; file.valid(); ++pages_) {

@@ -1,10 +1,10 @@
 #pragma once
-// Memory for millions of small blocks. malloc would take 8 bytes more for each, and round up to 16.
+// An allocator for millions of small blocks. malloc would add 8 bytes to each and round up to a multiple of 16.
 //
 // Invariants:
-//   1. A block never moves. All blocks of a page have one size.
-//   2. A page without blocks is freed, so that blocks of other sizes can have its memory.
-// Owned by the table of nodes.
+//   1. A block never moves. All blocks of a page have the same size.
+//   2. An empty page is freed, so that its memory can be reused for other block sizes.
+// Owned by the node table.
 
 #include <array>
 #include <cstddef>
@@ -16,7 +16,7 @@ namespace quorate::zookeeper::tree {
 
 class BlockPool {
  public:
-  /// Where a block is. It is smaller than a pointer and a size.
+  /// The location of a block. It is smaller than a pointer and a size.
   struct Handle {
     std::uint32_t page = 0;
     std::uint16_t unit = 0;
@@ -28,7 +28,7 @@ class BlockPool {
   /// `size`: at least 1.
   [[nodiscard]] Handle take(std::size_t size);
   void deallocate(Handle handle);
-  /// True if take(size) would give a block of the same size as this one. Never for large blocks.
+  /// True if take(size) would return a block of the same size as this one. Always false for large blocks.
   [[nodiscard]] bool fits(Handle handle, std::size_t size) const;
   [[nodiscard]] char* at(Handle handle) const { return pages_[handle.page].bytes.get() + handle.unit * kUnitBytes; }
   [[nodiscard]] std::size_t pages() const { return pages_.size() - 1 - free_numbers_.size(); }
@@ -36,13 +36,13 @@ class BlockPool {
  private:
   static constexpr std::size_t kUnitBytes = 4;
   static constexpr std::size_t kPageBytes = 32U << 10;
-  static constexpr std::size_t kLargestBytes = 2048;  ///< larger blocks have a page each
+  static constexpr std::size_t kLargestBytes = 2048;  ///< each larger block gets its own page
   static constexpr std::uint16_t kNoUnit = UINT16_MAX;
   static constexpr std::uint32_t kNoPage = 0;
 
   struct Page {
     std::unique_ptr<char[]> bytes;
-    std::uint32_t next = kNoPage;  ///< the next page with room for blocks of this size
+    std::uint32_t next = kNoPage;  ///< the next page with free space for blocks of this size
     std::uint32_t previous = kNoPage;
     std::uint16_t block_units = 0;  ///< 0: a large block
     std::uint16_t blocks = 0;
@@ -57,9 +57,9 @@ class BlockPool {
   void enter(std::uint32_t number);
   void leave(std::uint32_t number);
 
-  std::vector<Page> pages_;  ///< the first is not used
+  std::vector<Page> pages_;  ///< index 0 is unused
   std::vector<std::uint32_t> free_numbers_;
-  /// The first page with room, for each number of units.
+  /// The first page with free space, indexed by block size in units.
   std::array<std::uint32_t, kLargestBytes / kUnitBytes + 1> with_room_{};
 };
 

@@ -1,4 +1,4 @@
-// Random blocks are taken and given back; each keeps its bytes, and the memory is used again.
+// Allocates and frees random blocks. Each block must keep its contents, and freed memory must be reused.
 #include "zookeeper/tree/memory/block_pool.h"
 
 #include <algorithm>
@@ -31,7 +31,7 @@ TEST(BlockPool, BlocksKeepTheirBytesAndPagesAreFreed) {
     blocks.pop_back();
   };
   for (int round = 0; round < 60'000; ++round) {
-    // It grows, shrinks, and grows again.
+    // The pool grows, shrinks, and grows again.
     if (!blocks.empty() && random() % 8 < (round / 20'000 == 1 ? 6U : 2U)) {
       ASSERT_NO_FATAL_FAILURE(remove(random() % blocks.size()));
       continue;

@@ -1,9 +1,8 @@
 #pragma once
-// A vector whose elements never move. An element is found with a shift and a mask; in a std::deque that takes a
-// division.
+// A vector whose elements never move. Indexing takes a shift and a mask, whereas std::deque needs a division.
 //
-// Invariant: references stay valid as long as the vector.
-// Owned by the table of nodes.
+// Invariant: references stay valid for the lifetime of the vector.
+// Owned by the node table.
 
 #include <cstddef>
 #include <memory>
@@ -23,7 +22,7 @@ class ChunkedVector {
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] Element& operator[](std::size_t index) { return chunks_[index / kChunk][index % kChunk]; }
   [[nodiscard]] const Element& operator[](std::size_t index) const { return chunks_[index / kChunk][index % kChunk]; }
-  /// Adds an element with its default value.
+  /// Appends a default-constructed element.
   void grow() {
     if (size_ % kChunk == 0) {
       chunks_.push_back(std::make_unique<Element[]>(kChunk));

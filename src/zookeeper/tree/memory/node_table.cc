@@ -10,10 +10,10 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-// A node's text: the size of the name, the name, one more than the size of the data (0: null), the data, and the
-// history. All numbers are varints. A field that has not changed since the creation takes one byte.
+// A node's text: the name size, the name, the data size plus one (0: null), the data, and the
+// history. All numbers are varints. A field that has not changed since the node was created takes one byte.
 
-/// Checks no bounds, because the table has written the text itself.
+/// No bounds checks are needed, because the table wrote the text itself.
 inline std::uint64_t take_number(const char*& at) {
   std::uint64_t value = 0;
   for (unsigned shift = 0;; shift += 7) {
@@ -44,7 +44,7 @@ char* put_bytes(char* to, ByteView bytes) {
   return to + bytes.size();
 }
 
-/// Imported nodes may have any values, so the difference may not fit.
+/// Imported nodes may have any values, so the subtraction wraps around instead of overflowing.
 std::uint64_t difference(std::int64_t to, std::int64_t from) {
   return codec::zigzag(static_cast<std::int64_t>(static_cast<std::uint64_t>(to) - static_cast<std::uint64_t>(from)));
 }
@@ -73,7 +73,7 @@ NodeTable::NodeTable(HashKey hash_key) : hash_name_{hash_key} {
 }
 
 BlockPool::Handle NodeTable::make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
-                                      BlockPool::Handle present) {
+                                       BlockPool::Handle present) {
   const ByteView bytes = data.value_or(ByteView());
   const std::size_t data_mark = data ? bytes.size() + 1 : 0;
   const codec::ShortWriter times = encode_history(history);

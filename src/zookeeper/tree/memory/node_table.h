@@ -1,14 +1,14 @@
 #pragma once
 // The nodes of a tree, stored compactly: a million nodes of 100 bytes must fit in 250 MB of a server's memory.
 //
-// A node takes 28 bytes, a block with its name, data and history (some 15 bytes more than name and data), and 4 to 9
-// bytes of a hash table. Only a node that has or had children, an owner, or a changed access list takes 40 bytes more
+// A node takes 28 bytes, a block with its name, data and history (about 15 bytes more than name and data), and 4 to 9
+// bytes in a hash table. Only a node that has or had children, an owner, or a changed ACL takes 40 bytes more
 // (NodeExtra).
 //
 // Invariants:
-//   1. An index is that of one node until remove(). Later nodes may get the same index.
-//   2. References to nodes stay valid until remove(). Views of names and data end with the next change of the node.
-//   3. The table knows no rules: no versions, no times, no permissions.
+//   1. A node keeps its index until remove(). The index may then be reused.
+//   2. References to nodes stay valid until remove(). Any change to a node invalidates views of its name and data.
+//   3. The table enforces no rules about versions, times or permissions.
 // Owned by the tree.
 
 #include <array>
@@ -48,7 +48,7 @@ struct NodeHistory {
   std::int32_t version = 0;
 };
 
-/// The decoded text of a node.
+/// The decoded form of Node::text.
 struct NodeContent {
   ByteView name;
   std::optional<ByteView> data;  ///< nothing: null, which is not the same as empty
@@ -57,7 +57,7 @@ struct NodeContent {
 
 struct NodeExtra {
   std::int64_t pzxid = 0;  ///< ZooKeeper's pzxid
-  std::int64_t owner = 0;          ///< a session id, or a special value for a container or a time to live
+  std::int64_t owner = 0;  ///< a session id, or a special value for a container or TTL node
   std::uint32_t created_children = 0;
   std::int32_t aversion = 0;
   NodeIndex first_child = kNoNode;
@@ -69,22 +69,22 @@ static_assert(sizeof(NodeExtra) == 40);
 
 class NodeTable {
  public:
-  /// Makes a table with only the root, whose name is empty.
+  /// Creates a table with only the root, whose name is empty.
   explicit NodeTable(HashKey hash_key);
 
   [[nodiscard]] const Node& at(NodeIndex index) const { return nodes_[index]; }
   [[nodiscard]] Node& at(NodeIndex index) { return nodes_[index]; }
-  /// The values for a node without an extra part: no children, no owner, and the zxid of its creation as pzxid.
+  /// For a node without a NodeExtra, returns the defaults: no children, no owner, and pzxid equal to czxid.
   [[nodiscard]] NodeExtra extra(NodeIndex index) const;
-  /// The same, if the caller knows the node's history already.
+  /// As above, but faster if the caller already has the node's history.
   [[nodiscard]] NodeExtra extra(NodeIndex index, const NodeHistory& history) const;
-  /// Makes the extra part if there is none.
+  /// Allocates the NodeExtra if the node has none.
   [[nodiscard]] NodeExtra& mutable_extra(NodeIndex index);
 
   /// False if no node has this index now.
   [[nodiscard]] bool is_used(NodeIndex index) const { return nodes_[index].text != BlockPool::Handle(); }
 
-  /// "/" or "" is the root. kNoNode: there is none.
+  /// "/" or "" is the root. Returns kNoNode if the node does not exist.
   [[nodiscard]] NodeIndex find(ByteView path) const;
   [[nodiscard]] NodeIndex child(NodeIndex parent, ByteView name) const;
   [[nodiscard]] NodeContent content(NodeIndex index) const;
@@ -108,8 +108,8 @@ class NodeTable {
   [[nodiscard]] std::uint64_t data_bytes() const { return data_bytes_; }
 
  private:
-  /// Open addressing with linear probing; 0 is an empty slot. Several small tables instead of a large one, so that no
-  /// growth takes long.
+  /// Open addressing with linear probing; 0 is an empty slot. The hash table is sharded so that no single rehash takes
+  /// long.
   struct Shard {
     std::vector<NodeIndex> slots;
     std::uint32_t used = 0;
@@ -120,15 +120,15 @@ class NodeTable {
   [[nodiscard]] std::uint64_t hash(NodeIndex index) const { return hash(at(index).parent, name(index)); }
   /// Writes into the block `present` if it fits, and otherwise into a new one.
   [[nodiscard]] BlockPool::Handle make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
-                                           BlockPool::Handle present = {});
+                                            BlockPool::Handle present = {});
   void enter(NodeIndex index);
   void leave(NodeIndex index);
   void grow(Shard& shard) const;
 
   KeyedHash hash_name_;
   BlockPool texts_;
-  ChunkedVector<Node> nodes_{1};        ///< the first is not used
-  ChunkedVector<NodeExtra> extras_{1};  ///< the first is not used
+  ChunkedVector<Node> nodes_{1};        ///< index 0 is unused
+  ChunkedVector<NodeExtra> extras_{1};  ///< index 0 is unused
   std::vector<NodeIndex> free_nodes_;
   std::vector<std::uint32_t> free_extras_;
   std::array<Shard, kShards> shards_;

@@ -8,8 +8,8 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// Names that libstdc++'s std::hash (MurmurHash64A) does not tell apart, whatever its seed is. Each pair of words gives
-/// two names: a difference in the highest bit that the first word makes is undone by the second one.
+/// Names that collide in libstdc++'s std::hash (MurmurHash64A) for every seed. Each pair of words gives
+/// two names: the first word flips the highest bit of the hash state, and the second flips it back.
 class EqualHashes {
  public:
   static constexpr std::size_t kPairs = 16;
@@ -29,7 +29,7 @@ class EqualHashes {
 
   /// The word that MurmurHash64A mixes into `mixed`.
   static std::uint64_t word_for(std::uint64_t mixed) {
-    std::uint64_t inverse = kFactor;  // of the factor: each step doubles the number of correct bits
+    std::uint64_t inverse = kFactor;  // the factor's inverse: each step doubles the number of correct bits
     for (int step = 0; step < 5; ++step) {
       inverse *= 2 - kFactor * inverse;
     }

@@ -1,5 +1,5 @@
 #pragma once
-// The objects that all connections of a node use. The service owns them, and they outlive its connections.
+// The objects shared by all connections of a node. The service owns them, and they outlive its connections.
 
 #include "zookeeper/service/client_writes.h"
 #include "zookeeper/service/config_node.h"
@@ -13,7 +13,7 @@
 
 namespace quorate::zookeeper {
 
-struct ConnectionParts {
+struct ConnectionContext {
   ReplicatedTree& tree;
   ConnectionTable& table;
   ClientWrites& writes;
