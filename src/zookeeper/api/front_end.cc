@@ -56,7 +56,7 @@ void FrontEnd::remove_connection(const std::string& address) {
     return;
   }
   --known->second.connections;
-  known->second.is_reported = known->second.connections >= config_.max_connections_per_address;
+  known->second.is_reported &= known->second.connections >= config_.max_connections_per_address;
 }
 
 ServerReport FrontEnd::report_numbers() const {

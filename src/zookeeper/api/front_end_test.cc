@@ -771,6 +771,13 @@ TEST_F(FrontEndTest, ConnectionsFromOneAddressHaveALimit) {
   EXPECT_TRUE(next.is_open);
 }
 
+TEST_F(FrontEndTest, WithoutALimitNoAddressIsReportedAsRefused) {
+  begin({.max_connections_per_address = 0});
+  auto second = std::make_unique<FakeClient>(*front_end, clock);
+  second.reset();
+  EXPECT_TRUE(front_end->refused_addresses(1).empty());
+}
+
 TEST_F(FrontEndTest, TheSuperUserPassesAllAccessLists) {
   begin({.super_users = {{"digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="}}});
   connect();
