@@ -167,9 +167,16 @@ std::string hint_for_leading_flag(const std::vector<std::string>& args) {
     return "unknown flag `" + flag + "`; did you mean --version?";
   }
   const auto command = std::ranges::find_if(args, find_main_command);
-  return command == args.end()
-             ? "`" + flag + "` requires a command, such as `serve` to run a member or `status` to query a cluster"
-             : "the command must come before its flags, as in quorate " + *command + " " + flag;
+  if (command == args.end()) {
+    return "`" + flag + "` requires a command, such as `serve` to run a member or `status` to query a cluster";
+  }
+  std::vector<std::string> reordered(command, args.end());
+  reordered.insert(reordered.end(), args.begin(), command);
+  std::string hint = "the command must come before its flags, as in quorate";
+  for (const std::string& arg : reordered) {
+    hint += " " + arg;
+  }
+  return hint;
 }
 
 int unknown_command(const std::vector<std::string>& args) {

@@ -20,7 +20,7 @@ MISTAKES = [
     ("start", 2, "unknown command `start`", "`quorate --help` lists the commands"),
     ("get greeting", 2, "`get` is an etcdctl command, and etcdctl works with Quorate: etcdctl get"),
     ("--data-dir x serve", 2, "the command must come before its flags, as in quorate serve --data-dir"),
-    ("--endpoints a:1 status", 2, "the command must come before its flags, as in quorate status --endpoints"),
+    ("--endpoints a:1 member list", 2, "the command must come before its flags, as in quorate member list --endpoints a:1"),
     ("--endpoints a:1", 2, "`--endpoints` requires a command, such as `serve`", "`status`"),
     ("-v", 2, "unknown flag `-v`; did you mean --version?"),
     ("zoo.cfg", 2, "to run a member with this file: quorate serve --zookeeper-config=zoo.cfg"),
