@@ -29,6 +29,7 @@ RequestHandler::RequestHandler(Context& context, const RangeTable& range_table, 
 
 Ticket RequestHandler::submit(Request request, Instant deadline, ReplyCallback to, Term term) {
   if (const Status valid = validate(request); !valid) {
+    reply_bytes_ = undelivered_bytes();
     return waiting_.refuse(to, {.code = ReplyCode::invalid, .reason = valid.error().text});
   }
   const std::size_t bytes = request.size_bytes() + sizeof(Waiting);
